@@ -4,17 +4,12 @@
 use std::fmt::{self, Display};
 
 use headwater_connector_api::Fields;
-use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+pub use headwater_connector_api::gaps::kinds::LATE_TABLE;
+use headwater_connector_api::gaps::kinds::MISSED_CHANGES;
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
 use headwater_connector_api::tables::{ALTERED, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
 
 use crate::warnings::list;
-
-/// The kind of every gap in which rows may have come or gone without events. One kind for all of
-/// them lets the gap of a table that returns replace that of its removal.
-const MISSED_CHANGES: &str = "missed-changes";
-
-/// The kind of the gap of a new table whose changes did not arrive from its creation on.
-pub const LATE_TABLE: &str = "late-table";
 
 const FORCE: &str = "If most of the table's rows are gone, its repair needs --force.";
 
@@ -100,16 +95,17 @@ pub fn late(table: &impl Display) -> Gap {
 
 /// An incremental snapshot has failed, so the rows that it was to read may have no events.
 pub(crate) fn abandoned(table: &impl Display, cause: String) -> Gap {
-    gap(table, "abandoned-snapshot", cause, Repair::Verification)
+    gap(table, kinds::ABANDONED_SNAPSHOT, cause, Repair::Verification)
 }
 
 pub fn truncated(table: &impl Display) -> Gap {
     let cause = format!("The table {table} was truncated, and no event says so.");
-    gap(table, "truncated", cause, Repair::Verification)
+    gap(table, kinds::TRUNCATED, cause, Repair::Verification)
         .with_remedy(format!("{FORCE} With skipped.operations=none, TRUNCATE has an event."))
 }
 
-/// Rows may have been added, changed or removed without events.
+/// Rows may have been added, changed or removed without events. All such causes have one kind, so
+/// that the gap of a table that returns replaces that of its removal.
 pub fn missed_changes(table: &impl Display, cause: String) -> Gap {
     gap(table, MISSED_CHANGES, cause, Repair::Verification).with_remedy(FORCE)
 }
@@ -127,10 +123,12 @@ pub fn unstreamed_columns(table: &impl Display, columns: &[String]) -> Gap {
          value in them: {}.",
         list(columns)
     );
-    gap(table, "generated-columns", cause, Repair::Manual).with_remedy(
-        "Add them to column.exclude.list, and let the destination generate them. PostgreSQL 18 \
+    gap(table, kinds::GENERATED_COLUMNS, cause, Repair::Manual)
+        .with_fingerprint(&columns.join(","))
+        .with_remedy(
+            "Add them to column.exclude.list, and let the destination generate them. PostgreSQL 18 \
          streams stored ones if the publication has publish_generated_columns.",
-    )
+        )
 }
 
 pub fn removed(table: &impl Display) -> Gap {
@@ -162,5 +160,9 @@ pub fn of_all_tables(kind: &str, cause: String) -> Gap {
 /// The gap of a column whose events have other values than its rows. It has no position, so an
 /// operator who accepts the difference acknowledges it once.
 pub fn unrepresentable_values(table: &dyn Display, column: &str, cause: String) -> Gap {
-    Gap::new(GapSubject::Resource(format!("{table}.{column}")), "unrepresentable-values", cause)
+    Gap::new(
+        GapSubject::Resource(format!("{table}.{column}")),
+        kinds::UNREPRESENTABLE_VALUES,
+        cause,
+    )
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use headwater_connect_data::{Record, SchemaAndValue};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{
     ConnectError, Context, Fields, FilePath, Result, SourceBatch, SourceOffsets,
 };
@@ -167,7 +167,7 @@ impl Tail {
         };
         let Some(rotated) = rotated else {
             self.report_gap(
-                "previous-file-missing",
+                kinds::PREVIOUS_FILE_MISSING,
                 "was rotated or replaced, and is read from its start. The previous file was not \
                  found, so any further lines in it were not read.",
             );
@@ -200,7 +200,7 @@ impl Tail {
         if !names.is_empty() {
             let cause =
                 format!("was rotated more than once, and these files were not read: {names}.");
-            self.report_gap("files-not-read", &cause);
+            self.report_gap(kinds::FILES_NOT_READ, &cause);
         }
 
         tracing::info!(file = %self.name, "read a rotated file to its end");
@@ -234,7 +234,7 @@ impl Tail {
                 "was rotated, and a writer has appended to the rotated file after the new one had \
                  data. The lines after its byte {length} were not read."
             );
-            self.report_gap("late-lines", &cause);
+            self.report_gap(kinds::LATE_LINES, &cause);
         } else if metadata.nlink() > 0 {
             // A deleted file is closed, so that its space is freed.
             self.finished = Some((file, length));
@@ -255,7 +255,7 @@ impl Tail {
 
         if !ends_line(file) || readable.any(|file| ends_line(&file)) {
             self.report_gap(
-                "position-unverified",
+                kinds::POSITION_UNVERIFIED,
                 "may have been rotated since its offset was stored: the position is inside a line, \
                  or also fits a rotated file. It is read from that position.",
             );

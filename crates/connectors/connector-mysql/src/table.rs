@@ -11,7 +11,7 @@ use headwater_connect_data::{
     Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::events::{Events, Source};
@@ -171,7 +171,7 @@ impl Table {
              {replacement}. The gauge zero_dates counts them."
         );
         self.context.report_gap(
-            Gap::new(GapSubject::Resource(column), "zero-dates", cause).with_remedy(
+            Gap::new(GapSubject::Resource(column), kinds::ZERO_DATES, cause).with_remedy(
                 "Update those rows, and add NO_ZERO_DATE and NO_ZERO_IN_DATE to a strict sql_mode.",
             ),
         );

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use headwater_base::backoff::Delays;
 use headwater_connect_data::{ConnectError, Record, Result, SchemaAndValue};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, Progress, SourceBatch, SourceTask, async_trait};
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -238,7 +238,7 @@ impl Task {
                 "Salesforce has purged its delete log past the connector's offset, so deletes of \
                  {object} may be missing."
             );
-            let gap = Gap::new(GapSubject::Table(object), "missed-deletes", cause)
+            let gap = Gap::new(GapSubject::Table(object), kinds::MISSED_DELETES, cause)
                 .at(time_text(cursor.time_ms))
                 .with_remedy("Delete the records that no longer exist from each destination.");
             self.context.report_gap(gap);

@@ -12,7 +12,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Result, SchemaType};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, Partition, SinkRecord, TopicInfo};
 use headwater_http_client::{Method, Response, StatusCode};
 use serde_json::{Value, json};
@@ -296,7 +296,7 @@ async fn epoch(
             "The topic {name} got more partitions. If the sink had a lag then, a key's older \
              records can overwrite its newer ones in the index {index}."
         );
-        let gap = Gap::new(GapSubject::Topic(name.clone()), "keys-moved", cause)
+        let gap = Gap::new(GapSubject::Topic(name.clone()), kinds::KEYS_MOVED, cause)
             .at(format_args!("{} partitions", topic.partitions))
             .with_remedy("If it had, produce the latest record of each key again.");
         context.report_gap(gap);

@@ -3,7 +3,7 @@
 use headwater_change_events::UnavailableValue;
 use headwater_connect_data::{Record, SchemaBuilder, Struct, Value};
 use headwater_connector_api::SinkRecord;
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 
 /// Whether a field of the row, or of an envelope's `after`, has the marker.
 pub(crate) fn has_marker(record: &Record, marker: &UnavailableValue) -> bool {
@@ -35,7 +35,7 @@ pub(crate) fn without_markers(value: &Value, marker: &UnavailableValue) -> Value
 pub(crate) fn overwritten_value(index: &str) -> Gap {
     let cause =
         format!("Documents of the index {index} have a marker in place of an unchanged value.");
-    Gap::new(GapSubject::Resource(index.to_owned()), "overwritten-value", cause).with_remedy(
+    Gap::new(GapSubject::Resource(index.to_owned()), kinds::OVERWRITTEN_VALUE, cause).with_remedy(
         "Set write.method=upsert, or give the source table REPLICA IDENTITY FULL. Then take an \
          incremental snapshot of that table.",
     )
@@ -47,7 +47,7 @@ pub(crate) fn partial_document(index: &str, record: &SinkRecord) -> Gap {
          unchanged value, so it lacks that value."
     );
     let SinkRecord { partition, offset, .. } = record;
-    Gap::new(GapSubject::Resource(index.to_owned()), "unavailable-value", cause)
+    Gap::new(GapSubject::Resource(index.to_owned()), kinds::UNAVAILABLE_VALUE, cause)
         .at(format_args!("offset {offset} of {}-{}", partition.topic, partition.index))
         .with_remedy("Take an incremental snapshot of the source table.")
 }

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher as _, RandomState};
 
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, Partition};
 
 use crate::action::Action;
@@ -85,7 +85,7 @@ fn report(index: &str, context: &Context) {
         "Records from several partitions or topics have the same document id in the index \
              {index}. Their offsets are unrelated, so a document may not have its latest record."
     );
-    let gap = Gap::new(GapSubject::Resource(index.to_owned()), "shared-ids", cause);
+    let gap = Gap::new(GapSubject::Resource(index.to_owned()), kinds::SHARED_IDS, cause);
     context.add_to_gauge("shared_ids", 1);
     context.report_gap(gap.with_remedy(
         "Set write.method=upsert, or keep each id in one partition. Then write the records \

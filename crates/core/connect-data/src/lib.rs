@@ -17,11 +17,13 @@
 //!
 //! This crate does not know brokers, tasks, offsets or the Schema Registry.
 
+pub mod change_event;
 mod config;
 pub mod converters;
 mod error;
 pub mod java;
 pub mod json;
+pub mod loss;
 mod plugin;
 pub mod predicates;
 mod record;

@@ -1,5 +1,6 @@
 //! The traits of converters, transforms and predicates, and how they are found by name.
 
+use crate::loss::{Loss, UnwrappedDelete};
 use crate::{ConfigDef, Properties, Record, Result, SchemaAndValue};
 
 /// Whether a converter wrote bytes, possibly none, or the result is Kafka's null.
@@ -17,6 +18,14 @@ pub trait Converter: Send {
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written>;
 
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue>;
+
+    /// Adds what [`Self::serialize`] would lose of `data`.
+    fn report_write_losses(&self, _data: &SchemaAndValue, _losses: &mut Vec<Loss>) {}
+
+    /// What the last call of [`Self::deserialize`] has lost.
+    fn read_loss(&self) -> Option<Loss> {
+        None
+    }
 }
 
 /// The trait of header converters. It is the same as for keys and values, although the available
@@ -27,6 +36,15 @@ pub use self::Converter as HeaderConverter;
 pub trait Transform: Send {
     /// Transforms a record, or returns `None` to drop it.
     fn apply(&mut self, record: Record) -> Result<Option<Record>>;
+
+    /// Adds what [`Self::apply`] would lose of `record`. `losses` has those of the earlier
+    /// transforms, and a transform that removes a field also removes that field's.
+    fn report_losses(&self, _record: &Record, _losses: &mut Vec<Loss>) {}
+
+    /// `None` unless the transform reduces change events to their rows.
+    fn unwrapped_delete(&self) -> Option<UnwrappedDelete> {
+        None
+    }
 
     /// A warning about settings that are valid, but may not do what the user intends.
     fn config_warning(&self) -> Option<String> {

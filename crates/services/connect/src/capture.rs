@@ -38,12 +38,3 @@ impl Capture {
 pub(crate) fn run_id(event: &Record) -> Option<&str> {
     event.header(RUN_HEADER)?.value.as_str()
 }
-
-/// The qualified name of the table, if the record is a truncate event.
-pub(crate) fn truncated_table(record: &Record) -> Option<String> {
-    let event = &record.value.value;
-    event.get("op").filter(|op| op.as_str() == Some("t"))?;
-
-    let text = |name| event.get("source")?.get(name)?.as_str();
-    Some(format!("{}.{}", text("schema").or_else(|| text("db"))?, text("table")?))
-}

@@ -1,6 +1,7 @@
 //! The converters of a task: Kafka's own, and those that use a schema registry.
 
 use headwater_client::ConsumedRecord;
+use headwater_connect_data::loss::Loss;
 use headwater_connect_data::{
     ConfigDef, ConnectError, Converter, Plugin, Properties, Result, SchemaAndValue, Setting,
     Written, converters,
@@ -124,6 +125,27 @@ pub(crate) struct TaskConverter {
 }
 
 impl TaskConverter {
+    pub(crate) fn new(class: Class, part: Part, settings: Properties) -> Result<Self> {
+        let instance = class.create(&settings, part)?;
+        Ok(Self { part, class: class.name(), settings, instance })
+    }
+
+    pub(crate) fn write_losses(&self, data: &SchemaAndValue) -> Vec<Loss> {
+        let mut losses = Vec::new();
+        match &self.instance {
+            Instance::Local(converter) => converter.report_write_losses(data, &mut losses),
+            Instance::Registry(converter) => converter.report_write_losses(data, &mut losses),
+        }
+        losses
+    }
+
+    pub(crate) fn read_loss(&self) -> Option<Loss> {
+        match &self.instance {
+            Instance::Local(converter) => converter.read_loss(),
+            Instance::Registry(converter) => converter.read_loss(),
+        }
+    }
+
     /// The class, and those of its [`FORMAT_SETTINGS`] that differ from their defaults, such as
     /// `JsonConverter schemas.enable=false`. The text is stored, so its form must not change.
     pub(crate) fn format(&self) -> String {
@@ -245,8 +267,7 @@ pub(crate) fn create_with(
     if let (Class::Registry(_), Some(registry)) = (class, &worker.registry) {
         registry.complete(&mut settings);
     }
-    let instance = class.create(&settings, part)?;
-    Ok(TaskConverter { part, class: class.name(), settings, instance })
+    TaskConverter::new(class, part, settings)
 }
 
 fn not_found(name: &str, part: Part) -> String {

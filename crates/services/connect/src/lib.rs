@@ -11,8 +11,8 @@
 //! | `herder.rs` | starts and stops tasks until they match the configurations and the assignment |
 //! | `leader.rs` | task configurations, and fencing earlier tasks |
 //! | `task/` | a running source or sink: offsets, transactions, errors |
-//! | `gap_repair.rs` | repairs the gaps that need a verification, within the limits of `gap_kinds.rs`; `former_topic.rs` finds the consumers that a table's rename leaves behind |
-//! | `pipeline.rs`, `converters.rs` | a task's transforms and converters; `substitutions.rs` counts the values that their defaults change |
+//! | `gap_repair.rs` | repairs the gaps that need a verification; `former_topic.rs` finds the consumers that a table's rename leaves behind |
+//! | `pipeline.rs`, `converters.rs` | a task's transforms and converters; `losses.rs` turns what they report into gauges, warnings and gaps |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
 //!
@@ -41,7 +41,6 @@ mod embedded;
 mod encoded;
 mod features;
 mod former_topic;
-mod gap_kinds;
 mod gap_repair;
 mod group;
 mod herder;
@@ -51,8 +50,8 @@ mod leader;
 mod lifecycle;
 mod local_registry;
 mod loggers;
+mod losses;
 mod metrics;
-mod partial_keys;
 mod pipeline;
 mod provisioning;
 mod rest;
@@ -61,7 +60,6 @@ mod settings;
 mod status;
 mod status_publisher;
 mod store;
-mod substitutions;
 mod task;
 mod worker;
 mod worker_file;

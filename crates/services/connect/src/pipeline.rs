@@ -3,22 +3,27 @@
 //! Each record consumes tokio's cooperative scheduling budget, so that a large batch does not delay
 //! REST requests and the herder.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
+use headwater_connect_data::change_event::{envelope, is_event_header};
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
-    ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Value, Written,
+    ConnectError, ErrorKind, ErrorTolerance, Header, Record, Result, SchemaAndValue, Value, Written,
 };
 use headwater_connector_api::{Context, Plugin};
 use tokio::task::coop::consume_budget;
 
 use crate::config::ConnectorConfig;
-use crate::converters::{self, Class, Part, TaskConverter};
+use crate::converters::{self, Part, TaskConverter};
 use crate::encoded::{EncodedRecord, EncodedRecords, Span};
-use crate::partial_keys::{PartialKeys, primary_key_columns};
+use crate::losses::LossReporter;
 use crate::settings::WorkerConfig;
-use crate::substitutions::{KEEPING_NULLS, Substitutions, may_have_replaced_null};
+
+/// The settings with which each converter keeps null in a field that has a default.
+const KEEPING_NULLS: [(&str, &str); 2] =
+    [("replace.null.with.default", "false"), ("ignore.default.for.nullables", "true")];
 
 /// A record's processing error, with the failed stage and class for the dead-letter headers.
 pub(crate) struct StageError {
@@ -61,10 +66,9 @@ pub(crate) struct Pipeline {
     value: TaskConverter,
     header: TaskConverter,
     /// `None` outside a task.
-    substitutions: Option<Substitutions>,
-    partial_keys: Option<PartialKeys>,
-    /// A value converter that keeps nulls, if a sink task's own replaces them by default.
-    exact_value: Option<TaskConverter>,
+    losses: Option<LossReporter>,
+    /// The topics from which a sink that tolerates errors has decoded a change event.
+    event_topics: Option<HashSet<Arc<str>>>,
 }
 
 type StageResult<T> = std::result::Result<T, StageError>;
@@ -95,9 +99,8 @@ impl Pipeline {
             key: converter(Part::Key)?,
             value: converter(Part::Value)?,
             header: converter(Part::Header)?,
-            substitutions: None,
-            partial_keys: None,
-            exact_value: None,
+            losses: None,
+            event_topics: None,
         })
     }
 
@@ -107,25 +110,20 @@ impl Pipeline {
         connector: &ConnectorConfig,
         context: &Context,
     ) -> Result<Self> {
-        let pipeline = Self::new(worker, connector)?;
-        let TaskConverter { class, settings, .. } = &pipeline.value;
-        let definition = Class::find(class, Part::Value).expect("it was created").definition();
-        let substitutions =
-            Substitutions::new(connector.properties(), &definition, settings, context.clone())?;
-
-        // Avro and Protobuf replace a null only when they write it.
-        let reads_json = matches!(connector.plugin, Plugin::Sink(_))
-            && [".JsonConverter", ".JsonSchemaConverter"].iter().any(|it| class.ends_with(it));
-        let exact_value = (reads_json && substitutions.converter_replaces_nulls()).then(|| {
-            converters::create_with(worker, connector.properties(), Part::Value, &KEEPING_NULLS)
-        });
-
+        let is_sink = matches!(connector.plugin, Plugin::Sink(_));
+        let is_tolerant = connector.common.tolerance == ErrorTolerance::All;
         Ok(Self {
-            substitutions: Some(substitutions),
-            partial_keys: PartialKeys::new(connector.properties(), context),
-            exact_value: exact_value.transpose()?,
-            ..pipeline
+            losses: Some(LossReporter::new(context.clone(), is_sink)),
+            event_topics: is_tolerant.then(HashSet::new),
+            ..Self::new(worker, connector)?
         })
+    }
+
+    /// Whether a skipped record is a change event. Its converter may have failed, so its topic's other
+    /// records count too.
+    pub(crate) fn is_change_event(&self, skipped: &ConsumedRecord<'_>) -> bool {
+        skipped.headers().any(|(name, _)| is_event_header(name))
+            || self.event_topics.as_ref().is_some_and(|topics| topics.contains(skipped.topic))
     }
 
     /// Transforms and serializes a source record, and appends it to `out` unless a transform drops
@@ -150,8 +148,8 @@ impl Pipeline {
             }
         }
 
-        if let Some(substitutions) = &mut self.substitutions {
-            substitutions.check_serialized(&record);
+        if let Some(losses) = &mut self.losses {
+            losses.check_write(&self.value, &record);
         }
 
         let topic = record.topic;
@@ -202,32 +200,15 @@ impl Pipeline {
         (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
         record.timestamp_ms = Some(consumed.timestamp()).filter(|timestamp| *timestamp >= 0);
 
-        self.count_replaced_nulls(&record, consumed).await?;
+        if let Some(losses) = &mut self.losses {
+            losses.check_read(&self.value, &record);
+        }
+        if let Some(topics) = &mut self.event_topics
+            && envelope(&record).is_some()
+        {
+            topics.insert(Arc::clone(topic));
+        }
         self.transform(record)
-    }
-
-    /// Reads a record's value again if its converter may have replaced a null, to find out.
-    async fn count_replaced_nulls(
-        &mut self,
-        record: &Record,
-        consumed: &ConsumedRecord<'_>,
-    ) -> StageResult<()> {
-        let (Some(converter), Some(substitutions), Some(json)) =
-            (&mut self.exact_value, &mut self.substitutions, consumed.value())
-        else {
-            return Ok(());
-        };
-        if !may_have_replaced_null(&record.value.value, json) {
-            return Ok(());
-        }
-
-        match deserialize(converter, consumed, Some(json)).await {
-            Ok(exact) => substitutions.check_deserialized(record, &exact.value, json),
-            // Only the default makes the record valid, because a required field is null.
-            Err(failure) if failure.is_fault_of_record() => {}
-            Err(failure) => return Err(failure),
-        }
-        Ok(())
     }
 
     /// Deserializes the key and value of a record that a source connector has produced.
@@ -261,31 +242,13 @@ impl Pipeline {
     }
 
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {
-        let exact = self.substitutions.as_mut().and_then(|it| it.exactly_transformed(&record));
-        let truncate = self.substitutions.as_ref().and_then(|it| it.gap_if_dropped(&record));
-        let key_columns = self.partial_keys.as_ref().and_then(|_| primary_key_columns(&record));
-        let transformed = self.transforms.apply(record).map_err(|(class, error)| StageError {
-            stage: "TRANSFORMATION",
-            class,
-            error,
-        })?;
-
-        if let (Some(substitutions), Some(record), Some(exact)) =
-            (&mut self.substitutions, &transformed, &exact)
-        {
-            substitutions.check_transformed(record, exact);
-        }
-        if let (Some(substitutions), None, Some(gap)) =
-            (&self.substitutions, &transformed, truncate)
-        {
-            substitutions.report(gap);
-        }
-        if let (Some(partial_keys), Some(record), Some(columns)) =
-            (&mut self.partial_keys, &transformed, key_columns)
-        {
-            partial_keys.check(columns, record);
-        }
-        Ok(transformed)
+        let transformed = match &mut self.losses {
+            Some(losses) if !self.transforms.is_empty() => {
+                losses.transform(&mut self.transforms, record)
+            }
+            _ => self.transforms.apply(record),
+        };
+        transformed.map_err(|(class, error)| StageError { stage: "TRANSFORMATION", class, error })
     }
 }
 

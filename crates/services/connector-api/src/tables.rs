@@ -9,6 +9,7 @@ use tokio::sync::mpsc::Sender;
 
 use crate::Fields;
 use crate::context::Context;
+pub use crate::gaps::kinds::{ALTERED, KEYS_MOVED, LOST_LOG, RENAMED, UNREAD_ROWS};
 use crate::sink::SinkRecord;
 
 /// The gauge in which a source counts the values that it has changed or replaced with null,
@@ -17,26 +18,8 @@ pub const UNREPRESENTABLE_VALUES: &str = "unrepresentable_values";
 
 const UNAVAILABLE: &str = "headwater.UnavailableValue";
 
-/// The [kind](crate::gaps::Gap::kind) of a table's gap after which its keys can be in other
-/// partitions. The worker verifies it only when the sinks have passed the earlier records.
-pub const KEYS_MOVED: &str = "keys-moved";
-
-/// The [kind](crate::gaps::Gap::kind) of the gap of a renamed table's former topic. The worker ends
-/// it when no consumer reads only that topic, and the table equals its [new one](NEW_TOPIC).
-pub const RENAMED: &str = "renamed";
-
 /// The field of a [`RENAMED`] gap's [details](crate::gaps::Gap::details) that names the new topic.
 pub const NEW_TOPIC: &str = "new_topic";
-
-/// The [kind](crate::gaps::Gap::kind) of the gap of a table whose rows have other values after DDL.
-pub const ALTERED: &str = "altered";
-
-/// The [kind](crate::gaps::Gap::kind) of the gap of a table that had rows before it was captured.
-pub const UNREAD_ROWS: &str = "unread-rows";
-
-/// The [kind](crate::gaps::Gap::kind) of the gap of a connector that has skipped a part of its
-/// database's log.
-pub const LOST_LOG: &str = "lost-log";
 
 /// Lists and scans the database tables of a source connector that writes Debezium change events,
 /// for verification. The connector's task must implement

@@ -1,8 +1,11 @@
 //! Registers and fetches schemas, and frames records with their ids.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Weak};
 
+use headwater_connect_data::json::NullWatch;
+use headwater_connect_data::loss::Loss;
 use headwater_connect_data::{
     ConnectError, ErrorKind, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
 };
@@ -11,6 +14,7 @@ use headwater_serdes::{
     SchemaType, Version, topic_subject,
 };
 
+use crate::losses::{LossRules, replaced_null};
 use crate::settings::{Options, Selection};
 use crate::{avro, json_schema, protobuf};
 
@@ -33,6 +37,8 @@ pub struct RegistryConverter {
     readers: HashMap<usize, Readers>,
     /// The readers for [`Self::read_back`], whose schemas need not be registered.
     own_readers: SchemaCache<Reader>,
+    loss_rules: LossRules,
+    read_loss: Option<Loss>,
 }
 
 struct Readers {
@@ -83,7 +89,19 @@ impl RegistryConverter {
             targets_by_text: HashMap::new(),
             readers: HashMap::new(),
             own_readers: SchemaCache::default(),
+            loss_rules: LossRules::new(format == SchemaType::Protobuf, properties),
+            read_loss: None,
         })
+    }
+
+    /// Adds what [`Self::serialize`] would lose of `data`.
+    pub fn report_write_losses(&self, data: &SchemaAndValue, losses: &mut Vec<Loss>) {
+        self.loss_rules.report_write(&data.value, losses);
+    }
+
+    /// What the last call of [`Self::deserialize`] has lost.
+    pub fn read_loss(&self) -> Option<Loss> {
+        self.read_loss.clone()
     }
 
     /// Serializes `data` and appends it to `out`, preceded by its schema id. After an error, `out`
@@ -136,14 +154,14 @@ impl RegistryConverter {
         let schema = data.schema.as_ref();
         if let Some(reader) = schema.and_then(|schema| self.own_readers.get(schema)) {
             self.write(data, &mut bytes)?;
-            return reader.read(&bytes);
+            return reader.read(&bytes, None);
         }
 
         let text = SchemaText::new(self.format, self.schema_text(schema, &self.options)?);
         let own = self.client.resolve(text).await.map_err(failure)?;
         let reader = self.reader(&own, own.codec().map_err(failure)?)?;
         self.write(data, &mut bytes)?;
-        let read = reader.read(&bytes);
+        let read = reader.read(&bytes, None);
         if let Some(schema) = schema {
             self.own_readers.insert(schema, reader);
         }
@@ -287,6 +305,7 @@ impl RegistryConverter {
         bytes: Option<&[u8]>,
         id_header: Option<&[u8]>,
     ) -> Result<SchemaAndValue> {
+        self.read_loss = None;
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         let frame = Frame::read(id_header, bytes).map_err(bad_record)?;
 
@@ -314,13 +333,15 @@ impl RegistryConverter {
             .get(&address)
             .and_then(|readers| readers.by_name.iter().find(|(known, _)| known.as_deref() == name));
         if let Some((_, reader)) = cached {
-            return reader.read(record);
+            return reader
+                .read(record, self.loss_rules.replaces_nulls.then_some(&mut self.read_loss));
         }
 
         let reader = self
             .reader(&registered, &codec)
             .map_err(|error| error.context(format_args!("Schema {}", frame.id)))?;
-        let data = reader.read(record);
+        let data =
+            reader.read(record, self.loss_rules.replaces_nulls.then_some(&mut self.read_loss));
 
         if self.readers.len() >= MAX_CACHED {
             self.readers.clear();
@@ -349,11 +370,19 @@ impl RegistryConverter {
 }
 
 impl Reader {
-    fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
+    /// Avro and Protobuf replace a null only when they write it, so only JSON can set `loss`.
+    fn read(&self, record: &[u8], loss: Option<&mut Option<Loss>>) -> Result<SchemaAndValue> {
         match self {
             Self::Avro(reader) => reader.read(record),
             Self::Protobuf(reader) => reader.read(record),
-            Self::Json(reader) => reader.read(record),
+            Self::Json(reader) => {
+                let field = OnceCell::new();
+                let data = reader.read(record, NullWatch(loss.is_some().then_some(&field)));
+                if let Some(loss) = loss {
+                    *loss = field.into_inner().map(replaced_null);
+                }
+                data
+            }
         }
     }
 }

@@ -20,6 +20,7 @@ mod avro;
 mod converter;
 mod document;
 mod json_schema;
+mod losses;
 mod names;
 mod protobuf;
 mod settings;

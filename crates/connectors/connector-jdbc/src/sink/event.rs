@@ -1,6 +1,8 @@
 //! Determines the database operation for a sink record: a plain record, a tombstone or a Debezium
 //! change event.
 
+pub(super) use headwater_connect_data::change_event::is_change_event;
+use headwater_connect_data::change_event::is_envelope;
 use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Struct, Value};
 use headwater_database::TableName;
 
@@ -40,8 +42,11 @@ impl<'a> Event<'a> {
             return Err(ConnectError::data("CloudEvents are not supported."));
         }
 
-        let operation =
-            if name.ends_with("Envelope") { value.get("op").and_then(Value::as_str) } else { None };
+        let operation = if is_envelope(value.schema()) {
+            value.get("op").and_then(Value::as_str)
+        } else {
+            None
+        };
         match (operation, operation.and_then(|_| value.get("after"))) {
             (None, _) => Ok(Some(Self::Write(value))),
             (Some("d"), _) => Ok(Some(Self::Delete)),
@@ -56,14 +61,6 @@ impl<'a> Event<'a> {
     pub(super) fn row(self) -> Option<&'a Struct> {
         if let Self::Write(row) = self { Some(row) } else { None }
     }
-}
-
-/// Whether the record is a change event, whole or after `ExtractNewRecordState`. Its schema then
-/// mirrors a table of another database, whose constraints its row has satisfied.
-pub(super) fn is_change_event(record: &Record) -> bool {
-    let name = record.value.value.as_struct().and_then(|value| value.schema().name());
-    name.is_some_and(|name| name.ends_with("Envelope"))
-        || record.headers.iter().any(|header| header.key.starts_with("__debezium."))
 }
 
 /// The prefix of a variable in the table name format that refers to a field of the Debezium event's

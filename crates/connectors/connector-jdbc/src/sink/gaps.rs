@@ -1,6 +1,6 @@
 //! The gaps that the sink reports.
 
-use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
 use headwater_connector_api::{Context, Partition, SinkRecord};
 use headwater_database::TableName;
 
@@ -17,7 +17,7 @@ pub(super) fn unordered_truncate(source: &SinkRecord, table: &TableName, context
     );
     gap(
         GapSubject::Table(table.to_string()),
-        "unordered-truncate",
+        kinds::UNORDERED_TRUNCATE,
         cause,
         &source.partition,
         source.offset,
@@ -34,7 +34,7 @@ pub(super) fn unresolved_tombstone(source: &SinkRecord, context: &Context) -> Ga
     let remedy = format!("Name the tables after their topics. {}", verification(context));
     gap(
         GapSubject::Topic(topic.to_string()),
-        "unresolved-tombstone",
+        kinds::UNRESOLVED_TOMBSTONE,
         cause,
         &source.partition,
         source.offset,
@@ -50,7 +50,7 @@ pub(super) fn partial_row(change: &Change) -> Gap {
     );
     gap(
         GapSubject::Table(table.to_string()),
-        "unavailable-value",
+        kinds::UNAVAILABLE_VALUE,
         cause,
         &change.partition,
         change.offset,
@@ -65,7 +65,7 @@ pub(super) fn outdated_default(source: &SinkRecord, table: &TableName, column: &
     );
     gap(
         GapSubject::Table(table.to_string()),
-        "changed-default",
+        kinds::CHANGED_DEFAULT,
         cause,
         &source.partition,
         source.offset,
@@ -77,7 +77,7 @@ pub(super) fn dropped_table(source: &SinkRecord, table: &TableName) -> Gap {
     let cause = format!("The table {table} was dropped or renamed, so it lacks the earlier rows.");
     gap(
         GapSubject::Table(table.to_string()),
-        "table-dropped",
+        kinds::TABLE_DROPPED,
         cause,
         &source.partition,
         source.offset,
@@ -91,7 +91,7 @@ pub(super) fn partial_key(table: &TableName, setting: &str) -> Gap {
         "{setting} omits a field of the records' key, so different keys can replace each other's \
          rows in {table}."
     );
-    Gap::new(GapSubject::Table(table.to_string()), "partial-key", cause).with_remedy(
+    Gap::new(GapSubject::Table(table.to_string()), kinds::PARTIAL_KEY, cause).with_remedy(
         "If the shorter key is unique, acknowledge this gap. Otherwise write a new table with the \
          whole key.",
     )
@@ -103,7 +103,7 @@ pub(super) fn rounded_values(table: &TableName, column: &str) -> Gap {
         "The column {column:?} of {table} is less precise than its values, so the database rounds \
          them. The gauge rounded_values counts them."
     );
-    Gap::new(GapSubject::Resource(format!("{table}.{column}")), "rounded-values", cause)
+    Gap::new(GapSubject::Resource(format!("{table}.{column}")), kinds::ROUNDED_VALUES, cause)
         .with_remedy(
             "Widen the column. To write the rows again, stop the connector and reset its offsets.",
         )
@@ -116,7 +116,7 @@ pub(super) fn coerced_values(table: &TableName, column: &str, sql_type: &str) ->
         "The column {column:?} of {table} has another type than its source, so the database stores \
          other values. The gauge coerced_values counts them."
     );
-    Gap::new(GapSubject::Resource(format!("{table}.{column}")), "coerced-values", cause)
+    Gap::new(GapSubject::Resource(format!("{table}.{column}")), kinds::COERCED_VALUES, cause)
         .with_remedy(format!(
             "Change the column's type to {sql_type}, and take an incremental snapshot of the source \
              table."

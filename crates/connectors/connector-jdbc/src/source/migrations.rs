@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use headwater_change_events::fingerprints::representation;
 use headwater_change_events::gaps::{ColumnChange, altered};
 use headwater_connect_data::{Result, Schema};
-use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
 use headwater_connector_api::{Context, Fields, SourceOffsets};
 use headwater_database::{Connection, TableName};
 
@@ -107,7 +107,7 @@ impl Migrations {
                 "New rows of {subject} have ids that the connector has passed, as after TRUNCATE, \
                  so they are not read."
             );
-            let gap = Gap::new(gap_subject(subject), "reused-ids", cause);
+            let gap = Gap::new(gap_subject(subject), kinds::REUSED_IDS, cause);
             context.report_gap(gap.at(last.to_offset()).with_remedy(READ_AGAIN));
         }
         Ok(())
@@ -127,7 +127,7 @@ pub(super) fn removed(subject: &Subject, last: Position) -> Gap {
         "Polls of {subject} have ended, because it was dropped or renamed. Its topic keeps its \
          rows, and gets no more."
     );
-    Gap::new(gap_subject(subject), "removed", cause)
+    Gap::new(gap_subject(subject), kinds::REMOVED, cause)
         .at(last.to_offset())
         .with_remedy("If it was renamed, make sure that the connector polls the new name.")
 }

@@ -10,7 +10,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
 use headwater_client::{ConsumedRecord, TopicPartition};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use tokio::time::Instant;
 
 use crate::flow::Flow;
@@ -101,7 +101,7 @@ fn report(topic: &str, flow: &Flow) {
         "Copied records of {topic} return to it again and again. If another mirror copies them \
          back, both clusters get duplicates without end."
     );
-    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), "mirror-loop", cause).with_remedy(
+    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), kinds::MIRROR_LOOP, cause).with_remedy(
         "Exclude the topic from one of the mirrors, or give the copies a prefix, as \
          DefaultReplicationPolicy does.",
     );

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use headwater_change_events::fingerprints::representation;
 use headwater_connect_data::Schema;
 use headwater_connector_api::SinkRecord;
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 
 /// The schemas of the keys that a task has seen in each topic.
 #[derive(Default)]
@@ -34,7 +34,8 @@ impl KeyForms {
              delete removes only one of them.",
             record.topic
         );
-        let gap = Gap::new(GapSubject::Topic(record.topic.to_string()), "changed-key", cause);
+        let gap = Gap::new(GapSubject::Topic(record.topic.to_string()), kinds::CHANGED_KEY, cause)
+            .with_fingerprint(&format!("{old};{new}"));
         Some(
             gap.at(format_args!("offset {offset} of {}-{}", partition.topic, partition.index))
                 .with_remedy(

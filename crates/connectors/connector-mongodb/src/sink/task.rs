@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use std::ops::ControlFlow;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
 use mongodb::Client;
 use mongodb::bson::{
@@ -277,7 +277,7 @@ impl Writer {
             );
             let SinkRecord { partition, offset, .. } = record;
             let gap =
-                Gap::new(GapSubject::Table(namespace.to_string()), "unavailable-value", cause)
+                Gap::new(GapSubject::Table(namespace.to_string()), kinds::UNAVAILABLE_VALUE, cause)
                     .at(format_args!("offset {offset} of {}-{}", partition.topic, partition.index))
                     .with_remedy("Take an incremental snapshot of the source table.");
             self.context.report_gap(gap);

@@ -1,6 +1,6 @@
 //! The gaps of changes that give no record for each document.
 
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use mongodb::bson::RawDocument;
 
 use crate::connection::Namespace;
@@ -26,7 +26,7 @@ pub fn of_collections(event: &RawDocument) -> Vec<(Namespace, Gap)> {
     let gap = |(field, effect)| {
         let name = namespace(event, field)?;
         let cause = format!("The collection {name} {effect}.");
-        let gap = Gap::new(GapSubject::Table(name.to_string()), "missed-changes", cause);
+        let gap = Gap::new(GapSubject::Table(name.to_string()), kinds::MISSED_CHANGES, cause);
         Some((name, gap.at(position(event)).with_remedy(COPY_AGAIN)))
     };
     effects.into_iter().filter_map(gap).collect()
@@ -36,7 +36,7 @@ pub fn of_collections(event: &RawDocument) -> Vec<(Namespace, Gap)> {
 pub fn skipped_document(event: &RawDocument, reason: &str) -> Gap {
     let name = namespace(event, "ns").map(|it| it.to_string()).unwrap_or_default();
     let cause = format!("A document of {name} was skipped, because {reason}.");
-    Gap::new(GapSubject::Table(name), "skipped-document", cause)
+    Gap::new(GapSubject::Table(name), kinds::SKIPPED_DOCUMENT, cause)
         .at(position(event))
         .with_remedy("Correct the document or the setting, and write the document again.")
 }

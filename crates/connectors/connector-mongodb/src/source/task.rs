@@ -4,7 +4,7 @@
 use std::time::Instant;
 
 use headwater_connect_data::{Record, Result};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, SourceBatch, SourceOffsets, SourceTask, async_trait};
 
 use super::cursor::POLL_TIME;
@@ -140,7 +140,7 @@ fn missed_deletes(cause: &str, position: &Position) -> Gap {
     let cause = format!(
         "{cause} A new snapshot follows, and documents that were deleted meanwhile have no events."
     );
-    Gap::new(GapSubject::Connector, "missed-deletes", cause)
+    Gap::new(GapSubject::Connector, kinds::MISSED_DELETES, cause)
         .at(place)
         .with_remedy("Delete the documents that no longer exist from each destination.")
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use headwater_change_events::{Batch, Change, Operation, gaps, transaction_block};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
+use headwater_connector_api::gaps::kinds;
 use mysql_async::binlog::events::Event;
 
 use super::incremental::Incremental;
@@ -236,7 +237,8 @@ impl Changes {
             Statement::ChangeRows if may_change_captured_table(&sql, query, schemas, &session) => {
                 let cause = "A session whose binlog_format is not ROW has changed rows. Those \
                              changes have no events.";
-                self.reporter().report(gaps::of_all_tables("logged-statement", cause.to_owned()));
+                self.reporter()
+                    .report(gaps::of_all_tables(kinds::LOGGED_STATEMENT, cause.to_owned()));
             }
             _ => {}
         }

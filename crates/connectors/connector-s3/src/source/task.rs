@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Value};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{
     Context, Fields, Partition, SourceBatch, SourceOffsets, SourceTask, async_trait,
 };
@@ -224,7 +224,7 @@ impl Task {
                 self.context.add_to_gauge("skipped_commits", 1);
                 let subject = GapSubject::Topic(partition.topic.to_string());
                 let gap =
-                    Gap::new(subject, "records-skipped", format!("Skipped records: {error}."))
+                    Gap::new(subject, kinds::RECORDS_SKIPPED, format!("Skipped records: {error}."))
                         .at(format_args!("offset {offset} of partition {}", partition.index))
                         .with_remedy("Restore the object, and set the connector's offsets back.");
                 self.context.report_gap(gap);

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use super::json::JsonConfig;
+use crate::change_event::is_envelope;
 use crate::json::{self, Members, Options};
 use crate::{
     ConfigDef, ConnectError, Converter, Properties, Result, Schema, SchemaAndValue, SchemaBuilder,
@@ -84,7 +85,7 @@ impl Converter for CloudEventsConverter {
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written> {
         let name = data.schema.as_ref().and_then(Schema::name).unwrap_or_default();
         let envelope = match &data.value {
-            Value::Struct(envelope) if name.ends_with(".Envelope") => envelope,
+            Value::Struct(envelope) if is_envelope(envelope.schema()) => envelope,
             value if value.is_null() || name.starts_with("io.debezium.connector.") => {
                 return Ok(Written::Null);
             }

@@ -1,11 +1,14 @@
 //! `JsonConverter`, with and without the envelope of `schema` and `payload`.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use crate::json::{self, DecimalFormat, Members, Options};
+use crate::json::{self, DecimalFormat, Members, NullWatch, Options};
+use crate::loss::{KEEPING_NULLS, Loss};
 use crate::{
-    ConfigDef, ConnectError, Converter, ErrorKind, Properties, Result, Schema, SchemaAndValue,
-    SchemaCache, Written, settings,
+    ConfigDef, ConnectError, Converter, ErrorKind, Named, Properties, Result, Schema,
+    SchemaAndValue, SchemaCache, Written, settings,
 };
 
 /// The size limit of the cache of parsed schemas, in bytes. The cache is cleared when it is full.
@@ -23,7 +26,7 @@ settings! {
         /// How decimals are written. Both formats are read.
         decimal_format: DecimalFormat = string("decimal.format").default("BASE64").low();
         /// Whether a null becomes the default value of its field.
-        replaces_null: bool = boolean("replace.null.with.default").default(true).low();
+        replaces_null: Named<bool> = boolean("replace.null.with.default").default(true).low();
     }
 }
 
@@ -39,7 +42,7 @@ pub(super) fn create(properties: &Properties) -> Result<Box<dyn Converter>> {
 impl JsonConfig {
     pub(super) fn converter(&self) -> Result<Box<dyn Converter>> {
         let options = Options {
-            replace_null_with_default: self.replaces_null,
+            replace_null_with_default: *self.replaces_null,
             numeric_decimals: self.decimal_format == DecimalFormat::Numeric,
         };
         let fixed_schema =
@@ -58,6 +61,8 @@ impl JsonConfig {
             parsed: BTreeMap::new(),
             parsed_bytes: 0,
             last: None,
+            loses_nulls: !self.replaces_null.is_set,
+            replaced_null: OnceCell::new(),
         }))
     }
 }
@@ -75,11 +80,17 @@ struct JsonConverter {
     /// The schema makes up most of a record, and comparing its text is far cheaper than parsing it
     /// again.
     last: Option<(String, Option<Schema>)>,
+    /// Whether nulls are replaced by default, and not by the user's choice.
+    loses_nulls: bool,
+    /// A field of the last record that was read as its default.
+    replaced_null: OnceCell<Arc<str>>,
 }
 
 impl JsonConverter {
     fn read(&self, text: &str, schema: Option<Schema>) -> Result<SchemaAndValue> {
-        Ok(SchemaAndValue { value: json::read(text, schema.as_ref(), self.options)?, schema })
+        let watch = NullWatch(self.loses_nulls.then_some(&self.replaced_null));
+        let value = json::read_watching(text, schema.as_ref(), self.options, watch)?;
+        Ok(SchemaAndValue { value, schema })
     }
 
     fn read_with_last_schema(&self, bytes: &[u8]) -> Option<SchemaAndValue> {
@@ -143,7 +154,19 @@ impl Converter for JsonConverter {
         Ok(Written::Bytes)
     }
 
+    fn report_write_losses(&self, data: &SchemaAndValue, losses: &mut Vec<Loss>) {
+        if self.loses_nulls {
+            losses.extend(Loss::of_replacing_nulls(&data.value, KEEPING_NULLS));
+        }
+    }
+
+    fn read_loss(&self) -> Option<Loss> {
+        let field = Arc::clone(self.replaced_null.get()?);
+        Some(Loss::ReplacedNull { field, setting: KEEPING_NULLS.into() })
+    }
+
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue> {
+        self.replaced_null.take();
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         if let Some(data) = self.read_with_last_schema(bytes) {
             return Ok(data);

@@ -1,10 +1,12 @@
 //! Values and schemas in the JSON of Kafka's `JsonConverter`.
 
+mod null_watch;
 mod read;
 mod schema;
 mod write;
 
-pub use read::{Members, read};
+pub use null_watch::NullWatch;
+pub use read::{Members, read, read_watching};
 pub use schema::{read_schema, write_schema};
 pub use write::{write, write_string};
 

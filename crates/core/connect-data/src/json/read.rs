@@ -10,17 +10,29 @@ use serde::de::{
 };
 use serde_json::value::RawValue;
 
-use super::Options;
+use super::{NullWatch, Options};
 use crate::java::{parse_decimal, parse_float};
 use crate::value::DAY_MS;
-use crate::{ConnectError, Logical, Result, Schema, SchemaType, Struct, Value, decimal_from_bytes};
+use crate::{
+    ConnectError, Field, Logical, Result, Schema, SchemaType, Struct, Value, decimal_from_bytes,
+};
 
 /// Parses JSON into a Connect value. Without a schema, an object becomes a map, an integer an
 /// `Int64`, and any other number a `Float64`. With a schema, unknown members are ignored, and a
 /// value of the wrong type is an error.
 pub fn read(text: &str, schema: Option<&Schema>, options: Options) -> Result<Value> {
+    read_watching(text, schema, options, NullWatch::default())
+}
+
+/// Like [`read`], and notes the nulls for `watch`.
+pub fn read_watching(
+    text: &str,
+    schema: Option<&Schema>,
+    options: Options,
+    watch: NullWatch<'_>,
+) -> Result<Value> {
     let mut parser = serde_json::Deserializer::from_str(text);
-    let value = Reader { schema, options }.deserialize(&mut parser);
+    let value = Reader { schema, options, watch }.deserialize(&mut parser);
     value.and_then(|value| parser.end().map(|()| value)).map_err(invalid)
 }
 
@@ -81,6 +93,7 @@ impl<'de> Visitor<'de> for Members<'de> {
 struct Reader<'a> {
     schema: Option<&'a Schema>,
     options: Options,
+    watch: NullWatch<'a>,
 }
 
 impl<'a> Reader<'a> {
@@ -148,8 +161,13 @@ impl<'a> Reader<'a> {
                 members.next_value::<IgnoredAny>()?;
                 continue;
             };
-            value.values_mut()[index] =
-                members.next_value_seed(self.with(Some(&schema.fields()[index].schema)))?;
+            let field = &schema.fields()[index];
+            let watch = self.watch.within(schema, field);
+            let reader = Self { schema: Some(&field.schema), watch, ..self };
+            value.values_mut()[index] = match watch.covers(field) {
+                true => members.next_value_seed(WatchedField(reader, field))?,
+                false => members.next_value_seed(reader)?,
+            };
             expected = index + 1;
         }
         for (field, value) in
@@ -271,6 +289,34 @@ impl<'de> Visitor<'de> for Reader<'_> {
             }
             _ => Err(self.unexpected("an object")),
         }
+    }
+}
+
+/// Reads the member of a field that has a default, and notes a null.
+struct WatchedField<'a>(Reader<'a>, &'a Field);
+
+impl<'de> DeserializeSeed<'de> for WatchedField<'_> {
+    type Value = Value;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
+        deserializer.deserialize_option(self)
+    }
+}
+
+impl<'de> Visitor<'de> for WatchedField<'_> {
+    type Value = Value;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.expecting(formatter)
+    }
+
+    fn visit_none<E: de::Error>(self) -> Result<Value, E> {
+        self.0.watch.note_null(self.1);
+        self.0.null(&self.1.name)
+    }
+
+    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
+        self.0.deserialize(deserializer)
     }
 }
 

@@ -1,5 +1,8 @@
 //! The transforms of one connector, with their predicates.
 
+use std::sync::Arc;
+
+use crate::loss::{KEEPING_NULLS, Loss, REPLACES_NULL, UnwrappedDelete};
 use crate::{
     Config, ConfigDef, ConfigProblem, ConnectError, Named, Plugin, Predicate, Properties, Record,
     Result, Transform, parsed_by, predicates, settings,
@@ -17,6 +20,8 @@ struct Stage {
     transform: Box<dyn Transform>,
     predicate: Option<Box<dyn Predicate>>,
     negate: bool,
+    /// The full setting with which the transform keeps nulls; `None` if the user has chosen.
+    keeping_nulls: Option<Arc<str>>,
 }
 
 settings! {
@@ -106,13 +111,45 @@ impl TransformChain {
     /// An error includes the class name of the transform that failed.
     pub fn apply(
         &mut self,
+        record: Record,
+    ) -> Result<Option<Record>, (&'static str, ConnectError)> {
+        self.run(record, None)
+    }
+
+    /// Like [`Self::apply`], and adds what the transforms lose of the record to `losses`.
+    pub fn apply_reporting(
+        &mut self,
+        record: Record,
+        losses: &mut Vec<Loss>,
+    ) -> Result<Option<Record>, (&'static str, ConnectError)> {
+        let transformed = self.run(record, Some(losses))?;
+        if transformed.is_none() {
+            losses.retain(|it| matches!(it, Loss::Truncate { .. }));
+        }
+        Ok(transformed)
+    }
+
+    /// Removes the transforms that reduce change events to their rows, and returns what each of them
+    /// makes of a delete event.
+    pub fn remove_unwrapping(&mut self) -> Vec<UnwrappedDelete> {
+        let deletes = self.stages.iter().filter_map(|it| it.transform.unwrapped_delete()).collect();
+        self.stages.retain(|it| it.transform.unwrapped_delete().is_none());
+        deletes
+    }
+
+    fn run(
+        &mut self,
         mut record: Record,
+        mut losses: Option<&mut Vec<Loss>>,
     ) -> Result<Option<Record>, (&'static str, ConnectError)> {
         for stage in &mut self.stages {
             if let Some(predicate) = &stage.predicate
                 && predicate.test(&record).map_err(|error| (stage.class, error))? == stage.negate
             {
                 continue;
+            }
+            if let Some(losses) = &mut losses {
+                stage.report_losses(&record, losses);
             }
             match stage.transform.apply(record).map_err(|error| (stage.class, error))? {
                 Some(transformed) => record = transformed,
@@ -149,7 +186,22 @@ impl Stage {
             None => None,
         };
         let transform = plugin.create(&config.with_prefix(&prefix))?;
-        Ok(Self { class: plugin.class, transform, predicate, negate: *negate })
+        let has_chosen = config.originals().contains_key(&format!("{prefix}{REPLACES_NULL}"));
+        let keeping_nulls = (!has_chosen).then(|| format!("{prefix}{KEEPING_NULLS}").into());
+        Ok(Self { class: plugin.class, transform, predicate, negate: *negate, keeping_nulls })
+    }
+
+    /// A transform knows neither its alias nor whether its setting was given.
+    fn report_losses(&self, record: &Record, losses: &mut Vec<Loss>) {
+        self.transform.report_losses(record, losses);
+        losses.retain_mut(|loss| match loss {
+            Loss::ReplacedNull { setting, .. } if **setting == *KEEPING_NULLS => {
+                let Some(full) = &self.keeping_nulls else { return false };
+                *setting = Arc::clone(full);
+                true
+            }
+            _ => true,
+        });
     }
 }
 

@@ -1,5 +1,7 @@
 //! `ExtractField`: replaces the key or value by one of its fields.
 
+use std::sync::Arc;
+
 use super::fields::{Defaults, require_map, require_struct, unknown_field};
 use super::{Configurable, PartTransform};
 use crate::{
@@ -71,6 +73,14 @@ fn parse_path(text: &str) -> Result<Vec<String>> {
 }
 
 impl PartTransform for ExtractField {
+    fn defaults(&self) -> Defaults {
+        self.defaults
+    }
+
+    fn removes(&self, field: &Arc<str>) -> bool {
+        *self.path[0] != **field
+    }
+
     fn apply(&mut self, data: SchemaAndValue, _: &mut Record) -> Result<SchemaAndValue> {
         let SchemaAndValue { mut schema, mut value } = data;
         for (depth, name) in self.path.iter().enumerate() {

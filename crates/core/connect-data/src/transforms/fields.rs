@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use crate::change_event::is_data;
+use crate::loss::{KEEPING_NULLS, Loss, REPLACES_NULL, is_replaceable_null};
 use crate::{
     ConfigProblem, ConnectError, FromSetting, RawValue, Result, Schema, SchemaBuilder, Setting,
     Struct, Value, choices,
@@ -27,7 +29,7 @@ impl FromSetting for Defaults {
 
 impl Defaults {
     pub fn setting() -> Setting {
-        Setting::boolean("replace.null.with.default")
+        Setting::boolean(REPLACES_NULL)
             .default(true)
             .doc("Whether a null becomes the default value of its field.")
     }
@@ -37,6 +39,20 @@ impl Defaults {
             schema.default_value().cloned().unwrap_or_default()
         } else {
             value
+        }
+    }
+
+    /// Adds a loss for each null that [`Self::values`] replaces.
+    pub fn report(self, value: &Struct, losses: &mut Vec<Loss>) {
+        for (field, _) in
+            value.iter().filter(|(field, it)| self.0 && is_replaceable_null(field, it))
+        {
+            if is_data(value.schema(), &field.name) {
+                losses.push(Loss::ReplacedNull {
+                    field: Arc::clone(&field.name),
+                    setting: KEEPING_NULLS.into(),
+                });
+            }
         }
     }
 
@@ -58,6 +74,11 @@ impl Defaults {
         let value = self.apply(value.values()[index].clone(), &schema);
         Ok((schema, value))
     }
+}
+
+/// Removes the losses of the fields that are not in a transform's output.
+pub(super) fn withdraw_losses(losses: &mut Vec<Loss>, is_removed: impl Fn(&Arc<str>) -> bool) {
+    losses.retain(|it| !matches!(it, Loss::ReplacedNull { field, .. } if is_removed(field)));
 }
 
 pub(super) fn unknown_field(name: &str) -> ConnectError {

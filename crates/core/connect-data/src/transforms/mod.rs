@@ -19,7 +19,12 @@ mod value_to_key;
 pub use chain::TransformChain;
 pub use debezium::Adjustment;
 
+use std::sync::Arc;
+
+use crate::change_event::primary_key;
+use crate::loss::Loss;
 use crate::{ConfigDef, Plugin, Properties, Record, Result, SchemaAndValue, Transform};
+use fields::{Defaults, withdraw_losses};
 
 /// A transform's settings and constructor.
 trait Configurable: Sized + Send + 'static {
@@ -33,19 +38,46 @@ trait Configurable: Sized + Send + 'static {
 trait PartTransform: Configurable {
     /// Transforms `data`, the key or value that has been taken out of `record`.
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue>;
+
+    /// Whether the transform's settings replace the nulls of a struct's fields.
+    fn defaults(&self) -> Defaults {
+        Defaults(false)
+    }
+
+    /// Whether the output lacks this field of a struct.
+    fn removes(&self, _field: &Arc<str>) -> bool {
+        false
+    }
 }
 
 struct OnPart<T> {
     transform: T,
-    part: fn(&mut Record) -> &mut SchemaAndValue,
+    is_key: bool,
+}
+
+impl<T> OnPart<T> {
+    fn part<'a>(&self, record: &'a mut Record) -> &'a mut SchemaAndValue {
+        if self.is_key { &mut record.key } else { &mut record.value }
+    }
 }
 
 impl<T: PartTransform> Transform for OnPart<T> {
     fn apply(&mut self, mut record: Record) -> Result<Option<Record>> {
-        let data = std::mem::take((self.part)(&mut record));
+        let data = std::mem::take(self.part(&mut record));
         let data = self.transform.apply(data, &mut record)?;
-        *(self.part)(&mut record) = data;
+        *self.part(&mut record) = data;
         Ok(Some(record))
+    }
+
+    fn report_losses(&self, record: &Record, losses: &mut Vec<Loss>) {
+        if self.is_key {
+            let columns = primary_key(record).map_or(&[][..], |key| key.schema().fields());
+            let is_shortened = columns.iter().any(|it| self.transform.removes(&it.name));
+            losses.extend(is_shortened.then_some(Loss::KeyColumn));
+        } else if let Some(value) = record.value.value.as_struct() {
+            self.transform.defaults().report(value, losses);
+            withdraw_losses(losses, |it| value.get(it).is_some() && self.transform.removes(it));
+        }
     }
 }
 
@@ -61,9 +93,7 @@ const fn on_key<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform> 
     Plugin {
         class,
         config_def: T::config_def,
-        create: |properties| {
-            Ok(Box::new(OnPart { transform: T::new(properties)?, part: |record| &mut record.key }))
-        },
+        create: |properties| Ok(Box::new(OnPart { transform: T::new(properties)?, is_key: true })),
     }
 }
 
@@ -71,12 +101,7 @@ const fn on_value<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform
     Plugin {
         class,
         config_def: T::config_def,
-        create: |properties| {
-            Ok(Box::new(OnPart {
-                transform: T::new(properties)?,
-                part: |record| &mut record.value,
-            }))
-        },
+        create: |properties| Ok(Box::new(OnPart { transform: T::new(properties)?, is_key: false })),
     }
 }
 

@@ -80,6 +80,14 @@ impl Configurable for ReplaceField {
 }
 
 impl PartTransform for ReplaceField {
+    fn defaults(&self) -> Defaults {
+        self.defaults
+    }
+
+    fn removes(&self, field: &Arc<str>) -> bool {
+        self.selection.new_name(field).is_none()
+    }
+
     fn apply(&mut self, data: SchemaAndValue, _: &mut Record) -> Result<SchemaAndValue> {
         if data.value.is_null() {
             return Ok(data);

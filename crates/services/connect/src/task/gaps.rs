@@ -3,7 +3,9 @@
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::Result;
-use headwater_connector_api::gaps::{FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome};
+use headwater_connector_api::gaps::{
+    FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome, kinds,
+};
 use headwater_connector_api::tables::ALTERED;
 use headwater_connector_api::{Plugin, now_us};
 
@@ -54,7 +56,7 @@ impl Attempt<'_> {
 
         let cause = "Change events that were not accepted have been skipped, because of \
                      errors.tolerance=all, so the topics differ from their tables.";
-        let gap = Gap::new(GapSubject::Connector, "skipped-events", cause).with_remedy(format!(
+        let gap = Gap::new(GapSubject::Connector, kinds::SKIPPED_EVENTS, cause).with_remedy(format!(
             "Remove the cause, which errors.log.enable=true logs, and run: headwater connectors \
              verify {} --repair",
             self.connector.name()
@@ -68,24 +70,24 @@ impl Attempt<'_> {
         }
     }
 
-    /// Reports a record that a sink has skipped, if it is a change event. A dead letter does not end
+    /// Reports a change event that a sink has skipped. A dead letter does not end
     /// that gap, because a redrive would apply it after the row's later changes.
     pub(super) fn report_undelivered_change(&self, record: &ConsumedRecord<'_>) {
-        if !record.headers().any(|(name, _)| name.starts_with(b"__debezium.")) {
-            return;
-        }
-
         let cause = format!(
             "Change events of {} that were not accepted have been skipped, because of \
              errors.tolerance=all, so the destination differs from the topic.",
             record.topic
         );
-        let gap = Gap::new(GapSubject::Topic(record.topic.to_owned()), "skipped-events", cause)
-            .at(format_args!("offset {} of {}", record.offset(), record.place()))
-            .with_remedy(
-                "Remove the cause, which errors.log.enable=true logs. To write the rows again, stop \
+        let gap = Gap::new(
+            GapSubject::Topic(record.topic.to_owned()),
+            kinds::SKIPPED_EVENTS,
+            cause,
+        )
+        .at(format_args!("offset {} of {}", record.offset(), record.place()))
+        .with_remedy(
+            "Remove the cause, which errors.log.enable=true logs. To write the rows again, stop \
                  the connector and reset its offsets.",
-            );
+        );
         self.task.status.context.report_gap(gap);
     }
 

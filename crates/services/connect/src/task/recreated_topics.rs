@@ -14,7 +14,8 @@ use headwater_base::Uuid;
 use headwater_client::admin::TopicOrigins;
 use headwater_client::shared::SharedAdmin;
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::gaps::kinds::TOPIC_RECREATED;
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
 use headwater_connector_api::tables::KEYS_MOVED;
 use headwater_connector_api::{Context, Plugin};
 use tokio::sync::mpsc;
@@ -25,7 +26,6 @@ use tracing::Instrument as _;
 use super::Attempt;
 use crate::clients::connect_error;
 use crate::converters::{self, Part};
-use crate::gap_kinds::TOPIC_RECREATED;
 use crate::settings::Mode;
 use crate::store::topic_ids::KnownTopic;
 use crate::worker::Worker;
@@ -149,7 +149,7 @@ fn report_restored(context: &Context, topic: &str, new_id: Uuid) {
         "The topic {topic} was restored or mirrored, and the connector may have read records that \
          the copy lacks."
     );
-    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), "topic-restored", cause)
+    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), kinds::TOPIC_RESTORED, cause)
         .at(format_args!("topic id {new_id}"))
         .with_remedy(
             "If the copy is complete, as after a switch-over, acknowledge this gap. Otherwise \

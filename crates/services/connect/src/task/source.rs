@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_connect_data::change_event::truncated_table;
 use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::{
     Boundary, Fields, RecordFailure, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
@@ -17,7 +18,7 @@ use super::topic_creation::TopicCreation;
 use super::truncation::LiveKeys;
 use super::writer::{Batch, Event, Writer};
 use super::{Attempt, Command, stop_in_time, stop_requested, table_topics};
-use crate::capture::{run_id, truncated_table};
+use crate::capture::run_id;
 use crate::clients::connect_error;
 use crate::encoded::{EncodedRecord, EncodedRecords};
 use crate::pipeline::{Pipeline, StageError};

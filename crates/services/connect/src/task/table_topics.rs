@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use headwater_client::ErrorCode;
 use headwater_client::admin::OffsetSpec;
 use headwater_connect_data::Result;
+use headwater_connector_api::gaps::kinds::UNSENT_TRUNCATE;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
 use headwater_connector_api::now_us;
 use headwater_connector_api::tables::{LOST_LOG, SourceTables};
@@ -12,7 +13,6 @@ use headwater_connector_api::tables::{LOST_LOG, SourceTables};
 use super::Attempt;
 use super::verification::{list_offsets, partitions_of};
 use crate::clients::connect_error;
-use crate::gap_kinds::UNSENT_TRUNCATE;
 use crate::pipeline::Pipeline;
 
 pub(super) const CLEANUP_POLICY: &str = "cleanup.policy";

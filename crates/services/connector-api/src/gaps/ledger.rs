@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::{Gap, GapState, GapSubject, Repair, RepairOutcome, StoredGap};
+use super::{Gap, GapState, GapSubject, Repair, RepairOutcome, StoredGap, kinds};
 use crate::clock::now_ms;
 
 /// The maximum number of open gaps of a connector. Further ones are occurrences of a single gap of
@@ -235,9 +235,7 @@ impl Entries {
 /// Whether a report says nothing new. After a repair every report does, because the repair is
 /// stored after the offsets that could replay its cause.
 fn is_repeated(earlier: &StoredGap, report: &Gap) -> bool {
-    earlier.state != GapState::Repaired
-        && earlier.gap.cause == report.cause
-        && earlier.gap.position == report.position
+    earlier.state != GapState::Repaired && report.repeats(&earlier.gap)
 }
 
 fn overflow(latest: &Gap) -> Gap {
@@ -246,5 +244,5 @@ fn overflow(latest: &Gap) -> Gap {
          latest is: {}",
         latest.cause
     );
-    Gap::new(GapSubject::Connector, "too-many-gaps", cause).at(&latest.position)
+    Gap::new(GapSubject::Connector, kinds::TOO_MANY_GAPS, cause).at(&latest.position)
 }

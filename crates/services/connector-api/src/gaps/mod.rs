@@ -31,12 +31,16 @@
 //! [`Context::report_gap`]: crate::Context::report_gap
 //! [`Context::warn`]: crate::Context::warn
 
+pub mod kinds;
 mod ledger;
 
 use std::fmt;
 
 use crate::offsets::Fields;
 pub use ledger::{FinishedRepair, GapLedger, MAX_GAPS};
+
+/// The field of a gap's details that has the digest of its fingerprint.
+const FINGERPRINT: &str = "fingerprint";
 
 /// What may differ from its source.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,7 +111,9 @@ pub enum RepairOutcome {
 ///
 /// Reports with the same subject and kind are one gap. A report that repeats the gap's latest cause
 /// and position changes nothing, so a replayed event or a repeated check does not reopen an
-/// acknowledged gap. Any other report is a new occurrence, which does.
+/// acknowledged gap. Any other report is a new occurrence, which does. A
+/// [fingerprint](Self::with_fingerprint) takes the place of the cause, and the lasting conditions among
+/// the [`kinds`] need none, so that their sentences can change between releases.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Gap {
@@ -166,6 +172,23 @@ impl Gap {
     #[must_use]
     pub fn with_details(self, details: Fields) -> Self {
         Self { details, ..self }
+    }
+
+    /// Adds the facts that distinguish this report from others of its gap, such as the names of
+    /// columns, to the [details](Self::details).
+    #[must_use]
+    pub fn with_fingerprint(self, facts: &str) -> Self {
+        Self { details: self.details.with(FINGERPRINT, digest(&[facts])), ..self }
+    }
+
+    /// Whether this report describes the same loss as an earlier one of its gap.
+    fn repeats(&self, earlier: &Self) -> bool {
+        let has_same_facts = match [self, earlier].map(|it| it.details.text(FINGERPRINT)) {
+            [Some(new), Some(old)] => new == old,
+            [None, _] if kinds::is_condition(self) => true,
+            _ => self.cause == earlier.cause,
+        };
+        has_same_facts && self.position == earlier.position
     }
 
     /// The gap's id within its connector, which depends only on its subject and kind.
@@ -277,8 +300,25 @@ pub(crate) fn digest(parts: &[&str]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+
+    #[test]
+    fn another_sentence_is_no_new_occurrence_of_a_lasting_condition() {
+        let gap = |kind, cause| Gap::new(GapSubject::Connector, kind, cause);
+        let columns = |cause, names| gap(kinds::GENERATED_COLUMNS, cause).with_fingerprint(names);
+
+        assert!(gap(kinds::PARTIAL_KEY, "new").repeats(&gap(kinds::PARTIAL_KEY, "old")));
+        assert!(!gap("custom", "new").repeats(&gap("custom", "old")));
+        assert!(columns("new", "a").repeats(&columns("old", "a")));
+        assert!(!columns("old", "a, b").repeats(&columns("old", "a")));
+
+        // Release 0.3.0 has stored no fingerprints.
+        assert!(columns("old", "a").repeats(&gap(kinds::GENERATED_COLUMNS, "old")));
+        assert!(!columns("new", "a, b").repeats(&gap(kinds::GENERATED_COLUMNS, "old")));
+    }
+
     #[test]
     fn a_digest_depends_on_where_its_parts_end() {
-        assert_ne!(super::digest(&["ab", "c"]), super::digest(&["a", "bc"]));
+        assert_ne!(digest(&["ab", "c"]), digest(&["a", "bc"]));
     }
 }

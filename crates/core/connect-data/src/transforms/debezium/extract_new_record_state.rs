@@ -3,8 +3,12 @@
 use std::sync::Arc;
 
 use super::envelope;
+use crate::change_event::truncated_table;
+use crate::loss::{Loss, UnwrappedDelete};
 use crate::transforms::Configurable;
-use crate::transforms::fields::{Defaults, Projection, require_struct, struct_like, unknown_field};
+use crate::transforms::fields::{
+    Defaults, Projection, require_struct, struct_like, unknown_field, withdraw_losses,
+};
 use crate::{
     ConfigDef, ConnectError, Field, Header, Named, Properties, Record, Result, Schema,
     SchemaAndValue, SchemaCache, SchemaType, Struct, Transform, Value, choices, settings,
@@ -236,12 +240,23 @@ impl Plan {
 }
 
 impl DroppedFields {
-    fn apply(&self, record: &mut Record, defaults: Defaults) -> Result<()> {
-        let header = record.headers.iter().find(|header| *header.key == self.header);
-        let Some(Value::Array(names)) = header.map(|header| &header.value.value) else {
-            return Ok(());
-        };
+    /// The names that a record's header lists.
+    fn names<'a>(&self, headers: &'a [Header]) -> &'a [Value] {
+        match headers.iter().find(|it| *it.key == self.header).map(|it| &it.value.value) {
+            Some(Value::Array(names)) => names,
+            _ => &[],
+        }
+    }
 
+    fn is_dropped(&self, names: &[Value], schema: &Schema, name: &str) -> bool {
+        names.iter().any(|listed| listed.as_str() == Some(name))
+            && schema
+                .field(name)
+                .is_some_and(|field| !self.only_optional || field.schema.is_optional())
+    }
+
+    fn apply(&self, record: &mut Record, defaults: Defaults) -> Result<()> {
+        let names = self.names(&record.headers);
         for data in [Some(&mut record.value), self.from_key.then_some(&mut record.key)]
             .into_iter()
             .flatten()
@@ -250,12 +265,7 @@ impl DroppedFields {
                 continue;
             };
 
-            let is_dropped = |name: &str| {
-                names.iter().any(|listed| listed.as_str() == Some(name))
-                    && schema
-                        .field(name)
-                        .is_some_and(|field| !self.only_optional || field.schema.is_optional())
-            };
+            let is_dropped = |name: &str| self.is_dropped(names, &schema, name);
             if schema.fields().iter().any(|field| is_dropped(&field.name)) {
                 let projection =
                     Projection::new(&schema, |name| (!is_dropped(name)).then(|| name.clone()))?;
@@ -278,6 +288,35 @@ fn routed_topic(row: &Struct, field: &str) -> Result<Option<Arc<str>>> {
 }
 
 impl Transform for ExtractNewRecordState {
+    fn report_losses(&self, record: &Record, losses: &mut Vec<Loss>) {
+        let Some(event) = envelope(record) else { return };
+        let Some(row) = event.get("after").and_then(Value::as_struct) else {
+            let time = event.get("source").and_then(|it| it.get("ts_us").or(it.get("ts_ms")));
+            return losses.extend(truncated_table(record).map(|table| Loss::Truncate {
+                table,
+                source_time: time.unwrap_or(&Value::Null).to_string(),
+            }));
+        };
+
+        let is_dropped = |name: &Arc<str>| {
+            self.dropped_fields
+                .as_ref()
+                .is_some_and(|it| it.is_dropped(it.names(&record.headers), row.schema(), name))
+        };
+        if self.deletes == Deletes::Rewrite || row.iter().any(|(it, _)| is_dropped(&it.name)) {
+            self.defaults.report(row, losses);
+            withdraw_losses(losses, is_dropped);
+        }
+    }
+
+    fn unwrapped_delete(&self) -> Option<UnwrappedDelete> {
+        Some(match self.deletes {
+            Deletes::Drop => UnwrappedDelete::Dropped,
+            Deletes::Null | Deletes::Tombstone => UnwrappedDelete::NullValue,
+            Deletes::Rewrite => UnwrappedDelete::MarkedRow,
+        })
+    }
+
     fn config_warning(&self) -> Option<String> {
         let removes_all_deletes = self.deletes == Deletes::Drop && !self.keeps_tombstones;
         (self.uses_legacy_settings && removes_all_deletes).then(|| {

@@ -8,9 +8,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
+use headwater_connect_data::loss::UnwrappedDelete;
 use headwater_connect_data::transforms::TransformChain;
-use headwater_connect_data::{Header, Properties, Record, Result, Value};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connect_data::{Header, Record, Result, Value};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, Partition};
 
 use crate::config::ConnectorConfig;
@@ -19,7 +20,7 @@ use crate::pipeline::{Pipeline, StageError};
 use crate::settings::WorkerConfig;
 
 pub(in crate::task) struct Decoder {
-    pipeline: Pipeline,
+    pub(super) pipeline: Pipeline,
     /// `None` if the connector has no `ExtractNewRecordState`.
     bypass: Option<Bypass>,
 }
@@ -45,24 +46,17 @@ impl Decoder {
         connector: &ConnectorConfig,
     ) -> Result<Self> {
         let properties = connector.properties();
-        let aliases = properties.get("transforms").into_iter().flat_map(|list| list.split(','));
-        let (unwrapping, others): (Vec<_>, Vec<_>) = aliases.map(str::trim).partition(|alias| {
-            setting(properties, alias, "type")
-                .is_some_and(|it| it.contains("ExtractNewRecordState"))
-        });
-        if unwrapping.is_empty() {
+        let mut transforms = TransformChain::new(properties)?;
+        let deletes = transforms.remove_unwrapping();
+        if deletes.is_empty() {
             return Ok(Self { pipeline, bypass: None });
         }
 
-        let mut remaining = properties.clone();
-        remaining.insert("transforms".to_owned(), others.join(","));
         let bypass = Bypass {
-            transforms: TransformChain::new(&remaining)?,
+            transforms,
             header: converters::create_with(worker, properties, Part::Header, &[])?,
-            has_null_deletes: unwrapping.iter().all(|alias| has_null_deletes(properties, alias)),
-            has_rewritten_deletes: unwrapping
-                .iter()
-                .any(|alias| rewrites_deletes(properties, alias)),
+            has_null_deletes: deletes.iter().all(|it| *it == UnwrappedDelete::NullValue),
+            has_rewritten_deletes: deletes.contains(&UnwrappedDelete::MarkedRow),
             keeps_truncates: false,
             context: None,
             last_offsets: HashMap::new(),
@@ -141,7 +135,7 @@ fn lost_delete(tombstone: &ConsumedRecord<'_>) -> Gap {
          ExtractNewRecordState drops it, so its row may not be marked as deleted.",
         tombstone.topic
     );
-    Gap::new(GapSubject::Topic(tombstone.topic.to_owned()), "dropped-tombstone", cause)
+    Gap::new(GapSubject::Topic(tombstone.topic.to_owned()), kinds::DROPPED_TOMBSTONE, cause)
         .at(format_args!("offset {} of {}", tombstone.offset(), tombstone.place()))
         .with_remedy(
             "Mark the rows that the source no longer has. To avoid this, move the transform to the \
@@ -164,27 +158,4 @@ async fn read(
     (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
     record.timestamp_ms = Some(consumed.timestamp()).filter(|timestamp| *timestamp >= 0);
     Ok(record)
-}
-
-fn setting<'a>(properties: &'a Properties, alias: &str, name: &str) -> Option<&'a str> {
-    properties.get(&format!("transforms.{alias}.{name}")).map(|value| value.trim())
-}
-
-/// Whether the `ExtractNewRecordState` with this alias turns a delete event into a null value.
-fn has_null_deletes(properties: &Properties, alias: &str) -> bool {
-    let setting = |name| setting(properties, alias, name);
-    match (setting("delete.tombstone.handling.mode"), setting("delete.handling.mode")) {
-        (Some(mode), _) => {
-            ["tombstone", "delete-to-tombstone"].iter().any(|it| it.eq_ignore_ascii_case(mode))
-        }
-        (None, Some(legacy_mode)) => legacy_mode.eq_ignore_ascii_case("none"),
-        (None, None) => setting("drop.tombstones").is_none(),
-    }
-}
-
-/// Whether the `ExtractNewRecordState` with this alias turns a delete event into a marked row.
-fn rewrites_deletes(properties: &Properties, alias: &str) -> bool {
-    let setting = |name| setting(properties, alias, name);
-    let mode = setting("delete.tombstone.handling.mode").or(setting("delete.handling.mode"));
-    mode.is_some_and(|mode| mode.eq_ignore_ascii_case("rewrite"))
 }

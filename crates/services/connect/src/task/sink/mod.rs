@@ -27,7 +27,7 @@ use headwater_client::consumer::{ConsumerEvent, Discontinuity, DiscontinuityKind
 use headwater_client::shared::SharedConsumer;
 use headwater_client::{Batch, TopicPartition};
 use headwater_connect_data::{ConnectError, Result, java};
-use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Durable, Flush, SinkConnector, SinkTask, TopicInfo};
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -157,10 +157,10 @@ fn gap_at(discontinuity: &Discontinuity, continuation: &str) -> Gap {
     let Discontinuity { partition, kind, position, .. } = discontinuity;
     let (kind, remedy) = match kind {
         DiscontinuityKind::RecordsDeleted => {
-            ("records-deleted", "Have the topic's producer write the missed data again.")
+            (kinds::RECORDS_DELETED, "Have the topic's producer write the missed data again.")
         }
-        DiscontinuityKind::BeyondEnd => ("offset-beyond-end", COMPARE_DESTINATION),
-        _ => ("log-truncated", COMPARE_DESTINATION),
+        DiscontinuityKind::BeyondEnd => (kinds::OFFSET_BEYOND_END, COMPARE_DESTINATION),
+        _ => (kinds::LOG_TRUNCATED, COMPARE_DESTINATION),
     };
 
     let subject = GapSubject::Topic(partition.topic.clone());

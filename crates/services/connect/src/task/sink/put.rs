@@ -252,7 +252,9 @@ impl Running<'_, '_> {
 
         let record = format!("the record at offset {} of {}", consumed.offset(), consumed.place());
         self.attempt.tolerate(failure, &record)?;
-        self.attempt.report_undelivered_change(consumed);
+        if self.decoder.pipeline.is_change_event(consumed) {
+            self.attempt.report_undelivered_change(consumed);
+        }
         Ok(())
     }
 }

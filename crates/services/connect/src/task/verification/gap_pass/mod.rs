@@ -22,8 +22,9 @@ mod writing;
 
 use std::sync::{Arc, Weak};
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::Plugin;
+use headwater_connector_api::gaps::kinds::{Losses, UNSENT_TRUNCATE};
 use headwater_connector_api::gaps::{GapSubject, StoredGap};
 use headwater_connector_api::tables::KEYS_MOVED;
 use headwater_host::platform::verification::Report;
@@ -41,8 +42,6 @@ use super::{Job, unsupported};
 use crate::capture::Capture;
 use crate::config::ConnectorConfig;
 use crate::encoded::EncodedRecords;
-use crate::gap_kinds::{Losses, UNSENT_TRUNCATE};
-use crate::partial_keys::key_fields;
 use crate::status::LiveStatus;
 use crate::worker::Worker;
 pub(crate) use outcome::{Pass, Written};
@@ -197,4 +196,9 @@ async fn describe_tables(source: &Source<'_>, pass: &mut Pass) -> Result<Events>
         }
     }
     Ok(events)
+}
+
+/// The number of fields in a record's key. A key that is no struct counts as one.
+fn key_fields(record: &Record) -> usize {
+    record.key.value.as_struct().map_or(1, |key| key.schema().fields().len())
 }

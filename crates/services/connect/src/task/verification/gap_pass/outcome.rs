@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_connector_api::gaps::Gap;
+use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::tables::KEYS_MOVED;
 
 use super::plan::Tally;
 use super::scope::Limits;
-use crate::gap_kinds::Losses;
 
 /// The most topics that a summary names.
 const MAX_TOPICS: usize = 10;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use headwater_connector_api::gaps::kinds::Losses;
 use headwater_host::platform::verification::Kind;
 use serde::{Deserialize, Serialize};
 
 use super::scope::LimitsByTopic;
-use crate::gap_kinds::Losses;
 use crate::task::verification::comparison::KeyVisitor;
 use crate::task::verification::keys::folded;
 use crate::task::verification::sorter::Sorter;

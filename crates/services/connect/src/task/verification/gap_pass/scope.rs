@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_connect_data::Result;
+use headwater_connector_api::gaps::kinds::{Losses, TOPIC_RECREATED, TRUNCATED, UNSENT_TRUNCATE};
 use headwater_connector_api::gaps::{GapState, GapSubject, StoredGap};
 use headwater_connector_api::tables::{
     CapturedTable, KEYS_MOVED, LOST_LOG, NEW_TOPIC, RENAMED, UNREAD_ROWS,
 };
 
 use crate::capture::Capture;
-use crate::gap_kinds::{Losses, TOPIC_RECREATED, TRUNCATED, UNSENT_TRUNCATE};
 use crate::pipeline::Pipeline;
 use crate::task::verification::Job;
 use crate::task::verification::events::Events;

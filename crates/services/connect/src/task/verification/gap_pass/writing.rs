@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
 use headwater_connector_api::Fields;
+use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::tables::{CapturedTable, Effect, KEYS_MOVED, is_unavailable};
 
 use super::before::before;
@@ -15,7 +16,6 @@ use super::plan::{Change, Changes};
 use super::reading::{Rows, Source, set_field};
 use super::scope::LimitsByTopic;
 use crate::encoded::EncodedRecords;
-use crate::gap_kinds::Losses;
 use crate::task::verification::comparison::truncated;
 use crate::task::verification::events::{Consumed, Events, KeyForm};
 use crate::task::verification::keys::folded;

@@ -1,0 +1,32 @@
+//! Notes where a reader of JSON puts a field's default in place of null.
+
+use std::cell::OnceCell;
+use std::sync::Arc;
+
+use crate::change_event::is_data;
+use crate::loss::has_default_for_null;
+use crate::{Field, Schema};
+
+/// Receives the name of the first field with a user's data whose member is null although it has a
+/// default. An absent member is no null: it stands for the default.
+#[derive(Clone, Copy, Default)]
+pub struct NullWatch<'a>(pub Option<&'a OnceCell<Arc<str>>>);
+
+impl NullWatch<'_> {
+    /// The watch for a field of `parent`.
+    #[must_use]
+    pub fn within(self, parent: &Schema, field: &Field) -> Self {
+        Self(self.0.filter(|_| is_data(parent, &field.name)))
+    }
+
+    /// Whether a null in this field is to be noted.
+    pub fn covers(self, field: &Field) -> bool {
+        self.0.is_some() && has_default_for_null(field)
+    }
+
+    pub fn note_null(self, field: &Field) {
+        if let Some(first) = self.0.filter(|_| self.covers(field)) {
+            first.get_or_init(|| Arc::clone(&field.name));
+        }
+    }
+}

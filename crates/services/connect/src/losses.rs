@@ -1,0 +1,414 @@
+//! Turns the losses that a task's transforms and value converter report into gauges and warnings. A
+//! change event that is changed or dropped is also a gap, because a copy of its table then differs.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use headwater_connect_data::change_event::is_change_event;
+use headwater_connect_data::loss::Loss;
+use headwater_connect_data::transforms::TransformChain;
+use headwater_connect_data::{ConnectError, Record};
+use headwater_connector_api::Context;
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
+
+use crate::converters::TaskConverter;
+
+const TRANSFORMED_NULLS: &str = "nulls_replaced_by_transforms";
+const CONVERTED_NULLS: &str = "nulls_replaced_by_converter";
+const LOST_TYPES: &str = "time_types_lost";
+
+/// The most warnings of a task. Records of further topics are only counted.
+const MAX_WARNINGS: usize = 100;
+
+pub(crate) struct LossReporter {
+    context: Context,
+    is_sink: bool,
+    /// The topics and gauges that have had their warning.
+    warned: HashSet<(Arc<str>, &'static str)>,
+    /// The topics and kinds that have had the gap of a lasting condition.
+    reported: HashSet<(Arc<str>, &'static str)>,
+}
+
+/// The record that has a loss.
+struct Affected {
+    topic: Arc<str>,
+    /// The offset and partition of a sink's record.
+    place: Option<(i64, i32)>,
+    is_change_event: bool,
+}
+
+impl Affected {
+    fn of(record: &Record) -> Self {
+        Self {
+            topic: Arc::clone(&record.topic),
+            place: record.offset.zip(record.partition),
+            is_change_event: is_change_event(record),
+        }
+    }
+
+    fn gap(&self, kind: &str, cause: String) -> Gap {
+        Gap::new(GapSubject::Topic(self.topic.to_string()), kind, cause)
+    }
+}
+
+impl LossReporter {
+    pub(crate) fn new(context: Context, is_sink: bool) -> Self {
+        Self { context, is_sink, warned: HashSet::new(), reported: HashSet::new() }
+    }
+
+    pub(crate) fn transform(
+        &mut self,
+        transforms: &mut TransformChain,
+        record: Record,
+    ) -> Result<Option<Record>, (&'static str, ConnectError)> {
+        let mut affected = Affected::of(&record);
+        let mut losses = Vec::new();
+        let transformed = transforms.apply_reporting(record, &mut losses)?;
+        if let Some(record) = transformed.as_ref().filter(|_| !losses.is_empty()) {
+            affected.topic = Arc::clone(&record.topic);
+        }
+
+        // The gauge counts records, and not their fields.
+        let mut has_null = false;
+        for loss in losses {
+            match loss {
+                Loss::ReplacedNull { .. } if std::mem::replace(&mut has_null, true) => {}
+                Loss::ReplacedNull { setting, .. } => {
+                    self.count(TRANSFORMED_NULLS, &affected, || {
+                        format!(
+                            "a transform puts a field's default in place of null. Set {setting}."
+                        )
+                    });
+                    self.report_replaced_nulls(&affected, || format!("Set {setting}"));
+                }
+                other => self.report(other, &affected),
+            }
+        }
+        Ok(transformed)
+    }
+
+    /// Checks a source's record that is about to be serialized.
+    pub(crate) fn check_write(&mut self, converter: &TaskConverter, record: &Record) {
+        for loss in converter.write_losses(&record.value) {
+            self.report(loss, &Affected::of(record));
+        }
+    }
+
+    /// Checks the record whose value a sink's converter has read last.
+    pub(crate) fn check_read(&mut self, converter: &TaskConverter, record: &Record) {
+        if let Some(loss) = converter.read_loss() {
+            self.report(loss, &Affected::of(record));
+        }
+    }
+
+    fn report(&mut self, loss: Loss, affected: &Affected) {
+        match loss {
+            Loss::ReplacedNull { field, setting } => {
+                let is_sink = self.is_sink;
+                let place = if is_sink { "" } else { " on the source and its sinks" };
+                let advice = || format!("Set value.converter and value.converter.{setting}{place}");
+                self.count(CONVERTED_NULLS, affected, || match is_sink {
+                    true => format!(
+                        "the converter reads null in a field such as {field} as the field's \
+                         default. {}.",
+                        advice()
+                    ),
+                    false => format!(
+                        "the converter writes the default of a field such as {field} in place of \
+                         null. {}.",
+                        advice()
+                    ),
+                });
+                self.report_replaced_nulls(affected, advice);
+            }
+            Loss::NullAsZero { field, setting } => self.count(CONVERTED_NULLS, affected, || {
+                format!(
+                    "null in a field such as {field} is read as zero or the empty string. Set \
+                     value.converter and value.converter.{setting}."
+                )
+            }),
+            Loss::NullAsEmpty { field } => self.count(CONVERTED_NULLS, affected, || {
+                format!(
+                    "null in an array or map such as {field} is read as an empty one, because \
+                     Protobuf cannot tell them apart. Use another converter."
+                )
+            }),
+            Loss::TimeType { field } => self.count(LOST_TYPES, affected, || {
+                format!(
+                    "Protobuf drops the type of a date or time such as {field}, so a sink gets a \
+                     number or text. Use another converter, or time.precision.mode=connect for \
+                     columns without a time zone."
+                )
+            }),
+            Loss::KeyColumn => self.report_partial_key(affected),
+            Loss::Truncate { table, source_time } => {
+                self.context.report_gap(dropped_truncate(table, &source_time, affected))
+            }
+        }
+    }
+
+    fn report_replaced_nulls(&mut self, affected: &Affected, advice: impl FnOnce() -> String) {
+        let topic = &affected.topic;
+        if !affected.is_change_event
+            || !self.reported.insert((Arc::clone(topic), kinds::REPLACED_NULLS))
+        {
+            return;
+        }
+
+        let (advice, connector) = (advice(), self.context.connector_name());
+        let (effect, remedy) = match self.is_sink {
+            true => (
+                format!("The sink gets records of {topic} with"),
+                format!(
+                    "{advice}. To write the rows again, stop the connector and reset its offsets."
+                ),
+            ),
+            false => (
+                format!("Records of {topic} have"),
+                format!("{advice}, and run: headwater connectors verify {connector} --repair"),
+            ),
+        };
+        let cause = format!("{effect} a column's default where the row has NULL.");
+        self.context.report_gap(affected.gap(kinds::REPLACED_NULLS, cause).with_remedy(remedy));
+    }
+
+    fn report_partial_key(&mut self, affected: &Affected) {
+        if !self.reported.insert((Arc::clone(&affected.topic), kinds::PARTIAL_KEY)) {
+            return;
+        }
+
+        let cause = format!(
+            "A transform omits a column of the primary key from the keys of {}, so rows can replace \
+             each other.",
+            affected.topic
+        );
+        self.context.report_gap(affected.gap(kinds::PARTIAL_KEY, cause).with_remedy(
+            "If the shorter key is unique, acknowledge this gap. Otherwise copy the table again \
+             with its whole key.",
+        ));
+    }
+
+    fn count(&mut self, gauge: &'static str, affected: &Affected, what: impl FnOnce() -> String) {
+        let topic = &affected.topic;
+        self.context.add_to_gauge(gauge, 1);
+        if self.warned.len() < MAX_WARNINGS && self.warned.insert((Arc::clone(topic), gauge)) {
+            let what = what();
+            self.context.warn(format!("In {topic}, {what} The gauge {gauge} counts the records."));
+        }
+    }
+}
+
+fn dropped_truncate(table: String, source_time: &str, affected: &Affected) -> Gap {
+    let cause = format!(
+        "The table {table} was truncated, and ExtractNewRecordState has dropped the event, so the \
+         destination keeps the rows."
+    );
+
+    // Only a source can write deletes.
+    match affected.place {
+        Some((offset, partition)) => affected
+            .gap(kinds::TRUNCATED, cause)
+            .at(format_args!("offset {offset} of {}-{partition}", affected.topic))
+            .with_remedy("Delete the truncated rows from the destination."),
+        None => Gap::new(GapSubject::Table(table), kinds::TRUNCATED, cause)
+            .at(format_args!("source time {source_time}"))
+            .with_remedy("If most of the table's rows are gone, its repair needs --force.")
+            .repaired_by(Repair::Verification),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::config::properties;
+    use headwater_connect_data::{
+        Header, Properties, Schema, SchemaAndValue, SchemaBuilder, Struct, Value, converters,
+    };
+    use headwater_connector_api::FileAccess;
+    use serde_json::json;
+
+    use super::*;
+    use crate::converters::{Class, Part};
+
+    const REPLACES_NULL: &str = "replace.null.with.default";
+    const LABELS_OPTIONAL: &str = "optional.for.nullables";
+    const WRAPS_OPTIONAL: &str = "wrapper.for.nullables";
+
+    /// A change event of a table with a default, a plain and a date column.
+    fn event(after: &serde_json::Value) -> Record {
+        let columns = json!([
+            {"field": "tier", "type": "int32", "optional": true, "default": 3},
+            {"field": "note", "type": "string", "optional": true},
+            {"field": "day", "type": "int32", "optional": true, "name": "io.debezium.time.Date"},
+        ]);
+        let row =
+            |field| json!({"field": field, "type": "struct", "optional": true, "fields": columns});
+        let fields = json!([row("before"), row("after"), {"field": "op", "type": "string"}]);
+        let unknown = json!({"tier": null, "note": null, "day": null});
+        let text = json!({
+            "schema": {"type": "struct", "name": "shop.orders.Envelope", "fields": fields},
+            "payload": {"before": unknown, "after": after, "op": "u"},
+        });
+
+        let settings = properties([(REPLACES_NULL, "false")]);
+        let converter = converters::find("JsonConverter").expect("a class").create(&settings);
+        let value = converter.expect("a converter").deserialize(Some(text.to_string().as_bytes()));
+        Record::new("orders", SchemaAndValue::NULL, value.expect("a value"))
+    }
+
+    fn reporter() -> LossReporter {
+        LossReporter::new(Context::new("shop", 0, FileAccess::Unrestricted), false)
+    }
+
+    fn converter(class: &str, given: &Properties) -> TaskConverter {
+        let mut settings = properties([("schema.registry.url", "http://127.0.0.1:1")]);
+        settings.extend(given.clone());
+        let class = Class::find(class, Part::Value).expect("a class");
+        TaskConverter::new(class, Part::Value, settings).expect("valid settings")
+    }
+
+    #[test]
+    fn a_converter_that_changes_a_value_by_default_names_its_setting() {
+        let null_tier = json!({"tier": null, "note": "a", "day": 1});
+        let null_note = json!({"tier": 3, "note": null, "day": 1});
+        for (class, given, after, expected) in [
+            ("JsonConverter", None, &null_tier, vec!["replace.null.with.default=false"]),
+            ("JsonConverter", Some(REPLACES_NULL), &null_tier, vec![]),
+            ("JsonConverter", None, &null_note, vec![]),
+            ("StringConverter", None, &null_note, vec![]),
+            ("AvroConverter", None, &null_tier, vec!["ignore.default.for.nullables=true"]),
+            ("ProtobufConverter", None, &null_note, vec!["optional.for.nullables", "such as day"]),
+            ("ProtobufConverter", Some(WRAPS_OPTIONAL), &null_note, vec!["such as day"]),
+        ] {
+            let given = Properties::from_iter(given.map(|it| (it.to_owned(), "true".to_owned())));
+            let mut checked = reporter();
+            (0..2).for_each(|_| checked.check_write(&converter(class, &given), &event(after)));
+
+            // A report also lists each open gap as a warning.
+            let gaps = checked.context.open_gaps();
+            let mut report = checked.context.report();
+            report.warnings.retain(|text| gaps.iter().all(|it| !text.starts_with(&it.gap.cause)));
+            assert_eq!(report.warnings.len(), expected.len(), "{class}: {report:?}");
+            assert!(report.warnings.iter().zip(&expected).all(|(text, part)| text.contains(part)));
+            let replaces_default = after == &null_tier && !expected.is_empty();
+            assert_eq!(gaps.len(), usize::from(replaces_default));
+            assert_eq!(Vec::from_iter(report.gauges.into_values()), vec![2; expected.len()]);
+        }
+    }
+
+    #[test]
+    fn a_null_array_is_counted_in_protobuf_whatever_the_settings() {
+        let tags = SchemaBuilder::array(Schema::string()).optional().build();
+        let schema = SchemaBuilder::structure().field("tags", tags).build();
+        let given = properties([(LABELS_OPTIONAL, "true")]);
+
+        for (class, expected) in [("ProtobufConverter", Some(&1)), ("AvroConverter", None)] {
+            let mut checked = reporter();
+            for tags in [Value::Null, Value::Array(Vec::new())] {
+                let row = Struct::from_values(schema.clone(), vec![tags]);
+                checked.check_write(
+                    &converter(class, &given),
+                    &Record::new("orders", SchemaAndValue::NULL, row.into()),
+                );
+            }
+
+            let report = checked.context.report();
+            assert_eq!(report.gauges.get(CONVERTED_NULLS), expected, "{class}");
+            assert_eq!(report.warnings.concat().contains("such as tags"), expected.is_some());
+        }
+    }
+
+    #[test]
+    fn a_truncate_event_is_a_gap_of_its_table_if_the_transform_drops_such_events() {
+        let source = SchemaBuilder::structure()
+            .field("db", Schema::string())
+            .field("table", Schema::string());
+        let source = Struct::from_values(source.build(), vec!["shop".into(), "orders".into()]);
+        let row = SchemaBuilder::structure().optional().build();
+        let envelope = SchemaBuilder::structure()
+            .name("shop.orders.Envelope")
+            .field("source", source.schema().clone())
+            .field("op", Schema::string())
+            .field("before", row.clone())
+            .field("after", row);
+        let value = Struct::from_values(
+            envelope.build(),
+            vec![source.into(), "t".into(), Value::Null, Value::Null],
+        );
+        let truncate = Record::new("orders", SchemaAndValue::NULL, value.into());
+
+        let unwraps = properties([
+            ("transforms", "unwrap"),
+            ("transforms.unwrap.type", "io.debezium.transforms.ExtractNewRecordState"),
+        ]);
+        let gap = |connector: &Properties, record: &Record| {
+            let mut transforms = TransformChain::new(connector).expect("valid settings");
+            let mut checked = reporter();
+            checked.transform(&mut transforms, record.clone()).expect("a valid record");
+            checked.context.open_gaps().pop().map(|it| it.gap)
+        };
+        let subject = gap(&unwraps, &truncate).map(|gap| gap.subject);
+        assert_eq!(subject, Some(GapSubject::Table("shop.orders".to_owned())));
+        assert_eq!(gap(&unwraps, &event(&json!({}))), None);
+        assert_eq!(gap(&Properties::new(), &truncate), None);
+    }
+
+    #[test]
+    fn only_a_null_that_a_transform_replaces_in_its_output_is_counted() {
+        for (setting, value, expected) in [
+            ("delete.tombstone.handling.mode", "rewrite", Some(&1)),
+            ("drop.fields.header.name", "drop", Some(&1)),
+            ("add.fields", "op", None),
+        ] {
+            let connector = properties([
+                ("transforms", "unwrap"),
+                ("transforms.unwrap.type", "io.debezium.transforms.ExtractNewRecordState"),
+                (&format!("transforms.unwrap.{setting}"), value),
+            ]);
+            let mut transforms = TransformChain::new(&connector).expect("valid settings");
+            let mut checked = reporter();
+
+            for tier in [json!(3), json!(null), json!(4)] {
+                let mut record = event(&json!({"tier": tier, "note": null, "day": null}));
+                let dropped = SchemaAndValue::schemaless(Value::Array(vec!["day".into()]));
+                record.headers.push(Header::new("drop", dropped));
+
+                checked.transform(&mut transforms, record).expect("a valid record");
+            }
+
+            let report = checked.context.report();
+            let advice = "transforms.unwrap.replace.null.with.default=false";
+            assert_eq!(report.gauges.get(TRANSFORMED_NULLS), expected, "{setting}");
+            assert_eq!(report.warnings.concat().contains(advice), expected.is_some());
+            assert_eq!(checked.context.open_gaps().len(), usize::from(expected.is_some()));
+        }
+    }
+
+    #[test]
+    fn a_removed_field_and_a_chosen_replacement_are_no_loss() {
+        for (setting, value, is_lost) in [
+            ("transforms.last.exclude", "note", true),
+            ("transforms.last.exclude", "tier", false),
+            ("transforms.cast.replace.null.with.default", "true", false),
+        ] {
+            let connector = properties([
+                ("transforms", "unwrap,cast,last"),
+                ("transforms.unwrap.type", "ExtractNewRecordState"),
+                ("transforms.cast.type", "Cast$Value"),
+                ("transforms.cast.spec", "note:string"),
+                ("transforms.last.type", "ReplaceField$Value"),
+                (setting, value),
+            ]);
+            let mut transforms = TransformChain::new(&connector).expect("valid settings");
+            let mut checked = reporter();
+
+            checked
+                .transform(&mut transforms, event(&json!({"tier": null})))
+                .expect("a valid record");
+            assert_eq!(
+                checked.context.open_gaps().len(),
+                usize::from(is_lost),
+                "{setting}={value}"
+            );
+        }
+    }
+}
