@@ -5,5 +5,4 @@ pub(crate) mod commit;
 pub(crate) mod join;
 pub(crate) mod member;
 pub(crate) mod route;
-pub(crate) mod tombstones;
 pub(crate) mod transaction_timeout;

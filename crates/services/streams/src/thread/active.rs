@@ -4,7 +4,9 @@ use std::any::Any;
 use std::time::Duration;
 
 use headwater_client::admin::CommittedOffset;
-use headwater_client::consumer::{Discontinuity, DiscontinuityKind, LogPosition, Offsets};
+use headwater_client::consumer::{
+    Discontinuity, DiscontinuityKind, LogPosition, Offsets, Origin, TombstoneWatch,
+};
 use headwater_client::{Consumer, TopicPartition, Uuid};
 use headwater_runtime::exempt;
 use headwater_runtime::sync::lock;
@@ -23,7 +25,6 @@ use crate::instance::Instance;
 use crate::lookup::{self, LogRanges};
 use crate::machine::assignment::TaskId;
 use crate::machine::commit::CommitInfo;
-use crate::machine::tombstones::{Origin, TombstoneWatch};
 use crate::state::{BufferedStore, StoreStatus};
 
 /// A stream task yields to the other tasks after this time, or after `TURN_OUTPUT_BYTES` of output.

@@ -20,6 +20,7 @@ mod records;
 mod state;
 mod stream;
 mod subscribe;
+mod tombstones;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -43,6 +44,8 @@ pub use events::ConsumerEvent;
 pub use group::{Offsets, RebalanceListener};
 pub use records::{Batch, ConsumedRecord, OwnedRecord};
 pub use stream::{RecordStream, SharedRecord};
+#[doc(hidden)]
+pub use tombstones::{Origin, TombstoneWatch};
 
 use crate::admin::{Each, ListedOffset, OffsetSpec, TopicListing};
 use crate::config::Properties;

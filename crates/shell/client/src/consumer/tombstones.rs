@@ -12,17 +12,21 @@ const STEPS_PER_RETENTION: i64 = 32;
 const MAX_PRODUCERS: usize = 1_000;
 
 /// The place of a transactional record among those of its producer.
-#[derive(Clone, Copy)]
-pub(crate) struct Origin {
-    pub(crate) producer_id: i64,
-    pub(crate) producer_epoch: i16,
-    /// The offset and the sequence number with which the record's batch began.
-    pub(crate) base_offset: i64,
-    pub(crate) base_sequence: i32,
+#[derive(Clone, Copy, Debug)]
+pub struct Origin {
+    /// The id of the producer.
+    pub producer_id: i64,
+    /// The epoch of the producer.
+    pub producer_epoch: i16,
+    /// The offset with which the record's batch began.
+    pub base_offset: i64,
+    /// The sequence number with which the record's batch began.
+    pub base_sequence: i32,
 }
 
 /// Watches one compacted partition that is read as a table.
-pub(crate) struct TombstoneWatch {
+#[derive(Debug)]
+pub struct TombstoneWatch {
     retention_ms: i64,
     /// Every unread tombstone of a row that the task has was written after this time. `None`
     /// before the first record.
@@ -39,7 +43,9 @@ pub(crate) struct TombstoneWatch {
 }
 
 impl TombstoneWatch {
-    pub(crate) fn new(retention_ms: i64, offset: Option<i64>, caught_up_ms: Option<i64>) -> Self {
+    /// Begins at a committed offset, with the time that [`Self::commit`] has returned for it.
+    #[must_use]
+    pub fn new(retention_ms: i64, offset: Option<i64>, caught_up_ms: Option<i64>) -> Self {
         TombstoneWatch {
             retention_ms,
             caught_up_ms,
@@ -51,9 +57,14 @@ impl TombstoneWatch {
         }
     }
 
+    /// Applies a change of the topic's `delete.retention.ms`.
+    pub fn set_retention_ms(&mut self, retention_ms: i64) {
+        self.retention_ms = retention_ms;
+    }
+
     /// Takes the offsets of newly fetched records, each with its origin if it is
     /// transactional. Returns the first offset at which a tombstone may have expired.
-    pub(crate) fn observe(
+    pub fn observe(
         &mut self,
         records: impl Iterator<Item = (i64, Option<Origin>)>,
         position: i64,
@@ -124,7 +135,7 @@ impl TombstoneWatch {
     }
 
     /// Returns the time to commit together with `offset`.
-    pub(crate) fn commit(&mut self, offset: i64) -> Option<i64> {
+    pub fn commit(&mut self, offset: i64) -> Option<i64> {
         if let Some((_, seen_ms)) = self.goal.take_if(|(end, _)| offset >= *end)
             && offset > 0
         {
