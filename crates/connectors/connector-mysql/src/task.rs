@@ -219,6 +219,10 @@ impl SourceTask for Task {
         Ok(self.ready.is_empty() && stream.has_reached(&Offset::parse(position)?.position).await?)
     }
 
+    fn database_identity(&self) -> Option<String> {
+        Some(self.session.server.identity().to_owned())
+    }
+
     fn has_started_at_end_of_log(&self) -> bool {
         !self.had_offset && self.session.settings.streams()
     }

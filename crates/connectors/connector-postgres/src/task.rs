@@ -363,6 +363,10 @@ impl SourceTask for Task {
         self.note(outcome)
     }
 
+    fn database_identity(&self) -> Option<String> {
+        Some(format!("{}/{}", self.timeline.system_id, self.session.settings.server.database))
+    }
+
     fn has_started_at_end_of_log(&self) -> bool {
         self.has_new_slot
     }

@@ -16,7 +16,7 @@ const TIMELINE_START: &str = "headwater_timeline_start";
 /// that one branched.
 #[derive(Debug, Default)]
 pub struct Timeline {
-    system_id: String,
+    pub system_id: String,
     number: i64,
     /// Each earlier timeline and where it ended, the oldest first.
     history: Vec<(i64, Lsn)>,

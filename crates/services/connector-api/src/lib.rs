@@ -25,6 +25,7 @@
 mod clock;
 mod connector;
 mod context;
+pub mod destination;
 mod file_path;
 mod files;
 pub mod gaps;

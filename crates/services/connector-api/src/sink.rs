@@ -8,6 +8,7 @@ use headwater_connect_data::{Properties, Record, Result};
 
 use crate::connector::Connector;
 use crate::context::Context;
+use crate::destination::Destination;
 use crate::put::PutContext;
 use crate::tables::SinkTables;
 
@@ -28,6 +29,11 @@ pub trait SinkConnector: Connector {
         _context: &Context,
     ) -> Result<Option<Box<dyn SinkTables>>> {
         Ok(None)
+    }
+
+    /// Access to the database of a sink that has [tables](Self::tables).
+    fn destination(&self) -> Option<&dyn Destination> {
+        None
     }
 }
 

@@ -105,9 +105,14 @@ pub trait SourceTask: Send {
     }
 
     /// Whether the task has started at the end of the source database's change log, and so never
-    /// reads earlier deletes. The worker then reports a gap if its tables' topics have had records.
+    /// reads earlier deletes. The worker then checks whether its tables' topics keep deleted rows.
     fn has_started_at_end_of_log(&self) -> bool {
         false
+    }
+
+    /// A text that distinguishes the source database from others with the same names.
+    fn database_identity(&self) -> Option<String> {
+        None
     }
 
     /// The task's signal topic, once the task can accept signals. The worker calls this before each

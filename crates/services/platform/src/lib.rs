@@ -6,7 +6,7 @@
 //! | `report.rs` | the [`Report`] of `GET /platform`: instances, jobs, and the owners of topics and groups |
 //! | `problem.rs` | the kinds of problems, with their severities |
 //! | `visibility.rs` | the part of a report that a caller may see |
-//! | `connect.rs`, `provisioning.rs`, `verification.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
+//! | `connect.rs`, `provisioning.rs`, `prune.rs`, `verification.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
 //! | `json.rs` | conversions between bodies and JSON values, and the shared error body |
 //! | `connectors.rs` | the jobs and problems that follow from connectors' statuses |
 //! | `typescript.rs` | a test that generates the console's TypeScript types |
@@ -19,6 +19,7 @@ pub mod gaps;
 pub mod json;
 mod problem;
 pub mod provisioning;
+pub mod prune;
 mod report;
 pub mod sql;
 #[cfg(test)]

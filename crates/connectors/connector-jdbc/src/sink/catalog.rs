@@ -115,14 +115,21 @@ pub(super) async fn key_collation(connection: &mut Connection) -> Result<String>
     Ok(connection.query_cell(sql).await?.into_text().unwrap_or_else(|| PADDED_COLLATION.to_owned()))
 }
 
+/// A table whose rows a delete from `table` removes or changes.
+pub(super) async fn cascading_child(
+    connection: &mut Connection,
+    table: &TableName,
+) -> Result<Option<String>> {
+    let sql = Queries::new(table, connection.dialect()).cascade();
+    Ok(connection.query_cell(&sql).await?.into_text())
+}
+
 /// A warning if a foreign key makes a delete from the table remove or change other rows.
 pub(super) async fn cascade_warning(
     connection: &mut Connection,
     table: &TableName,
 ) -> Result<Option<String>> {
-    let sql = Queries::new(table, connection.dialect()).cascade();
-    let child = connection.query_cell(&sql).await?;
-    Ok(child.to_text().map(|child| {
+    Ok(cascading_child(connection, table).await?.map(|child| {
         format!(
             "A foreign key from {child} to {table} has an ON DELETE action. A delete that is \
              repeated after a crash can remove or change newer rows of {child}. Drop that foreign \

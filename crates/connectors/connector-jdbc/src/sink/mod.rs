@@ -8,6 +8,7 @@ mod deferral;
 mod event;
 mod gaps;
 mod geometry;
+mod identity;
 mod losses;
 mod mapping;
 mod owned;
@@ -30,6 +31,7 @@ mod writer;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue};
+use headwater_connector_api::destination::{Destination, Pruner};
 use headwater_connector_api::provisioning::Provisioner;
 use headwater_connector_api::tables::SinkTables;
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
@@ -94,6 +96,10 @@ macro_rules! sink_connector {
 
         #[async_trait]
         impl SinkConnector for $connector {
+            fn destination(&self) -> Option<&dyn Destination> {
+                Some(&$flavor)
+            }
+
             async fn tables(
                 &self,
                 properties: &Properties,
@@ -127,6 +133,21 @@ sink_connector!(
     "io.debezium.connector.jdbc.JdbcSinkConnector",
     "io.debezium.connector.jdbc.JdbcSinkConnectorTask"
 );
+
+#[async_trait]
+impl Destination for Flavor {
+    async fn identity(&self, properties: &Properties, context: &Context) -> Result<Option<String>> {
+        let settings = Settings::parse(*self, properties, context)
+            .map_err(|problem| ConnectError::config(problem.message))?;
+        Ok(identity::of_server(&settings.database).await?)
+    }
+
+    async fn pruner(&self, properties: &Properties, context: &Context) -> Result<Box<dyn Pruner>> {
+        let settings = Settings::parse(*self, properties, context)
+            .map_err(|problem| ConnectError::config(problem.message))?;
+        Ok(Box::new(verification::TablePruner::open(settings).await?))
+    }
+}
 
 /// Validates the settings and the database connection, and checks for cascading deletes. Returns
 /// the first error or warning.

@@ -97,7 +97,7 @@ fn origin(record: &Record) -> &str {
 }
 
 /// The table name that the format gives for the parts of a tombstone's origin.
-fn named_table(tombstone: &Record, settings: &Settings) -> Option<TableName> {
+pub(super) fn named_table(tombstone: &Record, settings: &Settings) -> Option<TableName> {
     let (rest, table) = origin(tombstone).rsplit_once('.')?;
     let (prefix, container) = rest.rsplit_once('.')?;
     let source_field = |name: &str| match name {

@@ -5,6 +5,7 @@
 //! written to a temporary table with the target table's column types (`staging`), and read back in
 //! the same way as the target's rows. `table` has what the records say about each table.
 
+mod pruner;
 mod staging;
 mod table;
 
@@ -22,6 +23,7 @@ use super::mapping::{Change, Layout, Operation};
 use super::owned::Conformer;
 use super::settings::{Flavor, KeyMode, Settings};
 use super::tombstones::Tombstones;
+pub(super) use pruner::TablePruner;
 use staging::{Staged, Staging};
 use table::{Unstorable, VerifiedTable, key_text};
 

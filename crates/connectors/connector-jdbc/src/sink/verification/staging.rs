@@ -47,7 +47,7 @@ impl Staging {
 
     /// Prepares an empty temporary table with the target table's columns and a last column for the
     /// record's index.
-    async fn empty_table(
+    pub(super) async fn empty_table(
         &mut self,
         connection: &mut Connection,
         settings: &Settings,
@@ -98,7 +98,11 @@ impl Staging {
 }
 
 /// Inserts the changes into a staging table, skipping the rows that the database rejects.
-async fn insert(connection: &mut Connection, staging: &Layout, changes: &[&Change]) -> Result<()> {
+pub(super) async fn insert(
+    connection: &mut Connection,
+    staging: &Layout,
+    changes: &[&Change],
+) -> Result<()> {
     let width = staging.columns.len() - 1;
     let mut pending = vec![changes];
     while let Some(part) = pending.pop() {
