@@ -38,3 +38,9 @@ impl Capture {
 pub(crate) fn run_id(event: &Record) -> Option<&str> {
     event.header(RUN_HEADER)?.value.as_str()
 }
+
+/// Whether a consumer may add and subtract the connector's records. A connector that SQL owns writes
+/// plain rows, so repeating one changes nothing.
+pub(crate) fn may_be_summed(connector: &ConnectorConfig) -> bool {
+    !connector.properties().contains_key("headwater.owner")
+}

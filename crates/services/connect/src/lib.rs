@@ -11,7 +11,7 @@
 //! | `herder.rs` | starts and stops tasks until they match the configurations and the assignment |
 //! | `leader.rs` | task configurations, and fencing earlier tasks |
 //! | `task/` | a running source or sink: offsets, transactions, errors |
-//! | `gap_repair.rs` | repairs the gaps that need a verification; `former_topic.rs` finds the consumers that a table's rename leaves behind |
+//! | `gap_repair/` | repairs the gaps that need a comparison, and checks for suspected ones; `consumers.rs` finds a topic's consumers |
 //! | `pipeline.rs`, `converters.rs` | a task's transforms and converters; `losses.rs` turns what they report into gauges, warnings and gaps |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
@@ -36,11 +36,11 @@ mod capture;
 mod clients;
 mod config;
 mod connector_file;
+mod consumers;
 mod converters;
 mod embedded;
 mod encoded;
 mod features;
-mod former_topic;
 mod gap_repair;
 mod group;
 mod herder;

@@ -218,6 +218,14 @@ impl Worker {
         }
     }
 
+    /// The native sinks. One whose settings cannot be read does not run, and is left out.
+    pub(crate) fn sinks(&self) -> Vec<ConnectorConfig> {
+        let configs = self.configs.table.read(|configs| {
+            Vec::from_iter(configs.connectors.values().map(|stored| Arc::clone(&stored.config)))
+        });
+        configs.iter().filter_map(|it| ConnectorConfig::read_sink(&self.config, it)).collect()
+    }
+
     /// An admin client with the connector's `admin.override.*`.
     pub(crate) fn connector_admin(&self, connector: &ConnectorConfig) -> Result<SharedAdmin> {
         let mut settings = ClientSettings::new(&self.base, &self.config, connector, "admin")?;

@@ -102,7 +102,7 @@ pub(super) async fn route(
             && !routing.is_native(name)
             && routing.is_java(name).await? =>
         {
-            if path.ends_with("/verification") {
+            if path.ends_with("/verification") || path.ends_with("/prune") {
                 return Err(bad_request(format!(
                     "Connector {name} runs on the Java worker, which cannot verify it."
                 )));

@@ -9,6 +9,7 @@ mod java;
 mod offsets;
 mod plugins;
 mod provisioning;
+mod prune;
 mod report;
 mod status;
 mod verification;
@@ -64,6 +65,8 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
             "/connectors/{name}/verification",
             get(verification::serve).post(verification::serve).delete(verification::serve),
         ),
+        ("/connectors/{name}/prune", post(prune::start)),
+        ("/connectors/{name}/prunes/{id}", get(prune::follow).post(prune::follow)),
         ("/connectors/{name}/gaps", get(gaps::list)),
         ("/connectors/{name}/gaps/{gap}/repair", post(gaps::repair)),
         ("/connectors/{name}/gaps/{gap}/acknowledge", post(gaps::acknowledge)),

@@ -27,6 +27,7 @@ use crate::config::ConnectorConfig;
 use crate::instance::Instance;
 use crate::leader;
 use crate::store::configs::{StoredConnector, TargetState};
+use crate::store::notes::NoteType;
 use crate::worker::Worker;
 
 const LAG_TIMEOUT: Duration = Duration::from_secs(3);
@@ -133,7 +134,9 @@ async fn modify(
     // another database.
     if changes.is_none() && outcome.is_ok() {
         worker.offsets.forget_known_topics(name).await.map_err(server_error)?;
-        worker.offsets.forget_run_ids(name).await.map_err(server_error)?;
+        for note_type in [NoteType::Run, NoteType::Database, NoteType::CaughtUp] {
+            worker.offsets.forget_notes(name, note_type).await.map_err(server_error)?;
+        }
     }
 
     let verb = if changes.is_some() { "altered" } else { "reset" };

@@ -13,10 +13,12 @@ use headwater_host::HttpError;
 use super::{Parameters, Result, State, bad_request, connector_not_found, find, not_found, status};
 use crate::config::ConnectorConfig;
 use crate::gap_repair::same_prefix;
+use crate::instance::Instance;
 use crate::java::Call;
 use crate::store::TaskId;
 use crate::store::statuses::{RunState, Subject};
 use crate::task::verification;
+use crate::worker::Worker;
 
 pub(super) async fn serve(
     instance: State,
@@ -26,25 +28,8 @@ pub(super) async fn serve(
 ) -> Result<Response> {
     let (worker, stored) = find(&instance, &name, connector_not_found).await?;
     let conflict = |message: String| HttpError::new(StatusCode::CONFLICT, message);
-    let not_running =
-        || conflict(format!("A verification needs a running task, and connector {name} has none."));
-
-    let subject = Subject::Task(TaskId::new(&name, 0));
-    let Some(task) = worker.local.get(&subject) else {
-        status::refresh(&worker).await;
-        let owner = worker.status(&subject);
-        let path = request.uri.path_and_query().map_or("/", |it| it.as_str());
-        let call =
-            Call { method: request.method, path, headers: &request.headers, body: Bytes::new() };
-
-        if owner.state == RunState::Unassigned
-            || owner.worker_id == worker.id
-            || call.is_forwarded()
-        {
-            return Err(not_running());
-        }
-        let url = worker.url.replacen(&worker.id, &owner.worker_id, 1);
-        return Ok(call.forward(instance.context.peers(), &url).await?.map(Body::from));
+    let Some(task) = worker.local.get(&first_task(&name)) else {
+        return forward(&instance, &worker, &name, request, Bytes::new()).await;
     };
 
     if request.method == Method::DELETE {
@@ -61,7 +46,7 @@ pub(super) async fn serve(
     }
 
     if task.state() != RunState::Running || stored.config != stored.applied_config {
-        return Err(not_running());
+        return Err(not_running(&name));
     }
 
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(bad_request)?;
@@ -97,4 +82,33 @@ pub(super) async fn serve(
             report.repair
         ))),
     }
+}
+
+pub(super) fn first_task(connector: &str) -> Subject {
+    Subject::Task(TaskId::new(connector, 0))
+}
+
+/// Passes a request to the worker that has the connector's first task.
+pub(super) async fn forward(
+    instance: &Instance,
+    worker: &Worker,
+    connector: &str,
+    request: Parts,
+    body: Bytes,
+) -> Result<Response> {
+    status::refresh(worker).await;
+    let owner = worker.status(&first_task(connector));
+    let path = request.uri.path_and_query().map_or("/", |it| it.as_str());
+    let call = Call { method: request.method, path, headers: &request.headers, body };
+    if owner.state == RunState::Unassigned || owner.worker_id == worker.id || call.is_forwarded() {
+        return Err(not_running(connector));
+    }
+
+    let url = worker.url.replacen(&worker.id, &owner.worker_id, 1);
+    Ok(call.forward(instance.context.peers(), &url).await?.map(Body::from))
+}
+
+pub(super) fn not_running(name: &str) -> HttpError {
+    let message = format!("A verification needs a running task, and connector {name} has none.");
+    HttpError::new(StatusCode::CONFLICT, message)
 }

@@ -1,6 +1,7 @@
 //! The statuses of this worker's connectors and tasks.
 
 pub(crate) mod barrier;
+pub(crate) mod prune;
 mod verification;
 
 use std::collections::{BTreeMap, BTreeSet};

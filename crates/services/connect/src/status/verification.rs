@@ -9,34 +9,74 @@ use headwater_host::platform::verification::{Report, State};
 use tokio::sync::watch;
 
 use super::barrier::BarrierRequest;
+use super::prune::PruneSlot;
 
 /// Holds a task's most recent verification, which compares its topics with the external system's
 /// data. Dropping it cancels a verification that is still running.
 #[derive(Default)]
 pub(crate) struct VerificationSlot {
-    report: Mutex<Option<watch::Receiver<Report>>>,
-    /// A verification and the repair of a gap each wait for at most one barrier.
+    reports: Mutex<Reports>,
+    /// Each comparison waits for at most one barrier.
     barriers: Mutex<VecDeque<BarrierRequest>>,
     starts: AtomicU64,
+    pub prune: PruneSlot,
+}
+
+#[derive(Default)]
+struct Reports {
+    verification: Option<watch::Receiver<Report>>,
+    /// Whether the verification runs, or nobody has read its result.
+    is_awaited: bool,
+    /// The passes of a gap's repair, if they run or have ended after the verification began.
+    repair: Option<watch::Receiver<Report>>,
 }
 
 impl VerificationSlot {
+    /// The report of the latest verification or repair. A repair that runs beside a verification
+    /// never hides that one's result.
     pub(crate) fn report(&self) -> Option<Report> {
-        lock(&self.report).as_ref().map(current)
+        let mut reports = lock(&self.reports);
+        if !reports.is_awaited && reports.repair.is_some() {
+            return reports.repair.as_ref().map(current);
+        }
+
+        let report = reports.verification.as_ref().map(current)?;
+        reports.is_awaited = report.state == State::Running;
+        Some(report)
     }
 
     pub(crate) fn cancel(&self) {
-        *lock(&self.report) = None;
+        *lock(&self.reports) = Reports::default();
     }
 
     /// Registers a new verification unless one is running. Returns the report of the running one.
-    pub(crate) fn insert_unless_running(&self, reports: watch::Receiver<Report>) -> Option<Report> {
-        let mut slot = lock(&self.report);
-        let running = slot.as_ref().map(current).filter(|report| report.state == State::Running);
+    pub(crate) fn insert_unless_running(&self, new: watch::Receiver<Report>) -> Option<Report> {
+        let mut reports = lock(&self.reports);
+        let running = reports
+            .verification
+            .as_ref()
+            .map(current)
+            .filter(|report| report.state == State::Running);
         if running.is_none() {
-            *slot = Some(reports);
+            reports.verification = Some(new);
+            reports.is_awaited = true;
+            reports.repair.take_if(|it| current(it).state != State::Running);
         }
         running
+    }
+
+    /// Registers the repair of a gap. The sender is closed when the repair is cancelled.
+    pub(crate) fn begin_repair(&self) -> watch::Sender<Report> {
+        let (sender, receiver) = watch::channel(Report { repair: true, ..Report::default() });
+        lock(&self.reports).repair = Some(receiver);
+        sender
+    }
+
+    /// Keeps the repair's last report. Closing its channel stops a sort that still runs.
+    pub(crate) fn end_repair(&self) {
+        if let Some(repair) = &mut lock(&self.reports).repair {
+            *repair = watch::channel(current(repair)).1;
+        }
     }
 
     pub(super) fn request_barrier(&self, request: BarrierRequest) {
@@ -70,4 +110,25 @@ fn current(receiver: &watch::Receiver<Report>) -> Report {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repair_is_shown_and_cancelled_but_hides_no_result() {
+        let slot = VerificationSlot::default();
+        let shown = || slot.report().map(|it| (it.repair, it.state));
+        let (verification, receiver) = watch::channel(Report::default());
+        slot.insert_unless_running(receiver);
+        verification.send_modify(|report| report.state = State::Completed);
+
+        let repair = slot.begin_repair();
+        assert_eq!(shown(), Some((false, State::Completed)));
+        assert_eq!(shown(), Some((true, State::Running)));
+
+        slot.cancel();
+        assert!(repair.is_closed() && shown().is_none());
+    }
 }

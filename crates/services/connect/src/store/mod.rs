@@ -1,12 +1,13 @@
 //! The Connect worker's stores for configurations, statuses, source offsets and gaps. They use
 //! Kafka Connect's record formats.
 
+pub(crate) mod checks;
 pub(crate) mod configs;
 mod gap_records;
 pub(crate) mod gaps;
+pub(crate) mod notes;
 mod offset_file;
 pub(crate) mod offsets;
-mod run_ids;
 pub(crate) mod startup;
 pub(crate) mod statuses;
 pub(crate) mod topic_ids;

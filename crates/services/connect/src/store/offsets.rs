@@ -1,7 +1,7 @@
 //! Stores the offsets of source connectors. Each key is the JSON array `["CONNECTOR",PARTITION]`,
 //! and its value is that source partition's offset.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -12,10 +12,14 @@ use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 
 use super::gap_records::{GapRecords, NO_CONNECTOR};
-use super::run_ids::{self, RunIds};
+use super::notes::{NoteRecords, NoteType, Notes};
 use super::topic_ids::{self, KnownTopic, TopicIds};
 use super::{State, Table, offset_file};
 use crate::clients::connect_error;
+
+/// The most run ids of one connector. An id begins with its time, so the oldest ones sort first.
+const MAX_RUNS: usize = 1000;
+const IDENTITY: &str = "identity";
 
 struct StoredOffset {
     /// The record key as it was written. Java workers and compaction compare keys as bytes, so
@@ -31,7 +35,7 @@ pub(crate) struct Offsets {
     sources: BTreeMap<String, BTreeMap<String, StoredOffset>>,
     pub(super) gaps: GapRecords,
     topic_ids: TopicIds,
-    run_ids: RunIds,
+    notes: NoteRecords,
 }
 
 impl State for Offsets {
@@ -41,7 +45,7 @@ impl State for Offsets {
         if connector == NO_CONNECTOR {
             return match partition.text("type") {
                 Some(topic_ids::RECORD_TYPE) => self.topic_ids.apply(&partition, value),
-                Some(run_ids::RECORD_TYPE) => self.run_ids.apply(&partition, value),
+                _ if NoteType::of(&partition).is_some() => self.notes.apply(&partition, value),
                 _ => self.gaps.apply(&partition, value),
             };
         }
@@ -163,19 +167,56 @@ impl OffsetStore {
         self.write_entries(entries.collect()).await
     }
 
-    /// The run ids of a connector's change events since its offsets were last reset.
-    pub(crate) async fn run_ids(&self, connector: &str) -> Result<BTreeSet<String>> {
-        Ok(self.table().await?.read(|state| state.run_ids.of(connector)))
+    pub(crate) async fn notes(&self, connector: &str, note_type: NoteType) -> Result<Notes> {
+        self.table().await?;
+        Ok(self.notes_if_open(connector, note_type))
+    }
+
+    pub(crate) fn notes_if_open(&self, connector: &str, note_type: NoteType) -> Notes {
+        let read = |state: &Offsets| state.notes.of(connector, note_type);
+        self.table_if_open().map(|table| table.read(read)).unwrap_or_default()
+    }
+
+    /// Stores each note under its id, or with `None` deletes it.
+    pub(crate) async fn write_notes(
+        &self,
+        connector: &str,
+        note_type: NoteType,
+        notes: Vec<(String, Option<Fields>)>,
+    ) -> Result<()> {
+        let entries = notes.iter().map(|(id, it)| note_type.entry(connector, id, it.as_ref()));
+        self.write_entries(entries.collect()).await
+    }
+
+    pub(crate) async fn forget_notes(&self, connector: &str, note_type: NoteType) -> Result<()> {
+        let ids = self.notes(connector, note_type).await?.into_keys();
+        self.write_notes(connector, note_type, ids.map(|id| (id, None)).collect()).await
     }
 
     pub(crate) async fn add_run_id(&self, connector: &str, id: &str) -> Result<()> {
-        let entries = self.table().await?.read(|state| state.run_ids.additions(connector, id));
-        self.write_entries(entries).await
+        let oldest =
+            self.notes(connector, NoteType::Run).await?.into_keys().rev().skip(MAX_RUNS - 1);
+        let notes = oldest.map(|id| (id, None)).chain([(id.to_owned(), Some(Fields::new()))]);
+        self.write_notes(connector, NoteType::Run, notes.collect()).await
     }
 
-    pub(crate) async fn forget_run_ids(&self, connector: &str) -> Result<()> {
-        let entries = self.table().await?.read(|state| state.run_ids.deletions(connector, 0));
-        self.write_entries(entries).await
+    /// Stores the identity of a connector's database. If it replaces another one, `on_change` must
+    /// succeed first, because the old identity is the only evidence of that.
+    pub(crate) async fn set_database(
+        &self,
+        connector: &str,
+        identity: &str,
+        on_change: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
+        let notes = self.notes(connector, NoteType::Database).await?;
+        match notes.get("").and_then(|it| it.text(IDENTITY)) {
+            Some(stored) if stored == identity => return Ok(()),
+            Some(_) => on_change.await?,
+            None => {}
+        }
+
+        let note = Fields::new().with(IDENTITY, identity);
+        self.write_notes(connector, NoteType::Database, vec![(String::new(), Some(note))]).await
     }
 
     /// Writes records, and waits until they are durable and applied.

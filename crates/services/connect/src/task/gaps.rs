@@ -2,15 +2,15 @@
 //! outcome of a repair after the repair's records.
 
 use headwater_client::ConsumedRecord;
-use headwater_connect_data::Result;
+use headwater_connect_data::{Record, Result, Value};
 use headwater_connector_api::gaps::{
     FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome, kinds,
 };
-use headwater_connector_api::tables::ALTERED;
 use headwater_connector_api::{Plugin, now_us};
 
 use super::Attempt;
-use crate::capture::Capture;
+use crate::capture::{Capture, may_be_summed};
+use crate::store::notes::NoteType;
 
 impl Attempt<'_> {
     fn ledger(&self) -> &GapLedger {
@@ -20,6 +20,30 @@ impl Attempt<'_> {
     /// Whether the connector is a source that captures tables.
     pub(super) fn has_tables(&self) -> bool {
         matches!(self.connector.plugin, Plugin::Source(source) if source.tables().is_some())
+    }
+
+    pub(super) fn has_lost_log(&self) -> bool {
+        self.task.status.context.open_gaps().iter().any(|it| it.gap.kind == kinds::LOST_LOG)
+    }
+
+    /// Forgets the run ids if they belong to another database, whose log this one does not continue.
+    pub(super) async fn note_source_database(&self, identity: &str) -> Result<()> {
+        let (store, name) = (&self.task.worker.offsets, self.connector.name());
+        let forget_runs = async {
+            if self.has_lost_log() { store.forget_notes(name, NoteType::Run).await } else { Ok(()) }
+        };
+        store.set_database(name, identity, forget_runs).await
+    }
+
+    /// Warns if the first events of a run are a snapshot that follows a lost log.
+    pub(super) fn warn_of_new_snapshot(&self, events: &[Record]) {
+        let is_read = |it: &Record| it.value.value.get("op").and_then(Value::as_str) == Some("r");
+        if self.has_lost_log() && events.iter().any(is_read) && may_be_summed(self.connector) {
+            self.task.status.context.warn(
+                "A new snapshot has repeated rows as read events, which a consumer that adds and \
+                 subtracts counts twice.",
+            );
+        }
     }
 
     /// Gives the task the stored gaps and repair requests, before its connector starts.
@@ -117,9 +141,10 @@ impl Attempt<'_> {
             let gaps = &self.task.worker.gaps;
             let stored = gaps.update(self.connector.name(), (id, *revision), |gap, details| {
                 gap.finish_repair(&outcome);
-                if outcome == RepairOutcome::Repaired
-                    && gap.gap.kind == ALTERED
+                if !matches!(outcome, RepairOutcome::Failed(_))
+                    && [kinds::ALTERED, kinds::MISSED_CHANGES].contains(&&*gap.gap.kind)
                     && self.has_tables()
+                    && may_be_summed(self.connector)
                 {
                     let summary = format!(
                         "A repair has repeated the rows of {} as read events, which a consumer \

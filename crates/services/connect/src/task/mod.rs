@@ -21,7 +21,7 @@ mod recreated_topics;
 mod signals;
 mod sink;
 mod source;
-mod table_topics;
+pub(crate) mod table_topics;
 mod topic_creation;
 mod truncation;
 pub(crate) mod verification;

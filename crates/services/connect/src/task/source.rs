@@ -23,6 +23,7 @@ use crate::clients::connect_error;
 use crate::encoded::{EncodedRecord, EncodedRecords};
 use crate::pipeline::{Pipeline, StageError};
 use crate::status::barrier::BarrierRequest;
+use crate::store::notes::NoteType;
 use crate::store::offsets::ConnectorOffsets;
 
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
@@ -55,19 +56,22 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         let stored = offsets.read().await?;
         attempt.load_gaps().await?;
         let is_first_start = stored.iter().all(|(_, offset)| offset.is_none());
-        let earlier_records = match connector.tables().filter(|_| is_first_start) {
+        let check = match connector.tables().filter(|_| is_first_start) {
             Some(tables) => {
                 // The earlier runs may have read another database.
-                worker.offsets.forget_run_ids(&task.id.connector).await?;
-                table_topics::earlier_records(attempt, tables).await?
+                worker.offsets.forget_notes(&task.id.connector, NoteType::Run).await?;
+                table_topics::request_start_check(attempt, tables).await?
             }
             None => None,
         };
 
         let source =
             connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
-        if let Some(gap) = earlier_records.filter(|_| source.has_started_at_end_of_log()) {
-            task.status.context.report_gap(gap);
+        if let Some(check) = check.filter(|_| !source.has_started_at_end_of_log()) {
+            worker.offsets.finish_check(&task.id.connector, &check, None).await?;
+        }
+        if let Some(identity) = source.database_identity() {
+            attempt.note_source_database(&identity).await?;
         }
         Ok::<_, ConnectError>((offsets, writer, source))
     };
@@ -281,6 +285,7 @@ impl Running<'_, '_> {
             let task = self.attempt.task;
             self.source.wait(task.worker.offsets.add_run_id(&task.id.connector, id)).await??;
             self.has_stored_run_id = true;
+            self.attempt.warn_of_new_snapshot(&batch.records);
         }
         Ok(())
     }

@@ -4,28 +4,44 @@ use std::collections::BTreeSet;
 
 use headwater_client::ErrorCode;
 use headwater_client::admin::OffsetSpec;
-use headwater_connect_data::Result;
+use headwater_client::shared::SharedAdmin;
+use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::gaps::kinds::UNSENT_TRUNCATE;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
 use headwater_connector_api::now_us;
-use headwater_connector_api::tables::{LOST_LOG, SourceTables};
+use headwater_connector_api::tables::SourceTables;
 
 use super::Attempt;
 use super::verification::{list_offsets, partitions_of};
 use crate::clients::connect_error;
 use crate::pipeline::Pipeline;
+use crate::store::checks::{Check, CheckKind};
 
 pub(super) const CLEANUP_POLICY: &str = "cleanup.policy";
 
-/// The gap of a task without offsets that starts at the end of its database's log; `None` if its
-/// tables' topics never had a record, or if an open gap says so already.
-pub(super) async fn earlier_records(
+/// Requests the check of a task without offsets, and returns it if it is new. That precedes the start,
+/// because a new replication slot hides from the next attempt that the log was skipped.
+pub(super) async fn request_start_check(
     attempt: &Attempt<'_>,
     tables: &dyn SourceTables,
-) -> Result<Option<Gap>> {
-    let (worker, connector) = (&attempt.task.worker, attempt.connector);
-    if attempt.task.status.context.open_gaps().iter().any(|it| it.gap.kind == LOST_LOG) {
+) -> Result<Option<Check>> {
+    let (store, name) = (&attempt.task.worker.offsets, attempt.connector.name());
+    let pending = || store.checks(name).into_iter().find(|it| it.kind == CheckKind::EarlierRecords);
+    if !has_earlier_records(attempt, tables).await? {
         return Ok(None);
+    }
+
+    let is_new = pending().is_none();
+    store.request_check(name, CheckKind::EarlierRecords).await?;
+    Ok(pending().filter(|_| is_new))
+}
+
+/// Whether the topics of a task's tables have had records. It is false if an open gap already covers
+/// their lost deletes.
+async fn has_earlier_records(attempt: &Attempt<'_>, tables: &dyn SourceTables) -> Result<bool> {
+    let (worker, connector) = (&attempt.task.worker, attempt.connector);
+    if attempt.has_lost_log() {
+        return Ok(false);
     }
 
     // If the tables cannot be listed, the task does not stream, or its start has a better message.
@@ -48,25 +64,32 @@ pub(super) async fn earlier_records(
         let partitions = partitions_of(&admin, topic).await?;
         let ends = list_offsets(&admin, &partitions, OffsetSpec::Latest).await?;
         if ends.values().any(|end| *end > 0) {
-            let cause = format!(
-                "The connector has started without an offset, but {topic} has had records. Its \
-                 topics may keep rows that were deleted in between."
-            );
-            return Ok(Some(repairable_gap(GapSubject::Connector, LOST_LOG, cause)));
+            return Ok(true);
         }
     }
-    Ok(None)
+    Ok(false)
 }
 
 /// `None` if the topic does not exist, or if the connector may not describe its settings.
 pub(super) async fn cleanup_policy(attempt: &Attempt<'_>, topic: &str) -> Result<Option<String>> {
-    let settings = match attempt.topic_admin()?.topic_config(topic).await {
+    Ok(topic_settings(&attempt.topic_admin()?, topic).await?.remove(CLEANUP_POLICY))
+}
+
+/// A compacted topic's `delete.retention.ms`; `None` if it is not known to be compacted.
+pub(crate) fn tombstone_retention_ms(settings: &Properties) -> Option<i64> {
+    let is_compacted = settings.get(CLEANUP_POLICY).is_some_and(|it| it.contains("compact"));
+    settings.get("delete.retention.ms").filter(|_| is_compacted)?.parse().ok()
+}
+
+/// They are empty if the topic does not exist, or if `admin` may not describe them.
+pub(crate) async fn topic_settings(admin: &SharedAdmin, topic: &str) -> Result<Properties> {
+    let settings = match admin.topic_config(topic).await {
         Err(error) if error.retriable() && !error.is(ErrorCode::UnknownTopicOrPartition) => {
             return Err(connect_error(error));
         }
         settings => settings.unwrap_or_default(),
     };
-    Ok(settings.into_iter().find(|it| it.name == CLEANUP_POLICY).and_then(|it| it.value))
+    Ok(settings.into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
 pub(super) fn unsent_truncate(table: String, topic: &str) -> Gap {
@@ -78,7 +101,7 @@ pub(super) fn unsent_truncate(table: String, topic: &str) -> Gap {
 }
 
 /// Only the time distinguishes such a gap from an acknowledged one.
-fn repairable_gap(subject: GapSubject, kind: &str, cause: String) -> Gap {
+pub(crate) fn repairable_gap(subject: GapSubject, kind: &str, cause: String) -> Gap {
     let gap = Gap::new(subject, kind, cause).repaired_by(Repair::Verification);
     gap.at(format_args!("time {} µs", now_us()))
 }

@@ -46,3 +46,21 @@ fn a_null_that_a_sinks_converter_replaces_is_counted_and_is_a_gap() {
     assert_eq!(gaps("unaware"), json!([["t", "replaced-nulls"]]));
     assert_eq!((gaps("aware"), worker.tasks("aware", "gauges")), (json!([]), json!([null])));
 }
+
+#[test]
+fn a_skipped_change_event_is_a_gap_without_debeziums_headers() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    produce(
+        &broker,
+        "t",
+        &[&event(Value::Null, json!({"tier": 1})), &event(Value::Null, json!({"tier": "gold"}))],
+    );
+
+    worker.put_sink(
+        "headless",
+        "t",
+        json!({"value.converter": "JsonConverter", "errors.tolerance": "all"}),
+    );
+    eventually(|| open_gaps(&worker, "headless", &["kind"]), json!([["skipped-events"]]));
+}

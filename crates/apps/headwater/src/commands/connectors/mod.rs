@@ -1,6 +1,7 @@
 //! `headwater connectors`: manages the connectors of a Connect worker through its REST API.
 
 mod gaps;
+mod prune;
 mod text;
 mod verify;
 
@@ -93,7 +94,7 @@ pub enum ConnectorsCommand {
         /// has rows, and delete keys that may not be the table's.
         #[arg(long, requires = "repair")]
         force: bool,
-        /// Cancel the running verification.
+        /// Cancel the running verification, or the repair of a gap.
         #[arg(long, conflicts_with = "repair")]
         cancel: bool,
     },
@@ -121,6 +122,9 @@ pub enum ConnectorsCommand {
         #[arg(long, conflicts_with = "gaps")]
         all: bool,
     },
+    /// Show the rows of a JDBC sink's tables that the source database no longer has, and with
+    /// --execute save and remove them. The exit code is 1 if a table is refused.
+    Prune(prune::PruneArguments),
     /// Delete a connector. Its offsets, and what it has created in other systems, stay.
     Delete { name: String },
     /// List the connector classes of the worker.
@@ -189,6 +193,7 @@ fn execute(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
         ConnectorsCommand::Acknowledge { name, gaps, .. } => {
             gaps::acknowledge(&worker, name, gaps)?
         }
+        ConnectorsCommand::Prune(arguments) => is_healthy = prune::run(&worker, arguments)?,
         ConnectorsCommand::Delete { name } => worker.change("DELETE", &[name], "", "Deleted")?,
         ConnectorsCommand::Plugins => {
             let plugins = worker.get(&["connector-plugins"], "")?;

@@ -7,6 +7,7 @@
 //! | `put.rs` | one `put` within a time budget, and its partial results |
 //! | `lease.rs` | confirms that the task still has its partitions |
 //! | `progress.rs` | the positions of each partition |
+//! | `tombstones.rs`, `failover.rs` | notice expired tombstones, and a failover of the destination |
 //! | `outputs.rs` | the dead-letter queue and the reporter topics |
 //!
 //! While there is a backlog the consumer is paused and still polled, so a slow destination does not
@@ -14,10 +15,12 @@
 
 mod backlog;
 mod decoder;
+mod failover;
 mod lease;
 mod outputs;
 mod progress;
 mod put;
+mod tombstones;
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -37,10 +40,12 @@ use crate::clients::{ClientSettings, connect_error};
 use crate::pipeline::Pipeline;
 use backlog::Backlog;
 pub(super) use decoder::Decoder;
+use failover::FailoverWatch;
 use lease::Lease;
 use outputs::Outputs;
 use progress::Progress;
 pub(super) use put::PutThrottle;
+use tombstones::Tombstones;
 
 /// The maximum time that a poll waits for records, after which the task handles commands such as
 /// pause, and offset commits.
@@ -75,6 +80,8 @@ pub(super) async fn run(
 
     let mut running = Running {
         topic_watch: TopicWatch::start(attempt)?,
+        tombstones: Tombstones::new(attempt, connector.destination().is_some())?,
+        failover_watch: FailoverWatch::start(attempt),
         attempt,
         throttle,
         sink,
@@ -178,6 +185,8 @@ struct Running<'a, 'b> {
     decoder: Decoder,
     outputs: Outputs,
     topic_watch: TopicWatch,
+    tombstones: Tombstones,
+    failover_watch: Option<FailoverWatch>,
     consumer: SharedConsumer,
     is_consumer_paused: bool,
     /// Whether the consumer has had an assignment.
@@ -201,9 +210,17 @@ impl Running<'_, '_> {
     async fn consume_until_stopped(&mut self) -> Result<()> {
         let interval = self.attempt.task.worker.config.commit_interval();
         let mut next_commit = Instant::now() + interval;
+        let mut last_command = Command::Run;
 
         loop {
             let command = self.attempt.apply_command();
+            // The topics' settings can have changed during a pause.
+            if std::mem::replace(&mut last_command, command) == Command::Pause
+                && command == Command::Run
+            {
+                self.tombstones.refresh(&self.consumer).await?;
+            }
+
             match command {
                 Command::Stop => return self.flush(Flush::Final).await,
                 Command::Run if Instant::now() >= self.throttle.next_put => self.put().await?,
@@ -217,6 +234,7 @@ impl Running<'_, '_> {
             if Instant::now() >= next_commit {
                 self.flush(Flush::Periodic).await?;
                 self.commit().await?;
+                self.tombstones.store_times(&self.progress);
                 next_commit = Instant::now() + interval;
             }
 
@@ -230,6 +248,7 @@ impl Running<'_, '_> {
                 ConsumerEvent::Assigned(partitions) => {
                     tracing::info!(count = partitions.len(), "partitions were assigned");
                     self.is_member = true;
+                    self.tombstones.refresh(&self.consumer).await?;
                     self.described.clear();
                     if self.is_consumer_paused {
                         self.consumer.pause(&[]).await.map_err(connect_error)?;
@@ -238,6 +257,7 @@ impl Running<'_, '_> {
                 ConsumerEvent::Revoking(partitions) => {
                     tracing::info!(count = partitions.len(), "partitions are being revoked");
                     self.release(&partitions).await?;
+                    self.tombstones.forget(&partitions);
                 }
                 ConsumerEvent::Lost(_) => {
                     self.lose_partitions();
@@ -323,6 +343,9 @@ impl Running<'_, '_> {
     }
 
     async fn receive(&mut self, batch: Batch) -> Result<()> {
+        self.tombstones.observe_records(&batch);
+        self.failover_watch.iter().for_each(FailoverWatch::note_write);
+
         if !self.progress.identifies(&batch) {
             self.progress
                 .identify(&batch, &self.consumer.positions().await.map_err(connect_error)?);
@@ -367,6 +390,9 @@ impl Running<'_, '_> {
             // Advance to the consumer's positions, which are past transaction markers. Those would
             // otherwise count as lag forever.
             self.progress.skip_to(&self.consumer.positions().await.map_err(connect_error)?);
+        }
+        if !self.is_revoking {
+            self.tombstones.observe_positions(&self.consumer).await?;
         }
         Ok(())
     }

@@ -160,6 +160,10 @@ impl Progress {
         written.map(|(partition, it)| (partition.clone(), it.durable.into())).collect()
     }
 
+    pub(super) fn committed(&self, partition: &TopicPartition) -> Option<i64> {
+        Some(self.0.get(partition)?.committed?.offset)
+    }
+
     pub(super) fn uncommitted(&self) -> Offsets {
         let moved = self.0.iter().filter(|(_, it)| it.committed != Some(it.durable));
         moved.map(|(partition, it)| (partition.clone(), it.durable.into())).collect()

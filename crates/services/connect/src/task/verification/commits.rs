@@ -45,12 +45,8 @@ pub(super) async fn await_sinks(job: &Job, topic: &str, ends: &Offsets) -> Resul
     let worker = &job.worker;
     let mut ends = ends.clone();
     ends.retain(|partition, _| partition.topic == topic);
-    let configs = worker.configs.table.read(|configs| {
-        Vec::from_iter(configs.connectors.values().map(|stored| stored.config.clone()))
-    });
 
-    // A connector whose settings cannot be read does not run.
-    for sink in configs.iter().filter_map(|it| ConnectorConfig::read_sink(&worker.config, it)) {
+    for sink in worker.sinks() {
         if topics(worker, &sink).await?.iter().any(|name| name == topic)
             && await_commits(worker, &sink, &ends, MAX_STALLED_CHECKS_OF_REPAIR).await?.is_err()
         {

@@ -12,6 +12,7 @@
 //! | `verdict.rs`, `results.rs` | the verdict for each key, and the report |
 //! | `repair.rs` | `verify --repair`: writes the differing rows through the task |
 //! | `gap_pass/` | the repair of one gap, with `spool.rs` keeping rows on disk |
+//! | `prune/` | removes the rows of a sink's tables that the source database lacks |
 //! | `old_records.rs` | tells when the gap of moved keys can be verified |
 //! | `writers.rs` | keeps a repair away from the keys of other writers |
 //!
@@ -26,6 +27,7 @@ mod events;
 mod gap_pass;
 mod keys;
 mod old_records;
+pub(crate) mod prune;
 mod repair;
 mod results;
 mod sink;
@@ -49,7 +51,7 @@ use crate::config::ConnectorConfig;
 use crate::status::LiveStatus;
 use crate::status::barrier::Barrier;
 use crate::worker::Worker;
-pub(crate) use gap_pass::{Pass, Written, run_pass};
+pub(crate) use gap_pass::{Pass, PassRequest, Written, run_pass};
 pub(crate) use old_records::OldRecords;
 pub(crate) use topics::{list_offsets, partitions_of};
 pub(crate) use writers::shares_prefix;
@@ -75,6 +77,25 @@ pub(crate) fn start(
     let job = Job { worker, connector, task: Arc::downgrade(task), report, is_forced };
     tokio::spawn(job.run(repair).instrument(span));
     first
+}
+
+/// Compares a sink's topics with its tables, and counts the keys whose last write a table lacks.
+/// It also returns whether some data could not be compared.
+pub(crate) async fn count_lost_writes(
+    worker: Arc<Worker>,
+    connector: ConnectorConfig,
+    task: Weak<LiveStatus>,
+) -> Result<(u64, bool)> {
+    let Plugin::Sink(plugin) = connector.plugin else { return Err(unsupported()) };
+    let _permit = CONCURRENT.acquire().await;
+    let context = connector.context(&worker.config);
+    let tables = plugin.tables(connector.properties(), &context).await?.ok_or_else(unsupported)?;
+
+    // The sort stops when the receiver is dropped.
+    let (report, _receiver) = watch::channel(Report::default());
+    let job = Job { worker, connector, task, report, is_forced: false };
+    let lost = sink::verify(&job, tables, sink::LostWrites(0)).await?;
+    Ok((lost.0, job.report.borrow().omissions > 0))
 }
 
 struct Job {
@@ -116,6 +137,7 @@ impl Job {
                     sink.tables(self.connector.properties(), &context)
                         .await?
                         .ok_or_else(unsupported)?,
+                    (),
                 )
                 .await?
             }

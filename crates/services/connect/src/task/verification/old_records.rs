@@ -48,11 +48,7 @@ impl OldRecords {
 
     /// Whether each sink of this Connect cluster has committed the old records of its topics.
     pub(crate) async fn are_consumed(&self, worker: &Worker) -> Result<bool> {
-        let configs = worker.configs.table.read(|configs| {
-            Vec::from_iter(configs.connectors.values().map(|stored| stored.config.clone()))
-        });
-
-        for sink in configs.iter().filter_map(|it| ConnectorConfig::read_sink(&worker.config, it)) {
+        for sink in worker.sinks() {
             let topics = commits::topics(worker, &sink).await?;
             let ends = Vec::from_iter(self.0.iter().filter(|(it, _)| topics.contains(&it.topic)));
             if ends.is_empty() {

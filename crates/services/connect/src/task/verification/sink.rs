@@ -3,6 +3,7 @@
 //! The table scan reflects every record that the sink committed before it, and none produced after
 //! it. Records in between count as recent, so their keys are not reported.
 
+use std::io;
 use std::sync::Arc;
 
 use headwater_connect_data::Result;
@@ -10,15 +11,29 @@ use headwater_connector_api::tables::{Effect, SinkTables};
 use headwater_connector_api::{Partition, SinkRecord};
 use tokio::sync::mpsc;
 
-use super::comparison::Comparison;
+use super::comparison::{Comparison, KeyVisitor};
 use super::events::unless_invalid;
 use super::topics::TopicReader;
-use super::verdict::Destination;
+use super::verdict::{Destination, KeyState, Verdict};
 use super::{Job, commits};
 use crate::pipeline::Pipeline;
 use crate::task::sink::Decoder;
 
-pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result<()> {
+/// Counts the differing keys that have a record. A row without one may just be older than the topic.
+pub(super) struct LostWrites(pub u64);
+
+impl KeyVisitor for LostWrites {
+    fn visit(&mut self, _: &str, _: &str, state: &KeyState, verdict: &Verdict) -> io::Result<()> {
+        self.0 += u64::from(matches!(verdict, Verdict::Differs(..)) && !state.histories.is_empty());
+        Ok(())
+    }
+}
+
+pub(super) async fn verify<V: KeyVisitor>(
+    job: &Job,
+    mut tables: Box<dyn SinkTables>,
+    visitor: V,
+) -> Result<V> {
     let pipeline = Pipeline::keeping_nulls(&job.worker.config, &job.connector)?;
     let mut decoder =
         Decoder::new(pipeline, &job.worker.config, &job.connector)?.keeping_truncates();
@@ -65,7 +80,7 @@ pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result
     for (table, column, absence) in &coverage.absences {
         comparison.set_absence(table, column, *absence);
     }
-    comparison.finish(Destination::Table, &job.report).await.map(drop)
+    Ok(comparison.finish_with(Destination::Table, &job.report, visitor).await?.1)
 }
 
 /// Reads the sink's topics up to their current end offsets, and collects the records for comparison

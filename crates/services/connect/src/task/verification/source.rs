@@ -69,7 +69,7 @@ pub(super) async fn verify(
 
     if repairs {
         let suspects = suspect_topics(job, &events.topics, |_| true).await?;
-        suspects.values().for_each(|note| job.note(note));
+        suspects.iter().for_each(|(topic, it)| job.note(&it.note(topic)));
         findings.keys.retain(|(topic, _), _| !suspects.contains_key(&**topic));
     }
     if repairs && !findings.keys.is_empty() {

@@ -146,7 +146,15 @@ impl<'a> TopicReader<'a> {
             supersedes: record.headers().any(|(name, _)| name == SUPERSEDES.as_bytes()),
             writer: Writer::Unknown,
             spooled: None,
+            key_bytes: None,
+            is_tombstone: record.value().is_none(),
         }
+    }
+
+    /// The partition index of a [`RecordPosition::partition`], with its topic's number of partitions.
+    pub(super) fn partition(&self, number: usize) -> (i32, i32) {
+        let (found, _) = self.numbers.iter().find(|(_, it)| **it == number).expect("it was read");
+        (found.partition.0, self.ends.keys().filter(|it| it.topic == found.topic).count() as i32)
     }
 }
 

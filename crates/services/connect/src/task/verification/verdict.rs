@@ -46,6 +46,11 @@ pub(super) struct RecordPosition {
     /// The record's row, if the repair of a gap has kept it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spooled: Option<Spooled>,
+    /// The bytes of the record's key, if the repair of former keys has kept them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_bytes: Option<Spooled>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_tombstone: bool,
 }
 
 impl RecordPosition {
@@ -112,6 +117,8 @@ pub(super) struct KeyState {
     pub spooled: Option<Spooled>,
     has_several_rows: bool,
     pub histories: Vec<History>,
+    /// The records with [key bytes](RecordPosition::key_bytes) and a row that compaction keeps.
+    pub retained: Vec<RecordPosition>,
     /// The writers of the records.
     pub writers: Vec<Writer>,
     /// The time up to which the sinks have passed the records from before keys moved.
@@ -142,6 +149,13 @@ impl KeyState {
         }
         if columns.is_some() && !self.writers.contains(&position.writer) {
             self.writers.push(position.writer);
+        }
+
+        if position.key_bytes.is_some() {
+            self.retained.retain(|it| {
+                (it.partition, it.key_digest) != (position.partition, position.key_digest)
+            });
+            self.retained.extend(columns.is_some().then_some(position));
         }
 
         if self.histories.last().is_none_or(|it| it.last.partition != position.partition) {

@@ -1,7 +1,7 @@
 //! Detects other producers to a source connector's topics. Their keys appear as extra or different,
 //! so a repair would delete or overwrite their data.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::Plugin;
@@ -11,6 +11,7 @@ use super::Job;
 use super::events::Topics;
 use super::verdict::Writer;
 use crate::clients::connect_error;
+use crate::worker::Worker;
 
 /// Whether both connectors have a `topic.prefix`, and it is the same.
 pub(crate) fn shares_prefix(left: &Properties, right: &Properties) -> bool {
@@ -18,59 +19,71 @@ pub(crate) fn shares_prefix(left: &Properties, right: &Properties) -> bool {
     prefixes.is_some_and(|(left, right)| left.trim() == right.trim())
 }
 
-/// Returns the topics with differences that must not be repaired, each with a note that says why.
-///
-/// Another source connector writes to them or, unless the repair is forced, they have events of
-/// another table or database. With `limits_deletes`, a topic is also suspect if more keys would be
-/// deleted than the table has rows.
+/// Why a topic may have another writer.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(super) enum Suspicion {
+    #[error("connector {0} also writes to it.")]
+    OtherConnector(String),
+    #[error("the event at {0} is from another table or database. {FORCE}")]
+    ForeignEvent(String),
+    #[error("more keys would be deleted than the table has rows. {FORCE}")]
+    MostlyExtra,
+}
+
+const FORCE: &str = "If the topic should have only the table's present rows, repeat with --force.";
+
+impl Suspicion {
+    pub(super) fn note(&self, topic: &str) -> String {
+        format!("{topic} was not repaired: {self}")
+    }
+}
+
+pub(super) type Suspects = BTreeMap<String, Suspicion>;
+
+/// Returns the topics with differences that must not be repaired. Only those that `limits_deletes`
+/// accepts can be [`Suspicion::MostlyExtra`].
 pub(super) async fn suspect_topics(
     job: &Job,
     topics: &Topics,
     limits_deletes: impl Fn(&str) -> bool,
-) -> Result<BTreeMap<String, String>> {
+) -> Result<Suspects> {
     let mut differing = job.report.borrow().destinations.clone();
     differing.retain(|_, it| it.missing + it.extra + it.different > 0);
-    let other_writers = other_writers(job).await?;
+    let others = other_sources(&job.worker, job.connector.name()).await?;
 
-    let note = |name: &str, counts: &Counts| {
-        if let Some(other) = other_writers.get(name) {
-            return Some(format!("{name} was not repaired: connector {other} also writes to it."));
+    let suspicion = |name: &str, counts: &Counts| {
+        if let Some((other, _)) = others.iter().find(|(_, topics)| topics.contains(name)) {
+            return Some(Suspicion::OtherConnector(other.clone()));
         }
-
-        let reason = match &topics[name].foreign_event {
-            _ if job.is_forced => return None,
-            Some(place) => format!("the event at {place} is from another table or database"),
-            None if limits_deletes(name) && is_mostly_extra(counts) => {
-                "more keys would be deleted than the table has rows".to_owned()
+        match &topics[name].foreign_event {
+            _ if job.is_forced => None,
+            Some(place) => Some(Suspicion::ForeignEvent(place.clone())),
+            None => {
+                (limits_deletes(name) && is_mostly_extra(counts)).then_some(Suspicion::MostlyExtra)
             }
-            None => return None,
-        };
-        Some(format!(
-            "{name} was not repaired: {reason}. If the topic should have only the table's present \
-             rows, repeat with --force."
-        ))
+        }
     };
-    Ok(differing.iter().filter_map(|(name, it)| Some((name.clone(), note(name, it)?))).collect())
+    Ok(differing
+        .iter()
+        .filter_map(|(name, it)| Some((name.clone(), suspicion(name, it)?)))
+        .collect())
 }
 
-/// The active topics of the other source connectors, each with the name of one of them.
-async fn other_writers(job: &Job) -> Result<BTreeMap<String, String>> {
-    let worker = &job.worker;
+/// The active topics of each source connector but `own`.
+pub(super) async fn other_sources(
+    worker: &Worker,
+    own: &str,
+) -> Result<BTreeMap<String, BTreeSet<String>>> {
     worker.statuses.refresh().await.map_err(connect_error)?;
+    let mut sources = worker.statuses.read(|statuses| statuses.topics.clone());
+    sources
+        .retain(|name, _| name != own && !matches!(plugin_of(worker, name), Some(Plugin::Sink(_))));
+    Ok(sources)
+}
 
-    let mut writers = BTreeMap::new();
-    for (name, topics) in worker.statuses.read(|statuses| statuses.topics.clone()) {
-        let class = worker
-            .configs
-            .table
-            .read(|configs| configs.connectors.get(&name)?.config.get("connector.class").cloned());
-        let is_sink =
-            class.is_some_and(|class| matches!(worker.config.plugin(&class), Ok(Plugin::Sink(_))));
-        if !is_sink && name.as_str() != job.connector.name() {
-            writers.extend(topics.into_iter().map(|topic| (topic, name.clone())));
-        }
-    }
-    Ok(writers)
+pub(super) fn plugin_of(worker: &Worker, name: &str) -> Option<Plugin> {
+    let config = worker.configs.table.read(|it| Some(it.connectors.get(name)?.config.clone()))?;
+    worker.config.plugin(config.get("connector.class")?).ok()
 }
 
 /// Whether all records of a key are known to come from the topic's table. Equal names do not prove

@@ -24,7 +24,7 @@ use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::Plugin;
-use headwater_connector_api::gaps::kinds::{Losses, UNSENT_TRUNCATE};
+use headwater_connector_api::gaps::kinds::{FORMER_KEYS, Losses, UNSENT_TRUNCATE};
 use headwater_connector_api::gaps::{GapSubject, StoredGap};
 use headwater_connector_api::tables::KEYS_MOVED;
 use headwater_host::platform::verification::Report;
@@ -32,7 +32,7 @@ use tokio::sync::{Semaphore, watch};
 
 use super::comparison::Comparison;
 use super::digest::bytes_digest;
-use super::events::{Events, unless_invalid};
+use super::events::{Events, Topics, unless_invalid};
 use super::sorter::on_disk;
 use super::source::{describe_columns, require_one_cluster};
 use super::topics::TopicReader;
@@ -41,12 +41,15 @@ use super::writers::suspect_topics;
 use super::{Job, unsupported};
 use crate::capture::Capture;
 use crate::config::ConnectorConfig;
+use crate::consumers::are_all_pruned;
 use crate::encoded::EncodedRecords;
 use crate::status::LiveStatus;
+use crate::store::notes::NoteType;
 use crate::worker::Worker;
 pub(crate) use outcome::{Pass, Written};
 use plan::{Plan, Tally};
 use reading::{Rows, Source, starts};
+pub(super) use scope::leaves_archive;
 use writing::{ChangedKeys, Writing};
 
 const UNCOMPARED: &str = "The verification could not compare the data.";
@@ -54,21 +57,30 @@ const UNCOMPARED: &str = "The verification could not compare the data.";
 /// Limits the number of concurrent passes in the process, to bound their memory.
 static CONCURRENT: Semaphore = Semaphore::const_new(2);
 
-/// Runs one pass, and adds its events to `written` even if it fails.
+pub(crate) struct PassRequest<'a> {
+    pub gap: &'a StoredGap,
+    pub is_forced: bool,
+    /// Whether each topic's tables get a scan of their own, so that its failure spares the others.
+    /// That costs a connection and a listing for each.
+    pub skips_unreadable: bool,
+    /// The sort stops when its receiver is dropped.
+    pub report: watch::Sender<Report>,
+    /// Gets the pass's events even if it fails. With `None` the pass only checks, and writes nothing.
+    pub written: Option<&'a mut Written>,
+}
+
 pub(crate) async fn run_pass(
     worker: Arc<Worker>,
     connector: ConnectorConfig,
     task: Weak<LiveStatus>,
-    gap: &StoredGap,
-    is_forced: bool,
-    written: &mut Written,
+    request: PassRequest<'_>,
 ) -> Result<Pass> {
+    let PassRequest { gap, is_forced, skips_unreadable, report, written } = request;
     let Plugin::Source(plugin) = connector.plugin else { return Err(unsupported()) };
     let tables = plugin.tables().ok_or_else(unsupported)?;
     require_one_cluster(connector.properties())?;
 
-    // The sort stops when the receiver is dropped.
-    let (report, _receiver) = watch::channel(Report::default());
+    report.send_replace(Report { repair: true, ..Report::default() });
     let job = Job { worker, connector, task, report, is_forced };
     let context = job.connector.context(&job.worker.config);
     let capture = Capture::of(&job.worker.config, &job.connector);
@@ -77,12 +89,16 @@ pub(crate) async fn run_pass(
     // barrier waits for its snapshots, and brings its table definitions up to date.
     let listed = tables.list(job.connector.properties(), &context).await?;
     if scope::tables_of(&job, gap, listed)?.is_empty() {
+        if written.is_none() {
+            return Ok(Pass::default());
+        }
         return Err(ConnectError::data(format!("{UNCOMPARED} The gap has no captured table.")));
     }
     drop(job.reach_barrier().await?);
 
     let _permit = CONCURRENT.acquire().await;
-    let source = Source { job: &job, gap, capture, tables, context, starts: starts(&job) };
+    let source =
+        Source { job: &job, gap, capture, tables, context, starts: starts(&job), skips_unreadable };
     let mut pass = compare_and_write(&source, written).await?;
 
     // The scan reports the values that no event can hold.
@@ -92,13 +108,14 @@ pub(crate) async fn run_pass(
 
     let report = job.report.borrow();
     if report.destinations.values().any(|counts| counts.not_compared > counts.changing) {
-        pass.obstacles.insert(UNCOMPARED.to_owned());
+        pass.obstacles
+            .insert(format!("{UNCOMPARED} If the copies are right, acknowledge this gap."));
     }
     pass.notes.clone_from(&report.notes);
     Ok(pass)
 }
 
-async fn compare_and_write(source: &Source<'_>, written: &mut Written) -> Result<Pass> {
+async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -> Result<Pass> {
     let Source { job, gap, capture, .. } = *source;
     let mut pass = Pass::default();
     let mut events = describe_tables(source, &mut pass).await?;
@@ -118,18 +135,32 @@ async fn compare_and_write(source: &Source<'_>, written: &mut Written) -> Result
     let passed_ms = (gap.gap.kind != KEYS_MOVED).then_some(i64::MAX);
     let mut comparison = Comparison::after_repaired_moves(passed_ms);
     let mut rows = Rows::new().await?;
-    rows.read_tables(source, &start, &mut events, &mut comparison).await?;
+    rows.read_tables(source, &start, &mut events, &mut comparison, &mut pass).await?;
     let position = source.reach_barrier().await?.position.clone();
     rows.read_topics(source, &mut reader, &mut events, &mut comparison).await?;
     describe_columns(job, &events, &mut comparison);
 
     let losses = Losses::of(&gap.gap);
-    let limits = scope::limits(job, gap, capture, &events, &reader.expired_topics);
-    let plan = Plan::new(losses, limits.clone());
+    let mut limits = scope::limits(job, gap, capture, &events, &reader.expired_topics);
+    let mut plan = Plan::new(losses, limits.clone());
+    plan.rewrites_moved_rows = gap.gap.kind == KEYS_MOVED && capture.has_update_events;
     let (findings, plan) = comparison.finish_with(Destination::Topic, &job.report, plan).await?;
-    for (topic, limits) in &limits {
+
+    job.report.send_modify(|report| {
+        report.destinations.retain(|topic, _| !pass.unread_topics.contains(topic));
+        report.differences.retain(|it| !pass.unread_topics.contains(&it.destination));
+    });
+    limits.retain(|topic, _| !pass.unread_topics.contains(&**topic));
+    for (topic, limits) in &mut limits {
+        limits.is_pruned = limits.has_lost_records
+            && are_all_pruned(&job.worker, &job.connector, topic, gap.revision).await?;
         pass.add(&gap.gap, topic, limits, plan.tallies.get(&**topic).unwrap_or(&Tally::default()));
     }
+
+    let Some(written) = written else {
+        pass.affected_topic = affected_topic(source, &events.topics, &limits, &plan).await?;
+        return Ok(pass);
+    };
 
     // The settings have asked for the truncate event, which would have deleted all rows.
     let limits_deletes = |topic: &str| {
@@ -141,9 +172,9 @@ async fn compare_and_write(source: &Source<'_>, written: &mut Written) -> Result
     if let Some(id) = rows.run_id() {
         store.add_run_id(name, id).await?;
     }
-    let run_ids = store.run_ids(name).await?;
+    let run_ids = store.notes(name, NoteType::Run).await?;
     let mut own_writers = findings.writers_of_rows;
-    own_writers.extend(run_ids.iter().map(|id| Writer::Run(bytes_digest(Some(id.as_bytes())))));
+    own_writers.extend(run_ids.keys().map(|id| Writer::Run(bytes_digest(Some(id.as_bytes())))));
 
     let writing = Writing {
         source,
@@ -158,6 +189,33 @@ async fn compare_and_write(source: &Source<'_>, written: &mut Written) -> Result
         written,
     };
     writing.run(on_disk(move || plan.into_changes()).await?, rows).await
+}
+
+/// A topic that has the loss which a check suspects, or that cannot prove that it has not.
+async fn affected_topic(
+    source: &Source<'_>,
+    topics: &Topics,
+    limits: &scope::LimitsByTopic,
+    plan: &Plan,
+) -> Result<Option<String>> {
+    // Extra keys are normal in a topic that has another writer, or that gets no deletes.
+    let shared = suspect_topics(source.job, topics, |_| false).await?;
+    let gets_deletes = |topic: &str| topics[topic].tables.iter().all(|it| !it.deletion.is_empty());
+
+    let empty = Tally::default();
+    let is_affected = |topic: &str, limits: &scope::Limits| {
+        let tally = plan.tallies.get(topic).unwrap_or(&empty);
+        if source.gap.gap.kind == FORMER_KEYS {
+            return gets_deletes(topic) && tally.deletes > 0;
+        }
+
+        let may_keep_rows = tally.vanished > 0 || limits.has_lost_records;
+        (gets_deletes(topic) && may_keep_rows) || (limits.omits_rows && tally.writes > 0)
+    };
+
+    let found =
+        limits.iter().find(|(topic, it)| !shared.contains_key(&***topic) && is_affected(topic, it));
+    Ok(found.map(|(topic, _)| topic.to_string()))
 }
 
 /// Finds the gap's tables that can be compared, and adds the obstacles of the others to `pass`.

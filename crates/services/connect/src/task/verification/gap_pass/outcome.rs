@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_connector_api::gaps::Gap;
-use headwater_connector_api::gaps::kinds::Losses;
+use headwater_connector_api::gaps::kinds::{FORMER_KEYS, Losses};
 use headwater_connector_api::tables::KEYS_MOVED;
 
 use super::plan::Tally;
@@ -21,6 +21,13 @@ pub(crate) struct Pass {
     pub unsettled_keys: u64,
     /// The comparison's notes, which explain some obstacles.
     pub notes: Vec<String>,
+    /// The topics that were compared, and those with a table that could not be read.
+    pub topics: Vec<String>,
+    pub unread_topics: BTreeSet<String>,
+    /// For a pass that only checks: a topic that needs the repair.
+    pub affected_topic: Option<String>,
+    /// For former keys: the time of the oldest record with a row that compaction keeps.
+    pub oldest_retained_ms: Option<i64>,
 }
 
 impl Pass {
@@ -28,6 +35,8 @@ impl Pass {
     pub(super) fn add(&mut self, gap: &Gap, topic: &str, limits: &Limits, tally: &Tally) {
         let Tally { archived, unpublished, unwritable, .. } = tally;
         self.unsettled_keys += tally.stale;
+        self.topics.push(topic.to_owned());
+        self.oldest_retained_ms = tally.oldest_retained_ms;
 
         // The keys that the topic still has show whether DDL has kept the values of all keys.
         let mut losses = Losses::of(gap);
@@ -52,12 +61,13 @@ impl Pass {
         if *unwritable > 0 {
             self.obstacles.insert(format!("{unwritable} rows of {topic} still differ."));
         }
-        if losses.deletes && limits.has_lost_records {
+        if losses.deletes && limits.has_lost_records && !limits.is_pruned && gap.kind != FORMER_KEYS
+        {
             self.obstacles.insert(format!(
                 "{topic} has lost records, so a destination may keep deleted rows for which no \
-                 delete can be written. Remove the rows that the source table lacks, which \
-                 headwater connectors verify lists as extra for a JDBC sink, and acknowledge this \
-                 gap. A compacted topic avoids this."
+                 delete can be written. Run headwater connectors prune for each JDBC sink, and \
+                 repeat the repair. If the topic has other consumers or none, correct their \
+                 copies and acknowledge this gap. A compacted topic avoids this."
             ));
         }
     }

@@ -12,7 +12,7 @@ use crate::task::verification::comparison::KeyVisitor;
 use crate::task::verification::keys::folded;
 use crate::task::verification::sorter::Sorter;
 use crate::task::verification::spool::Spooled;
-use crate::task::verification::verdict::{KeyState, Verdict, Writer};
+use crate::task::verification::verdict::{KeyState, RecordPosition, Verdict, Writer};
 
 /// The correction of one key. Writes sort in the order of the scan.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -28,6 +28,10 @@ pub(super) struct Change {
     pub writers: Vec<Writer>,
     /// Whether a collation may take the key of this delete for that of an existing row.
     pub resembles_row: bool,
+    /// The last record of an equal row, which is written only if its key has moved since.
+    pub equal_record: Option<RecordPosition>,
+    /// The records of a deleted row that compaction keeps, which each need a tombstone.
+    pub retained: Vec<RecordPosition>,
 }
 
 /// The keys of a topic that differ and get no change, by reason.
@@ -40,9 +44,16 @@ pub(super) struct Tally {
     /// How many keys are in the table and in the topic, and how many only in the topic.
     pub common: u64,
     pub vanished: u64,
+    /// How many keys get a delete or a tombstone, and how many a row.
+    pub deletes: u64,
+    pub writes: u64,
+    /// The time of the oldest [retained](KeyState::retained) record.
+    pub oldest_retained_ms: Option<i64>,
 }
 
 pub(super) struct Plan {
+    /// Whether an equal row is written again if its key has other bytes or another partition.
+    pub rewrites_moved_rows: bool,
     losses: Losses,
     limits: LimitsByTopic,
     pub tallies: BTreeMap<String, Tally>,
@@ -56,7 +67,7 @@ pub(super) type Changes = Box<dyn Iterator<Item = io::Result<Change>> + Send>;
 impl Plan {
     pub(super) fn new(losses: Losses, limits: LimitsByTopic) -> Self {
         let (tallies, writes, deletes) = Default::default();
-        Self { losses, limits, tallies, writes, deletes }
+        Self { rewrites_moved_rows: false, losses, limits, tallies, writes, deletes }
     }
 
     /// The deletes come first, because a stale row could violate a sink's unique constraint. Both
@@ -97,7 +108,19 @@ impl KeyVisitor for Plan {
         tally.common += u64::from(state.row.is_some() && last.is_some());
         tally.stale += u64::from(self.losses.updates && state.keeps_stale_value());
 
-        let Verdict::Differs(kind, _) = verdict else { return Ok(()) };
+        let retained_ms = state.retained.iter().map(|it| it.timestamp_ms);
+        tally.oldest_retained_ms = retained_ms.chain(tally.oldest_retained_ms).min();
+
+        let has_tombstone = state.histories.last().is_some_and(|it| it.last.is_tombstone);
+        let kind = match verdict {
+            Verdict::Differs(kind, _) => *kind,
+            Verdict::Equal if state.is_recent => return Ok(()),
+            Verdict::Equal if has_tombstone && !state.retained.is_empty() => Kind::Extra,
+            Verdict::Equal if self.rewrites_moved_rows && state.spooled.is_some() => {
+                Kind::Different
+            }
+            _ => return Ok(()),
+        };
         let change = Change {
             row: state.spooled,
             last_row: last.and_then(|history| history.last.spooled),
@@ -106,18 +129,26 @@ impl KeyVisitor for Plan {
             key: key.to_owned(),
             writers: state.writers.clone(),
             resembles_row: false,
+            equal_record: last.filter(|_| *verdict == Verdict::Equal).map(|it| it.last),
+            retained: if kind == Kind::Extra { state.retained.clone() } else { Vec::new() },
         };
 
         // An extra key whose last record is a delete has moved, and that delete is only repeated.
-        let has_vanished = *kind == Kind::Extra && last.is_some();
+        let has_vanished = kind == Kind::Extra && last.is_some();
         tally.vanished += u64::from(has_vanished);
         match kind {
             Kind::Extra if has_vanished && !self.losses.deletes => {}
             Kind::Extra if has_vanished && limits.archive.is_some() => tally.archived += 1,
-            Kind::Extra => self.deletes.add((folded_key(), Some(change)), bytes)?,
+            Kind::Extra => {
+                tally.deletes += 1;
+                self.deletes.add((folded_key(), Some(change)), bytes)?;
+            }
             _ if state.histories.is_empty() && limits.omits_rows => tally.unpublished += 1,
             _ if state.spooled.is_none() => tally.unwritable += 1,
-            _ => self.writes.add(change, bytes)?,
+            _ => {
+                tally.writes += 1;
+                self.writes.add(change, bytes)?;
+            }
         }
         Ok(())
     }
@@ -127,7 +158,7 @@ impl KeyVisitor for Plan {
 mod tests {
     use super::super::scope::Limits;
     use super::*;
-    use crate::task::verification::verdict::{Destination, RecordPosition};
+    use crate::task::verification::verdict::Destination;
     use headwater_connector_api::tables::Absence;
 
     #[test]

@@ -6,15 +6,17 @@ use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use headwater_connector_api::gaps::StoredGap;
+use headwater_connector_api::gaps::kinds::FORMER_KEYS;
 use headwater_connector_api::tables::{ALTERED, CapturedTable, Effect, SourceTables, TableRow};
 use headwater_connector_api::{Context, Fields};
 use tokio::sync::mpsc;
 
+use super::outcome::Pass;
 use crate::capture::{Capture, run_id};
 use crate::status::barrier::Barrier;
 use crate::task::verification::Job;
 use crate::task::verification::comparison::Comparison;
-use crate::task::verification::events::{Events, Scanned, Topics};
+use crate::task::verification::events::{Events, KeyForm, Scanned, Topics};
 use crate::task::verification::source::add_consumed;
 use crate::task::verification::spool::Spool;
 use crate::task::verification::topics::TopicReader;
@@ -28,6 +30,8 @@ pub(super) struct Source<'a> {
     pub context: Context,
     /// How often the task had started when the pass began.
     pub starts: Option<u64>,
+    /// Whether a table that cannot be read leaves out only its own topic.
+    pub skips_unreadable: bool,
 }
 
 pub(super) fn starts(job: &Job) -> Option<u64> {
@@ -88,16 +92,45 @@ impl Rows {
         position: &Fields,
         events: &mut Events,
         comparison: &mut Comparison,
+        pass: &mut Pass,
     ) -> Result<()> {
-        let tables = events.topics.values().flat_map(|topic| &topic.tables);
-        let names = Vec::from_iter(tables.map(|table| table.name.clone()));
+        source.job.begin("reading the tables");
+        let topics = Vec::from_iter(events.topics.iter().map(|(name, topic)| {
+            (name.to_string(), Vec::from_iter(topic.tables.iter().map(|it| it.name.clone())))
+        }));
+        if !source.skips_unreadable || topics.len() == 1 {
+            let names = Vec::from_iter(topics.into_iter().flat_map(|(_, names)| names));
+            return self.scan(source, &names, position, events, comparison).await;
+        }
+
+        for (topic, names) in topics {
+            match self.scan(source, &names, position, events, comparison).await {
+                Err(error) if !error.is_retriable() => {
+                    pass.obstacles.insert(error.message().to_owned());
+                    pass.unread_topics.insert(topic);
+                }
+                outcome => outcome?,
+            }
+        }
+        Ok(())
+    }
+
+    async fn scan(
+        &mut self,
+        source: &Source<'_>,
+        names: &[String],
+        position: &Fields,
+        events: &mut Events,
+        comparison: &mut Comparison,
+    ) -> Result<()> {
         let properties = source.job.connector.properties();
 
         let (sender, mut batches) = mpsc::channel(1);
         let scan =
-            source.tables.scan_in_chunks(properties, &source.context, &names, position, sender);
+            source.tables.scan_in_chunks(properties, &source.context, names, position, sender);
         tokio::try_join!(scan, async {
             while let Some(batch) = batches.recv().await {
+                source.job.report.send_modify(|report| report.rows_read += batch.len() as u64);
                 for event in batch {
                     let packed = self.pack(&event);
                     let Scanned { mut row, is_writable, received } =
@@ -122,6 +155,7 @@ impl Rows {
         events: &mut Events,
         comparison: &mut Comparison,
     ) -> Result<()> {
+        source.job.begin("reading the topics");
         // The second round has the records in favor of which compaction has removed unread ones.
         for _ in 0..2 {
             reader.extend().await?;
@@ -137,6 +171,15 @@ impl Rows {
                     {
                         add_schema(row, &consumed.received);
                         position.spooled = Some(self.spool.add(&consumed.received).await?);
+                    }
+
+                    // A key of other columns can also be that of a row that exists.
+                    if source.gap.gap.kind == FORMER_KEYS
+                        && matches!(consumed.key_form, KeyForm::Present)
+                        && let Some(key) = record.key()
+                    {
+                        position.key_bytes =
+                            Some(self.spool.add(&Value::Bytes(key.to_vec())).await?);
                     }
                     add_consumed(comparison, &record, consumed, position).await?;
                 }

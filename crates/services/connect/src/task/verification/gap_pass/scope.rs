@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_connect_data::Result;
-use headwater_connector_api::gaps::kinds::{Losses, TOPIC_RECREATED, TRUNCATED, UNSENT_TRUNCATE};
-use headwater_connector_api::gaps::{GapState, GapSubject, StoredGap};
+use headwater_connector_api::gaps::kinds::{
+    FORMER_KEYS, Losses, TOPIC_RECREATED, TRUNCATED, UNSENT_TRUNCATE,
+};
+use headwater_connector_api::gaps::{Gap, GapState, GapSubject, StoredGap};
 use headwater_connector_api::tables::{
     CapturedTable, KEYS_MOVED, LOST_LOG, NEW_TOPIC, RENAMED, UNREAD_ROWS,
 };
@@ -45,6 +47,8 @@ pub(super) struct Limits {
     pub omits_rows: bool,
     /// Whether consumers may have rows of which the topic has no record any more.
     pub has_lost_records: bool,
+    /// Whether all consumers have been pruned since the gap occurred.
+    pub is_pruned: bool,
 }
 
 pub(super) type LimitsByTopic = BTreeMap<Arc<str>, Limits>;
@@ -74,9 +78,7 @@ pub(super) fn limits(
                 && store.details(connector, &it.id).was_acknowledged
         }));
         let is_unread = acknowledged.iter().any(|it| it.gap.kind == UNREAD_ROWS);
-        let archive = acknowledged.iter().find(|it| {
-            Losses::of(&it.gap).deletes && ![KEYS_MOVED, UNREAD_ROWS].contains(&&*it.gap.kind)
-        });
+        let archive = acknowledged.iter().find(|it| leaves_archive(&it.gap));
 
         // A recreated topic has all keys again only if it was repaired before this gap began.
         let is_recreated = gaps.iter().any(|it| {
@@ -94,7 +96,13 @@ pub(super) fn limits(
                 .map(|it| it.id.clone()),
             omits_rows: (capture.omits_existing_rows || is_unread) && !wants_all_rows,
             has_lost_records: expired_topics.contains(name) || is_recreated,
+            is_pruned: false,
         }
     };
     events.topics.iter().map(|(name, it)| (Arc::clone(name), limits_of(name, &it.tables))).collect()
+}
+
+/// Whether an operator who acknowledges this gap decides to keep the rows that the source has lost.
+pub(in crate::task::verification) fn leaves_archive(gap: &Gap) -> bool {
+    Losses::of(gap).deletes && ![KEYS_MOVED, FORMER_KEYS, UNREAD_ROWS].contains(&&*gap.kind)
 }

@@ -1,6 +1,6 @@
 //! Has the task write the planned changes in batches, each at a barrier.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::sync::Arc;
@@ -9,14 +9,16 @@ use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
 use headwater_connector_api::Fields;
 use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::tables::{CapturedTable, Effect, KEYS_MOVED, is_unavailable};
+use headwater_records::partitioner::partition_for_key;
 
 use super::before::before;
 use super::outcome::{Pass, Written};
 use super::plan::{Change, Changes};
 use super::reading::{Rows, Source, set_field};
 use super::scope::LimitsByTopic;
-use crate::encoded::EncodedRecords;
+use crate::encoded::{EncodedRecord, EncodedRecords};
 use crate::task::verification::comparison::truncated;
+use crate::task::verification::digest::bytes_digest;
 use crate::task::verification::events::{Consumed, Events, KeyForm};
 use crate::task::verification::keys::folded;
 use crate::task::verification::repair::{
@@ -24,8 +26,8 @@ use crate::task::verification::repair::{
 };
 use crate::task::verification::sorter::on_disk;
 use crate::task::verification::topics::{SUPERSEDES, TopicReader};
-use crate::task::verification::verdict::Writer;
-use crate::task::verification::writers::is_own_key;
+use crate::task::verification::verdict::{RecordPosition, Writer};
+use crate::task::verification::writers::{Suspects, is_own_key};
 
 /// The size of the records that the task writes at one barrier.
 const BATCH_BYTES: usize = 16 << 20;
@@ -40,6 +42,8 @@ struct Loaded {
     /// The read event of the table's row; `None` for a delete.
     event: Option<Record>,
     last_row: Option<Value>,
+    /// The key of each [retained](Change::retained) record.
+    retained_keys: Vec<Value>,
 }
 
 #[derive(Default)]
@@ -74,7 +78,7 @@ pub(super) struct Writing<'a> {
     pub reader: TopicReader<'a>,
     pub limits: LimitsByTopic,
     /// The topics that get no change, each with the reason.
-    pub suspects: BTreeMap<String, String>,
+    pub suspects: Suspects,
     /// The connector's stored runs, and those that have written a key that the tables have.
     pub own_writers: HashSet<Writer>,
     /// The task's position at the last barrier.
@@ -91,6 +95,7 @@ impl Writing<'_> {
         let tables: HashMap<_, _> =
             tables.into_iter().map(|table| (Arc::clone(&table.blank.topic), table)).collect();
 
+        self.source.job.begin("writing the repairs");
         let mut batch = Batch::default();
         loop {
             let loaded;
@@ -117,9 +122,23 @@ impl Writing<'_> {
         table: Option<&CapturedTable>,
         batch: &mut Batch,
     ) -> Result<()> {
-        let Loaded { change, event, last_row } = loaded;
-        if let Some(reason) = self.suspects.get(&change.topic) {
-            self.pass.obstacles.insert(reason.clone());
+        let Loaded { change, event, last_row, retained_keys } = loaded;
+        if self.pass.unread_topics.contains(&change.topic) {
+            return Ok(());
+        }
+        if let Some(suspicion) = self.suspects.get(&change.topic) {
+            self.pass.obstacles.insert(suspicion.note(&change.topic));
+            return Ok(());
+        }
+
+        // The topic has the row's delete, which a consumer must not subtract twice.
+        if !change.is_in_topic && !retained_keys.is_empty() {
+            if change.resembles_row && !self.source.job.is_forced {
+                self.refuse_delete(&change, SIMILAR);
+            } else {
+                self.add_tombstones(&change, retained_keys, batch);
+                batch.changes.push((change, true));
+            }
             return Ok(());
         }
 
@@ -137,13 +156,54 @@ impl Writing<'_> {
             None => !change.is_in_topic && !self.limits[change.topic.as_str()].has_lost_records,
         };
 
+        let first_record = batch.encoded.records.len();
         for event in events {
             let encoded =
                 self.events.pipeline.encode(batch.changes.len(), event, &mut batch.encoded);
             encoded.await.map_err(|failure| failure.error)?;
         }
+
+        let EncodedRecords { records, bytes, .. } = &mut batch.encoded;
+        let written = &records[first_record..];
+        let key = written.last().and_then(|it| it.key.clone()).map(|range| &bytes[range]);
+        if change.equal_record.zip(key).is_some_and(|(it, key)| self.is_in_place(it, key)) {
+            records.truncate(first_record);
+            return Ok(());
+        }
+
+        if written.iter().any(|it| it.value.is_none()) {
+            self.add_tombstones(&change, retained_keys, batch);
+        }
         batch.changes.push((change, is_exact));
         Ok(())
+    }
+
+    /// Whether a new record with this key would replace `record` in a compaction.
+    fn is_in_place(&self, record: RecordPosition, key: &[u8]) -> bool {
+        let (partition, count) = self.reader.partition(record.partition);
+        record.key_digest == bytes_digest(Some(key)) && partition == partition_for_key(key, count)
+    }
+
+    fn add_tombstones(&self, change: &Change, keys: Vec<Value>, batch: &mut Batch) {
+        for (record, key) in change.retained.iter().zip(keys) {
+            let Value::Bytes(key) = key else { unreachable!("a key is spooled as its bytes") };
+            let start = batch.encoded.bytes.len();
+            batch.encoded.bytes.extend(key);
+            batch.encoded.records.push(EncodedRecord {
+                index: batch.changes.len(),
+                topic: change.topic.as_str().into(),
+                partition: Some(self.reader.partition(record.partition).0),
+                source_offset: None,
+                timestamp_ms: None,
+                key: Some(start..batch.encoded.bytes.len()),
+                value: None,
+                headers: 0..0,
+            });
+        }
+    }
+
+    fn refuse_delete(&mut self, Change { topic, .. }: &Change, reason: &str) {
+        self.pass.obstacles.insert(format!("Extra keys of {topic} were not deleted: {reason}."));
     }
 
     /// The delete event and the tombstone of an extra key; nothing if a guard keeps the key.
@@ -168,8 +228,7 @@ impl Writing<'_> {
                 UNDELETABLE
             }
         };
-        let topic = &change.topic;
-        self.pass.obstacles.insert(format!("Extra keys of {topic} were not deleted: {reason}."));
+        self.refuse_delete(change, reason);
         Ok(Vec::new())
     }
 
@@ -195,6 +254,11 @@ impl Writing<'_> {
         for ((change, is_exact), _) in changes.into_iter().zip(is_due).filter(|(_, it)| *it) {
             let key = self.changed.hash(&change.topic, &change.key);
             self.changed.own.insert(key);
+
+            self.source.job.report.send_modify(|report| {
+                let counts = report.destinations.entry(change.topic.clone()).or_default();
+                counts.repaired += u64::from(change.equal_record.is_none());
+            });
 
             let counts = self.written.0.entry(change.topic).or_default();
             counts.inexact += u64::from(!is_exact);
@@ -275,7 +339,13 @@ fn load(changes: &mut Changes, rows: &Rows) -> io::Result<Vec<Loaded>> {
 
         let [row, last_row] = places.map(|it| it.map(|place| rows.spool.read(place)).transpose());
         let event = row?.map(|packed| rows.unpack(&packed));
-        loaded.push(Loaded { change, event, last_row: last_row? });
+        let retained_keys = change
+            .retained
+            .iter()
+            .filter_map(|it| it.key_bytes)
+            .map(|place| rows.spool.read(place))
+            .collect::<io::Result<_>>()?;
+        loaded.push(Loaded { change, event, last_row: last_row?, retained_keys });
     }
     Ok(loaded)
 }

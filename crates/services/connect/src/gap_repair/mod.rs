@@ -2,28 +2,36 @@
 //! after its latest occurrence has written all differences. A sink's gap ends when such a
 //! verification has compared its table and found none.
 
+mod checks;
+
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use headwater_base::backoff::Backoff;
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED};
 use headwater_connector_api::{Plugin, now_us};
 use headwater_host::HttpError;
 use headwater_host::platform::verification::{Counts, Report, State};
+use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::sleep;
 use tracing::Instrument as _;
 
+use crate::capture::may_be_summed;
 use crate::config::ConnectorConfig;
-use crate::former_topic::require_consumers_moved;
+use crate::consumers::require_consumers_moved;
 use crate::java::JavaWorker;
 use crate::status::LiveStatus;
+use crate::store::checks::CheckKind;
 use crate::store::configs::Configs;
 use crate::store::statuses::{RunState, Subject};
-use crate::task::verification::{self, OldRecords, Pass, Written, run_pass, shares_prefix};
+use crate::task::verification::{
+    self, OldRecords, Pass, PassRequest, Written, run_pass, shares_prefix,
+};
 use crate::worker::Worker;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -37,14 +45,22 @@ const MAX_ERRORS: u32 = 8;
 /// cause one.
 const MAX_OTHER_ERRORS: u32 = 3;
 /// The pause after the first error, which doubles with each further one.
-const ERROR_PAUSE: Duration = Duration::from_millis(500);
+const FIRST_PAUSE_MS: u64 = 500;
+const MAX_PAUSE_MS: u64 = 32_000;
+const CANCELLED: &str = "The repair was cancelled.";
 /// The most notes of a verification that the reason of a failed repair repeats.
 const MAX_NOTES: usize = 5;
 
-/// Runs the requested repairs of the connectors whose first task is on this worker.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Work {
+    Repairs,
+    Checks,
+}
+
+/// Runs the requested repairs and checks of the connectors whose first task is on this worker.
 pub(crate) async fn run(worker: &Arc<Worker>, java: Option<&JavaWorker>) -> ! {
     let mut jobs = JoinSet::new();
-    let mut running = BTreeMap::<String, AbortHandle>::new();
+    let mut running = BTreeMap::<(String, Work), AbortHandle>::new();
     loop {
         sleep(CHECK_INTERVAL).await;
         while jobs.try_join_next().is_some() {}
@@ -52,14 +68,22 @@ pub(crate) async fn run(worker: &Arc<Worker>, java: Option<&JavaWorker>) -> ! {
 
         for (subject, task) in worker.local.all() {
             let Subject::Task(id) = subject else { continue };
-            let is_due = id.task == 0
-                && is_ready(&task)
-                && task.context.open_gaps().iter().any(awaits_verification)
-                && !running.contains_key(&id.connector);
+            if id.task != 0 || !is_ready(&task) {
+                continue;
+            }
+
+            let is_due = |work: &Work| {
+                !running.contains_key(&(id.connector.clone(), *work))
+                    && match work {
+                        Work::Repairs => task.context.open_gaps().iter().any(awaits_verification),
+                        Work::Checks => !worker.offsets.checks(&id.connector).is_empty(),
+                    }
+            };
+            let work = [Work::Repairs, Work::Checks].into_iter().find(is_due);
             let config = |it: &Configs| Some(Arc::clone(&it.connectors.get(&id.connector)?.config));
 
             // The repair waits while the Java worker cannot list its connectors.
-            if is_due
+            if let Some(work) = work
                 && let Some(config) = worker.configs.table.read(config)
                 && let Ok(other_writer) = same_prefix(worker, java, &id.connector, &config).await
             {
@@ -70,7 +94,7 @@ pub(crate) async fn run(worker: &Arc<Worker>, java: Option<&JavaWorker>) -> ! {
                     task: Arc::downgrade(&task),
                     other_writer,
                 };
-                running.insert(id.connector, jobs.spawn(job.run().instrument(span)));
+                running.insert((id.connector, work), jobs.spawn(job.run(work).instrument(span)));
             }
         }
     }
@@ -135,7 +159,11 @@ struct Job {
 }
 
 impl Job {
-    async fn run(self) {
+    async fn run(self, work: Work) {
+        if work == Work::Checks {
+            return self.run_checks().await;
+        }
+
         // The requests stay stored, so the repair begins again.
         if let Err(error) = self.repair().await {
             tracing::warn!(%error, "the repair of a gap was interrupted");
@@ -169,15 +197,37 @@ impl Job {
         let is_forced = self.worker.gaps.details(&self.name, &gap.id).is_forced;
         let began_ms = now_us() / 1000;
         let mut written = Written::default();
+        let Some(report) = self.task.upgrade().map(|it| it.verification.begin_repair()) else {
+            return Ok(());
+        };
         let outcome = tokio::select! {
-            outcome = self.run_passes(gap, is_forced, &mut written) => outcome,
+            biased;
+            () = report.closed() => None,
+            outcome = self.run_passes(gap, is_forced, &report, &mut written) => outcome,
             () = self.until_obsolete(gap, is_forced) => None,
         };
+
+        let is_cancelled = report.is_closed() && self.task.strong_count() > 0;
+        report.send_modify(|report| {
+            if report.state == State::Running {
+                let reason = match &outcome {
+                    Some(RepairOutcome::Failed(reason)) => reason,
+                    _ => "The repair was interrupted.",
+                };
+                report.fail(connector.secrets.scrub(reason));
+            }
+        });
 
         let summary = written.summary();
         tracing::info!(gap = gap.id, summary, "the passes of a repair have ended");
         if let Some(task) = self.task.upgrade() {
-            written.warnings().for_each(|warning| task.context.warn(warning));
+            task.verification.end_repair();
+            if may_be_summed(connector) {
+                written.warnings().for_each(|warning| task.context.warn(warning));
+            }
+        }
+        if is_cancelled {
+            return self.cancel_requests().await;
         }
 
         let Some(mut outcome) = outcome else { return Ok(()) };
@@ -201,11 +251,35 @@ impl Job {
         stored.await
     }
 
+    /// Opens the gaps whose repair is requested again. They then wait for an operator.
+    async fn cancel_requests(&self) -> Result<()> {
+        let outcome = RepairOutcome::Failed(CANCELLED.to_owned());
+        for gap in self.requested() {
+            self.worker.gaps.finish_repair(&self.name, (&gap.id, gap.revision), &outcome).await?;
+        }
+        Ok(())
+    }
+
+    /// A row that is deleted after its key has moved leaves its earlier records in a compacted topic.
+    async fn watch_former_keys(&self, gap: &StoredGap, pass: Result<Pass>) -> Result<Pass> {
+        let pass = pass?;
+        if gap.gap.kind == KEYS_MOVED {
+            for topic in &pass.topics {
+                self.worker
+                    .offsets
+                    .request_check(&self.name, CheckKind::FormerKeys(topic.clone()))
+                    .await?;
+            }
+        }
+        Ok(pass)
+    }
+
     /// Returns `None` if the task is not ready any more.
     async fn run_passes(
         &self,
         gap: &StoredGap,
         is_forced: bool,
+        report: &watch::Sender<Report>,
         written: &mut Written,
     ) -> Option<RepairOutcome> {
         if let Some(other) = &self.other_writer {
@@ -216,17 +290,30 @@ impl Job {
         }
 
         let (mut passes, mut errors) = (1, 0);
+        let mut skips_unreadable = false;
         loop {
             let (worker, task) = (Arc::clone(&self.worker), Weak::clone(&self.task));
-            match run_pass(worker, self.connector()?, task, gap, is_forced, written).await {
+            let request = PassRequest {
+                gap,
+                is_forced,
+                skips_unreadable,
+                report: report.clone(),
+                written: Some(written),
+            };
+            let pass = run_pass(worker, self.connector()?, task, request).await;
+
+            match self.watch_former_keys(gap, pass).await {
                 Ok(pass) if pass.unsettled_keys > 0 && passes < MAX_PASSES => passes += 1,
-                Ok(pass) => return Some(outcome_of_pass(pass)),
+                Ok(pass) => {
+                    report.send_modify(|report| report.state = State::Completed);
+                    return Some(outcome_of_pass(pass));
+                }
                 Err(error) if !back_off(&error, &mut errors).await => {
                     return self
                         .connector()
                         .map(|_| RepairOutcome::Failed(error.message().to_owned()));
                 }
-                Err(_) => {}
+                Err(error) => skips_unreadable |= !error.is_retriable(),
             }
         }
     }
@@ -361,7 +448,8 @@ async fn back_off(error: &ConnectError, errors: &mut u32) -> bool {
     *errors += 1;
     let may_retry = *errors < if error.is_retriable() { MAX_ERRORS } else { MAX_OTHER_ERRORS };
     if may_retry {
-        sleep(ERROR_PAUSE * (1 << (*errors - 1))).await;
+        let pause_ms = Backoff::new(FIRST_PAUSE_MS, MAX_PAUSE_MS).without_jitter(*errors);
+        sleep(Duration::from_millis(pause_ms)).await;
     }
     may_retry
 }
