@@ -49,6 +49,8 @@ class Alarms:
     def end_gap(self, connector: str, gap: dict[str, Any]) -> None:
         status = self.cluster.command("connectors", "status", connector, codes=(0, 1)).stdout
         printed = dict(re.findall(rf"to (repair|acknowledge) it: headwater (.* {gap['id']})$", status, re.MULTILINE))
+        if gap["state"] == "REPAIRING" or gap["id"] not in status:
+            return
         must(printed, f"the status has no command that ends the gap {gap['id']}: {status}")
         remedy = printed.get("repair") or printed["acknowledge"]
         print(f"  remedy for '{gap['cause']}': headwater {remedy}", flush=True)
@@ -60,6 +62,12 @@ class Alarms:
     def must_have_no_gap(self) -> None:
         gaps = [f"{name}: {gap['cause']}" for name, status in self.statuses().items() for gap in status.get("gaps", [])]
         must(not gaps, f"open gaps: {gaps}")
+
+    def must_have_no_query_warning(self) -> None:
+        [shown] = self.cluster.request("POST", "/sql/ksql", {"ksql": "SHOW QUERIES;"})
+        # An upgrade keeps the plan of one query.
+        warnings = [warning for warning in shown["warnings"] if warning.get("code") != "old-plan"]
+        must(shown["queries"] and not warnings, f"SHOW QUERIES warns: {warnings}")
 
     def must_run_all_connectors(self) -> None:
         statuses = self.statuses()

@@ -11,6 +11,7 @@ from functools import partial
 from typing import NamedTuple
 
 from clients import EVENTS, JOBS
+from expiry import expired_deletes
 from nodes import WAIT_S, Node, send_signal
 from pipeline import CONNECTORS, COPY, ORDERS, SOURCE
 from world import World
@@ -221,6 +222,21 @@ def add_captured_partition(world: World, _: Node) -> Iterator[None]:
 
 
 @contextmanager
+def deploy(world: World, _: Node) -> Iterator[None]:
+    """Migrations that do not wait for each other's repairs. A repair that has locked one table while it waits for the other would abort the second."""
+    world.shop.execute("ALTER TABLE customers ALTER id SET DEFAULT 0; UPDATE customers SET region = region")
+    world.shop.migrate_slowly()
+    world.shop.execute("ALTER TABLE orders ALTER cents TYPE BIGINT USING cents + 1")
+    yield
+
+
+@contextmanager
+def expire(world: World, _: Node) -> Iterator[None]:
+    with expired_deletes(world):
+        yield
+
+
+@contextmanager
 def rewrite_table(world: World, _: Node) -> Iterator[None]:
     """PostgreSQL writes no events for the changed rows."""
     world.shop.execute("ALTER TABLE orders ALTER cents TYPE BIGINT USING cents + 7")
@@ -281,6 +297,8 @@ FAULTS = {
     "rotate-passwords": Fault(Kind.CHANGE, rotate_passwords),
     "add-partitions": Fault(Kind.CHANGE, add_partitions),
     "add-captured-partition": Fault(Kind.UNRECOVERABLE, add_captured_partition, (SOURCE, COPY.name)),
+    "deploy": Fault(Kind.UNRECOVERABLE, deploy, (SOURCE,)),
+    "expire": Fault(Kind.UNRECOVERABLE, expire),
     "rewrite-table": Fault(Kind.UNRECOVERABLE, rewrite_table, (SOURCE,)),
     "recreate-topic": Fault(Kind.UNRECOVERABLE, recreate_topic, (*CONNECTORS, QUERIES)),
     "upgrade": Fault(Kind.UPGRADE, upgrade, (QUERIES,)),

@@ -101,6 +101,7 @@ class Seed:
         self.settles("all connectors run", alarms.must_run_all_connectors)
         self.check("no task has failed during the run", alarms.must_have_logged_no_failure)
         self.settles("no gap is open", alarms.must_have_no_gap)
+        self.settles("no query has a warning", alarms.must_have_no_query_warning)
         self.settles("no node has a lasting alarm", alarms.must_have_healthy_nodes)
         self.settles("the doctor has no lasting finding", alarms.must_have_no_finding)
         for name, activity in world.readers.items():

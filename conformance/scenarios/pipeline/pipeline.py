@@ -6,23 +6,27 @@
                                     └─ aggregate ─────▶ region_revenue
 """
 import json
+import re
 from typing import NamedTuple
 
 from nodes import WAIT_S, Cluster
-from shop import Database
+from shop import GUIDE, Database
 
 from harness.connect import STRING_CONVERTER
+from harness.guides import saved_file
+from harness.paths import CONFORMANCE
 from harness.results import eventually, must
 
 SOURCE, ORDERS, CUSTOMERS = "shop", "shop.public.orders", "shop.public.customers"
 INTEGER_CONVERTER = "org.apache.kafka.connect.converters.IntegerConverter"
-AVRO_CONVERTER = "io.confluent.connect.avro.AvroConverter"
+GUIDE_SOURCE, GUIDE_SINK = (json.loads(saved_file(GUIDE, name))["config"] for name in ("source.json", "sink.json"))
+GUIDE_SETTINGS = " ".join(re.findall(r"^SET .*;", saved_file(GUIDE, "revenue.sql"), re.MULTILINE))
+GUIDE_TOPIC = re.findall(r"--config (\S+=\S+)", (CONFORMANCE.parent / "docs" / GUIDE).read_text())
 
-# Without `ksql.source.partitioner`, the manual allows a query to fail when its source gets more partitions.
 TABLES = f"""
 CREATE TABLE IF NOT EXISTS orders (id INT PRIMARY KEY, customer_id INT, cents BIGINT, status STRING) WITH (kafka_topic='{ORDERS}', value_format='AVRO');
 CREATE TABLE IF NOT EXISTS customers (id INT PRIMARY KEY, region STRING) WITH (kafka_topic='{CUSTOMERS}', value_format='AVRO');
-SET 'ksql.source.partitioner' = 'any';
+{GUIDE_SETTINGS}
 CREATE TABLE IF NOT EXISTS customer_totals WITH (kafka_topic='customer_totals') AS
   SELECT customer_id, COUNT(*) AS n, SUM(cents) AS cents FROM orders WHERE status <> 'cancelled' GROUP BY customer_id HAVING COUNT(*) > 0;
 CREATE TABLE IF NOT EXISTS order_details WITH (kafka_topic='order_details') AS
@@ -46,7 +50,8 @@ class Destination(NamedTuple):
     oracle: str
 
 
-COPY = Destination("orders_copy", ORDERS, INTEGER_CONVERTER, "id, customer_id, cents, status", "SELECT id, customer_id, cents, status FROM orders")
+COPIED = "id, customer_id, cents, status, tier, price, placed_at, md5(terms)"
+COPY = Destination("orders_copy", ORDERS, INTEGER_CONVERTER, COPIED, f"SELECT {COPIED} FROM orders")
 RESULTS = [
     Destination("customer_totals", "customer_totals", INTEGER_CONVERTER, "customer_id, n, cents",
                 "SELECT customer_id, COUNT(*), SUM(cents) FROM orders WHERE status <> 'cancelled' GROUP BY customer_id"),
@@ -67,21 +72,14 @@ class Pipeline:
         return DESTINATIONS[:-1] if self.awaits_upgrade else DESTINATIONS
 
     def source(self) -> dict[str, str]:
-        return {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "slot.name": "shop",
-                "topic.prefix": "shop", "table.include.list": "public.orders,public.customers", "publication.autocreate.mode": "filtered",
-                "database.hostname": self.database.host, "database.port": str(self.database.port), "database.dbname": "postgres",
-                "database.user": "pipeline", "database.password": self.database.password, "status.update.interval.ms": "2000",
-                "transforms": "row,id", "transforms.row.type": "io.debezium.transforms.ExtractNewRecordState",
-                "transforms.row.delete.tombstone.handling.mode": "tombstone",
-                "transforms.id.type": "org.apache.kafka.connect.transforms.ExtractField$Key", "transforms.id.field": "id",
-                "key.converter": INTEGER_CONVERTER, "value.converter": AVRO_CONVERTER}
+        return {**GUIDE_SOURCE, "table.include.list": "public.orders,public.customers", "status.update.interval.ms": "2000",
+                "database.hostname": self.database.host, "database.port": str(self.database.port),
+                "database.user": "pipeline", "database.password": self.database.password}
 
     def sink(self, destination: Destination) -> dict[str, str]:
-        return {"connector.class": "io.confluent.connect.jdbc.JdbcSinkConnector", "topics": destination.topic,
+        return {**GUIDE_SINK, "topics": destination.topic, "table.name.format": f"reports.{destination.name}",
                 "connection.url": f"jdbc:postgresql://{self.database.host}:{self.database.port}/postgres", "connection.user": "pipeline",
-                "connection.password": self.database.password, "table.name.format": f"reports.{destination.name}", "insert.mode": "upsert",
-                "pk.mode": "record_key", "pk.fields": destination.columns.split(",")[0], "delete.enabled": "true", "auto.create": "true",
-                "auto.evolve": "true", "quote.sql.identifiers": "never", "key.converter": destination.key_converter, "value.converter": AVRO_CONVERTER}
+                "connection.password": self.database.password, "pk.fields": destination.columns.split(",")[0], "key.converter": destination.key_converter}
 
     def apply(self, configs: dict[str, dict[str, str]]) -> None:
         files = [self.cluster.work / f"{name}.json" for name in configs]
@@ -96,7 +94,7 @@ class Pipeline:
         self.apply({destination.name: self.sink(destination) for destination in self.destinations()})
 
     def create_topics(self, *topics: str) -> None:
-        self.cluster.command("topics", "create", *topics, "--partitions", self.partitions, "--config", "cleanup.policy=compact")
+        self.cluster.command("topics", "create", *topics, "--partitions", self.partitions, *(f"--config={setting}" for setting in GUIDE_TOPIC))
 
     def create(self) -> None:
         self.create_topics(ORDERS, CUSTOMERS)

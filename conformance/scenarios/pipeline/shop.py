@@ -1,19 +1,27 @@
 """The shop's database, and the seeded transactions that change it."""
 import random
+import re
 import signal
 import threading
 
 from harness.databases import PostgreSQL
+from harness.guides import saved_file
 from harness.network import CLIENTS, Namespaces
 from harness.results import eventually
 
 REGIONS = ["north", "south", "east", "west", "süd-ost"]
 STATUSES = ["new", "paid", "shipped", "cancelled"]
 FIRST_PASSWORD = "secret-0"
+GUIDE = "process/pipeline-from-connectors.md"
+GUIDE_DDL = " ".join(re.findall(r"^ALTER TABLE orders .*;", saved_file(GUIDE, "orders.sql"), re.MULTILINE))
+# PostgreSQL stores a text of this size outside its row.
+LONG_TEXT = "(SELECT string_agg(md5(n::text), '') FROM generate_series(1, 100) n)"
 SCHEMA = f"""
 CREATE USER pipeline REPLICATION PASSWORD '{FIRST_PASSWORD}';
 CREATE TABLE customers (id INT PRIMARY KEY, region TEXT NOT NULL);
-CREATE TABLE orders (id INT PRIMARY KEY, customer_id INT NOT NULL, cents BIGINT NOT NULL, status TEXT NOT NULL);
+CREATE TABLE orders (id INT PRIMARY KEY, customer_id INT NOT NULL, cents BIGINT NOT NULL, status TEXT NOT NULL,
+                     tier INT DEFAULT 3, price NUMERIC(12, 2), placed_at TIMESTAMP, terms TEXT);
+{GUIDE_DDL}
 GRANT SELECT ON customers, orders TO pipeline;
 CREATE PUBLICATION dbz_publication FOR TABLE customers, orders;
 CREATE SCHEMA reports AUTHORIZATION pipeline;
@@ -51,6 +59,7 @@ class Shop:
     def __init__(self, database: Database, seed: int) -> None:
         self.database, self.random = database, random.Random(f"shop {seed}")
         self.customers, self.orders = self.random.choice([8, 30, 100]), self.random.choice([100, 300, 600])
+        self.turn = threading.Lock()
         self.largest_transaction = self.random.choice([3, 8, 20])
 
     def __str__(self) -> str:
@@ -65,6 +74,7 @@ class Shop:
 
     def put_order(self, order: int) -> str:
         values = f"{order}, {self.random.randrange(self.customers)}, {self.random.randrange(100_000)}, '{self.random.choice(STATUSES)}'"
+        values += f", {('NULL', 'DEFAULT', 1)[order % 3]}, {order}.05, '2024-02-29 12:00:00.{order:06}', {'NULL' if order % 20 else LONG_TEXT}"
         return f"INSERT INTO orders VALUES ({values}) ON CONFLICT (id) DO UPDATE SET customer_id = excluded.customer_id, cents = excluded.cents"
 
     def statement(self) -> str:
@@ -86,6 +96,12 @@ class Shop:
             statements = [self.statement() for _ in range(self.random.randint(1, self.largest_transaction))]
             self.execute(f"BEGIN; {';'.join(statements)}; {'ROLLBACK' if self.random.random() < 0.1 else 'COMMIT'}")
 
+    def migrate_slowly(self) -> None:
+        """Locks one table after the other. The shop's own transactions pause, so that only a connector can make it fail."""
+        with self.turn:
+            self.database.sql("BEGIN; SET LOCAL lock_timeout = '30s'; LOCK orders; SELECT pg_sleep(8); LOCK customers; COMMIT")
+
     def execute(self, statements: str) -> None:
         """Waits for the end of an outage, and repeats the victim of a deadlock."""
-        eventually(lambda: self.database.sql(statements), 180, 1)
+        with self.turn:
+            eventually(lambda: self.database.sql(statements), 180, 1)

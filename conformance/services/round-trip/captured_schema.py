@@ -1,24 +1,21 @@
 """A schema that is captured with the guides' settings, and its two consumers: a JDBC sink, and one that adds and subtracts."""
 import json
 import subprocess
-from collections import Counter
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from comparison import must_add_up
 from harness import binlog
 from harness.connect import Worker
 from harness.databases import PostgreSQL
-from harness.guides import example
 from harness.results import eventually, must
-from pipeline import Config, Gap
+from pipeline import Config, Gap, sink_advice, source_advice
 from servers import Servers
 from session import Session
 from source import source_config
 from verification import headwater, sink_config
 
 T = TypeVar("T")
-# The settings of a guide that do not describe its own database.
-ADVICE = ("gaps.", "skipped.", "publication.", "topic.creation.")
 
 
 class CapturedSchema:
@@ -64,20 +61,21 @@ class CapturedSchema:
         """Starts the source with the guide's settings, except those that begin with a prefix in `without`."""
         database = self.servers.database
         if isinstance(database, PostgreSQL):
-            page, own = "postgresql.md", source_config(database, self.name, {"publication.name": self.name, "status.update.interval.ms": "1000"})
+            own = source_config(database, self.name, {"publication.name": self.name, "status.update.interval.ms": "1000"})
         else:
-            page, own = "mysql.md", binlog.source_config(database, self.servers.bootstrap, self.name, {"include.schema.changes": "false"})
+            own = binlog.source_config(database, self.servers.bootstrap, self.name, {"include.schema.changes": "false"})
 
-        guide = example(page, own["connector.class"] if self.is_postgres else binlog.CLASSES["mysql"]) | {"topic.creation.keyed.include": ".*"}
-        advice = {name: value for name, value in guide.items() if name.startswith(ADVICE) and not name.startswith(without)}
+        advice = {name: value for name, value in source_advice(self.is_postgres).items() if not name.startswith(without)}
         own |= {"table.include.list": rf"{self.name}\.[a-z]+", "incremental.snapshot.chunk.size": "16"}
         self.worker.put(self.name, own | advice | (overrides or {}))
         self.eventually(lambda: self.worker.offset(self.name))
 
+    def sink_config(self, *tables: str) -> Config:
+        own = {"topics": ",".join(map(self.topic, tables)), "collection.name.format": f"{self.sink}.${{source.table}}"}
+        return sink_config(self.servers.database) | sink_advice() | own
+
     def copy(self, *tables: str) -> None:
-        own = {"topics": ",".join(map(self.topic, tables)), "collection.name.format": f"{self.sink}.${{source.table}}", "truncate.enabled": "true"}
-        # The sink's consumer would create a missing topic with the broker's defaults.
-        self.worker.put(self.sink, sink_config(self.servers.database) | own | {"consumer.override.allow.auto.create.topics": "false"})
+        self.worker.put(self.sink, self.sink_config(*tables))
         self.await_equal(*tables)
 
     def topic(self, table: str) -> str:
@@ -98,20 +96,20 @@ class CapturedSchema:
                 must(rows == copied, f"the {len(copied)} rows of the copy differ from the {len(rows)} of {table}")
         self.eventually(compare)
 
-    def gaps(self) -> list[Gap]:
-        return list(self.worker.request("GET", f"/connectors/{self.name}/gaps")["gaps"])
+    def gaps(self, connector: str = "") -> list[Gap]:
+        return list(self.worker.request("GET", f"/connectors/{connector or self.name}/gaps")["gaps"])
 
-    def await_gap(self, kind: str, state: str, error: str = "") -> Gap:
+    def await_gap(self, kind: str, state: str, error: str = "", connector: str = "") -> Gap:
         def find() -> Gap:
-            gaps = self.gaps()
+            gaps = self.gaps(connector)
             found = [gap for gap in gaps if (gap["kind"], gap["state"]) == (kind, state) and error in (gap["repair_error"] or "")]
             must(found, f"no gap {kind} is {state}: {[(gap['kind'], gap['state'], gap['repair_error']) for gap in gaps]}")
             return found[0]
         return self.eventually(find)
 
-    def command(self, verb: str, *arguments: str) -> str:
-        done = headwater("connectors", verb, self.name, *arguments, "--url", self.worker.url)
-        must(done.returncode == 0, f"{verb} exits with {done.returncode}: {done.stdout} {done.stderr}")
+    def command(self, verb: str, *arguments: str, connector: str = "", code: int = 0) -> str:
+        done = headwater("connectors", verb, connector or self.name, *arguments, "--url", self.worker.url)
+        must(done.returncode == code, f"{verb} exits with {done.returncode}: {done.stdout} {done.stderr}")
         return done.stdout + done.stderr
 
     def events(self, table: str) -> list[dict[str, Any]]:
@@ -122,13 +120,4 @@ class CapturedSchema:
         return [value.get("payload", value) for value in values]
 
     def must_add_up(self, table: str) -> None:
-        """Adds each event's `after` and subtracts its `before`, as Flink's format debezium-json does."""
-        rows: Counter[tuple[str, ...]] = Counter()
-        for event in self.events(table):
-            for row, sign in (event["before"], -1), (event["after"], 1):
-                if row:
-                    rows[str(row["id"]), str(row["n"])] += sign
-
-        rows.subtract(tuple(row) for row in self.sql(f"SELECT id, n FROM $.{table}"))
-        wrong = [(row, count) for row, count in rows.items() if count]
-        must(not wrong, f"a consumer that adds and subtracts has {len(wrong)} wrong rows, such as {wrong[:3]}")
+        must_add_up(self.events(table), self.sql(f"SELECT id, n FROM $.{table}"))

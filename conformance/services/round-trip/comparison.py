@@ -1,7 +1,10 @@
 """The test's own comparison of the schemas `origin` and `copy`, by the databases' text of each value."""
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from typing import Any
 
+from harness.results import must
 from session import Session, StatementError
 
 # The cells of each row, by its key.
@@ -65,3 +68,17 @@ def summary(wrong: Iterable[Difference]) -> str:
         history = f" after [{first.selection.history}]" if first.selection.history else ""
         return f"{first.selection.table}{history}: {count} {first.verdict}, such as id {first.key}{first.detail and ': '}{first.detail}"
     return "; ".join(line(group[0], len(group)) for group in groups.values())
+
+
+def must_add_up(events: Iterable[Mapping[str, Any]], expected: list[list[str]]) -> None:
+    """Adds each event's `after` and subtracts its `before`, as Flink's format debezium-json does. `expected` has the columns `id` and `n`."""
+    rows: Counter[tuple[str, ...]] = Counter()
+    for event in events:
+        for row, sign in (event.get("before"), -1), (event.get("after"), 1):
+            if row:
+                # Protobuf omits a zero.
+                rows[str(row.get("id", 0)), str(row.get("n", 0))] += sign
+
+    rows.subtract(map(tuple, expected))
+    wrong = [(row, count) for row, count in rows.items() if count]
+    must(not wrong, f"a consumer that adds and subtracts has {len(wrong)} wrong rows, such as {wrong[:3]}")

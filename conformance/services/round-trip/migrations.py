@@ -96,6 +96,10 @@ MYSQL_CHANGING = [
 MYSQL_MOVING = [Migration("@ MODIFY id bigint", moves_keys=True), Migration("@ ALTER id SET DEFAULT 7", moves_keys=True)]
 
 
+def dropped_partition(is_postgres: bool) -> Migration:
+    return Migration("DROP TABLE $_low" if is_postgres else "@ DROP PARTITION low", is_partitioned=True)
+
+
 class MigratedTable:
     """A table that the sink creates, with one migration between writes."""
 

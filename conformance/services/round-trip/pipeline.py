@@ -6,6 +6,7 @@ from typing import Any
 from harness import binlog
 from harness.connect import JSON_CONVERTER, Worker
 from harness.databases import PostgreSQL
+from harness.guides import advice
 from harness.results import eventually, must
 from plan import Feature, Plan
 from servers import Servers
@@ -25,6 +26,16 @@ def transforms(**chain: Config) -> Config:
 
 def regex_router(regex: str, replacement: str) -> Config:
     return {"type": "org.apache.kafka.connect.transforms.RegexRouter", "regex": regex, "replacement": replacement}
+
+
+def source_advice(is_postgres: bool) -> Config:
+    guide = ("postgresql.md", "io.debezium.connector.postgresql.PostgresConnector") if is_postgres else ("mysql.md", binlog.CLASSES["mysql"])
+    return advice(*guide) | {"topic.creation.keyed.include": ".*"}
+
+
+def sink_advice() -> Config:
+    # The sink's consumer would create a missing topic with the broker's defaults.
+    return advice("jdbc-sink.md", "io.debezium.connector.jdbc.JdbcSinkConnector") | {"consumer.override.allow.auto.create.topics": "false"}
 
 
 class Pipeline:
@@ -64,7 +75,9 @@ class Pipeline:
         shared = "|".join(table.removeprefix("origin.") for table in [*self.tables, "origin.respelled"] if table not in own)
         settings = {**self.converters(), "table.include.list": ",".join([rf"origin\.({shared})", *own])}
         if plan.follows_guide:
-            settings |= {"gaps.auto.repair": "true", "skipped.operations": "none"}
+            settings |= source_advice(plan.is_postgres)
+        if plan.has_truncate_events:
+            settings["topic.creation.keyed.exclude"] = r".*\.truncated"
         if Feature.UNWRAP_SOURCE in plan.features:
             settings |= transforms(unwrap=UNWRAP)
         if Feature.ROUTERS in plan.features:
@@ -74,8 +87,6 @@ class Pipeline:
         if not isinstance(database, PostgreSQL):
             settings |= {"include.schema.changes": "false", "bigint.unsigned.handling.mode": "precise"}
             return binlog.source_config(database, self.servers.bootstrap, plan.name, settings)
-        if plan.follows_guide:
-            settings["publication.autocreate.mode"] = "filtered"
         settings |= {"publication.name": plan.name, "status.update.interval.ms": "3000", "include.unknown.datatypes": "true"}
         return source_config(database, plan.name, settings)
 
@@ -88,7 +99,7 @@ class Pipeline:
 
     def sink_config(self, name: str, tables: list[str]) -> Config:
         features = self.plan.features
-        config = self.plain_sink_config(name) | {"topics": ",".join(sorted({self.topic(table) for table in tables})), "truncate.enabled": "true"}
+        config = self.plain_sink_config(name) | sink_advice() | {"topics": ",".join(sorted({self.topic(table) for table in tables}))}
         if Feature.ROUTERS in features:
             # The keys of the merged topic also name their table.
             config["primary.key.fields"] = "id"
@@ -138,6 +149,9 @@ class Pipeline:
         # Not an AssertionError, which `eventually` would retry.
         if done.returncode != 0:
             raise RuntimeError(f"connectors {verb} {name} exits with {done.returncode}: {done.stdout} {done.stderr}")
+
+    def prune(self, table: str, *options: str) -> None:
+        self.command("prune", self.sink, "--table", table, "--execute", "--save", str(self.servers.work / self.plan.name / f"{table}.jsonl"), *options)
 
     def require_no_open_gap(self, names: list[str]) -> None:
         """Requests the repairs that are not automatic, for one connector after the other. A sink's remedies begin with a repair of the source."""

@@ -26,6 +26,9 @@ class Feature(StrEnum):
     STANDBY = "standby"
     FROZEN = "frozen"
     COVERAGE = "coverage"
+    # Records and tombstones that expire, and migrations that do not wait for their repairs.
+    EXPIRY = "expiry"
+    DEPLOYMENT = "deployment"
     # ExtractNewRecordState in the source or in the sinks, and routers in the source.
     UNWRAP_SOURCE = "unwrap-source"
     UNWRAP_SINK = "unwrap-sink"
@@ -33,14 +36,17 @@ class Feature(StrEnum):
 
 
 TRANSFORMS = [Feature.UNWRAP_SOURCE, Feature.UNWRAP_SINK, Feature.ROUTERS]
-# How many seeds of a block have the feature. Every seed has the features that are neither here nor transforms.
+# How many seeds of a block have the feature. Every seed has the features that are in none of these lists.
 SHARES = {Feature.WRITERS: 2, Feature.COMPACTION: 1, Feature.STANDBY: 1, Feature.FROZEN: 1, Feature.COVERAGE: 2}
+# Each seed has one of these in turn.
+ALTERNATING = [Feature.EXPIRY, Feature.DEPLOYMENT]
 
 
 def drawn_features(seed: int) -> set[Feature]:
     block, place = divmod(seed, BLOCK)
     numbers = random.Random(block)
-    features = {feature for feature in Feature if feature not in SHARES and feature not in TRANSFORMS}
+    features = {feature for feature in Feature if feature not in SHARES and feature not in TRANSFORMS + ALTERNATING}
+    features.add(ALTERNATING[(seed + block // 2) % len(ALTERNATING)])
     features |= {feature for feature, share in SHARES.items() if place in numbers.sample(range(BLOCK), share)}
     # A seed has at most one of the transforms.
     return features | {feature for feature, chosen in zip(TRANSFORMS, numbers.sample(range(BLOCK), len(TRANSFORMS))) if chosen == place}
@@ -69,6 +75,11 @@ class Plan:
     def follows_guide(self) -> bool:
         """Half of the seeds have the guides' settings. The others have the defaults, and an operator who runs the repairs."""
         return (self.seed + self.seed // BLOCK) % 2 == 0
+
+    @property
+    def has_truncate_events(self) -> bool:
+        """The guides' compacted topics cannot hold them, so some seeds leave the truncated table out of that group."""
+        return self.follows_guide and (Feature.UNWRAP_SINK in self.features or self.seed // BLOCK % 3 == 1)
 
     def __str__(self) -> str:
         settings = "the guides' settings" if self.follows_guide else "default settings"

@@ -1,16 +1,19 @@
 """What the repair of a gap may do to the database, the topics and their consumers. Each case has a schema of its own."""
 import contextlib
+import dataclasses
 import json
 import random
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from captured_schema import CapturedSchema
+from destinations import CASES as DESTINATION_CASES
+from destinations import prune, remove
 from harness.connect import JSON_CONVERTER, Worker
 from harness.results import Checks, Failed, must
-from servers import Servers
+from servers import Postgres, Servers
 from session import Session
-from verification import headwater, verify
+from verification import verify
 
 SCHEMALESS = {"value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false"}
 # With this setting, the connector treats MySQL like a server without GTIDs.
@@ -86,6 +89,7 @@ def archive(schema: CapturedSchema) -> None:
     schema.command("repair", schema.await_gap("missed-changes", "OPEN")["id"], "--no-wait")
     gap = schema.await_gap("missed-changes", "OPEN", "keeps 20 rows")
     must(len(schema.events("events")) == 60, "the archive is deleted")
+    must("It is an archive" in prune(schema, "--force", code=1), "a prune would remove the archive")
     schema.command("repair", gap["id"], "--force", "--no-wait")
     schema.await_equal("events")
 
@@ -136,17 +140,16 @@ def expired(schema: CapturedSchema) -> None:
     schema.create("events", 40, is_partitioned=True)
     schema.capture(without=("topic.creation.",))
     schema.copy("events")
-    offsets = schema.servers.work / "expired.json"
-    offsets.write_text(json.dumps({"version": 1, "partitions": [{"topic": schema.topic("events"), "partition": 0, "offset": 30}]}))
-    headwater("kafka-delete-records", "--bootstrap-server", schema.servers.bootstrap, "--offset-json-file", str(offsets)).check_returncode()
+    schema.servers.expire_records(schema.topic("events"), 30)
 
     schema.drop_partition("events", "p0")
     gap = schema.await_gap("missed-changes", "OPEN", "has lost records")
     must("repeated or deleted 20 rows" in schema.command("status"), "the status does not say that rows were repeated")
 
-    extra = [json.loads(it["key"])["id"] for it in verify(schema.worker, schema.sink, code=1)["differences"] if it["kind"] == "extra"]
-    schema.sql(f"DELETE FROM $_copy.events WHERE id IN ({', '.join(extra)})")
-    schema.command("acknowledge", gap["id"])
+    must('{"id":"9"}' in prune(schema), "the extra rows are not shown")
+    schema.command("repair", gap["id"], code=1)
+    must(remove(schema) == [{"id": str(key), "n": str(key + 10)} for key in range(10)], "the removed rows are not saved")
+    schema.command("repair", gap["id"])
     schema.await_equal("events")
 
 
@@ -164,6 +167,13 @@ def resets(schema: CapturedSchema) -> None:
     reset_offsets(schema)
     schema.await_equal("items")
     schema.await_gap("lost-log", "REPAIRED")
+
+    gaps, checks = schema.gaps(), schema.worker.said().count("a check has ended")
+    lose_log(schema, "UPDATE $.items SET n = 0")
+    reset_offsets(schema)
+    schema.eventually(lambda: must(schema.worker.said().count("a check has ended") > checks, "the new snapshot is not checked"))
+    schema.await_equal("items")
+    must(schema.gaps() == gaps, f"a new snapshot that has missed no delete is a gap: {schema.gaps()}")
 
     lose_log(schema, "DELETE FROM $.items WHERE id < 6")
     reset_offsets(schema)
@@ -205,22 +215,113 @@ def batches(schema: CapturedSchema) -> None:
 
 
 def unordered(schema: CapturedSchema) -> None:
-    """A large table without a unique key keeps its gap, which names the command that repairs it."""
+    """A large table without a unique key keeps its gap, which names the command that repairs it. Other tables are repaired."""
+    schema.create("others", 9)
     schema.sql("CREATE TABLE $.items (id int NOT NULL, n int)", "INSERT INTO $.items VALUES (99, 0)")
     if schema.is_postgres:
         schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
     schema.capture({"message.key.columns": f"{schema.name}.items:id"})
-    schema.copy("items")
+    schema.copy("items", "others")
 
-    lose_log(schema, "INSERT INTO $.items VALUES " + ", ".join(f"({key}, 0)" for key in range(20)))
+    lose_log(schema, "DELETE FROM $.others WHERE id = 1", "INSERT INTO $.items VALUES " + ", ".join(f"({key}, 0)" for key in range(20)))
     reset_offsets(schema)
     gap = schema.await_gap("lost-log", "OPEN", f"headwater connectors verify {schema.name} --repair")
+    schema.await_equal("others")
     schema.command("verify", "--repair")
     schema.command("acknowledge", gap["id"])
     schema.await_equal("items")
 
 
-CASES = {case.__name__: case for case in (locks, archive, unpublished, moved, expired, resets, sums, batches, unordered)}
+def cancelled(schema: CapturedSchema) -> None:
+    """The route of verifications shows and cancels a gap's repair."""
+    schema.create("items", 5)
+    schema.capture(without=("gaps.", "skipped."))
+    schema.sql("TRUNCATE $.items")
+    gap, path = schema.await_gap("truncated", "OPEN"), f"/connectors/{schema.name}/verification"
+
+    with Session(schema.servers.database) as migration:
+        schema.sql("BEGIN; LOCK $.items" if schema.is_postgres else "LOCK TABLES $.items WRITE", session=migration)
+        schema.command("repair", gap["id"], "--force", "--no-wait")
+        schema.eventually(lambda: must(schema.worker.request("GET", path)["state"] == "RUNNING", "the repair is not shown"))
+        schema.command("verify", "--cancel")
+        schema.await_gap("truncated", "OPEN", "cancelled")
+
+    schema.command("repair", gap["id"], "--force")
+    report = schema.worker.request("GET", path)
+    must((report["state"], report["repair"], report["destinations"][schema.topic("items")]["repaired"]) == ("COMPLETED", True, 5), str(report))
+
+
+def kept(schema: CapturedSchema) -> None:
+    """The rows that an acknowledged lost log has left survive the repair of a later gap."""
+    schema.create("events", 60, is_partitioned=True)
+    schema.capture(without=("gaps.",))
+    schema.copy("events")
+    lose_log(schema, "DELETE FROM $.events WHERE id >= 55")
+    reset_offsets(schema)
+    schema.command("acknowledge", schema.await_gap("lost-log", "OPEN")["id"])
+
+    schema.drop_partition("events", "p0")
+    must("keeps 15 rows" in schema.command("repair", schema.await_gap("missed-changes", "OPEN")["id"], code=1), "the archive is not named")
+    must(all(event["op"] != "d" for event in schema.events("events")), "the archive is deleted")
+
+
+def relocated(schema: CapturedSchema) -> None:
+    """A source that moves to another server with equal names deletes none of the former server's rows, with its offset or without."""
+    database = schema.servers.database
+    schema.create("items", 5)
+    schema.capture({"snapshot.mode": "when_needed"})
+    schema.copy("items")
+    if not isinstance(database, Postgres):
+        return
+
+    for first, keeps_offset in (100, True), (200, False):
+        with Postgres(database.programs) as other:
+            moved = CapturedSchema(schema.name, dataclasses.replace(schema.servers, database=other), schema.worker, schema.patience_s)
+            with moved.session, contextlib.ExitStack() as ends:
+                ends.callback(schema.worker.stop_connector, schema.name)
+                moved.create("items", first // 5)
+                moved.sql(f"UPDATE $.items SET id = id + {first}")
+                if not keeps_offset:
+                    offsets = schema.worker.request("GET", f"/connectors/{schema.name}/offsets")["offsets"]
+                    schema.worker.request("PATCH", f"/connectors/{schema.name}/offsets", {"offsets": [it | {"offset": None} for it in offsets]})
+                    schema.command("repair", "--no-wait")
+
+                schema.worker.request("PATCH", f"/connectors/{schema.name}/config", {"database.port": str(other.port)})
+                schema.worker.request("PUT", f"/connectors/{schema.name}/resume")
+                moved.await_gap("lost-log", "OPEN", "do not prove")
+                must(all(event["op"] != "d" for event in schema.events("items")), "the former server's rows are deleted")
+
+
+def rekeyed(schema: CapturedSchema) -> None:
+    """After a key has moved, compaction keeps each row under its present key, and no record of a row that is deleted later."""
+    def compacted() -> list[tuple[int, str]]:
+        last = {(partition, key): size for partition, size, key in (line.split(" ", 2) for line in schema.servers.read(topic, "%p %S %k"))}
+        keys = [json.loads(key) for (_, key), size in last.items() if size != "-1"]
+        return sorted((key["payload"]["id"], key["schema"]["fields"][0]["type"]) for key in keys)
+
+    def under_both_keys(first: int) -> list[tuple[int, str]]:
+        return [(key, width) for key in range(first, 20) for width in ("int32", "int64")]
+
+    topic = schema.topic("items")
+    schema.create("items", 20)
+    if schema.is_postgres:
+        schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
+    schema.capture({"topic.creation.default.partitions": "3", "topic.creation.keyed.delete.retention.ms": "2000"})
+    schema.copy("items")
+
+    schema.sql(f"ALTER TABLE $.items {'ALTER id TYPE' if schema.is_postgres else 'MODIFY id'} bigint")
+    schema.await_gap("keys-moved", "REPAIRED")
+    must(compacted() == under_both_keys(0), f"equal rows have not moved: {compacted()}")
+
+    schema.sql("DELETE FROM $.items WHERE id < 10")
+    schema.eventually(lambda: must(compacted() == under_both_keys(10), f"compaction would keep {compacted()}"))
+    schema.await_gap("former-keys", "REPAIRED")
+    schema.await_equal("items")
+    schema.must_add_up("items")
+
+
+CASES = {case.__name__: case for case in (locks, archive, unpublished, moved, expired, resets, sums, batches, unordered, cancelled, kept, relocated, rekeyed,
+                                          *DESTINATION_CASES)}
 
 
 def run(checks: Checks, servers: Servers, names: list[str], patience_s: float) -> None:

@@ -1,5 +1,7 @@
 """The database, broker and registry that consecutive seeds share."""
 import contextlib
+import json
+import subprocess
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -64,6 +66,20 @@ class Servers:
     def kafka_topics(self, *arguments: str) -> None:
         done = headwater("kafka-topics", "--bootstrap-server", self.bootstrap, *arguments)
         must(done.returncode == 0, done.stdout + done.stderr)
+
+    def configure_topic(self, topic: str, settings: str) -> None:
+        done = headwater("kafka-configs", "--bootstrap-server", self.bootstrap, "--alter", "--topic", topic, "--add-config", settings)
+        must(done.returncode == 0, done.stdout + done.stderr)
+
+    def expire_records(self, topic: str, offset: int) -> None:
+        offsets = self.work / "expired.json"
+        offsets.write_text(json.dumps({"version": 1, "partitions": [{"topic": topic, "partition": 0, "offset": offset}]}))
+        headwater("kafka-delete-records", "--bootstrap-server", self.bootstrap, "--offset-json-file", str(offsets)).check_returncode()
+
+    def read(self, topic: str, form: str) -> list[str]:
+        """Each record in one of kcat's formats."""
+        command = ["kcat", "-C", "-b", self.bootstrap, "-t", topic, "-e", "-q", "-X", "fetch.wait.max.ms=10", "-f", f"{form}\n"]
+        return subprocess.check_output(command, text=True, timeout=PATIENCE_S).splitlines()
 
     def forget(self, name: str) -> None:
         """Removes what a seed has left, so that later seeds are no slower."""

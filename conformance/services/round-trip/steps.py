@@ -5,6 +5,8 @@ import time
 import agreement
 import compaction
 import coverage_migrations
+from deployment import Deployment
+from expiry import Expiry
 from harness.results import must
 from migrations import NOTHING, MigratedTable, migrated_tables
 from plan import Feature
@@ -24,11 +26,13 @@ class RoundTrip:
         self.features, self.pipeline, self.workload = replica.plan.features, replica.pipeline, replica.workload
         self.migrated = migrated_tables(replica.plan, replica.numbers)
         self.frozen = MigratedTable("frozen", NOTHING, True, replica.plan.is_postgres, replica.numbers)
+        self.expiry, self.deployment = Expiry(replica), Deployment(replica)
         self.grows_topic = {Feature.KEYS, Feature.HARMLESS} <= self.features
 
     def run(self) -> None:
         steps = [(self.create, True), (self.take_snapshot, True), (self.survive_faults, self.features & {Feature.FAULTS, Feature.STANDBY}),
                  (self.widen_column, Feature.WIDENING in self.features), (self.migrate_with_backlog, True), (self.repair, True),
+                 (self.deployment.deploy, Feature.DEPLOYMENT in self.features), (self.expiry.expire, Feature.EXPIRY in self.features),
                  (self.take_over, Feature.FROZEN in self.features), (self.lose_coverage, Feature.COVERAGE in self.features),
                  (self.verify, Feature.VERIFY in self.features)]
         for step in (step for step, is_wanted in steps if is_wanted):
@@ -46,6 +50,10 @@ class RoundTrip:
         if Feature.COVERAGE in self.features:
             replica.sql(coverage_migrations.CREATE)
             replica.add(coverage_migrations.COVERED)
+        if Feature.EXPIRY in self.features:
+            self.expiry.create()
+        if Feature.DEPLOYMENT in self.features:
+            self.deployment.create()
         compaction.create_topics(replica, partitions={"moved": 6})
         replica.change(60)
 
@@ -131,8 +139,8 @@ class RoundTrip:
                     if (gap["kind"], gap["state"]) != ("partial-key", "ACKNOWLEDGED")}
         must(not self.grows_topic or pipeline.topic(GROWN) in reported, "no gap after partitions were added")
 
-        # With the guides' settings TRUNCATE has an event, which ExtractNewRecordState drops.
-        truncates = self.replica.plan.follows_guide and not self.features & {Feature.UNWRAP_SOURCE, Feature.UNWRAP_SINK}
+        # ExtractNewRecordState drops a truncate event.
+        truncates = self.replica.plan.has_truncate_events and not self.features & {Feature.UNWRAP_SOURCE, Feature.UNWRAP_SINK}
         for table in self.migrated:
             is_expected = not table.is_harmless and not (table.name == "truncated" and truncates)
             subjects = {f"origin.{table.name}"} if is_expected else {f"origin.{table.name}", f"copy.{table.name}"}
@@ -158,7 +166,7 @@ class RoundTrip:
         replica.eventually(lambda: must(replica.sql("SELECT 1 FROM copy.truncated WHERE id = 100"), "the sink has not passed the truncate event"))
         if Feature.VERIFY in self.features:
             agreement.must_agree(replica, [agreement.verify(replica, pipeline.sink)])
-        replica.sql("DELETE FROM copy.truncated WHERE id NOT IN (SELECT id FROM origin.truncated)")
+        pipeline.prune("copy.truncated", "--force")
         pipeline.command("acknowledge", pipeline.sink, *(gap["id"] for gap in pipeline.open_gaps(pipeline.sink) if gap["kind"] == "truncated"))
 
     def take_over(self) -> None:
