@@ -327,16 +327,8 @@ impl ActiveTask {
             }
 
             if let Some(watch) = &mut input.tombstones {
-                let records = batch.records.records().map(|record| {
-                    let info = record.batch_info();
-                    let origin = Origin {
-                        producer_id: info.producer_id,
-                        producer_epoch: info.producer_epoch,
-                        base_offset: info.base_offset,
-                        base_sequence: info.base_sequence,
-                    };
-                    (record.offset(), info.is_transactional.then_some(origin))
-                });
+                let records =
+                    batch.records.records().map(|it| (it.offset(), Origin::of(it.batch_info())));
                 let now_ms = instance.runtime.wall_clock_ms();
                 if let Some(offset) = watch.observe(records, position, batch.end_offset, now_ms) {
                     self.task.note_loss(&input.partition.topic, InputLoss::Compacted, offset);

@@ -6,6 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::BatchInfo;
+
 /// The committed time is rounded down to this fraction of the retention, so that the offsets of an
 /// idle task rarely change.
 const STEPS_PER_RETENTION: i64 = 32;
@@ -14,14 +16,24 @@ const MAX_PRODUCERS: usize = 1_000;
 /// The place of a transactional record among those of its producer.
 #[derive(Clone, Copy, Debug)]
 pub struct Origin {
-    /// The id of the producer.
-    pub producer_id: i64,
-    /// The epoch of the producer.
-    pub producer_epoch: i16,
-    /// The offset with which the record's batch began.
-    pub base_offset: i64,
-    /// The sequence number with which the record's batch began.
-    pub base_sequence: i32,
+    producer_id: i64,
+    producer_epoch: i16,
+    /// The offset and the sequence number with which the record's batch began.
+    base_offset: i64,
+    base_sequence: i32,
+}
+
+impl Origin {
+    /// The origin of a batch's records, if they are transactional.
+    #[must_use]
+    pub fn of(batch: &BatchInfo) -> Option<Self> {
+        batch.is_transactional.then_some(Self {
+            producer_id: batch.producer_id,
+            producer_epoch: batch.producer_epoch,
+            base_offset: batch.base_offset,
+            base_sequence: batch.base_sequence,
+        })
+    }
 }
 
 /// Watches one compacted partition that is read as a table.

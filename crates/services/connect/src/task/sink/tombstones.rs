@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::admin::OffsetSpec;
-use headwater_client::consumer::TombstoneWatch;
+use headwater_client::consumer::{Origin, TombstoneWatch};
 use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_client::{Batch, TopicPartition};
 use headwater_connect_data::Result;
@@ -117,10 +117,7 @@ impl Tombstones {
 
         let records = Vec::from_iter(batch.records());
         for run in records.chunk_by(|a, b| (a.partition, a.topic) == (b.partition, b.topic)) {
-            let offsets = run.iter().map(|record| {
-                let info = record.batch_info();
-                (record.offset(), info.is_transactional.then_some(info.producer_id))
-            });
+            let offsets = run.iter().map(|it| (it.offset(), Origin::of(it.batch_info())));
             self.observe(&run[0].place(), offsets, run[run.len() - 1].offset() + 1, None);
         }
     }
@@ -183,7 +180,7 @@ impl Tombstones {
     fn observe(
         &mut self,
         partition: &TopicPartition,
-        records: impl Iterator<Item = (i64, Option<i64>)>,
+        records: impl Iterator<Item = (i64, Option<Origin>)>,
         position: i64,
         end_offset: Option<i64>,
     ) {
