@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_streams::topology::CommittedWarning;
 use serde::{Deserialize, Serialize};
 
 use crate::warnings::QueryWarning;
@@ -14,23 +15,26 @@ pub(crate) struct Acknowledgement {
     /// The query's application, whose name is never reused.
     pub acknowledged: String,
     pub user: String,
-    /// The time of the last accepted occurrence of a counted warning.
-    until_ms: Option<i64>,
+    /// The time of the last accepted occurrence of each counted warning, by its stored message.
+    #[serde(default)]
+    occurrences: BTreeMap<String, i64>,
     /// The messages of the other warnings, each with its [`QueryWarning::incident`].
     incidents: BTreeMap<String, i64>,
 }
 
 impl Acknowledgement {
     pub(crate) fn add(&mut self, warning: &QueryWarning) {
-        self.until_ms = self.until_ms.max(warning.latest_ms);
-        if warning.latest_ms.is_none() {
-            self.incidents.insert(warning.message.clone(), warning.incident);
-        }
+        match warning.latest_ms {
+            Some(ms) => self.occurrences.insert(CommittedWarning::shorten(&warning.message), ms),
+            None => self.incidents.insert(warning.message.clone(), warning.incident),
+        };
     }
 
     pub(crate) fn covers(&self, warning: &QueryWarning) -> bool {
         match warning.latest_ms {
-            Some(_) => warning.latest_ms <= self.until_ms,
+            Some(ms) => {
+                self.occurrences.get(&CommittedWarning::shorten(&warning.message)) >= Some(&ms)
+            }
             None => self.incidents.get(&warning.message) == Some(&warning.incident),
         }
     }
@@ -43,8 +47,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stored_acknowledgement_covers_no_later_damage() {
-        let stored = r#"{"acknowledged":"1-Q","user":"ann","untilMs":7,"incidents":{"Lost.":3}}"#;
+    fn a_stored_acknowledgement_covers_no_later_or_other_damage() {
+        let stored = r#"{"acknowledged":"1-Q","user":"ann",
+            "occurrences":{"Lost.":7},"incidents":{"Lost.":3}}"#;
         let acknowledgement: Acknowledgement = serde_json::from_str(stored).expect("valid");
         let covers = |latest_ms, incident| {
             let warning = WarningCode::InputLost.with("Lost.").into();
@@ -53,5 +58,8 @@ mod tests {
 
         assert!(covers(Some(7), 0) && covers(None, 3));
         assert!(!covers(Some(8), 0) && !covers(None, 4));
+
+        let other = WarningCode::IntegerOverflow.with("Wrong.").into();
+        assert!(!acknowledgement.covers(&QueryWarning { latest_ms: Some(6), ..other }));
     }
 }
