@@ -12,6 +12,8 @@ use crate::json::default_if_invalid;
 
 /// The name of the gauge that counts the bad records that a task has skipped since it started.
 pub const SKIPPED_RECORDS: &str = "skipped_records";
+/// The setting that lists the topics of a source connector, including those that it has not used.
+pub const OUTPUT_TOPICS: &str = "headwater.output.topics";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::connect::{ConnectorStatus, ExpandedConnector, RunState, RunStatus, SKIPPED_RECORDS};
+use crate::connect::{
+    ConnectorStatus, ExpandedConnector, OUTPUT_TOPICS, RunState, RunStatus, SKIPPED_RECORDS,
+};
 use crate::{Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
 
 impl ServiceReport {
@@ -40,6 +42,9 @@ impl ServiceReport {
             if topics.is_empty() {
                 topics.extend(setting("topic").or(setting("kafka.topic")).map(str::to_owned));
             }
+            topics.extend(
+                setting(OUTPUT_TOPICS).into_iter().flat_map(|it| it.split(',')).map(str::to_owned),
+            );
             job.outputs = topics;
         }
 
