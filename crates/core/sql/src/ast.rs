@@ -1,6 +1,7 @@
 //! Statements as the parser returns them. Names without quotes are in upper case, except those of
 //! topics, variables and queries.
 
+mod managed;
 pub(crate) mod view;
 
 use serde::{Deserialize, Serialize};
@@ -8,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::error::Position;
 use crate::source::{ColumnRole, SourceKind};
 use crate::types::Type;
+pub use managed::{ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name};
 pub use view::ViewDefinition;
 
 /// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and
@@ -90,6 +92,9 @@ pub enum Statement {
         name: Name,
         if_exists: bool,
     },
+    Manage(Manage),
+    /// DESCRIBE SOURCE or SINK.
+    DescribeManaged(ConnectorKind, Name),
     Define {
         name: String,
         value: String,
@@ -120,9 +125,9 @@ impl Statement {
     /// The streams, tables and topics whose columns the statement refers to.
     pub fn relations(&self) -> Vec<&Name> {
         let (target, query) = match self {
-            Statement::Create(Create { view: Some(view), .. })
-            | Statement::PostgresSelect(view) => {
-                return view.inputs.iter().collect();
+            Statement::PostgresSelect(select) => return select.inputs.iter().collect(),
+            Statement::Create(Create { view: Some(view), name, or_replace, .. }) => {
+                return or_replace.then_some(name).into_iter().chain(&view.inputs).collect();
             }
             Statement::Create(create) => {
                 (create.or_replace.then_some(&create.name), create.query.as_deref())
@@ -159,6 +164,8 @@ pub enum Listing {
     SourceConnectors,
     SinkConnectors,
     ConnectorPlugins,
+    /// SOURCES or SINKS.
+    Managed(ConnectorKind),
 }
 
 /// A SQL identifier, with its position in the statement.

@@ -1,5 +1,8 @@
 //! The streams, tables, types and queries that exist, and the commands that change them.
 
+mod managed;
+mod replacement;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -10,6 +13,8 @@ use crate::plan::{PLAN_VERSION, Plan};
 use crate::source::Source;
 use crate::types::Type;
 use crate::warning::Warning;
+pub use managed::{ConnectorPhase, ManagedConnector};
+pub use replacement::{Replacement, Switch};
 
 /// A query that runs until it is terminated.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -33,6 +38,9 @@ pub struct PersistentQuery {
     /// The warnings of the query's statement that stay true as long as it runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
+    /// Set while the query is the next one of its view, and does not write the view's topic yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replacement: Option<Replacement>,
 }
 
 /// A topic's id and end offsets at one point in time.
@@ -68,13 +76,41 @@ pub enum Change {
     /// except those of SOURCE tables, as `SetPaused` does.
     Terminate(Option<String>),
     SetPaused(Option<String>, bool),
+    /// Starts the next query of a view, and terminates an earlier next one.
+    BuildView(Box<PersistentQuery>),
+    /// Terminates a view's query and stops its next one, which has this id.
+    SwitchView(String, Switch),
+    /// Makes the query with this id that of its view. Its rows begin at these offsets of the topic.
+    ReplaceView(String, TopicState),
+    /// Creates or changes a source or sink, and declares or redeclares these tables of a source.
+    PutConnector(Box<ManagedConnector>, Vec<Source>),
+    /// Drops a sink, or a source with its tables.
+    DropConnector(String),
+}
+
+impl From<Change> for Command {
+    /// Gives a change the lowest version that a server needs for it.
+    fn from(change: Change) -> Command {
+        let version = match &change {
+            Change::Create { query: Some(query), .. } | Change::Insert(query) => {
+                query.plan.version()
+            }
+            Change::BuildView(_)
+            | Change::SwitchView(..)
+            | Change::ReplaceView(..)
+            | Change::PutConnector(..)
+            | Change::DropConnector(_) => 3,
+            _ => 1,
+        };
+        Command { version, change }
+    }
 }
 
 impl Command {
     pub fn query_mut(&mut self) -> Option<&mut PersistentQuery> {
         match &mut self.change {
             Change::Create { query, .. } => query.as_deref_mut(),
-            Change::Insert(query) => Some(query),
+            Change::Insert(query) | Change::BuildView(query) => Some(query),
             _ => None,
         }
     }
@@ -83,7 +119,7 @@ impl Command {
     pub fn query(&self) -> Option<&PersistentQuery> {
         match &self.change {
             Change::Create { query, .. } => query.as_deref(),
-            Change::Insert(query) => Some(query),
+            Change::Insert(query) | Change::BuildView(query) => Some(query),
             _ => None,
         }
     }
@@ -96,6 +132,7 @@ pub struct Catalog {
     sources: BTreeMap<String, Arc<Source>>,
     queries: BTreeMap<String, Arc<PersistentQuery>>,
     types: Arc<BTreeMap<String, Type>>,
+    connectors: BTreeMap<String, Arc<ManagedConnector>>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
     /// reuses the state of an old one.
     pub(crate) started_queries: u64,
@@ -153,7 +190,7 @@ impl Catalog {
     /// Returns the persistent query that was created together with the stream or table `name`, if
     /// that query still exists.
     pub fn materializer(&self, name: &str) -> Option<&PersistentQuery> {
-        self.queries().find(|query| query.owner.as_deref() == Some(name))
+        self.queries().find(|it| it.owner.as_deref() == Some(name) && it.replacement.is_none())
     }
 
     /// As [`Catalog::source`], but an unknown name gives an error that suggests a similar one.
@@ -209,8 +246,13 @@ impl Catalog {
             }
             Change::DropType(name) => drop(Arc::make_mut(&mut self.types).remove(name)),
             Change::Terminate(id) => {
-                self.queries.retain(|_, query| !is_chosen(id, query) || query.plan.is_view())
+                self.queries.retain(|_, query| !is_chosen(id, query) || query.keeps_view())
             }
+            Change::PutConnector(connector, tables) => self.put_connector(connector, tables),
+            Change::DropConnector(name) => self.drop_connector(name),
+            Change::BuildView(next) => self.build_view(next),
+            Change::SwitchView(id, switch) => self.switch_view(id, switch),
+            Change::ReplaceView(id, start) => self.replace_view(id, start),
             Change::SetPaused(id, paused) => {
                 self.queries
                     .values_mut()
@@ -232,6 +274,8 @@ impl Catalog {
         }
 
         command.query().map_or(Ok(()), |query| self.check_query(query))?;
+        self.check_replacements(command)?;
+        self.check_connectors(command)?;
 
         match &command.change {
             Change::Create { source, replace: false, .. } => {
@@ -262,7 +306,7 @@ impl Catalog {
                 "There is no type {name}.{}",
                 suggestion(name, self.types.keys().map(String::as_str))
             )),
-            Change::Terminate(Some(id)) if self.query(id).is_some_and(|it| it.plan.is_view()) => {
+            Change::Terminate(Some(id)) if self.query(id).is_some_and(|it| it.keeps_view()) => {
                 refuse(format!("{id} keeps a materialized view and ends when that is dropped."))
             }
             Change::Terminate(Some(id)) | Change::SetPaused(Some(id), _) => {

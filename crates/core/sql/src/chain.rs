@@ -53,7 +53,8 @@ impl Catalog {
         &'a self,
         topic: &'a str,
     ) -> impl Iterator<Item = &'a PersistentQuery> {
-        self.queries().filter(move |it| it.plan.sink.as_ref().is_some_and(|it| it.topic == topic))
+        let current = self.queries().filter(|it| it.replacement.is_none());
+        current.filter(move |it| it.plan.sink.as_ref().is_some_and(|it| it.topic == topic))
     }
 
     /// The queries that write a source's topic, and whose event time is also that of the source.

@@ -45,7 +45,10 @@ mod zone;
 use std::sync::Arc;
 
 pub use cast::cast;
-pub use catalog::{Catalog, Change, Command, PersistentQuery, TopicState};
+pub use catalog::{
+    Catalog, Change, Command, ConnectorPhase, ManagedConnector, PersistentQuery, Replacement,
+    Switch, TopicState,
+};
 pub use chain::Links;
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{
@@ -54,11 +57,13 @@ pub use format::{
 pub use host::{
     Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics,
 };
-pub use parser::{KEYWORDS, is_complete, parse, split, substitute};
+pub use parser::{
+    KEYWORDS, is_complete, may_have_password, parse, split, substitute, without_password,
+};
 pub use plan::{PLAN_VERSION, Plan, Tuning};
 pub use planner::{
-    Bounds, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared, Select,
-    processing_log_source,
+    Bounds, CapturedColumn, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared,
+    Select, processing_log_source,
 };
 pub use record::{
     ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,
@@ -68,7 +73,7 @@ pub use runtime::{
     Built, Decoded, InputDecoder, LeftOut, Next, ResultRow, Run, TableStore, ViewFailures,
     WriteLimits,
 };
-pub use source::{Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
+pub use source::{Capture, Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};
 pub use warning::{Severity, Warning, WarningCode};

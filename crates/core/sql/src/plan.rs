@@ -26,8 +26,8 @@ pub(crate) use rank::Rank;
 /// The format version of stored catalog changes and their query plans. It is increased when a
 /// release starts writing entries that an earlier release could parse but would misinterpret.
 ///
-/// Version 2 is that of a command with a plan of format 3, and version 3 creates a view.
-/// All other commands still have version 1.
+/// Version 2 is that of a command with a plan of format 3, and version 3 is for views, sources
+/// and sinks. All other commands still have version 1.
 pub const PLAN_VERSION: u32 = 3;
 
 /// The plan of a persistent query. `Display` explains it.
@@ -50,6 +50,9 @@ pub struct Plan {
 /// them. The defaults are those of plan format 1.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Options {
+    /// The topic that gets the results instead of the sink's, while a view's next query is built.
+    #[serde(skip)]
+    pub staging_topic: Option<String>,
     pub watermarks: bool,
     /// The partition count of the repartition topics. It is fixed, so that partitions can be added
     /// to the source topics.
@@ -300,6 +303,14 @@ impl Plan {
             .filter(|_| self.options.watermarks || hashes)
             .map(|source| source.topic.as_str())
             .collect()
+    }
+
+    /// The same plan, which writes the records of its sink to `topic` if there is one.
+    #[must_use]
+    pub fn staged_in(&self, topic: Option<String>) -> Plan {
+        let mut plan = self.clone();
+        plan.options.staging_topic = topic;
+        plan
     }
 
     /// The streams and tables that the query reads, from left to right.

@@ -37,8 +37,21 @@ pub struct Source {
     /// Whether the table is a materialized view. Its key is then no column of its query.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_view: bool,
+    /// Set for a table of CREATE SOURCE.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub capture: Option<Capture>,
     /// The statement that created the stream or table.
     pub statement: String,
+}
+
+/// The origin of a table whose rows come from a database.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Capture {
+    /// The name of the source.
+    pub source: String,
+    /// The end offset of the topic's only partition when the columns were declared. Earlier records
+    /// can have other columns. A later one that does stops the views that it affects.
+    pub declared_offset: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -114,6 +127,7 @@ impl Source {
             timestamp: None,
             read_only: true,
             is_view: false,
+            capture: None,
             statement: String::new(),
         }
     }
@@ -121,6 +135,10 @@ impl Source {
     /// Whether the source is a JSON topic whose columns were inferred for one query.
     pub fn is_inferred(&self) -> bool {
         self.statement.is_empty() && self.value_format.sampled
+    }
+
+    pub fn column(&self, name: &str) -> Option<&Column> {
+        self.columns.iter().find(|column| column.name == name)
     }
 
     pub fn format(&self, part: Part) -> &FormatSpec {

@@ -6,12 +6,13 @@
 //! it, and its writer plans it again.
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use headwater_client::shared::{LogEntry, TopicLog};
 use headwater_host::Context;
-use headwater_sql::{Catalog, Command};
+use headwater_sql::{Catalog, Change, Command};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio::sync::watch;
@@ -26,6 +27,14 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a SQL statement waits for the catalog topic to be read to its end. After that it uses
 /// the local catalog, which may be stale.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The maximum number of attempts to plan a statement when other servers keep writing to the
+/// catalog topic first.
+pub(crate) const MAX_ATTEMPTS: usize = 20;
+
+pub(crate) fn contention() -> Failure {
+    Failure::unavailable("Other servers keep changing the catalog. Try again.")
+}
 
 /// One change to the SQL catalog, with its sequence number, user and statement, as stored in a
 /// record value of the catalog topic.
@@ -53,6 +62,31 @@ pub(crate) struct Entry {
     /// The catalog entry's [`Command`] as unparsed JSON, because the command format is versioned
     /// separately.
     pub command: Box<RawValue>,
+}
+
+impl Entry {
+    /// The entry that appends `command` to `state`, without a user, statement or message.
+    pub(crate) fn new(state: &State, command_id: String, command: &Command) -> Result<Entry> {
+        // Every server has to replay the command, so it must be valid and readable.
+        state.catalog.clone().apply(command)?;
+        let command = serde_json::value::to_raw_value(command)
+            .and_then(|json| serde_json::from_str::<Command>(json.get()).map(|_| json))
+            .map_err(|error| {
+                Failure::statement(format!("The statement's plan cannot be stored: {error}"))
+            })?;
+
+        Ok(Entry {
+            sequence: state.sequence(),
+            nonce: RandomState::new().hash_one(()),
+            user: String::new(),
+            may_hide: None,
+            owner: None,
+            command_id,
+            message: String::new(),
+            statement: String::new(),
+            command,
+        })
+    }
 }
 
 /// The user and the catalog sequence number of the command that created a persistent query.
@@ -86,6 +120,10 @@ pub(crate) struct State {
     pub messages: BTreeMap<String, String>,
     /// The streams application names ([`State::application`]) of the terminated queries.
     pub terminated: Vec<String>,
+    /// The applications of the queries that have replaced that of a view.
+    pub switched: Vec<String>,
+    /// When this server applied the last change of each source and sink.
+    pub connector_changes: BTreeMap<String, Instant>,
     /// Why the next command in the catalog topic cannot be applied. All later commands are blocked
     /// too; queries from earlier commands keep running.
     pub blocked: Option<String>,
@@ -154,7 +192,7 @@ impl State {
         for (id, origin) in &mut self.origins {
             let is_resumed = matches!(
                 &command.change,
-                headwater_sql::Change::SetPaused(chosen, false) if chosen.as_ref().is_none_or(|it| it == id)
+                Change::SetPaused(chosen, false) if chosen.as_ref().is_none_or(|it| it == id)
             );
             origin.restarts +=
                 u64::from(is_resumed || command.query().is_some_and(|query| query.id == *id));
@@ -166,6 +204,14 @@ impl State {
                 .user
                 .clone_from(&user);
         }
+        match &command.change {
+            Change::ReplaceView(id, _) => self.switched.push(self.application(id)),
+            Change::PutConnector(managed, _) => {
+                self.connector_changes.insert(managed.name.clone(), Instant::now());
+            }
+            _ => {}
+        }
+        self.owners.sources.retain(|name, _| self.catalog.source(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));
         self.owners.apply(command, user, entry.may_hide, entry.owner);
         self.messages.insert(entry.command_id, entry.message);
@@ -237,6 +283,18 @@ impl CatalogLog {
         let value = serde_json::to_vec(update).expect("an update has only string keys");
         self.log.write(LogEntry::put(key, value)).await?;
         Ok(())
+    }
+
+    /// Appends the entry that `decide` derives from the latest state, and returns its sequence
+    /// number. It decides again if another change comes first.
+    pub(crate) async fn update(&self, decide: impl Fn(&State) -> Result<Entry>) -> Result<u64> {
+        for _ in 0..MAX_ATTEMPTS {
+            let entry = decide(&*self.complete().await?)?;
+            if self.append(&entry).await? {
+                return Ok(entry.sequence);
+            }
+        }
+        Err(contention())
     }
 
     /// Appends a catalog change to the catalog topic. Returns false if a concurrent change took its

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use headwater_host::HttpError;
+use headwater_sql::{may_have_password, without_password};
 use serde_json::Value;
 
 use crate::ksql::ErrorBody;
@@ -53,7 +54,10 @@ impl Failure {
             && let Some(position) = &mut cause.position
         {
             position.line += lines_before as u32;
-            self.message = format!("{cause}\n{excerpt}");
+            self.message = match may_have_password(statement) {
+                true => cause.to_string(),
+                false => format!("{cause}\n{excerpt}"),
+            };
         }
         self
     }
@@ -77,7 +81,7 @@ impl Failure {
             entities,
             error_code: self.code,
             message: &self.message,
-            statement_text: text,
+            statement_text: &without_password(text),
         };
         (self.status(), Json(body)).into_response()
     }

@@ -6,11 +6,13 @@
 //! | `rest.rs` | ksqlDB's resources, and those for the shell and the console |
 //! | `ksql/` | the request and response bodies of ksqlDB's resources |
 //! | `statements/` | one statement: authorization, its effects, and its result |
+//! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect |
 //! | `server/` | the state that all requests share, including the running queries |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
 //! | `ownership.rs` | the user who created each stream, table, type and query |
 //! | `query_rights.rs`, `owner_acls.rs`, `owner_groups.rs` | pause or report a persistent query whose owner has lost a right |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
+//! | `views.rs`, `replacement/` | the checks of a materialized view, and the switch to its next query |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
 //! | `scan.rs` | reads and samples ranges of topics |
 //! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
@@ -34,6 +36,7 @@ mod keys;
 mod ksql;
 mod missed_keys;
 mod mutex;
+mod new_topics;
 mod offsets;
 mod owner_acls;
 mod owner_groups;
@@ -42,6 +45,7 @@ mod persistent;
 mod processing_log;
 mod properties;
 mod query_rights;
+mod replacement;
 mod report;
 mod rest;
 mod scan;
@@ -101,6 +105,9 @@ fn spawn_catalog_tasks(server: &Arc<Server>, log: &CatalogLog) {
     server
         .context
         .spawn("queries", |stop| persistent::reconcile(Arc::clone(server), states.clone(), stop));
+    server
+        .context
+        .spawn("replacements", |stop| replacement::run(Arc::clone(server), states.clone(), stop));
     server
         .context
         .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(server), states, stop));

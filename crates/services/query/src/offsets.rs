@@ -98,6 +98,17 @@ pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Re
         }
         ranges => ranges?,
     };
+    skip_earlier_results(&admin, state, source, &mut ranges).await?;
+    Ok(ranges)
+}
+
+/// Excludes the records that a table's topic had before its query began to write it.
+pub(crate) async fn skip_earlier_results(
+    admin: &SharedAdmin,
+    state: &State,
+    source: &Source,
+    ranges: &mut [Range],
+) -> Result<()> {
     let query = state
         .catalog
         .materializer(&source.name)
@@ -110,7 +121,7 @@ pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Re
             .zip(&before.end_offsets)
             .for_each(|(range, end)| range.start = range.start.max(*end).min(range.end));
     }
-    Ok(ranges)
+    Ok(())
 }
 
 /// Narrows the offset ranges to those that can match a query's `bounds`. An upper time bound does

@@ -87,11 +87,9 @@ impl OwnedQuery<'_> {
     }
 
     pub(crate) fn takeover_advice(&self) -> &'static str {
-        if self.query.id.starts_with("CMV_") {
-            "A user with ALTER on the cluster can DROP its view and create it again."
-        } else if self.query.plan.sink.is_none() {
+        if self.query.plan.sink.is_none() {
             "A user with ALTER on the cluster can DROP its table and create it again."
-        } else if !["CSAS_", "CTAS_"].iter().any(|it| self.query.id.starts_with(it)) {
+        } else if !["CSAS_", "CTAS_", "CMV_"].iter().any(|it| self.query.id.starts_with(it)) {
             "To take it over, TERMINATE it and run its INSERT INTO again, which starts a new query \
              at auto.offset.reset."
         } else {

@@ -109,7 +109,21 @@ impl Owners {
                 let read = query.iter().flat_map(|query| query.plan.sources());
                 ownership.read_topics.extend(read.map(|source| source.topic.clone()));
             }
-            Change::Drop(name) => drop(self.sources.remove(name)),
+            Change::BuildView(query) => {
+                if let Some(ownership) =
+                    query.owner.as_ref().and_then(|it| self.sources.get_mut(it))
+                {
+                    ownership
+                        .read_topics
+                        .extend(query.plan.sources().iter().map(|it| it.topic.clone()));
+                }
+            }
+            Change::PutConnector(_, tables) => {
+                for table in tables {
+                    let created = || Ownership { user: user.clone(), ..Ownership::default() };
+                    self.sources.entry(table.name.clone()).or_insert_with(created);
+                }
+            }
             Change::CreateType(name, _) => drop(self.types.insert(name.clone(), user)),
             Change::DropType(name) => drop(self.types.remove(name)),
             _ => {}

@@ -26,6 +26,7 @@ use crate::server::Server;
 use crate::session_timeout;
 use chain::Chain;
 pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
+pub(crate) use launch::staging_topic;
 use launch::{QueryError, start};
 pub(crate) use offsets::commit_start_offsets;
 pub(crate) use stored_warnings::StoredWarnings;
@@ -34,6 +35,11 @@ pub(crate) use stored_warnings::StoredWarnings;
 /// retry.
 const BACKOFF: std::ops::RangeInclusive<Duration> =
     Duration::from_secs(1)..=Duration::from_secs(60);
+
+/// How often a server confirms that the next query of a view is still being built. The timeout is
+/// shorter than a group's session, so a server that is cut off stops before the others can switch.
+const CONFIRMATION_INTERVAL: Duration = Duration::from_secs(1);
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(6);
 
 struct Supervised {
     query: PersistentQuery,
@@ -55,7 +61,8 @@ pub(crate) async fn reconcile(
         let state = Arc::clone(&states.borrow_and_update());
         server.processing_log.update_derived_topics(&state.catalog);
 
-        let active = state.catalog.queries().filter(|query| !query.paused && !stop.is_cancelled());
+        let active =
+            state.catalog.queries().filter(|query| query.is_active() && !stop.is_cancelled());
         let wanted: BTreeMap<String, &PersistentQuery> =
             active.map(|query| (state.application(&query.id), query)).collect();
         let restarts = |query: &PersistentQuery| {
@@ -135,6 +142,7 @@ async fn supervise(
             it.running = None;
             it.table = None;
             it.error = Some(error.message);
+            it.is_error_permanent = error.is_permanent;
         });
         if error.is_permanent {
             return;
@@ -147,6 +155,22 @@ async fn supervise(
     }
 }
 
+/// Whether the end of the catalog's topic can be read, and has this query.
+async fn is_current(server: &Arc<Server>, query: &PersistentQuery) -> bool {
+    let latest = async { server.catalog().await?.complete().await };
+    latest.await.is_ok_and(|state| state.catalog.query(&query.id) == Some(query))
+}
+
+/// Ends when this server may have missed the switch to a view's next query. Its instance would
+/// then join the group again, and write the view's changes to the staging topic.
+async fn until_unconfirmed(server: &Arc<Server>, query: &PersistentQuery) {
+    let confirmation = || async {
+        tokio::time::sleep(CONFIRMATION_INTERVAL).await;
+        is_current(server, query).await
+    };
+    while tokio::time::timeout(CONFIRMATION_TIMEOUT, confirmation()).await == Ok(true) {}
+}
+
 /// Runs this server's instance of a persistent query until it fails, `stop` is cancelled, or its
 /// [`Chain`] changes.
 async fn run(
@@ -157,7 +181,12 @@ async fn run(
     stop: &CancellationToken,
 ) -> Result<(), QueryError> {
     let chain = Chain::of(&states.borrow_and_update(), query);
-    let starting = start(server, application, query, &chain);
+    let starting = async {
+        while query.replacement.is_some() && !is_current(server, query).await {
+            tokio::time::sleep(CONFIRMATION_INTERVAL).await;
+        }
+        start(server, application, query, &chain).await
+    };
     let Some(started) = stop.run_until_cancelled(starting).await else { return Ok(()) };
     let (running, table) = started?;
     let running = Arc::new(running);
@@ -166,7 +195,7 @@ async fn run(
         .update(application, |it| (it.running, it.table) = (Some(Arc::clone(&running)), table));
     let until_failed = async {
         running.until_running().await?;
-        server.persistent.update(application, |it| it.error = None);
+        server.persistent.update(application, |it| (it.error, it.has_started) = (None, true));
         running.until_stopped().await
     };
     let until_chain_changed = async {
@@ -181,9 +210,10 @@ async fn run(
         outcome = until_failed => {
             return Err(outcome
                 .err()
-                .map_or_else(|| QueryError::temporary("it has stopped"), QueryError::from));
+                .map_or_else(|| QueryError::temporary("it has stopped"), |it| QueryError::of(query, it)));
         }
         () = until_chain_changed => {}
+        () = until_unconfirmed(server, query), if query.replacement.is_some() => {}
     }
 
     if let Err(error) = running.close().await {

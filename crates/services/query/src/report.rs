@@ -20,6 +20,8 @@ use crate::unusable::dead_letter_topic;
 const SERVICE: &str = "sql";
 /// How long a report waits for the Schema Registry, for all queries together.
 const REGISTRY_WAIT: Duration = Duration::from_secs(1);
+/// How long a step of a statement about a source or sink can take.
+const STATEMENT_TIME: Duration = Duration::from_secs(60);
 
 pub(crate) async fn collect(server: Arc<Server>) -> ServiceReport {
     let owner = SubjectKind::Service.named(SERVICE);
@@ -46,6 +48,8 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     if let Some(reason) = &state.blocked {
         report.problems.push(Problem::of_service(SERVICE, "cannot apply its catalog", reason));
     }
+
+    report.problems.extend(unfinished_statements(&state));
 
     let queries: Vec<_> =
         state.catalog.queries().map(|query| (state.application(&query.id), query)).collect();
@@ -79,10 +83,23 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     Ok(())
 }
 
+/// Reports the sources and sinks whose last statement was interrupted.
+fn unfinished_statements(state: &State) -> impl Iterator<Item = Problem> {
+    state.catalog.connectors().filter_map(|managed| {
+        let changed_at = state.connector_changes.get(&managed.name)?;
+        let remedy =
+            managed.unfinished_statement().filter(|_| changed_at.elapsed() > STATEMENT_TIME)?;
+        let subject = SubjectKind::Connector.named(&managed.connector_name());
+        Some(Problem::new(ProblemKind::ConnectorFailed, &subject, "is incomplete", &remedy))
+    })
+}
+
 /// The name under which a persistent query is reported: that of the stream or table that it
-/// creates. An INSERT INTO query uses its query id, because several can write to one stream.
+/// creates. An INSERT INTO query uses its query id, because several can write to one stream, and
+/// so does the next query of a view.
 fn subject(query: &PersistentQuery) -> Subject {
-    let defines_sink = ["CSAS_", "CTAS_", "CMV_"].iter().any(|it| query.id.starts_with(it));
+    let defines_sink = query.replacement.is_none()
+        && ["CSAS_", "CTAS_", "CMV_"].iter().any(|it| query.id.starts_with(it));
     SubjectKind::Query.named(
         query.plan.sink.as_ref().filter(|_| defines_sink).map_or(&query.id, |sink| &sink.name),
     )
@@ -96,7 +113,7 @@ fn add_query(
 ) {
     let subject = subject(query);
     let instance = server.persistent.get(application).unwrap_or_default();
-    let state = match instance.error {
+    let state = match server.query_error(application, &query.id) {
         _ if query.paused => JobState::Paused,
         Some(error) => {
             let problem = Problem::new(ProblemKind::QueryFailed, &subject, "has failed", &error);

@@ -96,7 +96,8 @@ pub(crate) async fn old_results(
     server: &Server,
     query: &PersistentQuery,
 ) -> Result<Option<Warning>> {
-    let table = query.plan.sink.as_ref().filter(|sink| sink.kind == SourceKind::Table);
+    // The replacement of a view deletes the earlier rows.
+    let table = query.plan.sink.as_ref().filter(|it| it.kind == SourceKind::Table && !it.is_view);
     let at_creation = table.and_then(|table| query.topics.get_key_value(&table.topic));
     let Some((topic, before)) =
         at_creation.filter(|(_, it)| it.end_offsets.iter().any(|end| *end > 0))

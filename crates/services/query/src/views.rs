@@ -5,14 +5,17 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
+use futures_util::future::join_all;
 use headwater_client::ErrorCode;
 use headwater_sql::{
-    Format, Host, PersistentQuery, Prepared, Source, SourceKind, Type, ViewFailures, WarningCode,
+    Format, Host, NewTopic, PLAN_VERSION, PersistentQuery, Prepared, Source, SourceKind, Type,
+    ViewFailures, WarningCode,
 };
 use tokio::time::timeout;
 
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
+use crate::new_topics;
 use crate::offsets::ranges;
 use crate::scan::newest_record;
 use crate::server::{Call, Server, address};
@@ -62,10 +65,13 @@ pub(crate) async fn check_creation(
         }
     }
 
-    if let Some(sink) = query.plan.sink.as_ref().filter(|_| prepared.create_topic.is_none()) {
-        check_existing_topic(&call.server, &sink.topic).await?;
+    check_servers(call, state, host).await?;
+    match &query.plan.sink {
+        Some(sink) if prepared.create_topic.is_none() && query.replacement.is_none() => {
+            use_existing_topic(call, &sink.topic).await
+        }
+        _ => Ok(()),
     }
-    check_servers(call, state, prepared.command.version, host).await
 }
 
 /// Refuses an input whose rows a view would read wrongly.
@@ -93,7 +99,9 @@ async fn check_input(server: &Server, state: &State, input: &Source) -> Result<(
     Ok(())
 }
 
-async fn check_existing_topic(server: &Server, topic: &str) -> Result<()> {
+/// Accepts a topic that has never had a record, and compacts it if necessary.
+async fn use_existing_topic(call: &Call, topic: &str) -> Result<()> {
+    let server = &call.server;
     if ranges(&server.context.clients().admin()?, topic).await?.iter().any(|it| it.end > 0) {
         return Err(Failure::statement(format!(
             "The topic {topic} already has records, which would become rows of the view. Set \
@@ -103,17 +111,15 @@ async fn check_existing_topic(server: &Server, topic: &str) -> Result<()> {
 
     let settings = TopicSettings::read(server, topic).await?;
     if settings.is_none_or(|it| it.get("cleanup.policy") != "compact") {
-        return Err(Failure::statement(format!(
-            "The topic {topic} exists, and may delete rows of the view. Set another KAFKA_TOPIC, \
-             or run: headwater topics config {topic} cleanup.policy=compact"
-        )));
+        let admin = call.caller.clients().admin()?;
+        new_topics::configure(&admin, topic, &NewTopic::table_configs()).await?;
     }
     Ok(())
 }
 
 /// Refuses a command that would block the catalog of a running server. Servers know each other
-/// only as members of their queries' groups.
-async fn check_servers(call: &Call, state: &State, version: u32, host: &dyn Host) -> Result<()> {
+/// as members of their queries' groups.
+pub(crate) async fn check_servers(call: &Call, state: &State, host: &dyn Host) -> Result<()> {
     let context = &call.server.context;
     let active = state.catalog.queries().filter(|query| !query.paused);
     let groups: Vec<_> = active.map(|it| call.server.name(&state.application(&it.id))).collect();
@@ -123,16 +129,19 @@ async fn check_servers(call: &Call, state: &State, version: u32, host: &dyn Host
     let members = groups.into_iter().flat_map(|(_, group)| group).flat_map(|group| group.members);
     let endpoints = members.filter_map(|member| member.user_endpoint);
     let mut addresses: BTreeSet<_> = endpoints.map(|it| address(&it.host, it.port)).collect();
+    if addresses.is_empty() {
+        addresses = idle_servers(call).await;
+    }
     addresses.remove(&context.advertised_address().to_string());
 
     for address in addresses {
         let url = format!("{}://{address}{VERSION_PATH}", context.scheme());
         match timeout(CHECK_TIMEOUT, call.send(Method::GET, &url, None)).await {
-            Ok(Ok((StatusCode::OK, known))) if known.as_u64() >= Some(version.into()) => {}
+            Ok(Ok((StatusCode::OK, known))) if known.as_u64() >= Some(PLAN_VERSION.into()) => {}
             Ok(Ok((StatusCode::OK | StatusCode::NOT_FOUND, _))) => {
                 return Err(Failure::statement(format!(
                     "The SQL server {address} is of an earlier release. Upgrade it before you \
-                     create a materialized view."
+                     create a materialized view, a source or a sink."
                 )));
             }
             _ => host.warn(format!(
@@ -142,6 +151,24 @@ async fn check_servers(call: &Call, state: &State, version: u32, host: &dyn Host
         }
     }
     Ok(())
+}
+
+/// The other SQL servers of this catalog whose processes also run Connect or the registry. Without a
+/// query, a server of an earlier release leaves no other trace in the cluster.
+async fn idle_servers(call: &Call) -> BTreeSet<String> {
+    let context = &call.server.context;
+    let report = timeout(CHECK_TIMEOUT, context.other_reports()).await.unwrap_or_default();
+    let mut candidates =
+        BTreeSet::from_iter(report.services.into_iter().flat_map(|it| it.instances));
+    candidates.remove(&context.advertised_address().to_string());
+
+    let checks = candidates.into_iter().map(|address| async move {
+        let url = format!("{}://{address}/info", context.scheme());
+        let (_, info) =
+            timeout(CHECK_TIMEOUT, call.send(Method::GET, &url, None)).await.ok()?.ok()?;
+        (info["KsqlServerInfo"]["ksqlServiceId"] == call.server.service_id).then_some(address)
+    });
+    join_all(checks).await.into_iter().flatten().collect()
 }
 
 /// The warning about the rows that a view cannot compute now. It ends when those rows change.
@@ -171,19 +198,27 @@ pub(crate) async fn failed_rows(
     }))
 }
 
-/// Whether a view, or one from which it is computed, leaves out rows.
-async fn lacks_rows(server: &Server, state: &State, query: &PersistentQuery) -> Result<bool> {
-    let mut seen = BTreeSet::new();
+/// The query of a view, and those of the views from which it is computed.
+pub(crate) fn with_upstream_views<'a>(
+    state: &'a State,
+    query: &'a PersistentQuery,
+) -> Vec<&'a PersistentQuery> {
+    let mut views = Vec::<&PersistentQuery>::new();
     let mut waiting = vec![query];
     while let Some(view) = waiting.pop() {
-        if !view.plan.is_view() || !seen.insert(view.id.clone()) {
-            continue;
+        if view.plan.is_view() && views.iter().all(|it| it.id != view.id) {
+            views.push(view);
+            let inputs = view.plan.sources();
+            waiting.extend(inputs.iter().filter_map(|it| state.catalog.materializer(&it.name)));
         }
+    }
+    views
+}
+
+async fn lacks_rows(server: &Server, state: &State, query: &PersistentQuery) -> Result<bool> {
+    for view in with_upstream_views(state, query) {
         if failed_rows(server, state, view).await?.is_some() {
             return Ok(true);
-        }
-        for input in view.plan.sources() {
-            waiting.extend(state.catalog.materializer(&input.name));
         }
     }
     Ok(false)

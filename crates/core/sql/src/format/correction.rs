@@ -3,8 +3,9 @@
 
 use super::logical::Logical;
 use super::narrowing::{Loss, narrow};
-use super::path::{ColumnPath, update_elements};
+use super::path::{ColumnPath, any_element, update_elements};
 use crate::error::ValueError;
+use crate::limits::MAX_PRECISION;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 use crate::warning::WarningCode;
@@ -80,6 +81,23 @@ impl Correction {
             );
             Correction { path: path.clone(), action: Action::Warn(warning) }
         })
+    }
+
+    /// Why a decoded row of a captured table does not fit the column that was declared for it.
+    pub fn migration(&self, row: &[Value]) -> Option<String> {
+        match &self.action {
+            Action::Fill { .. } => {
+                Some(format!("The column {} was dropped or renamed.", self.path))
+            }
+            Action::Warn(warning) => Some(warning.clone()),
+            // A NUMERIC without a scale can exceed its column without any migration.
+            Action::Convert(..)
+            | Action::Narrow { ty: Type::Decimal { precision: MAX_PRECISION, .. }, .. } => None,
+            Action::Narrow { ty, warning } => {
+                let is_lost = |stored: &Value| Loss::of_value(stored, ty).is_some();
+                self.path.any(row, &|value| any_element(value, &is_lost)).then(|| warning.clone())
+            }
+        }
     }
 
     pub fn apply(

@@ -27,6 +27,8 @@ pub(crate) mod registry;
 pub(crate) mod resolution;
 mod survey;
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::cast::{cast, fit_decimal, parse};
@@ -103,6 +105,9 @@ pub struct FormatSpec {
     /// Whether the column types were inferred from sample records. If so, a fractional number in a
     /// BIGINT column is an error instead of being truncated.
     pub sampled: bool,
+    /// The Avro field of each captured column whose own name Avro does not allow.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub field_names: BTreeMap<String, String>,
 }
 
 /// How a derived Protobuf schema represents NULL.
@@ -124,6 +129,7 @@ impl FormatSpec {
             schema_name: None,
             protobuf_nulls: ProtobufNulls::Default,
             sampled: false,
+            field_names: BTreeMap::new(),
         }
     }
 

@@ -101,6 +101,8 @@ pub(crate) struct Resolution {
     /// The type to decode. It has the writer's names, and the stored types of logical ones.
     pub record_type: Type,
     pub corrections: Vec<Correction>,
+    /// The number of fields in the writer's record.
+    pub field_count: usize,
 }
 
 impl Resolution {
@@ -118,7 +120,8 @@ impl Resolution {
         let mut resolver = Resolver { name, wanted, corrections: Vec::new() };
         let record_type =
             resolver.value(writer.element(None, ty), &readers.collect::<Vec<_>>(), ty, root);
-        Resolution { record_type, corrections: resolver.corrections }
+        let field_count = writer.element(None, ty).record().map_or(1, |it| it.fields.len());
+        Resolution { record_type, corrections: resolver.corrections, field_count }
     }
 }
 

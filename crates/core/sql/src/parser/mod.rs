@@ -8,6 +8,8 @@ mod choice;
 mod convert;
 mod cursor;
 mod dialect;
+mod managed;
+mod passwords;
 mod query;
 mod script;
 mod standard;
@@ -28,6 +30,7 @@ use cursor::Cursor;
 use dialect::StreamDialect;
 
 pub(crate) use cursor::quoted;
+pub use passwords::{may_have_password, without_password};
 pub use script::{is_complete, split, substitute};
 
 /// The words of the language, for completion and for suggestions.
@@ -48,7 +51,7 @@ pub const KEYWORDS: &[&str] = &[
 /// Parses one statement, with or without its semicolon. `catalog` resolves the custom types defined
 /// by CREATE TYPE.
 pub fn parse(text: &str, catalog: &Catalog) -> Result<Statement> {
-    choice::statement(text, catalog)
+    choice::statement(text, catalog).map_err(|error| passwords::without_token(error, text))
 }
 
 pub(crate) fn parse_expression(text: &str) -> Result<Expr> {

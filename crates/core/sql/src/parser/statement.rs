@@ -3,7 +3,7 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
-use crate::ast::{ColumnDefinition, Create, Listing, Name, Properties, Statement};
+use crate::ast::{ColumnDefinition, ConnectorKind, Create, Listing, Name, Properties, Statement};
 use crate::error::{Error, Result};
 use crate::source::{ColumnRole, SourceKind};
 
@@ -35,11 +35,13 @@ const STATEMENTS: [(&str, Rule); 19] = [
 const KINDS: [(&str, SourceKind); 2] =
     [("STREAM", SourceKind::Stream), ("TABLE", SourceKind::Table)];
 
-const LISTINGS: [(&str, Listing); 15] = [
+const LISTINGS: [(&str, Listing); 17] = [
     ("STREAMS", Listing::Streams),
     ("TABLES", Listing::Tables),
     ("VIEWS", Listing::Views),
     ("MATERIALIZED VIEWS", Listing::Views),
+    ("SOURCES", Listing::Managed(ConnectorKind::Source)),
+    ("SINKS", Listing::Managed(ConnectorKind::Sink)),
     ("TOPICS", Listing::Topics),
     ("ALL TOPICS", Listing::AllTopics),
     ("QUERIES", Listing::Queries),
@@ -75,9 +77,15 @@ impl Cursor<'_, '_> {
 
     fn create(&mut self) -> Result<Statement> {
         if self.take("MATERIALIZED VIEW") {
-            return self.create_view();
+            return self.create_view(false);
+        } else if self.take("OR REPLACE MATERIALIZED VIEW") {
+            return self.create_view(true);
         }
         self.refuse_other_views()?;
+
+        if let Some(kind) = self.connector_kind() {
+            return self.create_managed(kind);
+        }
 
         if self.take("TYPE") {
             let if_not_exists = self.take("IF NOT EXISTS");
@@ -208,6 +216,8 @@ impl Cursor<'_, '_> {
     fn drop_statement(&mut self) -> Result<Statement> {
         if self.take("MATERIALIZED VIEW") {
             return self.drop_view();
+        } else if let Some(kind) = self.connector_kind() {
+            return self.drop_managed(kind);
         }
 
         let what =
@@ -225,6 +235,10 @@ impl Cursor<'_, '_> {
     }
 
     fn alter(&mut self) -> Result<Statement> {
+        if let Some(kind) = self.connector_kind() {
+            return self.alter_managed(kind);
+        }
+
         let kind = self.choose(&KINDS)?;
         let name = self.name()?;
         let added = self.list(|it| {
@@ -245,6 +259,10 @@ impl Cursor<'_, '_> {
             return self.any_name().map(Statement::DescribeFunction);
         } else if has_name && self.take("CONNECTOR") {
             return self.name().map(Statement::DescribeConnector);
+        } else if has_name && let Some(kind) = self.connector_kind() {
+            let name = self.managed_name()?;
+            self.take("EXTENDED");
+            return Ok(Statement::DescribeManaged(kind, name));
         }
         for (word, kind) in [("STREAMS", SourceKind::Stream), ("TABLES", SourceKind::Table)] {
             if self.take(word) {

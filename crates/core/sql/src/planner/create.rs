@@ -72,6 +72,7 @@ impl Planner<'_> {
             timestamp: with.timestamp()?,
             read_only: create.read_only,
             is_view: false,
+            capture: None,
             statement: text.to_owned(),
         };
 
@@ -136,6 +137,7 @@ impl Planner<'_> {
             exactly_once: false,
             topics: Default::default(),
             warnings: Vec::new(),
+            replacement: None,
             plan,
             owner: owner.map(str::to_owned),
         }

@@ -2,6 +2,7 @@
 //! the topics and the Schema Registry, and changes none of them.
 
 mod bounds;
+mod captured;
 mod comma_join;
 mod create;
 mod from;
@@ -15,6 +16,7 @@ mod properties;
 mod pushdown;
 mod query;
 mod rebuild;
+mod replace_view;
 mod row_number;
 mod select;
 mod sink;
@@ -39,6 +41,7 @@ use crate::source::{Source, SourceKind};
 use crate::value::Row;
 
 pub use bounds::Bounds;
+pub use captured::CapturedColumn;
 pub(crate) use pushdown::own_conditions;
 pub(crate) use query::check_scalar;
 pub(crate) use select::KeyPart;
@@ -98,6 +101,20 @@ pub struct NewTopic {
     pub configs: Vec<(String, String)>,
 }
 
+impl NewTopic {
+    /// The settings of the topic of a view or a captured table.
+    pub fn table_configs() -> Vec<(String, String)> {
+        const CENTURY_MS: i64 = 36_500 * crate::temporal::DAY_MS;
+        vec![
+            ("cleanup.policy".to_owned(), "compact".to_owned()),
+            // A reader that misses a tombstone keeps a deleted row, however long it was away.
+            ("delete.retention.ms".to_owned(), CENTURY_MS.to_string()),
+            // JSON can take six bytes for a character.
+            ("max.message.bytes".to_owned(), (8 * crate::limits::MAX_VIEW_ROW_BYTES).to_string()),
+        ]
+    }
+}
+
 /// A planned INSERT … VALUES: the target stream or table, and the row to write.
 #[derive(Clone, Debug)]
 pub struct Insert {
@@ -129,6 +146,9 @@ impl Planner<'_> {
                 match (self.catalog.source(&create.name.text), &create.query) {
                     (Some(Source { kind, name, .. }), _) if create.if_not_exists => {
                         return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
+                    }
+                    (Some(old), _) if create.or_replace && create.view.is_some() => {
+                        self.replace_view(old, create, text)
                     }
                     _ if let Some(view) = &create.view => self.create_view(create, view, text),
                     (_, Some(query)) => self.create_or_replace_as(create, query, text),
@@ -186,8 +206,7 @@ impl Planner<'_> {
     }
 
     fn prepare(&self, change: Change, message: impl Into<String>) -> Result<Prepared> {
-        let mut command = Command { version: 1, change };
-        command.version = command.query().map_or(1, |query| query.plan.version());
+        let command = Command::from(change);
         self.catalog.check(&command)?;
         let plan = command.query().map(|query| &query.plan);
         plan.map_or(Ok(()), sink::check_backfill)?;

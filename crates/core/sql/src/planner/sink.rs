@@ -159,6 +159,7 @@ impl Planner<'_> {
             timestamp: with.timestamp()?,
             read_only: false,
             is_view: false,
+            capture: None,
             statement: text.to_owned(),
         };
 

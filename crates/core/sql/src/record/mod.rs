@@ -3,6 +3,7 @@
 
 pub(crate) mod infer;
 mod key_rewriter;
+pub(crate) mod migration;
 mod queue;
 mod resolutions;
 mod rows;

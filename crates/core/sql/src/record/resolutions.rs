@@ -17,7 +17,7 @@ use crate::format::json_schema::Subschema;
 use crate::format::path::ColumnPath;
 use crate::format::registry::Model;
 use crate::format::resolution::{Resolution, SchemaNode};
-use crate::format::{FormatSpec, WriterSchema, find_field, subject};
+use crate::format::{Format, FormatSpec, WriterSchema, find_field, subject};
 use crate::host::Host;
 use crate::types::{Field, Type};
 
@@ -91,9 +91,14 @@ impl Resolutions {
         wanted: &[bool],
         host: &Arc<dyn Host>,
     ) -> Resolutions {
+        let field = |Field { name, ty }: &Field| {
+            let renamed = spec.field_names.get(name).filter(|_| spec.format == Format::Avro);
+            Field::new(renamed.unwrap_or(name), ty.clone())
+        };
+
         Resolutions {
             spec: spec.clone(),
-            record_type: spec.record_type(columns),
+            record_type: spec.record_type(&Vec::from_iter(columns.iter().map(field))),
             root: match columns {
                 [only] if spec.unwrapped => ColumnPath::default().child(0, &only.name),
                 _ => ColumnPath::default(),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 use headwater_topology::{self as topology, FormatError, Part, RawRecord};
 
+use super::migration;
 use super::resolutions::{ColumnRemoval, EnvelopeResolution, Resolutions, unavailable};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
@@ -50,6 +51,8 @@ pub(crate) struct RowReader {
     is_quiet: bool,
     /// Whether timestamps are read as [`microseconds`], for a materialized view.
     pub keeps_microseconds: bool,
+    /// Whether a row whose schema does not fit the columns gets a note, as [`migration`] describes.
+    pub notes_migrations: bool,
 }
 
 /// The times that a query uses as keys or sort values.
@@ -88,6 +91,7 @@ impl RowReader {
             compared_times: None,
             is_quiet: false,
             keeps_microseconds: false,
+            notes_migrations: false,
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -467,6 +471,9 @@ impl RowReader {
             }
             Model::Json(_) => return self.read_json_with_schema(field, bytes),
         };
+        if self.notes_migrations {
+            return Ok(migration::corrected(row, &resolution, field.part, &*self.host)?);
+        }
         Ok(self.corrected(row, &resolution.corrections)?)
     }
 }

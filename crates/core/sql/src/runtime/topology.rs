@@ -27,6 +27,7 @@ use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::Internal;
 use crate::host::Host;
 use crate::plan::{ComparedColumns, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
+use crate::record::migration::{MigrationCheck, Verdict};
 use crate::source::{ColumnRole, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
@@ -109,7 +110,8 @@ impl Plan {
                     Err(error) => out.refuse(&record, Cause::Unwritable, error.to_string()),
                 }
             });
-            builder.graph.sink(&serialized, &AnyTopic::new(&target.topic, sink.formats()));
+            let topic = self.options.staging_topic.as_ref().unwrap_or(&target.topic);
+            builder.graph.sink(&serialized, &AnyTopic::new(topic, sink.formats()));
         }
 
         let topology = builder.graph.build()?;
@@ -377,6 +379,7 @@ impl Builder {
     fn read(&mut self, pipeline: &Pipeline, [key, value]: [TopicFormat; 2]) -> Result<Rows> {
         let source = &pipeline.source;
         let host = self.host.clone();
+        let migrations = MigrationCheck::new(source).filter(|_| value.reader.notes_migrations);
         let formats = Formats { key: key_format(key, source.window), value: AnyFormat::new(value) };
         let topic = AnyTopic::new(&source.topic, formats);
 
@@ -405,6 +408,16 @@ impl Builder {
         let builder = RowBuilder::new(pipeline);
         let local = self.local.clone();
         let flow = self.graph.transform(&stream, false, move |mut record, out| {
+            if let Some(migrations) = &migrations {
+                let offset = record.offset();
+                let value = record.value.as_mut().map(graph::Value::get_mut::<Row>);
+                match migrations.check(offset, split_key(record.key.as_ref(), false).0, value) {
+                    Verdict::Use => {}
+                    Verdict::Skip => return Ok(()),
+                    Verdict::Stop(reason) => return out.refuse(&record, Cause::Unreadable, reason),
+                }
+            }
+
             record.key.take_if(|key| is_null_key(split_key(Some(key), is_windowed).0));
             let mut value =
                 record.value.take().filter(|value| !builder.is_null(value.get::<Row>()));

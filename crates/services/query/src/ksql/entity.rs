@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use headwater_host::platform::connect::{BasicRunStatus, ConnectorStatus};
+use headwater_host::platform::connect::{BasicRunStatus, ConnectorStatus, RunProgress};
+use headwater_host::platform::gaps::ConnectorGap;
 use headwater_sql::{Severity, WarningCode};
 use serde::Serialize;
 use serde_json::Value;
@@ -128,6 +129,44 @@ pub(crate) enum Entity {
         connectors_plugins: Vec<PluginSummary>,
     },
     ConnectorDescription(Box<ConnectorDescription>),
+    Sources {
+        sources: Vec<ManagedStatus>,
+    },
+    Sinks {
+        sinks: Vec<ManagedStatus>,
+    },
+    ManagedDescription {
+        status: Box<ManagedStatus>,
+        /// The connector's settings without passwords, if the caller may read them.
+        settings: Option<BTreeMap<String, String>>,
+    },
+}
+
+/// The state of a source or sink.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ManagedStatus {
+    pub name: String,
+    pub connector: String,
+    pub database: String,
+    pub tables: Vec<ManagedTable>,
+    pub state: &'static str,
+    /// The progress of a running snapshot.
+    pub snapshot: Option<RunProgress>,
+    /// The time from the last change's commit in the database until the source read it.
+    pub delay_ms: Option<i64>,
+    /// The offsets that a sink has not committed.
+    pub lag: Option<i64>,
+    pub gaps: Vec<ConnectorGap>,
+    pub problems: Vec<String>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ManagedTable {
+    pub name: String,
+    pub database_table: String,
+    pub topic: String,
 }
 
 #[derive(Serialize)]

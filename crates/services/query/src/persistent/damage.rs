@@ -10,16 +10,54 @@ use headwater_streams::topology::{InputLoss, OffsetMetadata};
 use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout_at};
 
-use super::offsets::{CommittedOffsets, restored_ends};
+use super::offsets::{CommittedOffsets, has_reached, input_ends, restored_ends};
+use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
 use crate::mutex::lock;
 use crate::scan::newest_record;
 use crate::server::Server;
+use crate::views::{failed_rows, with_upstream_views};
 use crate::warnings::QueryWarning;
 
 /// How long the result of comparing a query with its sources' schemas is used.
 const SCHEMA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+
+/// A view that needs longer than this for its present input is still catching up.
+const CATCH_UP_TIME: Duration = Duration::from_millis(700);
+
+/// The warning about the rows that a view cannot compute, unless it is catching up. Until then a
+/// row can fail only because its partner in a join has not been read.
+pub(super) async fn of_failed_rows(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+) -> Result<Option<QueryWarning>> {
+    if failed_rows(server, state, query).await?.is_none() {
+        return Ok(None);
+    }
+
+    let mut lagging = Vec::new();
+    for view in with_upstream_views(state, query) {
+        let application = state.application(&view.id);
+        if view.is_active() && server.query_error(&application, &view.id).is_none() {
+            let ends = input_ends(server, &application).await?;
+            if !has_reached(server, &application, &ends).await? {
+                lagging.push((application, ends));
+            }
+        }
+    }
+
+    if !lagging.is_empty() {
+        tokio::time::sleep(CATCH_UP_TIME).await;
+    }
+    for (application, ends) in lagging {
+        if !has_reached(server, &application, &ends).await? {
+            return Ok(None);
+        }
+    }
+    failed_rows(server, state, query).await
+}
 
 /// The warnings about source topics that were deleted and created again after the query. They last
 /// as long as the query, because its results keep what it read from the earlier topics.

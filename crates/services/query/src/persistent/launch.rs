@@ -41,6 +41,11 @@ const TRANSACTION_MARGIN_MS: usize = 10_000;
 const MAX_VIEW_TRANSACTION_MS: usize = 300_000;
 const IDLE_ENABLE: &str = "ksql.streams.watermark.idle.enable";
 
+/// The topic that the next query of a view writes until the switch.
+pub(crate) fn staging_topic(group: &str) -> String {
+    format!("{group}-staging")
+}
+
 /// Why a persistent query is not running on this server.
 pub(super) struct QueryError {
     pub message: String,
@@ -49,6 +54,21 @@ pub(super) struct QueryError {
 }
 
 impl QueryError {
+    /// The error that has stopped a running query.
+    pub(super) fn of(query: &PersistentQuery, error: headwater_streams::Error) -> QueryError {
+        let reads_database = query.plan.sources().iter().any(|input| input.capture.is_some());
+        if !(query.plan.is_view() && reads_database && matches!(error.kind(), ErrorKind::BadRecord))
+        {
+            return error.into();
+        }
+
+        let message = format!(
+            "{}. After a migration, run CREATE OR REPLACE MATERIALIZED VIEW with the present columns.",
+            error.to_string().trim_end_matches('.')
+        );
+        QueryError { message, is_permanent: true }
+    }
+
     pub(super) fn temporary(error: impl ToString) -> QueryError {
         QueryError { message: error.to_string(), is_permanent: false }
     }
@@ -72,7 +92,7 @@ impl From<headwater_streams::Error> for QueryError {
             ErrorKind::BadRecord => (
                 true,
                 "DROP the query and create it again, or SET 'ksql.errors.policy' = 'skip' and run \
-                 CREATE OR REPLACE. A view needs that setting when it is created.",
+                 CREATE OR REPLACE.",
             ),
             ErrorKind::Inconsistent | ErrorKind::Processing => {
                 (true, "DROP the query and create it again.")
@@ -212,8 +232,9 @@ pub(super) async fn start(
         keeps_versions: chain.keeps_versions,
         closes_idle_partitions: closes_idle_partitions(&properties),
     };
+    let plan = query.plan.staged_in(query.replacement.as_ref().map(|_| staging_topic(&group)));
     let build = || {
-        let built = query.plan.build_tuned(&group, &host.as_host(), limits, tuning)?;
+        let built = plan.build_tuned(&group, &host.as_host(), limits, tuning)?;
         let rewriters = query.plan.key_rewriters(&host.as_host())?;
         Ok::<_, headwater_sql::Error>((built, chain.upstream(server, &host.as_host())?, rewriters))
     };

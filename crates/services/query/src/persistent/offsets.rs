@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use crate::catalog::State;
 use crate::failure::Result;
-use crate::offsets::{partitions, ranges};
+use crate::offsets::{Range, partitions, ranges, skip_earlier_results};
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
 
@@ -44,7 +44,7 @@ pub(crate) fn left_out(offsets: &CommittedOffsets) -> LeftOut {
 /// after its statement. Tables are always read from the beginning.
 pub(crate) async fn commit_start_offsets(
     server: &Server,
-    application: &str,
+    state: &State,
     query: &PersistentQuery,
 ) -> Result<()> {
     let properties = properties::effective(server.context.settings(), &query.properties);
@@ -53,7 +53,13 @@ pub(crate) async fn commit_start_offsets(
     let admin = server.context.clients().admin()?;
     let mut offsets = Vec::new();
     for source in query.plan.sources() {
-        for range in ranges(&admin, &source.topic).await? {
+        let mut ranges = ranges(&admin, &source.topic).await?;
+        // The records from before a view's replacement can have other columns.
+        if source.is_view {
+            skip_earlier_results(&admin, state, source, &mut ranges).await?;
+        }
+
+        for range in ranges {
             let offset = if is_earliest || source.kind == SourceKind::Table {
                 range.start
             } else {
@@ -62,7 +68,7 @@ pub(crate) async fn commit_start_offsets(
             offsets.push((range.partition, offset.into()));
         }
     }
-    Ok(admin.alter_group_offsets(&server.name(application), offsets).await?)
+    Ok(admin.alter_group_offsets(&server.name(&state.application(&query.id)), offsets).await?)
 }
 
 /// If a topic was restored with its offsets from the one on which a query was created, returns the
@@ -196,6 +202,31 @@ pub(crate) async fn progress(
     Ok(Progress { lag, skipped_records, ungrouped_rows })
 }
 
+/// The end offsets of everything that a query reads, including its repartition topics.
+pub(crate) async fn input_ends(server: &Server, application: &str) -> Result<Vec<Range>> {
+    let admin = server.context.clients().admin()?;
+    let committed = committed(server, application).await?;
+    let topics: BTreeSet<String> = committed.into_keys().map(|it| it.topic).collect();
+
+    let mut ends = Vec::new();
+    for topic in topics {
+        ends.extend(ranges(&admin, &topic).await?);
+    }
+    Ok(ends)
+}
+
+/// Whether a query has committed all input before these [`input_ends`].
+pub(crate) async fn has_reached(
+    server: &Server,
+    application: &str,
+    ends: &[Range],
+) -> Result<bool> {
+    let committed = committed(server, application).await?;
+    Ok(ends.iter().all(|range| {
+        committed.get(&range.partition).map_or(0, |it| it.offset).max(range.start) >= range.end
+    }))
+}
+
 /// Commits the offsets of paused and failed queries again, because those of a group without members
 /// expire.
 pub(crate) async fn keep(
@@ -209,7 +240,7 @@ pub(crate) async fn keep(
             let state = Arc::clone(&states.borrow());
             for query in state.catalog.queries() {
                 let application = state.application(&query.id);
-                let is_stopped = query.paused
+                let is_stopped = !query.is_active()
                     || server
                         .persistent
                         .get(&application)

@@ -70,7 +70,7 @@ async fn of_topics(
     query: &PersistentQuery,
 ) -> Result<Vec<QueryWarning>> {
     let mut warnings = damage::of_recreated_sources(server, query).await?;
-    warnings.extend(crate::views::failed_rows(server, state, query).await?);
+    warnings.extend(damage::of_failed_rows(server, state, query).await?);
     Ok(warnings)
 }
 

@@ -36,6 +36,10 @@ pub(crate) struct Instance {
     pub table: Option<TableStore>,
     /// The query's last error, kept until it runs again.
     pub error: Option<String>,
+    /// Whether the query stays stopped until a user acts.
+    pub is_error_permanent: bool,
+    /// Whether the instance has joined its group and started its tasks at least once.
+    pub has_started: bool,
     unusable_records: BTreeMap<Cause, u64>,
     pub bad_records: BadRecordHistory,
     /// The warnings since the query's last start.

@@ -3,9 +3,9 @@
 mod instances;
 pub(crate) mod transient_queries;
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::extract::FromRequestParts;
@@ -17,6 +17,7 @@ use headwater_host::{AclOperation, Caller, Context, Resource};
 use headwater_streams::Pool;
 use serde_json::Value;
 use tokio::sync::OnceCell;
+use tokio::time::Instant;
 
 use crate::catalog::{CatalogLog, State};
 use crate::failure::{Failure, Result};
@@ -40,6 +41,10 @@ pub(crate) struct Server {
     on_catalog_open: fn(&Arc<Server>, &CatalogLog),
     pool: OnceCell<Pool>,
     pub persistent: Instances,
+    /// By query id, why this server's last attempt to switch a view has failed.
+    pub switch_errors: Mutex<BTreeMap<String, String>>,
+    /// Held by the statement that changes a source or sink, for all its steps.
+    pub connector_turn: tokio::sync::Mutex<()>,
     pub denials: Denials,
     pub transient: TransientQueries,
     pub processing_log: ProcessingLog,
@@ -66,6 +71,8 @@ impl Server {
             on_catalog_open,
             pool: OnceCell::new(),
             persistent: Instances::default(),
+            switch_errors: Mutex::default(),
+            connector_turn: tokio::sync::Mutex::default(),
             denials: Denials::default(),
             transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
@@ -140,6 +147,12 @@ impl Server {
         self.pool.get_or_try_init(start).await
     }
 
+    /// Why a persistent query does not run on this server, or does not replace that of its view.
+    pub(crate) fn query_error(&self, application: &str, id: &str) -> Option<String> {
+        let error = self.persistent.get(application).and_then(|instance| instance.error);
+        error.or_else(|| crate::mutex::lock(&self.switch_errors).get(id).cloned())
+    }
+
     fn write_metrics(&self, text: &mut Text) {
         const LOOKUPS: &str = "headwater_sql_key_lookups_total";
         self.processing_log.write_metrics(text);
@@ -163,6 +176,7 @@ pub(crate) struct Call {
     pub caller: Caller,
     /// The caller's credentials, if the host has checked them.
     pub authorization: Option<HeaderValue>,
+    pub received_at: Instant,
     is_read_only: bool,
     producer: OnceCell<SharedProducer>,
 }
@@ -179,6 +193,7 @@ impl FromRequestParts<Arc<Server>> for Call {
                 .get(header::AUTHORIZATION)
                 .filter(|_| caller.is_authenticated())
                 .cloned(),
+            received_at: Instant::now(),
             is_read_only: parts.headers.contains_key(READ_ONLY),
             producer: OnceCell::new(),
             caller,

@@ -33,11 +33,13 @@ pub(super) fn open(names: Names, history: Option<&Path>) -> rustyline::Result<Ed
     Ok(editor)
 }
 
-/// Adds a statement to the shell's history, except CREATE CONNECTOR, which can contain passwords.
+/// Adds a statement to the shell's history, unless it can contain a password.
 /// Errors of the history file are ignored.
 pub(super) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) {
     let upper = text.to_uppercase();
-    if !(upper.contains("CONNECTOR") && upper.contains("CREATE")) {
+    if !(upper.contains("CONNECTOR") && upper.contains("CREATE")
+        || headwater_sql::may_have_password(text))
+    {
         let _ = editor.add_history_entry(text);
         let _ = history.map(|file| editor.append_history(file));
     }

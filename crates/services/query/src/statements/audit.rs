@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use headwater_host::Caller;
 use headwater_host::audit::{self, Category, Event, Outcome};
 use headwater_sql::SourceKind;
-use headwater_sql::ast::{Name, Statement};
+use headwater_sql::ast::{ConnectorKind, Manage, ManageAction, Name, Statement};
 
 use super::Executed;
 use crate::catalog::State;
@@ -77,6 +77,18 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
         Statement::Alter { kind, name, .. } => ("ALTER", source(kind, name)),
         Statement::CreateType { name, .. } => ("CREATE", format!("TYPE {}", name.text)),
         Statement::DropType { name, .. } => ("DROP", format!("TYPE {}", name.text)),
+        Statement::Manage(Manage { kind, name, action }) => {
+            let action = match (action, kind) {
+                (ManageAction::Drop { deletes_rows: true, .. }, ConnectorKind::Source) => {
+                    "DROP, DELETE TOPIC"
+                }
+                (ManageAction::Drop { deletes_rows: true, .. }, ConnectorKind::Sink) => {
+                    "DROP, DELETE TABLE"
+                }
+                _ => action.verb(),
+            };
+            (action, format!("{} {}", kind.keyword(), name.text))
+        }
         Statement::Pause(id) => ("PAUSE", query(id)),
         Statement::Resume(id) => ("RESUME", query(id)),
         Statement::Acknowledge(id) => ("ACKNOWLEDGE", format!("QUERY {id}")),

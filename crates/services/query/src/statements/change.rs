@@ -4,37 +4,31 @@ use std::time::Duration;
 
 use axum::http::Method;
 use headwater_client::ErrorCode;
-use headwater_client::admin::NewTopic;
-use headwater_client::shared::SharedAdmin;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
 use headwater_sql::{
     Catalog, Change, ErrorKind, Host as _, PROCESSING_LOG, PersistentQuery, Planned, Prepared,
-    SourceKind,
+    Source, SourceKind,
 };
 use tokio::time::Instant;
 
 use super::{Execution, quoted_message, warning};
-use crate::catalog::{Entry, State};
-use crate::engine::{random, registry_access};
+use crate::catalog::{Entry, MAX_ATTEMPTS, State, contention};
+use crate::engine::registry_access;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
 use crate::ownership::Owner;
 use crate::server::{Call, path_segment};
 use crate::unusable::dead_letter_topic;
-use crate::{cleanup, offsets, persistent, processing_log, table_topics};
+use crate::{cleanup, new_topics, offsets, persistent, processing_log, replacement, table_topics};
 
-/// The maximum number of attempts to plan a statement when other servers keep writing to the
-/// catalog topic first.
-const MAX_ATTEMPTS: usize = 20;
-/// How long a statement waits for the other servers to stop a query, or for the brokers to know a
-/// new topic.
+/// How long a statement waits for the other servers to stop a query.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
 const SETTLE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Builds a statement's ksqlDB command id, with which clients look up its status at `/status`.
-fn command_id(statement: &Statement) -> String {
+pub(super) fn command_id(statement: &Statement) -> String {
     let of = |kind: &SourceKind| if *kind == SourceKind::Table { "table" } else { "stream" };
     let all = |id: &Option<String>| id.clone().unwrap_or_else(|| "ALL".to_owned());
     match statement {
@@ -44,6 +38,9 @@ fn command_id(statement: &Statement) -> String {
         Statement::Alter { kind, name, .. } => format!("{}/{}/alter", of(kind), name.text),
         Statement::CreateType { name, .. } => format!("type/{}/create", name.text),
         Statement::DropType { name, .. } => format!("type/{}/drop", name.text),
+        Statement::Manage(it) => {
+            format!("{}/{}/{}", it.kind, it.name.text, it.action.verb().to_lowercase())
+        }
         Statement::Pause(id) => format!("pause/{}/execute", all(id)),
         Statement::Resume(id) => format!("resume/{}/execute", all(id)),
         Statement::Terminate(id) => format!("terminate/{}/execute", all(id)),
@@ -54,13 +51,6 @@ fn command_id(statement: &Statement) -> String {
 /// The persistent queries in `catalog` that are missing from `other` or differ there.
 fn differing_queries<'a>(catalog: &'a Catalog, other: &Catalog) -> Vec<&'a PersistentQuery> {
     catalog.queries().filter(|query| other.query(&query.id) != Some(query)).collect()
-}
-
-async fn await_topic(admin: &SharedAdmin, topic: &str) {
-    let deadline = Instant::now() + SETTLE_TIMEOUT;
-    while admin.describe_topic(topic).await.is_err() && Instant::now() < deadline {
-        tokio::time::sleep(SETTLE_INTERVAL).await;
-    }
 }
 
 /// Validates a query's dead-letter topic. It must already exist, so that a user cannot create
@@ -122,24 +112,13 @@ impl Execution<'_> {
             }
 
             let entry = Entry {
-                sequence: state.sequence(),
-                nonce: random(),
                 user: self.call.caller.name().to_owned(),
                 may_hide,
                 owner,
-                command_id: command_id(self.statement),
                 message: prepared.message.clone(),
                 statement: self.text.to_owned(),
-                command: serde_json::value::to_raw_value(&prepared.command)
-                    .map_err(|error| Failure::statement(error.to_string()))?,
+                ..Entry::new(&state, command_id(self.statement), &prepared.command)?
             };
-            // Check that the command can be deserialized before storing it, because every server
-            // has to replay it.
-            serde_json::from_str::<headwater_sql::Command>(entry.command.get()).map_err(
-                |error| {
-                    Failure::statement(format!("The statement's plan cannot be stored: {error}"))
-                },
-            )?;
             if !log.append(&entry).await? {
                 continue;
             }
@@ -170,7 +149,7 @@ impl Execution<'_> {
             });
         }
 
-        Err(Failure::unavailable("Other servers keep changing the catalog. Try again."))
+        Err(contention())
     }
 
     /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic
@@ -189,7 +168,7 @@ impl Execution<'_> {
         let admin = self.call.server.context.clients().admin()?;
         if admin.describe_topic(topic).await.is_err() {
             processing_log::create_topic(&admin, topic).await?;
-            await_topic(&admin, topic).await;
+            new_topics::await_topic(&admin, topic).await;
         }
         Ok(())
     }
@@ -269,33 +248,11 @@ impl Execution<'_> {
         }
 
         if let Some(topic) = &prepared.create_topic {
-            let configs = topic
-                .configs
-                .iter()
-                .map(|(name, value)| (name.clone(), Some(value.clone())))
-                .collect();
-            let partitions = Some(topic.partitions);
-            let replication_factor = topic.replicas;
-            let admin = self.call.caller.clients().admin()?;
-            match admin
-                .create_topic(NewTopic {
-                    partitions,
-                    replication_factor,
-                    configs,
-                    ..NewTopic::new(&topic.name)
-                })
-                .await
-            {
-                Err(error) if !error.is(ErrorCode::TopicAlreadyExists) => {
-                    let failure = Failure::from(error);
-                    return Err(Failure::new(
-                        failure.code,
-                        format!("Cannot create the topic {}: {}", topic.name, failure.message),
-                    ));
-                }
-                _ => {}
-            }
-            await_topic(&admin, &topic.name).await;
+            new_topics::create(&self.call.caller.clients().admin()?, topic).await?;
+        }
+        if let Change::BuildView(next) = &prepared.command.change {
+            self.widen_sinks(state, next).await?;
+            replacement::create_staging_topic(&self.call.server, state, next).await?;
         }
 
         if let Change::Create { source, .. } = &prepared.command.change
@@ -308,12 +265,7 @@ impl Execution<'_> {
 
         for query in differing_queries(after, &state.catalog) {
             if state.catalog.query(&query.id).is_none() {
-                persistent::commit_start_offsets(
-                    &self.call.server,
-                    &state.application(&query.id),
-                    query,
-                )
-                .await?;
+                persistent::commit_start_offsets(&self.call.server, state, query).await?;
             }
         }
         Ok(())
@@ -333,6 +285,14 @@ impl Execution<'_> {
             }
         }
 
+        match state.catalog.sources().find(|source| source.topic == topic) {
+            Some(source) => self.delete_topic_of(source).await,
+            None => Ok(()),
+        }
+    }
+
+    pub(super) async fn delete_topic_of(&self, source: &Source) -> Result<()> {
+        let topic = &source.topic;
         match self.call.caller.clients().admin()?.delete_topic(topic).await {
             Err(error) if !error.is(ErrorCode::UnknownTopicOrPartition) => {
                 return Err(Failure::unavailable(format!(
@@ -348,11 +308,6 @@ impl Execution<'_> {
             return Ok(());
         };
         let url = urls.split(',').next().unwrap_or_default().trim().trim_end_matches('/');
-        let Some(source) =
-            state.catalog.sources().find(|source| after.source(&source.name).is_none())
-        else {
-            return Ok(());
-        };
 
         for (part, format) in [("key", &source.key_format), ("value", &source.value_format)] {
             if ["AVRO", "PROTOBUF", "JSON_SR"].contains(&format.format.name()) {

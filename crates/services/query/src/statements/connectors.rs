@@ -11,13 +11,19 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::warning;
+use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::{ConnectorDescription, ConnectorSummary, Entity, PluginSummary};
 use crate::server::{Call, path_segment};
 
 type Connectors = connect::Listing<BasicRunStatus>;
 
-async fn request(call: &Call, method: Method, path: &str, body: Option<Value>) -> Result<Value> {
+pub(super) async fn request(
+    call: &Call,
+    method: Method,
+    path: &str,
+    body: Option<Value>,
+) -> Result<Value> {
     let context = &call.server.context;
     let configured = context.settings().text("connect.url").filter(|url| !url.is_empty());
     let url = configured
@@ -53,11 +59,11 @@ async fn settings(call: &Call, path: &str) -> Result<Value> {
     }
 }
 
-fn path(name: &str, resource: &str) -> String {
+pub(super) fn path(name: &str, resource: &str) -> String {
     format!("/connectors/{}{resource}", path_segment(name))
 }
 
-fn parse<T: DeserializeOwned>(body: &Value) -> Result<T> {
+pub(super) fn parse<T: DeserializeOwned>(body: &Value) -> Result<T> {
     T::deserialize(body).map_err(|error| {
         Failure::http(
             StatusCode::BAD_GATEWAY,
@@ -103,8 +109,21 @@ pub(super) async fn create(
     }
 }
 
-pub(super) async fn delete(call: &Call, name: &str, if_exists: bool) -> Result<Entity> {
+pub(super) async fn delete(
+    call: &Call,
+    state: &State,
+    name: &str,
+    if_exists: bool,
+) -> Result<Entity> {
     call.require_writable()?;
+    if let Some(owner) = state.catalog.connectors().find(|it| it.connector_name() == name) {
+        return Err(Failure::statement(format!(
+            "The connector belongs to a {}. Run DROP {} {name}.",
+            owner.kind,
+            owner.kind.keyword()
+        )));
+    }
+
     match request(call, Method::DELETE, &path(name, ""), None).await {
         Err(failure) if if_exists && failure.status() == StatusCode::NOT_FOUND => {
             Ok(warning(format!("There is no connector {name}.")))

@@ -72,12 +72,7 @@ fn visible_queries<'a>(state: &'a State, visible: &BTreeSet<String>) -> Vec<&'a 
 
 fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery {
     let application = state.application(&query.id);
-    let error = call
-        .server
-        .persistent
-        .get(&application)
-        .and_then(|instance| instance.error)
-        .filter(|_| !query.paused);
+    let error = call.server.query_error(&application, &query.id).filter(|_| !query.paused);
 
     RunningQuery {
         id: query.id.clone(),
@@ -367,6 +362,7 @@ pub(super) async fn show(
         Listing::Connectors
         | Listing::SourceConnectors
         | Listing::SinkConnectors
+        | Listing::Managed(_)
         | Listing::ConnectorPlugins => {
             unreachable!("`run` sends these to Kafka Connect")
         }

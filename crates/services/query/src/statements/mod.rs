@@ -9,17 +9,21 @@ mod connectors;
 mod functions;
 pub(crate) mod insert;
 pub(crate) mod inspect;
+mod managed;
 mod names;
 pub(crate) mod present;
+mod view;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_host::AclOperation;
 use headwater_host::platform::json::error_message;
-use headwater_sql::ast::{Listing, Name, Statement};
+use headwater_sql::ast::{Listing, Manage, Name, Statement};
 use headwater_sql::{Planned, Planner, parse, substitute};
 use serde_json::{Map, Value};
+use tokio::time::Instant;
 
 use crate::catalog::State;
 use crate::engine::{QueryHost, random};
@@ -31,6 +35,10 @@ use crate::transient::{Query, Survey};
 
 /// The most variables of one session.
 const MAX_VARIABLES: usize = 1_000;
+/// How long the statements of one request wait for background work. The host's default request
+/// timeout is longer, and does not apply to a streamed response.
+const REQUEST_WAIT: Duration = Duration::from_secs(20);
+const STREAMED_WAIT: Duration = Duration::from_secs(600);
 
 /// The properties and variables that SET and DEFINE change, until the end of the request.
 #[derive(Default)]
@@ -99,6 +107,8 @@ struct Execution<'a> {
     statement: &'a Statement,
     properties: Properties,
     host: Arc<QueryHost>,
+    /// Until when the statement may wait for work that also continues without it.
+    wait_until: Instant,
 }
 
 /// Runs a statement that comes after `lines_before` lines of its script.
@@ -147,6 +157,10 @@ pub(crate) async fn execute(
         statement: &statement,
         properties: session.properties.clone(),
         host,
+        wait_until: match accepted {
+            Accepted::All => Instant::now() + STREAMED_WAIT,
+            _ => call.received_at + REQUEST_WAIT,
+        },
     };
 
     let outcome = execution.run(&state, session).await;
@@ -174,9 +188,12 @@ pub(crate) async fn execute(
     }))
 }
 
-/// A statement's text for the response, without the settings of CREATE CONNECTOR, because they
+/// A statement's text for the response, without a connector's settings or URL, because they
 /// contain passwords and clients log the text.
 fn redacted_text(statement: &Statement, text: &str) -> String {
+    if let Statement::Manage(Manage { kind, name, action }) = statement {
+        return format!("{} {} {} …;", action.verb(), kind.keyword(), name.text);
+    }
     let Statement::CreateConnector { name, is_source, .. } = statement else {
         return text.to_owned();
     };
@@ -223,6 +240,10 @@ impl Execution<'_> {
     }
 
     async fn run(&self, state: &State, session: &mut Session) -> Result<Executed> {
+        if let Some(outcome) = Box::pin(self.run_in_connect(state)).await {
+            return outcome.map(Executed::Entity);
+        }
+
         let call = self.call;
         let entity = match self.statement {
             Statement::Define { name, value } => {
@@ -255,14 +276,6 @@ impl Execution<'_> {
             | Statement::InsertValues { .. } => {
                 return self.select_or_insert(state).await;
             }
-            Statement::Show {
-                what:
-                    what @ (Listing::Connectors | Listing::SourceConnectors | Listing::SinkConnectors),
-                ..
-            } => connectors::list(call, *what).await?,
-            Statement::Show { what: Listing::ConnectorPlugins, .. } => {
-                connectors::plugins(call).await?
-            }
             Statement::Show { what, extended } => {
                 if *what == Listing::Queries {
                     session.warnings.extend(inspect::query_warnings(call, state, None).await?);
@@ -283,13 +296,6 @@ impl Execution<'_> {
             Statement::Explain(statement) => {
                 inspect::explain(call, self.plan(state, statement).await?, self.text).await?
             }
-            Statement::DescribeConnector(name) => connectors::describe(call, &name.text).await?,
-            Statement::CreateConnector { name, if_not_exists, config, .. } => {
-                connectors::create(call, &name.text, *if_not_exists, config).await?
-            }
-            Statement::DropConnector { name, if_exists } => {
-                connectors::delete(call, &name.text, *if_exists).await?
-            }
             Statement::AssertTopic { topic, exists, partitions, replicas, timeout_ms } => {
                 assert::topic(call, topic, *exists, (*partitions, *replicas), *timeout_ms).await?
             }
@@ -300,10 +306,46 @@ impl Execution<'_> {
                 Entity::TerminateQuery { query_id: id.clone(), was_terminated: true }
             }
             Statement::Acknowledge(id) => self.acknowledge(state, id).await?,
+            Statement::Create(create) if create.view.is_some() => {
+                Box::pin(self.create_view(state, create)).await?
+            }
             _ => self.change().await?,
         };
 
         Ok(Executed::Entity(entity))
+    }
+
+    /// Runs a statement about connectors, sources or sinks. Returns `None` for any other.
+    async fn run_in_connect(&self, state: &State) -> Option<Result<Entity>> {
+        let call = self.call;
+        Some(match self.statement {
+            Statement::Show {
+                what:
+                    what @ (Listing::Connectors | Listing::SourceConnectors | Listing::SinkConnectors),
+                ..
+            } => connectors::list(call, *what).await,
+            Statement::Show { what: Listing::ConnectorPlugins, .. } => {
+                connectors::plugins(call).await
+            }
+            Statement::DescribeConnector(name) => connectors::describe(call, &name.text).await,
+            Statement::CreateConnector { name, if_not_exists, config, .. } => {
+                connectors::create(call, &name.text, *if_not_exists, config).await
+            }
+            Statement::DropConnector { name, if_exists } => {
+                connectors::delete(call, state, &name.text, *if_exists).await
+            }
+            Statement::Manage(manage) => self.manage(manage).await,
+            Statement::Show { what: Listing::Managed(kind), .. } => {
+                self.list_managed(state, *kind).await
+            }
+            Statement::DescribeManaged(kind, name) => {
+                self.describe_managed(state, *kind, name).await
+            }
+            Statement::Describe { name, .. } if state.catalog.source(&name.text).is_none() => {
+                self.describe_managed(state, state.catalog.connector(&name.text)?.kind, name).await
+            }
+            _ => return None,
+        })
     }
 
     async fn print(

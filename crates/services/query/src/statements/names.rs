@@ -81,6 +81,9 @@ impl Execution<'_> {
                 let is_new = state.catalog.source(&source.name).is_none();
                 return self.authorize_hiding(source, is_new).await.map(Some);
             }
+            Change::BuildView(query) if let Some(name) = &query.owner => {
+                self.require_owner(name, owner_of_source(name))?
+            }
             Change::Drop(name) => self.require_owner(name, owner_of_source(name))?,
             Change::DropType(name) => self.require_owner(name, state.owners.types.get(name))?,
             _ => {}

@@ -1,13 +1,15 @@
 //! Renders a statement's result (a ksqlDB entity) as messages and tables, so that the SQL shell and
 //! the console need to display only those.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::ksql::description::{
     FieldInfo, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
 };
-use crate::ksql::entity::{ConnectorDescription, Entity, StatementResult};
+use crate::ksql::entity::{ConnectorDescription, Entity, ManagedStatus, StatementResult};
 use crate::transient::Output;
 
 fn message(output: &mut Output, message: String) {
@@ -157,6 +159,80 @@ fn connector(output: &mut Output, description: &ConnectorDescription) {
     });
 }
 
+fn snapshot_progress(source: &ManagedStatus) -> String {
+    or_empty(source.snapshot.as_ref().map(|progress| {
+        let total = or_empty(progress.total.map(|total| format!(" of {total}")));
+        format!("{}: {}{total}", progress.description, progress.done)
+    }))
+}
+
+fn managed_sources(output: &mut Output, sources: &[ManagedStatus]) {
+    let titles = ["NAME", "DATABASE", "TABLES", "STATE", "SNAPSHOT", "DELAY_MS", "GAPS"];
+    list(output, sources, titles, |it| {
+        let tables = Vec::from_iter(it.tables.iter().map(|table| &*table.name)).join(", ");
+        [
+            cell(&it.name),
+            cell(&it.database),
+            cell(&tables),
+            cell(&it.state),
+            cell(&snapshot_progress(it)),
+            cell(&it.delay_ms),
+            cell(&it.gaps.len()),
+        ]
+    });
+    sources.iter().for_each(|source| managed_problems(output, source));
+}
+
+fn managed_sinks(output: &mut Output, sinks: &[ManagedStatus]) {
+    list(output, sinks, ["NAME", "FROM", "DATABASE", "TABLE", "STATE", "LAG", "GAPS"], |it| {
+        [
+            cell(&it.name),
+            cell(&it.tables[0].name),
+            cell(&it.database),
+            cell(&it.tables[0].database_table),
+            cell(&it.state),
+            cell(&it.lag),
+            cell(&it.gaps.len()),
+        ]
+    });
+    sinks.iter().for_each(|sink| managed_problems(output, sink));
+}
+
+fn managed_problems(output: &mut Output, status: &ManagedStatus) {
+    let gaps = status
+        .gaps
+        .iter()
+        .map(|it| format!("Gap {} in {}: {} {}", it.id, it.subject, it.cause, it.remedy));
+    for problem in status.problems.iter().cloned().chain(gaps) {
+        message(output, format!("{}: {problem}", status.name));
+    }
+}
+
+fn managed(
+    output: &mut Output,
+    status: &ManagedStatus,
+    settings: Option<&BTreeMap<String, String>>,
+) {
+    let all = [
+        ("Connector", status.connector.clone()),
+        ("Database", status.database.clone()),
+        ("State", status.state.to_owned()),
+        ("Snapshot", snapshot_progress(status)),
+        ("Delay", or_empty(status.delay_ms.map(|ms| format!("{ms} ms")))),
+        ("Lag", or_empty(status.lag)),
+        ("Gaps", status.gaps.len().to_string()),
+    ];
+    facts(output, &all);
+    managed_problems(output, status);
+
+    list(output, &status.tables, ["NAME", "DATABASE_TABLE", "TOPIC"], |it| {
+        [&it.name, &it.database_table, &it.topic].map(cell)
+    });
+    if let Some(settings) = settings {
+        list(output, &Vec::from_iter(settings), ["SETTING", "VALUE"], |it| [it.0, it.1].map(cell));
+    }
+}
+
 pub(crate) fn present(result: &StatementResult, output: &mut Output) {
     result.warnings.iter().for_each(|warning| message(output, warning.message.clone()));
 
@@ -211,6 +287,11 @@ pub(crate) fn present(result: &StatementResult, output: &mut Output) {
             })
         }
         Entity::ConnectorDescription(description) => connector(output, description),
+        Entity::Sources { sources } => managed_sources(output, sources),
+        Entity::Sinks { sinks } => managed_sinks(output, sinks),
+        Entity::ManagedDescription { status, settings } => {
+            managed(output, status, settings.as_ref())
+        }
         Entity::ConnectorInfo { name, .. } => {
             message(output, format!("Created the connector {name}."))
         }

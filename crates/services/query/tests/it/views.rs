@@ -4,7 +4,7 @@ use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_serdes::block_on;
 use serde_json::json;
 
-use crate::support::{Fixture, Server, admin, broker, eventually, options};
+use crate::support::{Fixture, Server, admin, broker, eventually, options, topics};
 
 /// A server whose settings would make another query skip old records, and repeat some.
 fn shop(partitions: [i32; 2]) -> Fixture {
@@ -96,7 +96,15 @@ fn a_view_needs_whole_inputs_and_an_empty_compacted_topic() {
         "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON', partitions=1);
          DROP STREAM s;",
     );
-    refused("WITH (KAFKA_TOPIC = 's')", "cleanup.policy=compact");
+    fixture.run(&create("WITH (KAFKA_TOPIC = 's')"));
+    let is_compacted = || {
+        let settings = block_on(admin(&fixture.broker).topic_config("s")).unwrap();
+        settings
+            .iter()
+            .any(|it| it.name == "cleanup.policy" && it.value.as_deref() == Some("compact"))
+    };
+    eventually(is_compacted, true);
+    fixture.run("DROP MATERIALIZED VIEW v;");
 
     fixture.produce([order("1", 1), order("1", 2), order("1", 2)]);
     let first = vec![(TopicPartition { topic: "o".to_owned(), partition: PartitionIndex(0) }, 1)];
@@ -147,4 +155,57 @@ fn a_view_joins_more_state_than_its_caches_hold() {
 
     fixture.produce([customer("1", Some("x"))]);
     fixture.await_rows("SELECT * FROM v;", "[160,40960160]");
+}
+
+/// Replaces the view V, and waits until the switch has deleted its staging topic.
+fn replace(fixture: &Fixture, query: &str) {
+    fixture.run(&format!("CREATE OR REPLACE MATERIALIZED VIEW v AS {query};"));
+    eventually(|| topics(&fixture.broker).iter().any(|it| it.ends_with("-staging")), false);
+}
+
+#[test]
+fn the_readers_of_a_replaced_view_end_with_exactly_its_new_rows() {
+    let fixture = shop([1, 2]);
+    fixture.produce([order("a", 5), order("a", 5), order("b", 1), order("c", 7)]);
+    replace(&fixture, "SELECT customer, SUM(total) AS total FROM orders GROUP BY 1");
+    fixture.run("CREATE MATERIALIZED VIEW sums AS SELECT COUNT(*), SUM(total) FROM v;");
+    fixture.await_rows("SELECT * FROM sums;", "[3,18]");
+
+    replace(&fixture, "SELECT total::bigint, -total AS debt FROM orders WHERE total > 1");
+    fixture.produce([order("d", 100)]);
+    fixture.await_rows("SELECT * FROM sums;", "[4,117]");
+    fixture.await_rows("SELECT debt FROM v ORDER BY debt;", "[-100] [-7] [-5] [-5]");
+
+    fixture.run("CREATE MATERIALIZED VIEW debts AS SELECT COUNT(*), SUM(debt) FROM v;");
+    fixture.await_rows("SELECT * FROM debts;", "[4,-117]");
+    eventually(|| fixture.warnings(), "[]");
+}
+
+#[test]
+fn a_replacement_that_would_damage_a_reader_or_fails_leaves_the_view_unchanged() {
+    let fixture = shop([1, 1]);
+    fixture.produce([order("a", 5), Record::new("c", "no JSON").with_key("1")]);
+    replace(&fixture, "SELECT customer, MAX(total) AS total FROM orders GROUP BY 1");
+    fixture.run("CREATE MATERIALIZED VIEW w AS SELECT * FROM v;");
+
+    let client = fixture.server.client();
+    let statement = |rest: &str| format!("CREATE OR REPLACE MATERIALIZED VIEW {rest};");
+    for (rest, reason) in [
+        ("v AS SELECT DISTINCT customer FROM orders", "W reads the column TOTAL"),
+        ("v AS SELECT customer, total FROM orders", "W relies on one row of V"),
+        ("v AS SELECT customer AS total FROM orders", "TOTAL from INTEGER to STRING"),
+        ("v WITH (KAFKA_TOPIC = 'x') AS SELECT * FROM orders", "cannot change the topic"),
+        ("v AS SELECT * FROM v", "would read its own rows"),
+        ("v AS SELECT * FROM w", "would read its own rows"),
+        ("customers AS SELECT * FROM orders", "not a materialized view"),
+    ] {
+        client.refused(&statement(rest), 40001, reason);
+    }
+
+    let failing = statement("v AS SELECT id AS customer, LENGTH(name) AS total FROM customers");
+    let response = client.post("/sql/script", &failing).text();
+    assert!(response.contains("The view is unchanged"), "{response}");
+
+    fixture.produce([order("a", 6)]);
+    fixture.await_rows("SELECT * FROM w;", r#"["a",6]"#);
 }

@@ -54,8 +54,8 @@ impl DerefMut for ViewParser<'_, '_, '_> {
 
 impl Cursor<'_, '_> {
     /// Parses what follows CREATE MATERIALIZED VIEW.
-    pub(super) fn create_view(&mut self) -> Result<Statement> {
-        let if_not_exists = self.take("IF NOT EXISTS");
+    pub(super) fn create_view(&mut self, or_replace: bool) -> Result<Statement> {
+        let if_not_exists = !or_replace && self.take("IF NOT EXISTS");
         self.skip_schema()?;
         let name = self.source_name()?;
 
@@ -71,7 +71,7 @@ impl Cursor<'_, '_> {
         Ok(Statement::Create(Create {
             kind: SourceKind::Table,
             name,
-            or_replace: false,
+            or_replace,
             if_not_exists,
             read_only: false,
             columns: Vec::new(),
@@ -83,14 +83,11 @@ impl Cursor<'_, '_> {
 
     /// Explains what to write for PostgreSQL's other statements that create a view.
     pub(super) fn refuse_other_views(&self) -> Result<()> {
-        let message = if self.is("VIEW") || self.is("OR REPLACE VIEW") {
-            "Every view is stored. Write CREATE MATERIALIZED VIEW."
-        } else if self.is("OR REPLACE MATERIALIZED VIEW") {
-            "A view cannot be replaced. DROP it with DELETE TOPIC, and create it again."
-        } else {
-            return Ok(());
-        };
-        Err(Error::at(self.position(), message))
+        if self.is("VIEW") || self.is("OR REPLACE VIEW") {
+            let message = "Every view is stored. Write CREATE MATERIALIZED VIEW.";
+            return Err(Error::at(self.position(), message));
+        }
+        Ok(())
     }
 
     /// Parses what follows DROP MATERIALIZED VIEW.

@@ -36,7 +36,6 @@ use crate::catalog::Change;
 use crate::error::{Error, Result};
 use crate::format::{Format, FormatSpec, derive_schema};
 use crate::host::TopicInfo;
-use crate::limits::MAX_VIEW_ROW_BYTES;
 use crate::plan::view::View;
 use crate::plan::{Options, Pipeline, Plan, Step};
 use crate::source::{Source, SourceKind};
@@ -87,9 +86,7 @@ impl Planner<'_> {
         let (options, widest) = self.view_options(&pipeline)?;
         let mut create_topic = self.topic_to_create(&sink, with, Some(widest))?;
         if let Some(topic) = &mut create_topic {
-            // JSON can take six bytes for a character.
-            let max_bytes = 8 * MAX_VIEW_ROW_BYTES;
-            topic.configs.push(("max.message.bytes".to_owned(), max_bytes.to_string()));
+            topic.configs = super::NewTopic::table_configs();
         }
 
         let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
@@ -175,6 +172,7 @@ impl Planner<'_> {
             timestamp: None,
             read_only: false,
             is_view: true,
+            capture: None,
             statement: text.to_owned(),
         };
         self.check_source(&table).map(|()| table)
@@ -203,7 +201,10 @@ impl Planner<'_> {
     /// else for a view.
     pub(super) fn check_use_of_view(&self, statement: &Statement) -> Result<()> {
         let (name, needs_view) = match statement {
-            Statement::Drop { name, is_view: true, .. } => (name, true),
+            Statement::Drop { name, is_view: true, .. }
+            | Statement::Create(Create { name, or_replace: true, view: Some(_), .. }) => {
+                (name, true)
+            }
             Statement::Create(Create { name, or_replace: true, .. })
             | Statement::Alter { name, .. } => (name, false),
             _ => return Ok(()),

@@ -63,7 +63,12 @@ impl Builder {
 
     fn view_input(&mut self, input: &Pipeline, index: usize) -> Result<Flow> {
         let input = input.with_record_times();
-        let mut rows = self.read(&input, TopicFormat::with_microseconds(&input, &self.host)?)?;
+        let mut formats = TopicFormat::with_microseconds(&input, &self.host)?;
+        for format in &mut formats {
+            format.reader.notes_migrations = input.source.capture.is_some();
+        }
+
+        let mut rows = self.read(&input, formats)?;
         if input.source.kind == SourceKind::Stream {
             return Ok(self.run(&rows.flow, None, InputReader(None)));
         }

@@ -1,0 +1,108 @@
+//! The statements about sources and sinks, whose connectors SQL manages.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::Name;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ConnectorKind {
+    Source,
+    Sink,
+}
+
+impl ConnectorKind {
+    pub fn keyword(self) -> &'static str {
+        if self == ConnectorKind::Source { "SOURCE" } else { "SINK" }
+    }
+}
+
+/// Formats as `source` or `sink`.
+impl fmt::Display for ConnectorKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.keyword().to_lowercase())
+    }
+}
+
+/// A statement that creates, changes or drops a source or sink.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Manage {
+    pub kind: ConnectorKind,
+    pub name: Name,
+    pub action: ManageAction,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum ManageAction {
+    CreateSource {
+        if_not_exists: bool,
+        url: DatabaseUrl,
+        tables: Vec<TableMapping>,
+    },
+    CreateSink {
+        if_not_exists: bool,
+        url: DatabaseUrl,
+        table: TableMapping,
+    },
+    AddTables(Vec<TableMapping>),
+    /// Declares a source's tables with the columns that the database has now.
+    Refresh,
+    SetUrl(DatabaseUrl),
+    SetPaused(bool),
+    Adopt,
+    Drop {
+        if_exists: bool,
+        /// Whether a source's topics or a sink's table are deleted too.
+        deletes_rows: bool,
+        keeps_slot: bool,
+    },
+}
+
+impl ManageAction {
+    /// The first word of the statement.
+    pub fn verb(&self) -> &'static str {
+        match self {
+            ManageAction::CreateSource { .. } | ManageAction::CreateSink { .. } => "CREATE",
+            ManageAction::Drop { .. } => "DROP",
+            _ => "ALTER",
+        }
+    }
+}
+
+/// A table of a database, and the SQL table or view that has the same rows.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TableMapping {
+    /// PostgreSQL's schema or MySQL's database; by default that of the connection.
+    pub schema: Option<String>,
+    pub table: String,
+    pub sql_name: String,
+}
+
+impl TableMapping {
+    pub fn qualified_table(&self) -> String {
+        self.schema.as_ref().map_or(self.table.clone(), |schema| format!("{schema}.{}", self.table))
+    }
+}
+
+/// A SQL name as a database spells it. A name without quotes is in upper case here, and in lower
+/// case there.
+pub fn database_name(name: &str) -> String {
+    if name.chars().any(char::is_lowercase) { name.to_owned() } else { name.to_lowercase() }
+}
+
+/// A URL that can have a password, so it can be neither printed nor stored.
+#[derive(Clone, PartialEq, Eq)]
+pub struct DatabaseUrl(pub(crate) String);
+
+impl DatabaseUrl {
+    pub fn expose(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Debug for DatabaseUrl {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("DatabaseUrl(..)")
+    }
+}

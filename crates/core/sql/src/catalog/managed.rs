@@ -1,0 +1,191 @@
+//! The sources and sinks of the catalog, and what depends on them (decision 128).
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Catalog, Change, Command};
+use crate::ast::{ConnectorKind, TableMapping};
+use crate::error::{Error, Result};
+use crate::source::Source;
+
+/// A source or a sink. Its settings and its password are only in Connect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ManagedConnector {
+    pub name: String,
+    pub kind: ConnectorKind,
+    pub phase: ConnectorPhase,
+    /// The random token that marks the connector, and what it creates in its database.
+    pub token: String,
+    /// The Kafka cluster that has created or adopted it.
+    pub cluster_id: String,
+    /// The database's address, without credentials.
+    pub database: String,
+    /// A source's tables, or the one table of a sink.
+    pub tables: Vec<TableMapping>,
+}
+
+/// A statement stores its phase before it changes Connect, so that it can be repeated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ConnectorPhase {
+    Creating,
+    /// The connector may not capture these tables yet.
+    Adding(Vec<TableMapping>),
+    Ready,
+    Dropping,
+}
+
+impl ManagedConnector {
+    /// The name in Connect, which is also the prefix of a source's topics.
+    pub fn connector_name(&self) -> String {
+        self.name.to_lowercase()
+    }
+
+    /// The mapping of the table or view with this SQL name.
+    pub fn table(&self, sql_name: &str) -> Option<&TableMapping> {
+        self.tables.iter().find(|table| table.sql_name == sql_name)
+    }
+
+    /// What a user has to do if the last statement has not completed.
+    pub fn unfinished_statement(&self) -> Option<String> {
+        let object = format!("{} {}", self.kind.keyword(), self.name);
+        Some(match self.phase {
+            ConnectorPhase::Ready => return None,
+            ConnectorPhase::Creating => {
+                format!("CREATE {object} has not completed. Repeat it, or run DROP {object}.")
+            }
+            ConnectorPhase::Adding(_) => {
+                format!("ALTER {object} ADD TABLES has not completed. Repeat it.")
+            }
+            ConnectorPhase::Dropping => format!("DROP {object} has not completed. Repeat it."),
+        })
+    }
+}
+
+impl Catalog {
+    pub fn connector(&self, name: &str) -> Option<&ManagedConnector> {
+        self.connectors.get(name).map(|connector| &**connector)
+    }
+
+    pub fn connectors(&self) -> impl Iterator<Item = &ManagedConnector> {
+        self.connectors.values().map(|connector| &**connector)
+    }
+
+    /// The tables that a source writes, or the table or view that a sink reads.
+    pub fn tables_of(&self, connector: &ManagedConnector) -> Vec<&Source> {
+        connector.tables.iter().filter_map(|table| self.source(&table.sql_name)).collect()
+    }
+
+    /// The source that writes a table.
+    pub fn capturer(&self, table: &str) -> Option<&ManagedConnector> {
+        self.connector(&self.source(table)?.capture.as_ref()?.source)
+    }
+
+    /// The sinks that read a table or view.
+    pub fn sinks_of(&self, table: &str) -> Vec<&ManagedConnector> {
+        let sinks = self.connectors().filter(|it| it.kind == ConnectorKind::Sink);
+        sinks.filter(|sink| sink.table(table).is_some()).collect()
+    }
+
+    pub(super) fn put_connector(&mut self, connector: &ManagedConnector, tables: &[Source]) {
+        self.connectors.insert(connector.name.clone(), Arc::new(connector.clone()));
+        self.sources.extend(tables.iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
+    }
+
+    pub(super) fn drop_connector(&mut self, name: &str) {
+        self.connectors.remove(name);
+        self.sources.retain(|_, table| table.capture.as_ref().is_none_or(|it| it.source != name));
+    }
+
+    pub(super) fn check_connectors(&self, command: &Command) -> Result<()> {
+        for input in command.query().iter().flat_map(|query| query.plan.sources()) {
+            self.require_captured(&input.name)?;
+        }
+
+        match &command.change {
+            Change::Drop(name) => self.require_unmanaged(name),
+            Change::Create { source, replace: true, .. }
+                if self.source(&source.name).is_some_and(|old| old.columns != source.columns) =>
+            {
+                self.require_unmanaged(&source.name)
+            }
+            Change::PutConnector(connector, tables) => match (connector.kind, &connector.phase) {
+                (ConnectorKind::Source, ConnectorPhase::Dropping) => self.require_unused(connector),
+                (ConnectorKind::Source, _) => self.check_tables(connector, tables),
+                (ConnectorKind::Sink, ConnectorPhase::Creating) => {
+                    let input = &connector.tables[0].sql_name;
+                    self.require(input)?;
+                    self.require_captured(input)?;
+                    self.require_settled(input)
+                }
+                (ConnectorKind::Sink, _) => Ok(()),
+            },
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses a new reader of a table that its source may not write.
+    fn require_captured(&self, table: &str) -> Result<()> {
+        let source = self.capturer(table).filter(|source| match &source.phase {
+            ConnectorPhase::Adding(added) => added.iter().any(|it| it.sql_name == table),
+            _ => true,
+        });
+        source.and_then(|it| it.unfinished_statement()).map_or(Ok(()), |it| Err(Error::new(it)))
+    }
+
+    fn require_unmanaged(&self, table: &str) -> Result<()> {
+        let message = match (self.capturer(table), self.sinks_of(table).first()) {
+            (Some(ManagedConnector { name, .. }), _) => {
+                format!("The table {table} belongs to the source {name}, and is dropped with it.")
+            }
+            (None, Some(ManagedConnector { name, .. })) => {
+                format!("{table} is used by the sink {name}. Run DROP SINK {name} first.")
+            }
+            (None, None) => return Ok(()),
+        };
+        Err(Error::new(message))
+    }
+
+    fn require_unused(&self, source: &ManagedConnector) -> Result<()> {
+        let mut users = BTreeSet::new();
+        for table in self.tables_of(source) {
+            users.extend(self.readers(&table.name).map(|it| it.owner.as_deref().unwrap_or(&it.id)));
+            users.extend(self.sinks_of(&table.name).into_iter().map(|sink| &*sink.name));
+
+            let aliases =
+                self.sources().filter(|it| it.topic == table.topic && it.name != table.name);
+            users.extend(aliases.map(|it| &*it.name));
+        }
+
+        if users.is_empty() {
+            return Ok(());
+        }
+        let users = Vec::from_iter(users).join(", ");
+        Err(Error::new(format!("The source {} is used by {users}. DROP those first.", source.name)))
+    }
+
+    fn check_tables(&self, source: &ManagedConnector, tables: &[Source]) -> Result<()> {
+        for (index, table @ Source { name, topic, .. }) in tables.iter().enumerate() {
+            let is_redeclared = self.capturer(name).is_some_and(|it| it.name == source.name)
+                && self.source(name).is_some_and(|it| it.topic == *topic);
+            if is_redeclared {
+                continue;
+            }
+
+            for other in self.sources().chain(&tables[..index]) {
+                if other.name == table.name {
+                    return Err(Error::new(format!(
+                        "The name {name} is taken. Give the table another one with AS."
+                    )));
+                } else if other.topic == table.topic {
+                    return Err(Error::new(format!(
+                        "The topic {topic} of {name} is already that of {}.",
+                        other.name
+                    )));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,143 @@
+//! Parses the statements about sources and sinks.
+
+use sqlparser::tokenizer::Token;
+
+use super::cursor::Cursor;
+use crate::ast::{
+    ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement, TableMapping, database_name,
+};
+use crate::error::{Error, Result};
+
+/// A source's name precedes those of a schema and a table in a topic's name, which has 249 bytes.
+const MAX_NAME_BYTES: usize = 100;
+
+impl Cursor<'_, '_> {
+    /// Consumes SOURCE or SINK, unless the word belongs to one of ksqlDB's statements.
+    pub(super) fn connector_kind(&mut self) -> Option<ConnectorKind> {
+        let others = ["STREAM", "TABLE", "CONNECTOR", "EXTENDED"];
+        if self.word(1).is_some_and(|word| others.iter().any(|it| it.eq_ignore_ascii_case(word))) {
+            return None;
+        }
+        [ConnectorKind::Source, ConnectorKind::Sink].into_iter().find(|it| self.take(it.keyword()))
+    }
+
+    pub(super) fn create_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
+        let if_not_exists = self.take("IF NOT EXISTS");
+        let name = self.managed_name()?;
+        self.expect("FROM")?;
+
+        let action = if kind == ConnectorKind::Source {
+            let url = DatabaseUrl(self.string()?);
+            self.expect("FOR")?;
+            ManageAction::CreateSource { if_not_exists, url, tables: self.source_tables()? }
+        } else {
+            let sql_name = self.source_name()?.text;
+            self.expect("INTO")?;
+            let url = DatabaseUrl(self.string()?);
+            let (schema, table) = match self.take("TABLE") {
+                true => (self.database_schema()?, self.database_identifier()?),
+                false => (None, database_name(&sql_name)),
+            };
+            ManageAction::CreateSink {
+                if_not_exists,
+                url,
+                table: TableMapping { schema, table, sql_name },
+            }
+        };
+        Ok(Statement::Manage(Manage { kind, name, action }))
+    }
+
+    pub(super) fn alter_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
+        type Rule = fn(&mut Cursor<'_, '_>) -> Result<ManageAction>;
+        const OF_SOURCES: [(&str, Rule); 2] = [
+            ("ADD", |it| it.source_tables().map(ManageAction::AddTables)),
+            ("REFRESH", |_| Ok(ManageAction::Refresh)),
+        ];
+        const OF_BOTH: [(&str, Rule); 4] = [
+            ("SET URL", |it| it.string().map(DatabaseUrl).map(ManageAction::SetUrl)),
+            ("PAUSE", |_| Ok(ManageAction::SetPaused(true))),
+            ("RESUME", |_| Ok(ManageAction::SetPaused(false))),
+            ("ADOPT", |_| Ok(ManageAction::Adopt)),
+        ];
+
+        let name = self.managed_name()?;
+        let rules = OF_SOURCES.into_iter().filter(|_| kind == ConnectorKind::Source).chain(OF_BOTH);
+        let rule = self.choose(&Vec::from_iter(rules))?;
+        Ok(Statement::Manage(Manage { kind, name, action: rule(self)? }))
+    }
+
+    pub(super) fn drop_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
+        let if_exists = self.take("IF EXISTS");
+        let name = self.managed_name()?;
+
+        let deletes_rows = self.take("DELETE");
+        match kind {
+            _ if !deletes_rows => {}
+            ConnectorKind::Source => self.choose(&[("TOPICS", ()), ("TOPIC", ())])?,
+            ConnectorKind::Sink => self.expect("TABLE")?,
+        }
+        let keeps_slot = kind == ConnectorKind::Source && self.take("KEEP SLOT");
+
+        let action = ManageAction::Drop { if_exists, deletes_rows, keeps_slot };
+        Ok(Statement::Manage(Manage { kind, name, action }))
+    }
+
+    /// Parses the name of a source or sink. Its case never matters, because its connector has it in
+    /// lower case.
+    pub(super) fn managed_name(&mut self) -> Result<Name> {
+        let Name { text, position } = self.name()?;
+        if text.len() > MAX_NAME_BYTES
+            || !text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+        {
+            return Err(Error::at(
+                position,
+                format!(
+                    "The name of a source or sink has at most {MAX_NAME_BYTES} ASCII letters, digits \
+                 and '_'."
+                ),
+            ));
+        }
+        Ok(Name { text: text.to_uppercase(), position })
+    }
+
+    fn source_tables(&mut self) -> Result<Vec<TableMapping>> {
+        self.choose(&[("TABLES", ()), ("TABLE", ())])?;
+        let is_enclosed = self.take_token(&Token::LParen);
+        let tables = self.list(Self::source_table)?;
+        if is_enclosed {
+            self.expect_token(&Token::RParen)?;
+        }
+        Ok(tables)
+    }
+
+    fn source_table(&mut self) -> Result<TableMapping> {
+        let schema = self.database_schema()?;
+        let table = self.database_identifier()?;
+
+        // Without AS, the same word is the SQL name.
+        if !self.take("AS") {
+            self.parser.prev_token();
+        }
+        Ok(TableMapping { schema, table, sql_name: self.source_name()?.text })
+    }
+
+    fn database_schema(&mut self) -> Result<Option<String>> {
+        if *self.peek(1) != Token::Period {
+            return Ok(None);
+        }
+        let schema = self.database_identifier()?;
+        self.advance();
+        Ok(Some(schema))
+    }
+
+    /// Parses a name by PostgreSQL's rule: without quotes, it is in lower case.
+    fn database_identifier(&mut self) -> Result<String> {
+        let name = match self.peek(0) {
+            Token::Word(word) if word.quote_style.is_none() => word.value.to_lowercase(),
+            Token::Word(word) if !word.value.is_empty() => word.value.clone(),
+            _ => return Err(self.expected_among("the name of a table", &[])),
+        };
+        self.advance();
+        Ok(name)
+    }
+}

@@ -1,0 +1,60 @@
+//! Declares the SQL table for a table that a source captures.
+
+use super::Planner;
+use crate::error::{Error, Result};
+use crate::expr::scope::is_pseudo_column;
+use crate::format::{Format, FormatSpec};
+use crate::source::{Capture, Column, ColumnRole, Source, SourceKind};
+use crate::types::Type;
+
+pub struct CapturedColumn {
+    /// The name in the database.
+    pub name: String,
+    /// The name in the Avro records.
+    pub field: String,
+    pub ty: Type,
+    pub is_key: bool,
+}
+
+/// A column's name in upper case, so that it needs no quotes, unless it needs them anyway.
+fn sql_name(name: &str, all: &[CapturedColumn]) -> String {
+    let upper = name.to_uppercase();
+    let is_plain = name.chars().all(|it| it.is_alphanumeric() || it == '_')
+        && !is_pseudo_column(&upper)
+        && all.iter().filter(|it| it.name.to_uppercase() == upper).count() == 1;
+    if is_plain { upper } else { name.to_owned() }
+}
+
+impl Planner<'_> {
+    pub fn captured_table(
+        &self,
+        name: &str,
+        topic: &str,
+        columns: &[CapturedColumn],
+        capture: Capture,
+    ) -> Result<Source> {
+        let mut format = FormatSpec::new(Format::Avro);
+        let mut declared = Vec::new();
+        for CapturedColumn { name, field, ty, is_key } in columns {
+            let name = sql_name(name, columns);
+            if !name.eq_ignore_ascii_case(field) {
+                format.field_names.insert(name.clone(), field.clone());
+            }
+
+            let role = if *is_key { ColumnRole::Key } else { ColumnRole::Value };
+            declared.push(Column { name, ty: ty.clone(), role });
+        }
+
+        let table = Source {
+            kind: SourceKind::Table,
+            key_format: format.clone(),
+            value_format: format,
+            statement: format!("CREATE SOURCE {} …;", capture.source),
+            capture: Some(capture),
+            ..Source::undeclared(name, topic, declared)
+        };
+        self.check_source(&table)
+            .map_err(|error| Error::new(format!("{name} cannot be declared: {}", error.message)))?;
+        Ok(table)
+    }
+}

@@ -1,0 +1,161 @@
+//! Plans CREATE OR REPLACE MATERIALIZED VIEW. The view keeps its topic, so its readers see the
+//! replacement as changes of rows. A replacement that one of them would misread is refused.
+
+use std::collections::BTreeSet;
+
+use super::{Planned, Planner, Prepared};
+use crate::ast::{Create, Literal, Name, Statement};
+use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
+use crate::error::{Error, Result};
+use crate::parser::parse;
+use crate::source::{Column, Source};
+use crate::types::Type;
+
+/// Whether a topic can have a column's earlier values beside those of its new type.
+fn can_follow(old: &Type, new: &Type) -> bool {
+    old == new
+        || matches!(
+            (old, new),
+            (Type::Integer, Type::BigInt) | (Type::Decimal { .. }, Type::Decimal { .. })
+        )
+}
+
+/// The names of the columns in which no two rows of a view are equal.
+fn unique_key(query: &PersistentQuery) -> Option<BTreeSet<&str>> {
+    let columns = query.plan.sink.as_ref()?.row_columns();
+    let positions = query.plan.pipeline.view()?.unique_key.as_ref()?;
+    Some(positions.iter().map(|position| columns[*position].name.as_str()).collect())
+}
+
+fn check_topic(old: &Source, new: &Source) -> Result<()> {
+    let retyped = old.columns.iter().find_map(|Column { name, ty, .. }| {
+        let new = &new.column(name)?.ty;
+        (!can_follow(ty, new)).then(|| format!("the type of the column {name} from {ty} to {new}"))
+    });
+    let change = match retyped {
+        _ if old.topic != new.topic => "the topic".to_owned(),
+        _ if old.value_format != new.value_format => "the format".to_owned(),
+        Some(change) => change,
+        None => return Ok(()),
+    };
+
+    Err(Error::new(format!(
+        "OR REPLACE cannot change {change}. Keep that, or DROP the view {} with DELETE TOPIC and \
+         create it again.",
+        old.name
+    )))
+}
+
+impl Planner<'_> {
+    pub(super) fn replace_view(
+        &self,
+        old: &Source,
+        create: &Create,
+        text: &str,
+    ) -> Result<Prepared> {
+        let name = &old.name;
+        let own_input = || Error::new(format!("The view {name} would read its own rows."));
+        if create.view.iter().flat_map(|view| &view.inputs).any(|input| input.text == *name) {
+            return Err(own_input());
+        }
+
+        let planned = self.plan_in_place_of(old, self.catalog, create.clone(), text)?;
+        let Change::Create { source: new, query: Some(mut next), .. } = planned.command.change
+        else {
+            unreachable!("a view has a query");
+        };
+        check_topic(old, &new)?;
+        if let Some(sink) = self.catalog.sinks_of(name).first()
+            && let Some(column) = old.columns.iter().find(|it| new.column(&it.name).is_none())
+        {
+            return Err(Error::new(format!(
+                "The sink {0} writes the column {1}. Keep that, or first run DROP SINK {0} DELETE \
+                 TABLE.",
+                sink.name, column.name
+            )));
+        }
+
+        let mut downstream = BTreeSet::new();
+        self.catalog.add_downstream(&next, &mut downstream);
+        for input in next.plan.sources() {
+            if self.catalog.topic_writers(&input.topic).any(|it| downstream.contains(&*it.id)) {
+                return Err(own_input());
+            }
+        }
+        self.catalog.queries().try_for_each(|reader| self.check_reader(reader, &new, &next))?;
+
+        next.replacement = Some(Replacement::Building);
+        let message = format!("Replacing the materialized view {name} with the query {}", next.id);
+        let prepared = self.prepare(Change::BuildView(next), message)?;
+        Ok(Prepared { create_topic: planned.create_topic, schemas: planned.schemas, ..prepared })
+    }
+
+    /// Plans a view as if `old` did not exist, with its topic and format as the defaults.
+    fn plan_in_place_of(
+        &self,
+        old: &Source,
+        catalog: &Catalog,
+        mut create: Create,
+        text: &str,
+    ) -> Result<Prepared> {
+        let kept = [("KAFKA_TOPIC", &*old.topic), ("VALUE_FORMAT", old.value_format.format.name())];
+        for (property, value) in kept {
+            if create.properties.iter().all(|(name, _)| name.text != property) {
+                let name = Name { text: property.to_owned(), position: create.name.position };
+                create.properties.push((name, Literal::String(value.into())));
+            }
+        }
+
+        let planner = Planner { catalog: &catalog.without_source(&old.name), ..*self };
+        match planner.plan(&Statement::Create(create), text)? {
+            Planned::Command(prepared) => Ok(*prepared),
+            _ => unreachable!("the view's name is free"),
+        }
+    }
+
+    fn check_reader(
+        &self,
+        reader: &PersistentQuery,
+        new: &Source,
+        next: &PersistentQuery,
+    ) -> Result<()> {
+        let name = &new.name;
+        let refuse = |reason: String| {
+            let reader = reader.owner.as_ref().unwrap_or(&reader.id);
+            Err(Error::new(format!(
+                "{reader} {reason}. Keep that, or replace or drop {reader} first."
+            )))
+        };
+
+        for input in reader.plan.pipeline.all().filter(|it| it.source.topic == new.topic) {
+            for (column, is_used) in input.source.row_columns().into_iter().zip(&input.used) {
+                if *is_used && new.column(&column.name).is_none_or(|it| it.ty != column.ty) {
+                    return refuse(format!(
+                        "reads the column {} of {name} as {}",
+                        column.name, column.ty
+                    ));
+                }
+            }
+
+            if let Some(key) = self.catalog.materializer(name).and_then(unique_key)
+                && unique_key(next).is_none_or(|it| !it.is_subset(&key))
+                && self.relies_on_unique_key(reader, name)
+            {
+                let key = Vec::from_iter(key).join(", ");
+                return refuse(format!("relies on one row of {name} for each value of ({key})"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a view would have another plan if nothing were known about the rows of its `input`.
+    fn relies_on_unique_key(&self, reader: &PersistentQuery, input: &str) -> bool {
+        let Some(view) = reader.plan.sink.as_ref().filter(|it| it.is_view) else { return false };
+        let catalog = self.catalog.without_source(input).as_seen_by(&reader.plan);
+        let Ok(Statement::Create(create)) = parse(&reader.statement, &catalog) else { return true };
+
+        let planned = self.plan_in_place_of(view, &catalog, create, &reader.statement);
+        let query = planned.as_ref().ok().and_then(|it| it.command.query());
+        query.is_none_or(|it| it.plan.pipeline != reader.plan.pipeline)
+    }
+}

@@ -1,0 +1,77 @@
+//! Stops a view at the first record of a captured table that no longer fits the view's columns.
+//!
+//! Only the reader knows a record's schema, and only the topology its offset. So the reader appends
+//! a note to the row, and [`MigrationCheck`] removes it.
+
+use headwater_topology::Part;
+
+use crate::error::ValueError;
+use crate::format::resolution::Resolution;
+use crate::host::Host;
+use crate::source::Source;
+use crate::value::{Row, Value};
+
+/// Applies a schema's corrections, and appends the first reason why the row is not exact.
+pub(super) fn corrected(
+    mut row: Row,
+    resolution: &Resolution,
+    part: Part,
+    host: &dyn Host,
+) -> Result<Row, ValueError> {
+    let has_other_key = part == Part::Key && resolution.field_count != row.len();
+    let mut note = has_other_key.then(|| "The primary key has other columns.".to_owned());
+
+    for correction in &resolution.corrections {
+        let migration = correction.migration(&row);
+        correction.apply(&mut row, |code, warning| {
+            if migration.is_none() {
+                host.count_warning(code, warning);
+            }
+        })?;
+        note = note.or(migration);
+    }
+
+    row.extend(note.map(Value::from));
+    Ok(row)
+}
+
+pub(crate) enum Verdict {
+    Use,
+    /// The record has a former primary key. The source has written its row again with the new one.
+    Skip,
+    Stop(String),
+}
+
+pub(crate) struct MigrationCheck {
+    table: String,
+    declared_offset: i64,
+    key_columns: usize,
+    value_columns: usize,
+}
+
+impl MigrationCheck {
+    /// `None` unless a source captures the table.
+    pub fn new(table: &Source) -> Option<MigrationCheck> {
+        Some(MigrationCheck {
+            declared_offset: table.capture.as_ref()?.declared_offset,
+            table: table.name.clone(),
+            key_columns: table.fields(Part::Key).len(),
+            value_columns: table.fields(Part::Value).len(),
+        })
+    }
+
+    pub fn check(&self, offset: i64, key: &[Value], value: Option<&mut Row>) -> Verdict {
+        let must_fit = offset >= self.declared_offset && value.is_some();
+        let key_note = key.get(self.key_columns);
+        let value_note = value.filter(|row| row.len() > self.value_columns).and_then(Row::pop);
+
+        match key_note.or(value_note.as_ref()) {
+            Some(Value::String(note)) if must_fit => Verdict::Stop(format!(
+                "The table {} has changed in its database. {note}",
+                self.table
+            )),
+            _ if key_note.is_some() => Verdict::Skip,
+            _ => Verdict::Use,
+        }
+    }
+}

@@ -1,0 +1,296 @@
+//! Switches a materialized view to its next query, once that has caught up (decision 129).
+//!
+//! Every server watches each replacement, and the catalog decides which of them copies the rows.
+
+mod copy;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_client::ErrorCode;
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_host::{CancellationToken, TaskResult};
+use headwater_sql::{Change, NewTopic, PersistentQuery, Source, Switch, TopicState};
+use tokio::sync::watch;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{Instant, sleep};
+
+use crate::catalog::{Entry, State};
+use crate::engine::random;
+use crate::failure::{Failure, Result};
+use crate::mutex::lock;
+use crate::offsets::{self, Range};
+use crate::persistent::offsets::{has_reached, input_ends};
+use crate::persistent::staging_topic;
+use crate::server::Server;
+use crate::topic_settings::TopicSettings;
+use crate::{cleanup, new_topics};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+/// How long the first attempt may write nothing before another server takes the switch over. Each
+/// further attempt gets more time, so that slow servers do not interrupt each other for ever.
+const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long an attempt waits for both queries to stop before it reports that they have not.
+const STOP_TIMEOUT: Duration = Duration::from_secs(120);
+
+type States = watch::Receiver<Arc<State>>;
+
+fn view_of(query: &PersistentQuery) -> &Source {
+    query.plan.sink.as_ref().expect("a view's query has a sink")
+}
+
+/// Creates the staging topic with the partitions of the view's topic, so that each key has the same
+/// partition in both.
+pub(crate) async fn create_staging_topic(
+    server: &Server,
+    state: &State,
+    next: &PersistentQuery,
+) -> Result<()> {
+    let admin = server.context.clients().admin()?;
+    let partitions = admin.describe_topic(&view_of(next).topic).await?.partitions;
+    let topic = NewTopic {
+        name: staging_topic(&server.name(&state.application(&next.id))),
+        partitions: partitions.len() as i32,
+        replicas: partitions.first().map(|it| it.replicas.len() as i16),
+        configs: NewTopic::table_configs(),
+    };
+    new_topics::create(&admin, &topic).await
+}
+
+pub(crate) async fn run(
+    server: Arc<Server>,
+    mut states: States,
+    stop: CancellationToken,
+) -> TaskResult {
+    let mut tasks = JoinSet::new();
+    let mut watched = BTreeMap::<String, AbortHandle>::new();
+    let mut cleaned = 0;
+
+    loop {
+        let state = Arc::clone(&states.borrow_and_update());
+        while tasks.try_join_next().is_some() {}
+
+        let is_pending = |it: &PersistentQuery| it.replacement.is_some() && !it.paused;
+        for (id, task) in
+            watched.extract_if(.., |id, _| !state.catalog.query(id).is_some_and(is_pending))
+        {
+            task.abort();
+            lock(&server.switch_errors).remove(&id);
+        }
+        for query in state.catalog.queries().filter(|it| is_pending(it)) {
+            watched.entry(query.id.clone()).or_insert_with(|| {
+                let switcher = Switcher {
+                    server: Arc::clone(&server),
+                    id: query.id.clone(),
+                    application: state.application(&query.id),
+                    view: view_of(query).clone(),
+                };
+                tasks.spawn(switcher.run())
+            });
+        }
+
+        for application in
+            state.switched[cleaned..].iter().filter(|it| !state.terminated.contains(it))
+        {
+            tasks.spawn(delete_staging_topic(Arc::clone(&server), application.clone()));
+        }
+        cleaned = state.switched.len();
+
+        if !matches!(stop.run_until_cancelled(states.changed()).await, Some(Ok(()))) {
+            return Ok(());
+        }
+    }
+}
+
+/// After a failure, the next start of a server tries again.
+async fn delete_staging_topic(server: Arc<Server>, application: String) {
+    let topic = staging_topic(&server.name(&application));
+    let deletion = async { server.context.clients().admin()?.delete_topic(&topic).await };
+    if let Err(error) = deletion.await
+        && !error.is(ErrorCode::UnknownTopicOrPartition)
+    {
+        tracing::warn!(topic, %error, "cannot delete the staging topic of a replaced view");
+    }
+}
+
+/// This server's work for one replacement.
+struct Switcher {
+    server: Arc<Server>,
+    /// The id of the view's next query.
+    id: String,
+    application: String,
+    view: Source,
+}
+
+impl Switcher {
+    /// Runs until it is aborted, because the replacement has left the catalog.
+    async fn run(self) {
+        loop {
+            if let Err(Failure { message, .. }) = self.attempt().await {
+                tracing::warn!(query = self.id, error = message, "cannot switch a view; retrying");
+                lock(&self.server.switch_errors).insert(self.id.clone(), message);
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    fn switch_in<'a>(&self, state: &'a State) -> Option<&'a Switch> {
+        state.catalog.query(&self.id)?.switch()
+    }
+
+    async fn attempt(&self) -> Result<()> {
+        let log = self.server.catalog().await?;
+        let state = log.complete().await?;
+        let server = self.server.context.advertised_address().to_string();
+
+        let previous = self.switch_in(&state);
+        let switch = match (previous, state.catalog.materializer(&self.view.name)) {
+            (Some(previous), _) => {
+                if previous.server != server {
+                    self.await_stall(previous.attempt).await?;
+                }
+                Switch { server, attempt: previous.attempt + 1, ..previous.clone() }
+            }
+            (None, Some(earlier)) => {
+                self.await_catch_up().await?;
+                self.check_staging_topic().await?;
+                Switch { server, attempt: 1, earlier_application: state.application(&earlier.id) }
+            }
+            (None, None) => return Ok(()),
+        };
+        if !self.append(previous, Change::SwitchView(self.id.clone(), switch.clone())).await? {
+            return Ok(());
+        }
+
+        // The producer fences those of earlier attempts. A later attempt can complete only after it
+        // has fenced this one, unless it has already begun, which the catalog then shows.
+        let group = self.server.name(&self.application);
+        let mut producer = copy::producer(&self.server, &format!("{group}-switch")).await?;
+        if self.switch_in(&*log.complete().await?) != Some(&switch) {
+            return Ok(());
+        }
+
+        let [staged, earlier] = self.await_stop(&switch).await?;
+        self.check_staging_topic().await?;
+        let clients = self.server.context.clients();
+        copy::replace_rows(clients, &mut producer, &staged, &earlier).await?;
+        producer.close().await;
+
+        let start = TopicState {
+            id: clients.admin()?.describe_topic(&self.view.topic).await?.id.to_string(),
+            end_offsets: earlier.iter().map(|range| range.end).collect(),
+        };
+        // Readers start at these offsets, so the transaction's markers have to be written first.
+        self.await_stop(&switch).await?;
+        self.append(Some(&switch), Change::ReplaceView(self.id.clone(), start)).await.map(drop)
+    }
+
+    /// Appends a change, unless the replacement has ended or `expected` is no longer its attempt.
+    async fn append(&self, expected: Option<&Switch>, change: Change) -> Result<bool> {
+        let log = self.server.catalog().await?;
+        let _turn = log.turn.lock().await;
+        let command = change.into();
+
+        loop {
+            let state = log.complete().await?;
+            let next = state.catalog.next_query(&self.view.name);
+            if next.is_none_or(|it| it.id != self.id || it.switch() != expected) {
+                return Ok(false);
+            }
+
+            let command_id = format!("table/`{}`/switch", self.view.name);
+            if log.append(&Entry::new(&state, command_id, &command)?).await? {
+                return Ok(true);
+            }
+        }
+    }
+
+    /// Waits until the input that exists now has passed all stages of the query. Under load, its lag
+    /// may never be zero.
+    async fn await_catch_up(&self) -> Result<()> {
+        let Switcher { server, application, .. } = self;
+        let log = server.catalog().await?;
+        let runs = || {
+            server
+                .persistent
+                .get(application)
+                .is_some_and(|it| it.has_started && it.error.is_none())
+        };
+
+        for stage in 1.. {
+            let ends = input_ends(server, application).await?;
+            while !(runs() && has_reached(server, application, &ends).await?) {
+                if self.switch_in(&log.current()).is_some() {
+                    return Ok(());
+                }
+                sleep(POLL_INTERVAL).await;
+            }
+
+            let topics = BTreeSet::from_iter(ends.iter().map(|it| &it.partition.topic));
+            if stage > topics.len() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until another server's attempt has written nothing for a while.
+    async fn await_stall(&self, attempt: u64) -> Result<()> {
+        let jitter = Duration::from_millis(random() % 1_000);
+        loop {
+            let before = self.high_watermarks(&self.view.topic).await?;
+            sleep(TAKEOVER_TIMEOUT * attempt.min(30) as u32 + jitter).await;
+            if self.high_watermarks(&self.view.topic).await? == before {
+                return Ok(());
+            }
+        }
+    }
+
+    /// A producer creates a deleted staging topic again, but not as a compacted one.
+    async fn check_staging_topic(&self) -> Result<()> {
+        let topic = staging_topic(&self.server.name(&self.application));
+        match TopicSettings::read(&self.server, &topic).await? {
+            Some(settings) if settings.has_policy("delete") => Err(Failure::statement(format!(
+                "The topic {topic} was deleted or changed, so it can lack rows of the view."
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// Waits until neither query runs on any server or has an open transaction. Returns the offsets
+    /// of the staging topic and of the view's topic.
+    async fn await_stop(&self, switch: &Switch) -> Result<[Vec<Range>; 2]> {
+        let admin = self.server.context.clients().admin()?;
+        let group = self.server.name(&self.application);
+
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        while Instant::now() < deadline {
+            if cleanup::delete_group(&self.server, &switch.earlier_application).await?
+                && self.server.persistent.get(&self.application).is_none()
+                && admin.list_groups().await?.iter().any(|it| it.id == group && it.state == "Empty")
+                && let Some(staged) = self.stable_ranges(&staging_topic(&group)).await?
+                && let Some(earlier) = self.stable_ranges(&self.view.topic).await?
+            {
+                return Ok([staged, earlier]);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        Err(Failure::unavailable("A server still runs one of the view's queries."))
+    }
+
+    /// The offsets of a topic; `None` while it has an open transaction.
+    async fn stable_ranges(&self, topic: &str) -> Result<Option<Vec<Range>>> {
+        let ranges = offsets::ranges(&self.server.context.clients().admin()?, topic).await?;
+        let high_watermarks = self.high_watermarks(topic).await?;
+        Ok(ranges.iter().map(|it| it.end).eq(high_watermarks).then_some(ranges))
+    }
+
+    async fn high_watermarks(&self, topic: &str) -> Result<Vec<i64>> {
+        let admin = self.server.context.clients().admin()?;
+        let partitions = offsets::partitions(&admin, topic).await?;
+        offsets::list(&admin, &partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted)
+            .await
+    }
+}

@@ -1,0 +1,150 @@
+//! Converts between the columns of SQL and those of Connect's provisioning requests.
+
+use headwater_host::platform::provisioning::{self, ColumnType, Rows, SourceTable, TableName};
+use headwater_sql::ast::{TableMapping, database_name};
+use headwater_sql::limits::MAX_PRECISION;
+use headwater_sql::{
+    CapturedColumn, Catalog, Column, ColumnRole, Field, Format, PersistentQuery, Source, Type,
+};
+
+use crate::failure::{Failure, Result};
+
+/// The scale of a NUMERIC column that has none in its database. It is the most that MySQL stores.
+const DEFAULT_SCALE: u32 = 30;
+/// The key column of a view's destination. SQLite has its own `rowid`.
+const ROW_ID_COLUMN: &str = "_row_id";
+
+pub(super) fn table_name(mapping: &TableMapping) -> TableName {
+    TableName { schema: mapping.schema.clone(), name: mapping.table.clone() }
+}
+
+pub(super) fn captured(table: &SourceTable) -> Vec<CapturedColumn> {
+    let column = |column: &provisioning::Column| CapturedColumn {
+        name: column.name.clone(),
+        field: column.field.clone(),
+        ty: sql_type(&column.column_type),
+        is_key: table.key_fields.contains(&column.field),
+    };
+    table.columns.iter().map(column).collect()
+}
+
+fn sql_type(ty: &ColumnType) -> Type {
+    match ty {
+        ColumnType::Boolean => Type::Boolean,
+        ColumnType::Integer => Type::Integer,
+        ColumnType::Bigint => Type::BigInt,
+        ColumnType::Double => Type::Double,
+        ColumnType::Decimal { precision: Some(precision), scale: Some(scale @ 0..) } => {
+            let scale = scale.unsigned_abs();
+            Type::Decimal { precision: scale.max(*precision), scale }
+        }
+        ColumnType::Decimal { scale, .. } => Type::Decimal {
+            precision: MAX_PRECISION,
+            scale: scale.map_or(DEFAULT_SCALE, |scale| scale.max(0).unsigned_abs()),
+        },
+        ColumnType::String => Type::String,
+        ColumnType::Bytes => Type::Bytes,
+        ColumnType::Date => Type::Date,
+        ColumnType::Time => Type::Time,
+        ColumnType::Timestamp => Type::Timestamp,
+        ColumnType::Array(item) => Type::array(sql_type(item)),
+        ColumnType::Map(value) => Type::map(Type::String, sql_type(value)),
+        ColumnType::Struct(fields) => Type::Struct(
+            fields.iter().map(|(name, ty)| Field::new(name.to_uppercase(), sql_type(ty))).collect(),
+        ),
+    }
+}
+
+fn column_type(ty: &Type) -> ColumnType {
+    match ty {
+        Type::Boolean => ColumnType::Boolean,
+        Type::Integer => ColumnType::Integer,
+        Type::BigInt => ColumnType::Bigint,
+        Type::Double => ColumnType::Double,
+        Type::Decimal { precision, scale } => {
+            ColumnType::Decimal { precision: Some(*precision), scale: Some(*scale as i32) }
+        }
+        Type::Bytes => ColumnType::Bytes,
+        Type::Date => ColumnType::Date,
+        Type::Time => ColumnType::Time,
+        Type::Timestamp => ColumnType::Timestamp,
+        Type::Array(item) => ColumnType::Array(column_type(item).into()),
+        Type::Map(_, value) => ColumnType::Map(column_type(value).into()),
+        Type::Struct(fields) => ColumnType::Struct(
+            fields.iter().map(|it| (it.name.clone(), column_type(&it.ty))).collect(),
+        ),
+        _ => ColumnType::String,
+    }
+}
+
+/// The type that holds a column's values from before and after the replacement of its view.
+fn wider(old: &Type, new: &Type) -> Type {
+    match (old, new) {
+        (
+            &Type::Decimal { precision: old_precision, scale: old_scale },
+            &Type::Decimal { precision, scale },
+        ) => {
+            let whole_digits = (precision - scale).max(old_precision - old_scale);
+            let scale = scale.max(old_scale);
+            Type::Decimal { precision: MAX_PRECISION.min(whole_digits + scale), scale }
+        }
+        _ => new.clone(),
+    }
+}
+
+/// Describes the rows of a sink's input. They include those of a view's `next` query.
+pub(super) fn rows(
+    catalog: &Catalog,
+    input: &Source,
+    next: Option<&PersistentQuery>,
+) -> Result<Rows> {
+    let name = &input.name;
+    if let Some(source) = catalog.capturer(name)
+        && let Some(table) = source.table(name)
+    {
+        return Ok(Rows::Captured { connector: source.connector_name(), table: table_name(table) });
+    }
+
+    let refusal = |what: &str| {
+        Failure::statement(format!(
+            "A sink cannot read {name}, because {what}. Create the sink from a materialized view."
+        ))
+    };
+    if !input.keeps_rows() {
+        return Err(refusal("it is a stream or has windows"));
+    } else if input.value_format.unwrapped
+        || input.columns.iter().any(|it| !matches!(it.role, ColumnRole::Key | ColumnRole::Value))
+    {
+        return Err(refusal("it has a header column or an unwrapped value"));
+    }
+
+    let format = |format| match format {
+        Format::Avro => Ok(provisioning::Format::Avro),
+        Format::Json => Ok(provisioning::Format::Json),
+        Format::Kafka if input.is_view => Ok(provisioning::Format::RowId),
+        Format::Kafka => Ok(provisioning::Format::Kafka),
+        other => Err(refusal(&format!("it has the format {}", other.name()))),
+    };
+    let column = |Column { name, ty, role }: &Column| {
+        let is_key = *role == ColumnRole::Key;
+        provisioning::Column {
+            name: if is_key && input.is_view {
+                ROW_ID_COLUMN.to_owned()
+            } else {
+                database_name(name)
+            },
+            field: name.clone(),
+            column_type: column_type(&wider(input.column(name).map_or(ty, |old| &old.ty), ty)),
+            is_key,
+        }
+    };
+
+    let latest = next.and_then(|query| query.plan.sink.as_ref()).unwrap_or(input);
+    let mut columns = Vec::from_iter(latest.columns.iter().map(column));
+    columns.sort_by_key(|column| column.is_key && input.is_view);
+    Ok(Rows::Declared {
+        columns,
+        key_format: format(input.key_format.format)?,
+        value_format: format(input.value_format.format)?,
+    })
+}

@@ -1,0 +1,214 @@
+//! The requests to Connect for one source or sink. Each has the caller's credentials.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use axum::http::{Method, StatusCode};
+use headwater_client::ErrorCode;
+use headwater_host::platform::connect::{ConnectorStatus, RunState};
+use headwater_host::platform::json::to_sorted;
+use headwater_host::platform::provisioning::{OWNER, Plan, Rows, SinkRequest, SourceRequest};
+use headwater_sql::ManagedConnector;
+use headwater_sql::ast::{DatabaseUrl, TableMapping};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::columns::table_name;
+use crate::failure::{Failure, Result};
+use crate::server::Call;
+use crate::statements::connectors::{parse, path, request};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long a statement waits for a task to start, or to get new settings.
+const TASK_TIMEOUT: Duration = Duration::from_secs(20);
+
+pub(super) type Settings = BTreeMap<String, String>;
+
+/// An item of `GET /connectors/NAME/tasks`.
+#[derive(Deserialize)]
+struct Task {
+    config: Settings,
+}
+
+pub(super) fn missing_connector(managed: &ManagedConnector) -> String {
+    format!(
+        "The connector {} is not in Connect. DROP the {}, and create it again.",
+        managed.connector_name(),
+        managed.kind
+    )
+}
+
+pub(super) struct Connector<'a> {
+    pub call: &'a Call,
+    pub managed: &'a ManagedConnector,
+}
+
+impl Connector<'_> {
+    async fn send(&self, method: Method, resource: &str, body: Option<Value>) -> Result<Value> {
+        request(self.call, method, &path(&self.managed.connector_name(), resource), body).await
+    }
+
+    /// Reads a resource of the connector; `None` if that does not exist.
+    async fn get<T: DeserializeOwned>(&self, resource: &str) -> Result<Option<T>> {
+        match self.send(Method::GET, resource, None).await {
+            Err(failure) if failure.status() == StatusCode::NOT_FOUND => Ok(None),
+            body => parse(&body?),
+        }
+    }
+
+    /// Checks the database. Without a URL, that of the stored connector is used.
+    pub async fn plan_source(
+        &self,
+        url: Option<&DatabaseUrl>,
+        tables: &[TableMapping],
+    ) -> Result<Plan> {
+        self.plan(to_sorted(&SourceRequest {
+            connector: self.managed.connector_name(),
+            owner: self.managed.token.clone(),
+            url: url.map(|url| url.expose().to_owned()),
+            topic_prefix: self.managed.connector_name(),
+            tables: tables.iter().map(table_name).collect(),
+        }))
+        .await
+    }
+
+    pub async fn plan_sink(
+        &self,
+        url: Option<&DatabaseUrl>,
+        topic: &str,
+        rows: Rows,
+    ) -> Result<Plan> {
+        self.plan(to_sorted(&SinkRequest {
+            connector: self.managed.connector_name(),
+            owner: self.managed.token.clone(),
+            url: url.map(|url| url.expose().to_owned()),
+            topic: topic.to_owned(),
+            table: table_name(&self.managed.tables[0]),
+            rows,
+        }))
+        .await
+    }
+
+    async fn plan(&self, body: Value) -> Result<Plan> {
+        let kind = self.managed.kind;
+        match request(self.call, Method::POST, &format!("/provisioning/{kind}"), Some(body)).await {
+            Ok(plan) => parse(&plan),
+            Err(failure) => Err(match failure.status() {
+                StatusCode::BAD_REQUEST | StatusCode::CONFLICT => {
+                    Failure::statement(failure.message)
+                }
+                StatusCode::NOT_FOUND => Failure::statement(format!(
+                    "{} A {kind} needs its connector, and Headwater's Connect of this release.",
+                    failure.message
+                )),
+                _ => failure,
+            }),
+        }
+    }
+
+    /// The settings without their passwords.
+    pub async fn settings(&self) -> Result<Settings> {
+        Ok(self.get("/config?redact=true").await?.unwrap_or_default())
+    }
+
+    /// Whether Connect has this connector, and not only another one with its name.
+    pub async fn exists(&self) -> Result<bool> {
+        Ok(self.settings().await?.get(OWNER) == Some(&self.managed.token))
+    }
+
+    pub async fn require_own(&self) -> Result<()> {
+        if self.exists().await? {
+            Ok(())
+        } else {
+            Err(Failure::statement(missing_connector(self.managed)))
+        }
+    }
+
+    pub async fn put(&self, settings: &Settings) -> Result<()> {
+        self.send(Method::PUT, "/config", Some(to_sorted(settings))).await.map(drop)
+    }
+
+    pub async fn patch(&self, settings: &Settings) -> Result<()> {
+        self.send(Method::PATCH, "/config", Some(to_sorted(settings))).await.map(drop)
+    }
+
+    /// Changes a sink's settings, and returns only when no task consumes with the earlier ones.
+    pub async fn patch_tasks(&self, settings: &Settings) -> Result<()> {
+        self.patch(settings).await?;
+
+        timeout(TASK_TIMEOUT, self.restart_with(settings)).await.map_err(|_| {
+            Failure::unavailable(format!(
+                "The connector {} has not applied its new settings. Try again when it runs.",
+                self.managed.connector_name()
+            ))
+        })?
+    }
+
+    async fn restart_with(&self, settings: &Settings) -> Result<()> {
+        let is_outdated =
+            |task: &Task| settings.iter().any(|(name, value)| task.config.get(name) != Some(value));
+        while self.get::<Vec<Task>>("/tasks").await?.iter().flatten().any(is_outdated) {
+            sleep(POLL_INTERVAL).await;
+        }
+
+        // A task's status does not tell which settings it has, but a new task is a new member.
+        let earlier = self.group_members().await?;
+        self.send(Method::POST, "/restart?includeTasks=true", None).await?;
+        while !self.group_members().await?.is_disjoint(&earlier) {
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    async fn group_members(&self) -> Result<BTreeSet<String>> {
+        let group = format!("connect-{}", self.managed.connector_name());
+        match self.call.server.context.clients().admin()?.describe_group(&group).await {
+            Err(error) if error.is(ErrorCode::GroupIdNotFound) => Ok(BTreeSet::new()),
+            group => Ok(group?.members.into_iter().map(|member| member.id).collect()),
+        }
+    }
+
+    /// Resuming also restarts a failed task.
+    pub async fn set_paused(&self, paused: bool) -> Result<()> {
+        self.send(Method::PUT, if paused { "/pause" } else { "/resume" }, None).await?;
+        if !paused {
+            self.send(Method::POST, "/restart?includeTasks=true&onlyFailed=true", None).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the task of a new connector has started in time.
+    pub async fn await_start(&self, deadline: Instant) -> Result<bool> {
+        let deadline = deadline.min(Instant::now() + TASK_TIMEOUT);
+        loop {
+            let status: ConnectorStatus = self.get("/status").await?.unwrap_or_default();
+            if let Some(failed) = status.first_in(RunState::Failed) {
+                let ManagedConnector { kind, name, .. } = self.managed;
+                return Err(Failure::statement(format!(
+                    "The {kind} was created, but has failed: {}\nRemove the cause, and run ALTER {} \
+                     {name} RESUME.",
+                    Vec::from_iter(failed.causes()).join(" "),
+                    kind.keyword()
+                )));
+            }
+
+            let is_running = status.tasks.iter().any(|task| task.state == RunState::Running);
+            if is_running || Instant::now() >= deadline {
+                return Ok(is_running);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Deletes the connector with its offsets, its replication slot and its publication.
+    pub async fn remove(&self, drops_table: bool, keeps_slot: bool) -> Result<()> {
+        let path = format!(
+            "/provisioning{}?owner={}&drop_table={drops_table}&keep_database={keeps_slot}",
+            path(&self.managed.connector_name(), ""),
+            self.managed.token
+        );
+        request(self.call, Method::DELETE, &path, None).await.map(drop)
+    }
+}

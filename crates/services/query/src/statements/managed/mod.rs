@@ -1,0 +1,335 @@
+//! The life cycle of sources and sinks (decision 128).
+//!
+//! A statement asks Connect for a plan, stores its phase in the catalog, applies the plan, and
+//! stores that it has completed. Each step can be repeated. Connect does all work in the database.
+
+mod columns;
+mod connect;
+mod sink;
+mod source;
+mod status;
+
+use headwater_host::platform::provisioning::OWNER_CLUSTER;
+use headwater_host::{AclOperation, Resource};
+use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name};
+use headwater_sql::{Change, Command, ConnectorPhase, Host as _, ManagedConnector, Source};
+
+use super::change::command_id;
+use super::{Execution, redacted_text, unknown, warning};
+use crate::catalog::{Entry, State};
+use crate::engine::random;
+use crate::failure::{Failure, Result};
+use crate::ksql::entity::Entity;
+use crate::ksql::{CommandStatus, SUCCESS};
+use connect::{Connector, Settings};
+
+fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a ManagedConnector> {
+    match state.catalog.connector(&name.text) {
+        Some(found) if found.kind == kind => Ok(found),
+        Some(found) => {
+            Err(unknown(name, format!("{} is a {}, not a {kind}.", found.name, found.kind)))
+        }
+        None => Err(unknown(name, format!("There is no {kind} {}.", name.text))),
+    }
+}
+
+fn in_phase(managed: &ManagedConnector, phase: ConnectorPhase) -> ManagedConnector {
+    ManagedConnector { phase, ..managed.clone() }
+}
+
+fn put(managed: &ManagedConnector, tables: Vec<Source>) -> Change {
+    Change::PutConnector(Box::new(managed.clone()), tables)
+}
+
+fn require_ready(managed: &ManagedConnector) -> Result<()> {
+    managed.unfinished_statement().map_or(Ok(()), |remedy| Err(Failure::statement(remedy)))
+}
+
+/// Refuses to repeat a CREATE with another database or other tables.
+fn require_same_definition(state: &State, new: &ManagedConnector) -> Result<()> {
+    match state.catalog.connector(&new.name) {
+        Some(old) if (&old.database, &old.tables) != (&new.database, &new.tables) => {
+            Err(Failure::statement(format!(
+                "The {} {} exists already, with another database or other tables. DROP it first.",
+                old.kind, old.name
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn adoption_advice(ManagedConnector { kind, name, .. }: &ManagedConnector) -> String {
+    format!(
+        "The {kind} {name} was copied from another cluster, so it is paused. When it no longer \
+         runs there, run ALTER {} {name} ADOPT.",
+        kind.keyword()
+    )
+}
+
+impl Execution<'_> {
+    pub(super) async fn manage(&self, Manage { kind, name, action }: &Manage) -> Result<Entity> {
+        self.call.require_writable()?;
+        self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
+
+        let _turn = self.call.server.connector_turn.lock().await;
+        let state = &*self.call.server.catalog().await?.complete().await?;
+        let known = state.catalog.connector(&name.text);
+        if let Some(known) = known {
+            find(state, *kind, name)?;
+            self.authorize_topics(*kind, state.catalog.tables_of(known)).await?;
+        }
+
+        let existing = || find(state, *kind, name);
+        match action {
+            ManageAction::CreateSource { if_not_exists: true, .. }
+            | ManageAction::CreateSink { if_not_exists: true, .. }
+                if known.is_some_and(|it| it.phase == ConnectorPhase::Ready) =>
+            {
+                Ok(warning(format!("The {kind} {} exists already.", name.text)))
+            }
+            ManageAction::CreateSource { url, tables, .. } => {
+                self.create_source(state, self.draft(state, *kind, name).await?, url, tables).await
+            }
+            ManageAction::CreateSink { url, table, .. } => {
+                self.create_sink(state, self.draft(state, *kind, name).await?, url, table).await
+            }
+            ManageAction::AddTables(tables) => self.add_tables(state, existing()?, tables).await,
+            ManageAction::Refresh => self.refresh(state, existing()?, &existing()?.tables).await,
+            ManageAction::SetUrl(url) => self.set_url(state, existing()?, url).await,
+            ManageAction::SetPaused(paused) => self.set_paused(existing()?, *paused).await,
+            ManageAction::Adopt => self.adopt(existing()?).await,
+            ManageAction::Drop { if_exists: true, .. } if known.is_none() => {
+                Ok(warning(format!("There is no {kind} {}.", name.text)))
+            }
+            ManageAction::Drop { deletes_rows, keeps_slot, .. } => {
+                self.drop_managed(state, existing()?, *deletes_rows, *keeps_slot).await
+            }
+        }
+    }
+
+    fn connector<'a>(&'a self, managed: &'a ManagedConnector) -> Connector<'a> {
+        Connector { call: self.call, managed }
+    }
+
+    /// The connector runs as the services' principal, so the caller needs its rights.
+    async fn authorize_topics(&self, kind: ConnectorKind, tables: Vec<&Source>) -> Result<()> {
+        let operation =
+            if kind == ConnectorKind::Source { AclOperation::Write } else { AclOperation::Read };
+        for table in tables {
+            self.call.require(operation, &table.topic).await?;
+        }
+        Ok(())
+    }
+
+    async fn cluster_id(&self) -> Result<String> {
+        Ok(self.call.server.context.clients().admin()?.describe_cluster().await?.id)
+    }
+
+    async fn require_adopted(&self, managed: &ManagedConnector) -> Result<()> {
+        match managed.cluster_id == self.cluster_id().await? {
+            true => Ok(()),
+            false => Err(Failure::statement(adoption_advice(managed))),
+        }
+    }
+
+    /// Appends a change, unless another statement has changed the source or sink from `expected`.
+    async fn store(
+        &self,
+        name: &str,
+        expected: Option<&ManagedConnector>,
+        change: Change,
+    ) -> Result<u64> {
+        let command = Command::from(change);
+        let entry = |state: &State| {
+            if state.catalog.connector(name) != expected {
+                return Err(Failure::statement(format!(
+                    "Another statement changed {name} at the same time. Run this one again."
+                )));
+            }
+            Ok(Entry {
+                user: self.call.caller.name().to_owned(),
+                statement: redacted_text(self.statement, self.text),
+                ..Entry::new(state, command_id(self.statement), &command)?
+            })
+        };
+
+        let log = self.call.server.catalog().await?;
+        let _turn = log.turn.lock().await;
+        log.update(entry).await
+    }
+
+    async fn store_phase(&self, managed: &ManagedConnector, phase: ConnectorPhase) -> Result<u64> {
+        self.store(&managed.name, Some(managed), put(&in_phase(managed, phase), Vec::new())).await
+    }
+
+    /// The result of a statement. `done` is a verb in the past tense.
+    async fn completed(&self, done: &str, managed: &ManagedConnector) -> Result<Entity> {
+        let message = format!("{done} the {} {}", managed.kind, managed.name);
+        Ok(Entity::CurrentStatus {
+            command_id: command_id(self.statement),
+            command_status: CommandStatus { message, query_id: Some(None), status: SUCCESS },
+            command_sequence_number: self.call.server.catalog().await?.current().sequence() - 1,
+        })
+    }
+
+    /// The source or sink that an earlier attempt of a CREATE has stored, or else a new one.
+    async fn draft(
+        &self,
+        state: &State,
+        kind: ConnectorKind,
+        name: &Name,
+    ) -> Result<ManagedConnector> {
+        if let Some(known) = state.catalog.connector(&name.text) {
+            self.require_adopted(known).await?;
+            if known.phase != ConnectorPhase::Creating {
+                require_ready(known)?;
+            }
+            return Ok(known.clone());
+        }
+
+        crate::views::check_servers(self.call, state, &*self.host).await?;
+        Ok(ManagedConnector {
+            name: name.text.clone(),
+            kind,
+            phase: ConnectorPhase::Creating,
+            token: format!("{:016x}", random()),
+            cluster_id: self.cluster_id().await?,
+            database: String::new(),
+            tables: Vec::new(),
+        })
+    }
+
+    /// The last steps of a CREATE, after all its checks.
+    async fn create_connector(
+        &self,
+        state: &State,
+        new: &ManagedConnector,
+        tables: Vec<Source>,
+        settings: &Settings,
+    ) -> Result<Entity> {
+        let ManagedConnector { kind, name, .. } = new;
+        let connector = self.connector(new);
+
+        // Only the response to an earlier attempt may have been lost.
+        if new.phase == ConnectorPhase::Ready {
+            connector.require_own().await?;
+            return Ok(warning(format!("The {kind} {name} exists already.")));
+        }
+
+        self.store(name, state.catalog.connector(name), put(new, tables)).await?;
+        connector.put(settings).await?;
+        if let Err(failure) = self.store_phase(new, ConnectorPhase::Ready).await {
+            // A DROP on another server may have come before the connector.
+            let state = self.call.server.catalog().await?.complete().await?;
+            let stored = state.catalog.connector(name).filter(|it| it.token == new.token);
+            if stored.is_none_or(|it| it.phase == ConnectorPhase::Dropping) {
+                connector.remove(false, false).await?;
+            }
+            return Err(failure);
+        }
+
+        if !connector.await_start(self.wait_until).await? {
+            self.host
+                .warn(format!("The connector has not started yet. See SHOW {}S.", kind.keyword()));
+        }
+        self.completed("Created", new).await
+    }
+
+    async fn set_url(
+        &self,
+        state: &State,
+        managed: &ManagedConnector,
+        url: &DatabaseUrl,
+    ) -> Result<Entity> {
+        self.require_adopted(managed).await?;
+        let connector = self.connector(managed);
+        connector.require_own().await?;
+
+        let plan = match managed.kind {
+            ConnectorKind::Source => connector.plan_source(Some(url), &[]).await?,
+            ConnectorKind::Sink => {
+                let input = state.catalog.require(&managed.tables[0].sql_name)?;
+                let rows =
+                    columns::rows(&state.catalog, input, state.catalog.next_query(&input.name))?;
+                connector.plan_sink(Some(url), &input.topic, rows).await?
+            }
+        };
+
+        // The connector's offsets are valid only for its database.
+        require_same_definition(
+            state,
+            &ManagedConnector { database: plan.database, ..managed.clone() },
+        )?;
+        connector.put(&plan.config).await?;
+        self.completed("Altered", managed).await
+    }
+
+    async fn set_paused(&self, managed: &ManagedConnector, paused: bool) -> Result<Entity> {
+        self.require_adopted(managed).await?;
+        require_ready(managed)?;
+
+        let connector = self.connector(managed);
+        connector.require_own().await?;
+        connector.set_paused(paused).await?;
+        self.completed(if paused { "Paused" } else { "Resumed" }, managed).await
+    }
+
+    async fn adopt(&self, managed: &ManagedConnector) -> Result<Entity> {
+        let cluster_id = self.cluster_id().await?;
+        let connector = self.connector(managed);
+        connector.require_own().await?;
+        connector.patch(&[(OWNER_CLUSTER.to_owned(), cluster_id.clone())].into()).await?;
+
+        let adopted = ManagedConnector { cluster_id, ..managed.clone() };
+        self.store(&managed.name, Some(managed), put(&adopted, Vec::new())).await?;
+        self.completed("Adopted", managed).await
+    }
+
+    async fn drop_managed(
+        &self,
+        state: &State,
+        managed: &ManagedConnector,
+        deletes_rows: bool,
+        keeps_slot: bool,
+    ) -> Result<Entity> {
+        let ManagedConnector { kind, name, database, .. } = managed;
+        let connector = self.connector(managed);
+        let is_source = *kind == ConnectorKind::Source;
+        let drops_table = deletes_rows && !is_source;
+        if drops_table {
+            self.require_adopted(managed).await?;
+        }
+
+        let mut deleted = state.catalog.tables_of(managed);
+        deleted.retain(|_| deletes_rows && is_source);
+        for table in &deleted {
+            self.call.require(AclOperation::Delete, &table.topic).await?;
+        }
+
+        if managed.phase == ConnectorPhase::Ready && !connector.exists().await? {
+            self.host.warn(format!(
+                "The connector was already deleted, so nothing is removed from {database}. If it \
+                 had a replication slot, drop that: its name contains {}.",
+                managed.token
+            ));
+        }
+
+        self.store_phase(managed, ConnectorPhase::Dropping).await?;
+        connector.remove(drops_table, keeps_slot).await.map_err(
+            |Failure { code, message, .. }| {
+                let option = if is_source { "add KEEP SLOT" } else { "leave out DELETE TABLE" };
+                Failure::new(
+                    code,
+                    format!("{message}\nRepeat the statement. If the database is gone, {option}."),
+                )
+            },
+        )?;
+        for table in deleted {
+            self.delete_topic_of(table).await?;
+        }
+
+        let dropping = in_phase(managed, ConnectorPhase::Dropping);
+        self.store(name, Some(&dropping), Change::DropConnector(name.clone())).await?;
+        self.completed("Dropped", managed).await
+    }
+}

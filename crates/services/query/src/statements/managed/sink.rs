@@ -1,0 +1,67 @@
+//! CREATE SINK, and what the replacement of a view means for its sinks.
+
+use headwater_sql::ast::{DatabaseUrl, TableMapping};
+use headwater_sql::{Host as _, ManagedConnector, PersistentQuery};
+
+use super::{columns, require_ready, require_same_definition};
+use crate::catalog::State;
+use crate::failure::{Failure, Result};
+use crate::ksql::entity::Entity;
+use crate::offsets::ranges;
+use crate::statements::Execution;
+use crate::table_topics::{expired_rows, expiring_rows, old_results};
+
+impl Execution<'_> {
+    pub(super) async fn create_sink(
+        &self,
+        state: &State,
+        mut sink: ManagedConnector,
+        url: &DatabaseUrl,
+        table: &TableMapping,
+    ) -> Result<Entity> {
+        let server = &self.call.server;
+        let input = state.catalog.require(&table.sql_name)?;
+        self.authorize_topics(sink.kind, vec![input]).await?;
+        self.require_unambiguous(state, input).await?;
+        let rows = columns::rows(&state.catalog, input, None)?;
+
+        if let Some(writer) = state.catalog.materializer(&input.name)
+            && let Some(problem) = old_results(server, writer).await?
+        {
+            return Err(Failure::statement(problem.message));
+        }
+        let ranges = ranges(&server.context.clients().admin()?, &input.topic).await?;
+        let expired = expired_rows(server, input, &ranges).await?;
+        let expiring = expiring_rows(server, &state.catalog, input).await?;
+        expired.into_iter().chain(expiring).for_each(|warning| self.host.warn(warning.message));
+
+        sink.tables = vec![table.clone()];
+        let plan = self.connector(&sink).plan_sink(Some(url), &input.topic, rows).await?;
+        plan.notes.into_iter().for_each(|note| self.host.warn(note));
+        sink.database = plan.database;
+        require_same_definition(state, &sink)?;
+
+        self.create_connector(state, &sink, Vec::new(), &plan.config).await
+    }
+
+    /// Gives the sinks of a view the columns of its next query. That precedes the switch, because a
+    /// sink ignores a field that it does not know.
+    pub(in crate::statements) async fn widen_sinks(
+        &self,
+        state: &State,
+        next: &PersistentQuery,
+    ) -> Result<()> {
+        let view = state.catalog.require(next.owner.as_deref().unwrap_or_default())?;
+
+        for sink in state.catalog.sinks_of(&view.name) {
+            let rows = columns::rows(&state.catalog, view, Some(next))?;
+            if rows != columns::rows(&state.catalog, view, None)? {
+                require_ready(sink)?;
+                let connector = self.connector(sink);
+                let plan = connector.plan_sink(None, &view.topic, rows).await?;
+                connector.patch_tasks(&plan.config).await?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,238 @@
+//! CREATE SOURCE, and the statements that add tables to a source or declare them again.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use headwater_client::ErrorCode;
+use headwater_host::platform::connect::OUTPUT_TOPICS;
+use headwater_host::platform::provisioning::Plan;
+use headwater_host::{AclOperation, Resource};
+use headwater_sql::ast::{DatabaseUrl, TableMapping};
+use headwater_sql::{
+    Capture, ConnectorPhase, Host as _, ManagedConnector, NewTopic, Planner, Source,
+};
+use tokio::time::timeout;
+
+use super::{columns, in_phase, put, require_ready, require_same_definition};
+use crate::catalog::State;
+use crate::failure::{Failure, Result};
+use crate::ksql::entity::Entity;
+use crate::new_topics;
+use crate::offsets::ranges;
+use crate::statements::Execution;
+
+/// How long the creation of a view waits for the present columns of its inputs.
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The requested tables with the database's spelling.
+fn resolved(requested: &[TableMapping], plan: &Plan) -> Vec<TableMapping> {
+    let mappings = requested.iter().zip(&plan.tables).map(|(requested, found)| TableMapping {
+        schema: Some(found.schema.clone()),
+        table: found.name.clone(),
+        sql_name: requested.sql_name.clone(),
+    });
+    mappings.collect()
+}
+
+impl Execution<'_> {
+    pub(super) async fn create_source(
+        &self,
+        state: &State,
+        mut source: ManagedConnector,
+        url: &DatabaseUrl,
+        requested: &[TableMapping],
+    ) -> Result<Entity> {
+        let mut plan = self.connector(&source).plan_source(Some(url), requested).await?;
+        source.tables = resolved(requested, &plan);
+        source.database.clone_from(&plan.database);
+        require_same_definition(state, &source)?;
+
+        let tables = self.prepare_tables(state, &source, requested, &mut plan).await?;
+        self.create_connector(state, &source, tables, &plan.config).await
+    }
+
+    pub(super) async fn add_tables(
+        &self,
+        state: &State,
+        old: &ManagedConnector,
+        requested: &[TableMapping],
+    ) -> Result<Entity> {
+        self.require_adopted(old).await?;
+
+        // The statement also completes an interrupted one.
+        let mut requested = requested.to_vec();
+        if let ConnectorPhase::Adding(unfinished) = &old.phase {
+            let mut unfinished = unfinished.clone();
+            unfinished.retain(|table| requested.iter().all(|it| it.sql_name != table.sql_name));
+            requested.extend(unfinished);
+        } else {
+            require_ready(old)?;
+        }
+
+        let connector = self.connector(old);
+        let mut plan = connector.plan_source(None, &requested).await?;
+        let added = resolved(&requested, &plan);
+        let mut source = in_phase(old, ConnectorPhase::Adding(added.clone()));
+        source.tables.extend(added.into_iter().filter(|table| !old.tables.contains(table)));
+        let tables = self.prepare_tables(state, &source, &requested, &mut plan).await?;
+
+        self.store(&old.name, Some(old), put(&source, tables)).await?;
+        connector.patch(&plan.config).await?;
+        self.store_phase(&source, ConnectorPhase::Ready).await?;
+        self.completed("Altered", &source).await
+    }
+
+    pub(super) async fn refresh(
+        &self,
+        state: &State,
+        source: &ManagedConnector,
+        tables: &[TableMapping],
+    ) -> Result<Entity> {
+        let plan = self.connector(source).plan_source(None, tables).await?;
+        let changed = self.declare(state, source, tables, &plan).await?;
+        if !changed.is_empty() {
+            self.store(&source.name, Some(source), put(source, changed)).await?;
+        }
+        self.completed("Refreshed", source).await
+    }
+
+    /// Refreshes the captured tables that a new view reads, if the caller may. Otherwise the view
+    /// gets the declared columns, and stops at a record that does not fit them.
+    pub(in crate::statements) async fn refresh_inputs(&self, state: &State) -> Result<()> {
+        let inputs =
+            BTreeSet::from_iter(self.statement.relations().into_iter().map(|it| &*it.text));
+
+        for source in state.catalog.connectors() {
+            let mut tables = source.tables.clone();
+            tables.retain(|it| {
+                inputs.contains(&*it.sql_name)
+                    && state.catalog.capturer(&it.sql_name) == Some(source)
+            });
+            if tables.is_empty()
+                || !self.call.caller.may(AclOperation::Alter, Resource::Cluster).await?
+                || source.cluster_id != self.cluster_id().await?
+            {
+                continue;
+            }
+
+            let reason = match timeout(REFRESH_TIMEOUT, self.refresh(state, source, &tables)).await
+            {
+                Ok(Ok(_)) => continue,
+                Ok(Err(failure)) => failure.message,
+                Err(_) => "The database has not responded.".to_owned(),
+            };
+            self.host.warn(format!(
+                "The columns of the source {} were not refreshed. {reason}",
+                source.name
+            ));
+        }
+        Ok(())
+    }
+
+    /// The definitions of the planned tables that differ from those in the catalog.
+    async fn declare(
+        &self,
+        state: &State,
+        source: &ManagedConnector,
+        requested: &[TableMapping],
+        plan: &Plan,
+    ) -> Result<Vec<Source>> {
+        let admin = self.call.server.context.clients().admin()?;
+        let mut tables = Vec::new();
+
+        for (TableMapping { sql_name, .. }, found) in requested.iter().zip(&plan.tables) {
+            let known = state
+                .catalog
+                .source(sql_name)
+                .filter(|it| it.capture.is_some() && it.topic == found.topic);
+            let declared_offset = match known {
+                Some(_) => ranges(&admin, &found.topic).await?.first().map_or(0, |it| it.end),
+                None => 0,
+            };
+
+            let planner = Planner {
+                catalog: &state.catalog,
+                topics: self.call,
+                host: &self.host.as_host(),
+                properties: &self.properties,
+            };
+            let capture = Capture { source: source.name.clone(), declared_offset };
+            let table = planner.captured_table(
+                sql_name,
+                &found.topic,
+                &columns::captured(found),
+                capture,
+            )?;
+
+            // Equal columns need the later offset too: a migration may have been reverted, or the
+            // source may have been behind at the last declaration.
+            if known != Some(&table) {
+                tables.push(table);
+            }
+        }
+        Ok(tables)
+    }
+
+    /// Checks the names, rights and topics of the planned tables, and then creates the topics.
+    /// Returns the definitions to store.
+    async fn prepare_tables(
+        &self,
+        state: &State,
+        source: &ManagedConnector,
+        requested: &[TableMapping],
+        plan: &mut Plan,
+    ) -> Result<Vec<Source>> {
+        let tables = self.declare(state, source, requested, plan).await?;
+        self.authorize_topics(source.kind, tables.iter().collect()).await?;
+        let mut after = state.catalog.clone();
+        after.apply(&put(source, tables.clone()).into())?;
+
+        let mut topics = Vec::new();
+        for table in &tables {
+            if state.catalog.source(&table.name).is_none() {
+                topics.push((table.topic.clone(), self.check_new_topic(&table.topic).await?));
+            }
+        }
+
+        let admin = self.call.caller.clients().admin()?;
+        for (name, exists) in topics {
+            let configs = Vec::from_iter(plan.topic_settings.clone());
+            if exists {
+                new_topics::configure(&admin, &name, &configs).await?;
+            } else {
+                new_topics::create(
+                    &admin,
+                    &NewTopic { name, partitions: 1, replicas: None, configs },
+                )
+                .await?;
+            }
+        }
+
+        let outputs = Vec::from_iter(after.tables_of(source).into_iter().map(|it| &*it.topic));
+        plan.config.insert(OUTPUT_TOPICS.to_owned(), outputs.join(","));
+        plan.notes.drain(..).for_each(|note| self.host.warn(note));
+        Ok(tables)
+    }
+
+    /// Refuses a topic that cannot become that of a new table, and returns whether it exists.
+    async fn check_new_topic(&self, topic: &str) -> Result<bool> {
+        let admin = self.call.server.context.clients().admin()?;
+        if admin
+            .describe_topic(topic)
+            .await
+            .is_err_and(|it| it.is(ErrorCode::UnknownTopicOrPartition))
+        {
+            return Ok(false);
+        }
+
+        let problem = match &ranges(&admin, topic).await?[..] {
+            [only] if only.end == 0 => return Ok(true),
+            [_] => "already has records, which would become rows of its table",
+            _ => "exists with several partitions",
+        };
+        Err(Failure::statement(format!(
+            "The topic {topic} {problem}. Give the source another name, or run: headwater topics \
+             delete {topic}"
+        )))
+    }
+}
