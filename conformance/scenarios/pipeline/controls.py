@@ -34,6 +34,9 @@ def wrong_rows(world: World) -> None:
         key, table = destination.columns.split(",")[0], f"reports.{destination.name}"
         world.database.sql(f"UPDATE {table} SET cents = {PLANTED} WHERE {key} = (SELECT MIN({key}) FROM {table})")
         must_fail(partial(world.pipeline.must_equal_oracle, destination), str(PLANTED))
+    if world.ledger:
+        world.database.sql(f"UPDATE ledger.summary SET amount = {PLANTED}")
+        must_fail(world.ledger.must_equal_oracles, str(PLANTED))
 
 
 def unread_records(world: World) -> None:

@@ -14,6 +14,7 @@ from alarms import Alarms
 from controls import controls
 from copies import verify_store
 from faults import FAULTS, QUERIES
+from ledger import Ledger
 from pipeline import DESTINATIONS
 from plan import Planner, Round
 from resources import ALLOWANCES, Resources
@@ -90,6 +91,8 @@ class Seed:
             self.check("the remedies of the reported gaps succeed", partial(self.run_remedies, alarms))
 
         self.check_destinations()
+        if world.ledger:
+            self.settles("the ledger's destinations equal their queries in PostgreSQL", world.ledger.must_equal_oracles)
         self.settles("no job is missing", clients.must_have_done_all_jobs)
         self.settles("the REST consumer has seen each event", clients.must_have_seen_all_events)
         self.check("the REST consumer has resumed at its commits", clients.must_have_resumed_at_commits)
@@ -154,7 +157,10 @@ def main(work: str, *arguments: str) -> int:
         directory = Path(work, str(number))
         directory.mkdir()
         with ExitStack() as cleanup:
-            Seed(number, World(directory, number, binary, cleanup), checks).run(rounds_of(number, options), bool(options.minutes))
+            world = World(directory, number, binary, cleanup)
+            if not (options.short or options.upgrade or options.minutes):
+                world.ledger = Ledger(world.cluster, world.shop, number)
+            Seed(number, world, checks).run(rounds_of(number, options), bool(options.minutes))
     print(f"{checks.passed} passed, {checks.failed} failed")
     return 1 if checks.failed else 0
 

@@ -42,7 +42,7 @@ class Database(PostgreSQL):
     def initialize(self) -> None:
         super().initialize()
         with open(self.data / "pg_hba.conf", "a") as rules:
-            rules.write("host all pipeline samenet scram-sha-256\n")
+            rules.write("host all pipeline,ledger samenet scram-sha-256\n")
 
     def command(self) -> list[str]:
         return [*super().command(), "-c", f"listen_addresses=127.0.0.1,{self.host}"]

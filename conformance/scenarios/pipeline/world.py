@@ -8,6 +8,7 @@ from pathlib import Path
 
 from clients import Clients
 from copies import Backups, Mirror
+from ledger import Ledger
 from nodes import WAIT_S, Cluster
 from pipeline import Pipeline
 from shop import Database, Shop
@@ -47,6 +48,7 @@ class World:
         partitions = random.Random(f"partitions {seed}").randint(1, 3)
         self.pipeline = Pipeline(self.cluster, self.database, partitions, awaits_upgrade=binary != HEADWATER)
         self.clients, self.mirror, self.backups = Clients(self.cluster), Mirror(self.cluster, cleanup), Backups(self.cluster, cleanup)
+        self.ledger: Ledger | None = None
         self.writers: dict[str, Activity] = {}
         self.readers: dict[str, Activity] = {}
         self.rounds, self.is_disturbed = 0, False
@@ -56,6 +58,9 @@ class World:
         self.cluster.start()
         self.clients.create()
         self.pipeline.create()
+        if self.ledger:
+            self.ledger.create()
+            eventually(self.ledger.must_equal_oracles, WAIT_S, 1)
         self.mirror.target.start()
         self.mirror.start()
         for destination in self.pipeline.destinations():
@@ -63,6 +68,8 @@ class World:
 
         backups = partial(self.backups.run_on_schedule, lambda: None if self.is_disturbed else self.rounds)
         self.writers = {"the shop": Activity(self.shop.trade), "the producer": Activity(self.clients.produce), "the backup schedule": Activity(backups)}
+        if self.ledger:
+            self.writers |= {"the ledger": Activity(self.ledger.trade), "the replacement of views": Activity(self.ledger.replace_views)}
         self.readers = {"the queue's worker": Activity(self.clients.work_on_jobs), "the REST consumer": Activity(self.clients.consume_over_rest)}
         for activity in (self.writers | self.readers).values():
             self.cleanup.callback(activity.stop.set)

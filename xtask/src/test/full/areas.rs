@@ -388,6 +388,17 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     streams::SQL_VIEWS_SIMULATED,
+    Area {
+        name: "sources-and-sinks",
+        what: "SQL's sources and sinks with MySQL and MariaDB, after kills and after a restore",
+        build: &[RELEASE],
+        parts: Parts::Counted {
+            total: 20,
+            count: 10,
+            run: "FIRST_SEED=$from SEEDS=$count conformance/services/sources-and-sinks/run mysql \
+                  mariadb kills restore",
+        },
+    },
     streams::SQL_PIPELINES,
     streams::SQL_PIPELINES_ON_NODES,
     streams::LIBRARY,

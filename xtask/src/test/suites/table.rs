@@ -362,6 +362,11 @@ pub const SUITES: &[Suite] = &[
         ..DEFAULTS
     },
     Suite {
+        name: "sources-and-sinks",
+        run: "conformance/services/sources-and-sinks/run postgresql",
+        ..DEFAULTS
+    },
+    Suite {
         name: "web",
         after: &["install"],
         crates: Crates::Programs(&["crates/services/console"]),

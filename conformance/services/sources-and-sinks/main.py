@@ -1,0 +1,36 @@
+"""See `run`. Each part has its own node and database, and ends at its first failure."""
+import signal
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+
+import binlog_source
+import life_cycle
+import recovery
+
+from harness.results import Checks, Failed
+
+PARTS: dict[str, Callable[[Checks, Path], None]] = {
+    "postgresql": life_cycle.run,
+    "mysql": partial(binlog_source.run, "mysql"),
+    "mariadb": partial(binlog_source.run, "mariadb"),
+    "kills": recovery.kills,
+    "restore": recovery.restore,
+}
+
+
+def main(work: str, *parts: str) -> int:
+    # An exception, so that the servers are stopped.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    checks = Checks()
+    for part in parts:
+        with suppress(Failed):
+            PARTS[part](checks, Path(work, part))
+    print(f"{checks.passed} passed, {checks.failed} failed")
+    return 1 if checks.failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

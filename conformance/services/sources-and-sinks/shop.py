@@ -1,0 +1,142 @@
+"""A node with its services, and a shop's database with the statements of its pipeline."""
+import json
+import os
+import signal
+import subprocess
+import urllib.request
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, Self
+
+from harness.databases import PostgreSQL
+from harness.paths import HEADWATER
+from harness.ports import free_port
+from harness.processes import Process, end_process
+from harness.results import eventually, must
+from harness.services import OPENER
+
+WAIT_S = int(os.environ.get("WAIT_S", "180"))
+PASSWORD = "hunter-2"
+SCHEMA = f"""
+CREATE TABLE customers (id INT PRIMARY KEY, name TEXT DEFAULT 'unknown');
+CREATE TABLE orders (id BIGINT PRIMARY KEY, customer INT, total NUMERIC(10, 2), at TIMESTAMPTZ, note TEXT);
+INSERT INTO customers VALUES (1, 'ann'), (2, 'Ann'), (3, NULL), (4, 'ann ');
+CREATE USER capture REPLICATION PASSWORD '{PASSWORD}';
+CREATE USER writer PASSWORD '{PASSWORD}';
+CREATE SCHEMA writer AUTHORIZATION writer;
+"""
+REVENUE = "SELECT c.name, SUM(o.total) AS total FROM customers c LEFT JOIN orders o ON o.customer = c.id GROUP BY c.name"
+
+Rows = list[list[str]]
+
+
+def must_become_equal(found: Callable[[], Rows], expected: Rows) -> None:
+    def compare() -> None:
+        rows = sorted(found())
+        must(rows == sorted(expected), f"{rows} instead of {sorted(expected)}")
+    eventually(compare, WAIT_S, 0.3)
+
+
+class Node(Process):
+    """Use it in a `with` block."""
+
+    def __init__(self, directory: Path) -> None:
+        directory.mkdir()
+        super().__init__(directory / "node.log")
+        self.directory, self.bootstrap, self.services = directory, f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+
+    def __enter__(self) -> Self:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def start(self) -> None:
+        self.spawn([HEADWATER, "start", "--data", str(self.directory / "data"), "--listen", self.bootstrap, "--services", self.services,
+                    f"--override=headwater.connect.allowed.paths={self.directory}"])
+        eventually(lambda: self.request("/sql/info"), WAIT_S)
+
+    def kill(self) -> None:
+        """Kills the services too, so that they cannot finish a statement."""
+        for thread in Path(f"/proc/{self.pid}/task").iterdir():
+            with suppress(FileNotFoundError, ProcessLookupError):
+                for pid in (thread / "children").read_text().split():
+                    end_process(int(pid), signal.SIGKILL)
+        super().kill()
+
+    def request(self, path: str, body: object = None) -> Any:
+        self.must_run()
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(f"http://{self.services}{path}", data, {"Content-Type": "application/json"})
+        with OPENER.open(request, timeout=WAIT_S) as response:
+            return json.load(response)
+
+    def command(self, *words: str, codes: tuple[int, ...] = (0,)) -> str:
+        """The command's output, which must not have the password."""
+        address = ["--url", f"http://{self.services}/sql"] if words[0] == "sql" else ["--bootstrap-server", self.bootstrap]
+        done = subprocess.run([HEADWATER, *words, *address], capture_output=True, text=True, errors="replace", timeout=WAIT_S, check=False)
+        output = done.stdout + done.stderr
+        must(done.returncode in codes and PASSWORD not in output, f"{words} exits with {done.returncode}: {output}")
+        return output
+
+    def sql(self, statements: str) -> str:
+        return self.command("sql", "-e", statements)
+
+    def refuses(self, statement: str, reason: str) -> str:
+        output = self.command("sql", "-e", statement, codes=(1,))
+        must(reason in output, f"{statement} is refused without '{reason}': {output}")
+        return output
+
+    def shows(self, statement: str, text: str) -> None:
+        def look() -> None:
+            output = self.sql(statement)
+            must(text in output, f"{statement} lacks '{text}': {output}")
+        eventually(look, WAIT_S, 0.5)
+
+    def advice(self, statement: str) -> str:
+        """The administrator's statements in a refusal."""
+        return "\n".join(line for line in self.refuses(statement, ";").splitlines() if line.endswith(";"))
+
+    def reported(self, field: str) -> list[Any]:
+        return [item for service in self.request("/platform")["services"] for item in service[field]]
+
+    def must_become_healthy(self) -> None:
+        must_become_equal(lambda: [[str(problem)] for problem in self.reported("problems")], [])
+
+
+class Shop(PostgreSQL):
+    """Only the user `postgres` needs no password."""
+
+    def __enter__(self) -> Self:
+        super().__enter__()
+        self.sql(SCHEMA)
+        return self
+
+    def initialize(self) -> None:
+        super().initialize()
+        (self.data / "pg_hba.conf").write_text("host all postgres all trust\nhost all all all md5\n")
+
+    def url(self, user: str, password: str = PASSWORD) -> str:
+        return f"'postgresql://{user}:{password}@127.0.0.1:{self.port}/postgres'"
+
+    def statements(self) -> list[str]:
+        return [f"CREATE SOURCE shop FROM {self.url('capture')} FOR TABLES (customers, orders);",
+                f"CREATE MATERIALIZED VIEW IF NOT EXISTS revenue AS {REVENUE};",
+                f"CREATE SINK report FROM revenue INTO {self.url('writer')};"]
+
+    def create_pipeline(self, node: Node) -> None:
+        self.sql(node.advice(self.statements()[0]))
+        node.sql(" ".join(self.statements()))
+        self.must_have_revenue()
+
+    def must_equal(self, destination: str, oracle: str) -> None:
+        """Compares the rows' text, in which NULL differs from an empty string."""
+        must_become_equal(lambda: self.sql(f"SELECT r::text FROM ({destination}) r"), self.sql(f"SELECT r::text FROM ({oracle}) r"))
+
+    def must_have_revenue(self, oracle: str = REVENUE) -> None:
+        self.must_equal("SELECT name, total FROM writer.revenue", oracle)
+
+    def slots(self) -> Rows:
+        return self.sql("SELECT slot_name FROM pg_replication_slots")
