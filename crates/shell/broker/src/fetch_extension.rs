@@ -14,6 +14,9 @@ use headwater_base::{ErrorCode, Offset};
 use headwater_protocol::messages::fetch_response::{PartitionData, SnapshotId};
 use headwater_storage::partition::{Partition, PartitionRead};
 
+/// The first Fetch version with tagged fields.
+pub(crate) const MIN_VERSION: i16 = 12;
+
 /// The field's value for a follower's `read` at offset `from`.
 pub(crate) fn encode(from: Offset, read: &PartitionRead) -> Option<SnapshotId> {
     let partition: &Partition = read.of.as_deref()?;

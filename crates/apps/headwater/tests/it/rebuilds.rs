@@ -3,6 +3,9 @@
 use std::fs;
 use std::path::PathBuf;
 
+use headwater_protocol::ApiKey;
+use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_records::{BatchBuilder, BatchOptions, batches};
 use headwater_testkit::wait_until;
 
@@ -58,7 +61,7 @@ impl Pair {
         user.ok("stop");
 
         let stored = fs::read_to_string(pair.path("one/t-0/headwater-expired")).unwrap();
-        assert_eq!(stored, include_str!("../released/0000000/headwater-expired"));
+        assert_eq!(stored, include_str!("../released/984d64b/headwater-expired"));
         pair
     }
 
@@ -100,6 +103,18 @@ impl Pair {
         }
     }
 
+    /// The expired offset in the leader's response to a fetch at offset 0.
+    fn reported_expiry(&self, replica_id: i32, version: i16) -> i64 {
+        let partitions = vec![FetchPartition { partition_max_bytes: 1_000, ..Default::default() }];
+        let topics = vec![FetchTopic { topic: "t".to_owned(), partitions, ..Default::default() }];
+        let request = FetchRequest { replica_id, topics, ..Default::default() };
+
+        let response: FetchResponse = self.client(9092).call(ApiKey::Fetch, version, &request);
+        let partition = &response.responses[0].partitions[0];
+        assert_eq!(partition.error_code, 0);
+        partition.snapshot_id.end_offset
+    }
+
     fn served(&self, port: u16) -> Option<Vec<String>> {
         let texts = self.records(port)?.into_iter().map(|(_, it)| String::from_utf8(it).unwrap());
         Some(texts.filter(|text| text != FILLER).collect())
@@ -119,6 +134,10 @@ fn a_rebuild_drops_a_deleted_key_and_restores_a_segment_that_the_leader_has_lost
     let pair = Pair::after_expiry();
     fs::remove_file(pair.path(MIDDLE_SEGMENT)).unwrap();
     pair.start_leader();
+
+    assert_eq!(pair.reported_expiry(2, 12), 5);
+    assert_eq!(pair.reported_expiry(2, 11), -1, "this version has no tagged fields");
+    assert_eq!(pair.reported_expiry(-1, 12), -1, "a consumer gets Kafka's response");
 
     pair.0.ok(FOLLOWER);
     pair.wait_for(&["first", "middle", "last"]);

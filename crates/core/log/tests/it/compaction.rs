@@ -163,12 +163,14 @@ fn keeps_the_last_record_per_key_and_tombstones_until_their_horizon() {
         compact(&mut log, &disk, Some(outcome.first_dirty), LIMITS, 5_999).unwrap().unwrap();
     assert_eq!(pairs(&seen(&log)), ["2:c=1", "4:b=-", "5:a=3", "6:d=1"], "not before the horizon");
     assert_eq!(log.segment_count(), 2, "two became one");
+    assert_eq!(log.expired_to(), Offset::ZERO);
 
     log.roll(NOW).unwrap();
     put(&mut log, &[("e", "1")], NOW);
     durable(&mut log, &disk);
     compact(&mut log, &disk, Some(outcome.first_dirty), LIMITS, 6_000).unwrap().unwrap();
     assert_eq!(pairs(&seen(&log)), ["2:c=1", "5:a=3", "6:d=1", "7:e=1"]);
+    assert_eq!(log.expired_to(), Offset(5));
 }
 
 #[test]
@@ -285,6 +287,8 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let left = pairs(&seen(&log));
             assert!(left.iter().all(|record| before.contains(record)), "{what}");
             assert!(left.len() < before.len() || !finished, "{what}");
+            let has_tombstone = left.iter().any(|record| record == "24:gone=-");
+            assert!(has_tombstone || log.expired_to() == Offset(25), "{what}");
 
             // Check that the recovered log accepts appends, and that compacting it again keeps all
             // live keys.

@@ -188,3 +188,17 @@ fn a_full_connection_never_takes_a_later_batch_for_a_retry() {
     }
     assert!(pairs.is_empty(), "{} retries were never recognized", pairs.len());
 }
+
+#[test]
+fn only_the_success_of_the_last_batch_ends_a_pipeline() {
+    let mut connection = ConnectionSequences::default();
+    let epoch = batch(0, 0).producer_epoch;
+    connection.receive(1, &batch(0, 0));
+    connection.receive(1, &batch(0, 3));
+
+    connection.acknowledge(1, epoch, 0);
+    assert!(connection.receive(1, &batch(0, 6)));
+
+    connection.acknowledge(1, epoch, 6);
+    assert!(!connection.receive(1, &batch(0, 9)));
+}

@@ -154,8 +154,10 @@ impl Fetch {
             producer_id: aborted.producer_id.0,
             first_offset: aborted.first_offset.0,
         });
-        let extension =
-            self.replica.and_then(|_| fetch_extension::encode(Offset(wanted.fetch_offset), read));
+        let extension = self
+            .replica
+            .filter(|_| self.answerer.version >= fetch_extension::MIN_VERSION)
+            .and_then(|_| fetch_extension::encode(Offset(wanted.fetch_offset), read));
 
         PartitionData {
             partition_index: wanted.key.partition,
