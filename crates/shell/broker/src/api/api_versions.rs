@@ -7,8 +7,6 @@
 //! An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range
 //! of ApiVersions, so that the client can retry.
 
-use std::sync::Arc;
-
 use headwater_base::error_code::ErrorCode;
 use headwater_controller::features;
 use headwater_metadata::Image;
@@ -19,7 +17,6 @@ use headwater_protocol::messages_4_4::api_versions_response::{
 };
 
 use super::{ApiHandler, Close, ControllerRequest, ROWS, Reply, ResponseEncoder, Row, Scope};
-use crate::request::ClientSoftware;
 
 pub const ROW: Row = Row { key: ApiKey::ApiVersions, decides: ApiHandler::Both(handle) };
 
@@ -62,9 +59,6 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if request.server.client_metrics.is_none() {
         let hidden = [ApiKey::GetTelemetrySubscriptions.code(), ApiKey::PushTelemetry.code()];
         answer.api_keys.retain(|api| !hidden.contains(&api.api_key));
-    } else if request.version >= 3 {
-        let (name, version) = (message.client_software_name, message.client_software_version);
-        request.peer.software.get_or_init(|| Arc::new(ClientSoftware { name, version }));
     }
     Ok(request.answerer.now(&answer))
 }

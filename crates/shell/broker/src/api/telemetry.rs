@@ -20,9 +20,6 @@ pub const GET_SUBSCRIPTIONS: Row =
     Row { key: ApiKey::GetTelemetrySubscriptions, decides: ApiHandler::Broker(handle_subscribe) };
 pub const PUSH: Row = Row { key: ApiKey::PushTelemetry, decides: ApiHandler::Broker(handle_push) };
 
-/// Kafka's name and version for a client that has not sent them in ApiVersions.
-const UNKNOWN: &str = "unknown";
-
 fn handle_subscribe(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: GetTelemetrySubscriptionsRequest = request.decode(body)?;
     let response = subscribe(request, message.client_instance_id).unwrap_or_else(|error| {
@@ -84,14 +81,14 @@ fn push(request: &Request<'_>, message: &PushTelemetryRequest) -> Result<(), Err
 
 fn client<'a>(request: &'a Request<'_>, instance_id: Uuid) -> Client<'a> {
     let peer = request.peer;
-    let software = peer.software.get();
+    let (software_name, software_version) = peer.metric_labels.software();
 
     Client {
         instance_id,
         user: &peer.principal.name,
         client_id: request.client_id.as_deref().unwrap_or_default(),
-        software_name: software.map_or(UNKNOWN, |it| &it.name),
-        software_version: software.map_or(UNKNOWN, |it| &it.version),
+        software_name,
+        software_version,
         address: &peer.host,
         port: peer.address.port(),
     }

@@ -19,7 +19,7 @@ pub use close_hook::CloseHook;
 pub(crate) use heartbeat_ages::HeartbeatAges;
 pub use last_heard::LastResponseTime;
 pub use ordered_appends::OrderedAppends;
-pub use peer::{ClientSoftware, Peer};
+pub use peer::Peer;
 pub use pipelined_batches::PipelinedBatches;
 pub(crate) use pipelined_batches::SoleBatch;
 pub use response::{Piece, Response};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use headwater_audit::Event;
 use headwater_base::{AclOperation, Principal, Resource};
@@ -15,13 +15,6 @@ use super::{
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::LimitsCache;
 use crate::metrics::ClientLabels;
-
-/// The library that a client has named in ApiVersions.
-#[derive(Debug)]
-pub struct ClientSoftware {
-    pub name: String,
-    pub version: String,
-}
 
 #[derive(Clone, Debug)]
 pub struct Peer {
@@ -42,8 +35,6 @@ pub struct Peer {
     /// Whether a broker forwarded the request, after its own validation.
     pub is_forwarded: bool,
     pub authorizer: Authorizer,
-    /// The client's library, which is kept only for client metrics.
-    pub software: OnceLock<Arc<ClientSoftware>>,
     pub metric_labels: Arc<ClientLabels>,
     /// The client's cached quotas.
     pub limits: LimitsCache,
@@ -86,7 +77,6 @@ impl Peer {
             by_delegation_token: false,
             is_forwarded,
             authorizer,
-            software: OnceLock::new(),
             metric_labels: Arc::default(),
             limits,
             ordered_appends,
