@@ -9,7 +9,7 @@ from harness.paths import HEADWATER
 from harness.ports import free_port
 from harness.results import eventually, must
 from kdc import OTHER_REALM
-from world import FROM_CACHE, GSSAPI, REJECTED, SERVED, Node, World, expect, output
+from world import FROM_CACHE, GSSAPI, PASSWORD, REJECTED, SERVED, Node, World, expect, output
 
 JAAS = "listener.name.main.gssapi.sasl.jaas.config"
 
@@ -77,6 +77,23 @@ def java_options(world: World) -> None:
     node.spawn(["env", "-u", "KRB5_CONFIG", HEADWATER, "kafka-server-start", world.properties(node.settings)], node.environment)
     node.wait_ready()
     expect(node.authenticate(world.client("alice")), SERVED)
+
+
+def unused_java_options(world: World) -> None:
+    """A node or tool that does not use GSSAPI needs neither the library nor the files that KAFKA_OPTS names."""
+    (world.folder / "libgssapi_krb5.so.2").touch()
+    node = Node(world)
+    node.environment = {"LD_LIBRARY_PATH": str(world.folder), "KAFKA_OPTS": f"-Djava.security.auth.login.config={world.folder}/absent"}
+    node.settings = {key: value for key, value in node.settings.items() if ".gssapi." not in key and "kerberos" not in key} | {
+        "listener.security.protocol.map": "MAIN:SASL_PLAINTEXT,OPEN:PLAINTEXT,CONTROLLER:PLAINTEXT", "inter.broker.listener.name": "OPEN",
+        "sasl.enabled.mechanisms": "GSSAPI", "listener.name.main.sasl.enabled.mechanisms": "PLAIN",
+    }
+    node.start()
+
+    producer = node.command("kafka-console-producer --topic orders", {"security.protocol": "SASL_PLAINTEXT"})
+    errors = output([*producer, *(f"--command-property={key}={value}" for key, value in PASSWORD.items())], "record\n", node.environment)
+    expect(errors + output(node.command("kafka-get-offsets --topic orders", PASSWORD), environment=node.environment), "orders:0:1")
+    expect(output(node.command("kafka-topics --list", GSSAPI), environment=node.environment), "KAFKA_OPTS names the JAAS file")
 
 
 def services(world: World) -> None:

@@ -15,7 +15,7 @@ from kdc import Kdc
 from world import World
 
 PARTS = {
-    "clients": [clients.unusable_settings, clients.tools_and_kcat, clients.java_options, clients.services, clients.mirror],
+    "clients": [clients.unusable_settings, clients.tools_and_kcat, clients.java_options, clients.unused_java_options, clients.services, clients.mirror],
     "tickets": [tickets.realms, tickets.replays, tickets.framing, tickets.expiry, tickets.key_rotation, tickets.kdc_outage],
     "cluster": [clusters.outlives_its_tickets],
     "java": [clients.java],

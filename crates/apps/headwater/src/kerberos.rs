@@ -44,12 +44,17 @@ pub fn apply_jaas_file(texts: &mut Texts, java_options: &str) -> Result<(), Fail
 }
 
 fn uses_gssapi(texts: &Texts, listener: &str) -> bool {
-    let bound = texts.get("listeners").map_or("", String::as_str);
-    let mechanisms = if names(bound).any(|name| name.eq_ignore_ascii_case(listener)) {
+    let names_in = |setting: &str| names(texts.get(setting).map_or("", String::as_str));
+    let is_it = |name: &str| name.eq_ignore_ascii_case(listener);
+
+    let mechanisms = if names_in("listeners").any(is_it) {
         let own = texts.get(&format!("listener.name.{listener}.sasl.enabled.mechanisms"));
         own.or_else(|| texts.get("sasl.enabled.mechanisms"))
-    } else {
+    } else if names_in("controller.listener.names").next().is_some_and(is_it) {
         texts.get("sasl.mechanism.controller.protocol")
+    } else {
+        // A broker connects only to the first controller listener.
+        return false;
     };
 
     // GSSAPI is the default of both settings.

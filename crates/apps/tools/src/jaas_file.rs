@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use headwater_base::config::ConfigError;
 use headwater_base::config::jaas::{self, LoginModule};
+use headwater_base::config::kerberos::SERVICE_NAME;
 use headwater_base::config::node::Mechanism;
 use headwater_client::config::Properties;
 
@@ -32,12 +33,18 @@ pub fn complete_client(mut properties: Properties) -> Result<Properties, ConfigE
     let uses_gssapi = text("security.protocol").is_some_and(|it| it.starts_with("SASL"))
         && text("sasl.mechanism").is_none_or(|it| it == Mechanism::Gssapi.name());
 
-    if uses_gssapi
-        && !properties.contains_key(KEY)
-        && let Some(file) = JaasFile::read(&kafka_opts())?
-    {
-        properties.extend(file.module(CLIENT, Mechanism::Gssapi)?.map(|it| (KEY.to_owned(), it)));
+    if !uses_gssapi || properties.contains_key(KEY) {
+        return Ok(properties);
     }
+
+    // GSSAPI may be only the default, which the command line or a prefixed setting replaces. Such a
+    // client does not need the file.
+    let is_explicit = text("sasl.mechanism").or_else(|| text(SERVICE_NAME)).is_some();
+    let module = JaasFile::read(&kafka_opts())
+        .and_then(|file| file.map_or(Ok(None), |file| file.module(CLIENT, Mechanism::Gssapi)));
+    let module = if is_explicit { module? } else { module.unwrap_or_default() };
+
+    properties.extend(module.map(|it| (KEY.to_owned(), it)));
     Ok(properties)
 }
 
