@@ -25,7 +25,7 @@ pub(crate) fn encode(from: Offset, read: &PartitionRead) -> Option<SnapshotId> {
             Some(SnapshotId { end_offset: partition.expired_to(from)?.0, epoch: -1 })
         }
         ErrorCode::CorruptMessage => {
-            let Range { start, end } = partition.damage_from(from)?;
+            let Range { start, end } = read.damaged.clone()?;
             let count = i32::try_from(end - start).unwrap_or(i32::MAX);
             Some(SnapshotId { end_offset: start.0 + i64::from(count), epoch: count })
         }

@@ -1,6 +1,7 @@
 //! Partition reads: log ranges for Fetch, and offset lookups.
 
 use std::io;
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
@@ -81,6 +82,8 @@ pub struct PartitionRead {
     pub unsynced: bool,
     /// Whether the records are being downloaded from remote storage.
     pub is_downloading: bool,
+    /// The damaged offsets at which the read has failed.
+    pub damaged: Option<Range<Offset>>,
     /// The partition from which records were read, kept to update its bytes-out metric; `None` if
     /// there are no records.
     pub of: Option<Arc<Partition>>,
@@ -103,6 +106,7 @@ impl PartitionRead {
             preferred_replica: None,
             unsynced: false,
             is_downloading: false,
+            damaged: None,
             of: None,
         }
     }
@@ -262,6 +266,11 @@ impl Partition {
             }
             Err(error) if is_not_found(&error) && self.find_deleted_file(request.from) => None,
             Err(error) if !std::mem::replace(inspected, true) && self.locate_damage(&error) => None,
+            Err(LogError::Damaged(damage)) => {
+                let damaged = Some(damage.offsets.start.max(request.from)..damage.offsets.end);
+                let error = self.read_failed(&LogError::Damaged(damage).into());
+                Some(PartitionRead { damaged, ..PartitionRead::error(error) })
+            }
             Err(error) => Some(PartitionRead::error(self.read_failed(&error.into()))),
         })
     }

@@ -10,13 +10,6 @@ use headwater_records::BatchHeader;
 use super::{Corruption, FollowError, Partition};
 
 impl Partition {
-    /// The damaged offsets at which a fetch at `from` has failed.
-    #[must_use]
-    pub fn damage_from(&self, from: Offset) -> Option<Range<Offset>> {
-        let ranges = self.damage().into_iter().map(|it| it.offsets.start.max(from)..it.offsets.end);
-        ranges.filter(|it| !it.is_empty()).min_by_key(|it| it.start)
-    }
-
     /// Continues a rebuild with the old log's records, because its fetch at `from` has met offsets
     /// that are `damaged` on every in-sync replica. Runs on an I/O thread.
     ///
