@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use headwater_client::admin::{AclBinding, PatternType};
+use headwater_client::admin::{AclBinding, AclPermissionType, PatternType};
 use headwater_host::AclOperation;
 use headwater_sql::{Change, Command, PersistentQuery};
 
@@ -18,6 +18,7 @@ pub(crate) struct OwnedQuery<'a> {
     pub query: &'a PersistentQuery,
     pub user: &'a str,
     pub owner: &'a Owner,
+    groups_since_creation: Vec<&'a str>,
 }
 
 /// The queries that write results or dead letters to a topic. The rows of the others are read with
@@ -28,7 +29,12 @@ pub(crate) fn owned_queries(state: &State) -> impl Iterator<Item = OwnedQuery<'_
     };
     state.catalog.queries().filter(move |query| writes(query)).filter_map(|query| {
         let user = &state.origins.get(&query.id)?.user;
-        Some(OwnedQuery { query, user, owner: state.owners.of_query(&query.id, user)? })
+        Some(OwnedQuery {
+            query,
+            user,
+            owner: state.owners.of_query(&query.id, user)?,
+            groups_since_creation: state.owners.groups_since_creation(&query.id, user),
+        })
     })
 }
 
@@ -62,20 +68,29 @@ impl OwnedQuery<'_> {
         principal == "User:*" || groups.any(|it| principal.strip_prefix("Group:") == Some(it))
     }
 
-    /// Why one of `denials` pauses the query.
-    fn denial(&self, denials: &[AclBinding]) -> Option<String> {
+    /// Whether a DENY for a group that the owner once had still counts. Users can ask for a token
+    /// with fewer groups, so only one that is itself allowed to use the topic ends the DENY.
+    fn is_still_denied(&self, acl: &AclBinding, topic: &str, allows: &[AclBinding]) -> bool {
+        let group = acl.entry.principal.strip_prefix("Group:");
+        group.is_some_and(|it| self.groups_since_creation.contains(&it))
+            && self.missing_rights(allows).iter().any(|(_, missing)| *missing == topic)
+    }
+
+    /// Why a DENY pauses the query.
+    fn denial(&self, TopicAcls { denials, allows }: &TopicAcls) -> Option<String> {
         // Without authentication every caller had all rights, which says nothing about the owner.
         let may_be_super_user = self.owner.is_administrator && self.user != "ANONYMOUS";
 
         // A query has no client address, so a DENY for one host does not apply to it.
-        let applies = |acl: &&AclBinding| {
-            acl.entry.host == "*"
-                && (self.is_named(acl) || self.is_included(acl) && !may_be_super_user)
+        let applies = |acl: &AclBinding, topic: &str| {
+            let is_included = self.is_included(acl) || self.is_still_denied(acl, topic, allows);
+            acl.entry.host == "*" && (self.is_named(acl) || is_included && !may_be_super_user)
         };
         // No client can use a topic that it may not describe.
         let described = self.needed_rights().map(|(_, topic)| (AclOperation::Describe, topic));
         self.needed_rights().chain(described).find_map(|(operation, topic)| {
-            let acl = denials.iter().filter(applies).find(|acl| decides(acl, operation, topic))?;
+            let acl =
+                denials.iter().find(|acl| decides(acl, operation, topic) && applies(acl, topic))?;
             Some(format!(
                 "Its owner User:{} is denied {operation} on topic {topic} by an ACL for {}. It \
                  continues when that ACL is deleted. {}",
@@ -111,24 +126,33 @@ impl OwnedQuery<'_> {
     }
 }
 
-/// The DENY ACLs on topics, as this server last read them.
 #[derive(Default)]
-pub(crate) struct Denials(Mutex<Arc<Vec<AclBinding>>>);
+struct TopicAcls {
+    denials: Vec<AclBinding>,
+    /// These are needed only if a DENY names a group.
+    allows: Vec<AclBinding>,
+}
+
+/// The ACLs that can pause a query, as this server last read them.
+#[derive(Default)]
+pub(crate) struct Denials(Mutex<Arc<TopicAcls>>);
 
 impl Denials {
-    pub(crate) fn replace(&self, denials: Vec<AclBinding>) {
-        *lock(&self.0) = Arc::new(denials);
+    pub(crate) fn replace(&self, acls: Vec<AclBinding>) {
+        let (denials, allows) =
+            acls.into_iter().partition(|it| it.entry.permission_type == AclPermissionType::Deny);
+        *lock(&self.0) = Arc::new(TopicAcls { denials, allows });
     }
 
     /// Returns `state` with the denied queries paused.
     pub(crate) fn apply(&self, mut state: Arc<State>) -> Arc<State> {
-        let denials = Arc::clone(&lock(&self.0));
-        if denials.is_empty() {
+        let acls = Arc::clone(&lock(&self.0));
+        if acls.denials.is_empty() {
             return state;
         }
 
-        let denied = owned_queries(&state)
-            .filter_map(|it| Some((it.query.id.clone(), it.denial(&denials)?)));
+        let denied =
+            owned_queries(&state).filter_map(|it| Some((it.query.id.clone(), it.denial(&acls)?)));
         for (id, reason) in Vec::from_iter(denied) {
             let state = Arc::make_mut(&mut state);
             state.catalog.pause(&id);

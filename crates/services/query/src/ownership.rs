@@ -68,6 +68,8 @@ pub(crate) struct Owners {
     pub queries: BTreeMap<String, Owner>,
     /// By user, the update with the newest token.
     updates: BTreeMap<String, Owner>,
+    /// By user and group, the issue time of the newest update that had the group.
+    memberships: BTreeMap<String, BTreeMap<String, Option<i64>>>,
 }
 
 impl Owners {
@@ -79,7 +81,28 @@ impl Owners {
         Some(update.filter(is_newer).unwrap_or(stored))
     }
 
+    /// The groups that `user` has had in any token since the creation of a query.
+    pub(crate) fn groups_since_creation(&self, id: &str, user: &str) -> Vec<&str> {
+        let Some(stored) = self.queries.get(id).filter(|it| !it.is_scram_user) else {
+            return Vec::new();
+        };
+
+        let memberships = self.memberships.get(user).into_iter().flatten();
+        let later = memberships.filter(|(_, issued_ms)| **issued_ms >= stored.groups_issued_ms);
+        later
+            .map(|(group, _)| group)
+            .chain(stored.groups.iter().flatten())
+            .map(String::as_str)
+            .collect()
+    }
+
     pub(crate) fn update(&mut self, OwnerUpdate { updated_user, owner }: OwnerUpdate) {
+        let memberships = self.memberships.entry(updated_user.clone()).or_default();
+        for group in owner.groups.iter().flatten() {
+            let issued_ms = memberships.entry(group.clone()).or_default();
+            *issued_ms = owner.groups_issued_ms.max(*issued_ms);
+        }
+
         let known = self.updates.entry(updated_user).or_default();
         if owner.groups_issued_ms >= known.groups_issued_ms {
             *known = owner;

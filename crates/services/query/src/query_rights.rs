@@ -52,11 +52,9 @@ async fn follow(
             let needs_acls = owned_queries(&state).next().is_some();
             // After a failure, the ACLs that were read last still apply.
             if needs_acls
-                && let Ok(Ok(denials)) =
-                    tokio::time::timeout(INTERVAL, topic_acls(&server, AclPermissionType::Deny))
-                        .await
+                && let Ok(Ok(acls)) = tokio::time::timeout(INTERVAL, pausing_acls(&server)).await
             {
-                server.denials.replace(denials.unwrap_or_default());
+                server.denials.replace(acls);
                 has_acls = true;
             }
 
@@ -82,6 +80,15 @@ fn publish(sender: &watch::Sender<Arc<State>>, state: Arc<State>) {
         *last = state;
         is_changed
     });
+}
+
+/// Reads the DENY ACLs on topics, and the others too if one of them names a group.
+async fn pausing_acls(server: &Server) -> Result<Vec<AclBinding>> {
+    let mut acls = topic_acls(server, AclPermissionType::Deny).await?.unwrap_or_default();
+    if acls.iter().any(|it| it.entry.principal.starts_with("Group:")) {
+        acls.extend(topic_acls(server, AclPermissionType::Allow).await?.unwrap_or_default());
+    }
+    Ok(acls)
 }
 
 /// Reads the ACLs on topics; `None` without an authorizer, or if the services may not read them.

@@ -78,7 +78,10 @@ fn everything_that_a_query_writes_follows_its_owners_newest_token() {
     platform.request_with(&token("lab", 3_000), "GET /rest/topics");
     all_report(&platform, "User:ann is denied READ on topic med");
 
-    // Neither a restart nor an older token ends the pause.
+    // Neither a token that only lacks the denied group, a restart nor an older token ends the pause.
+    let narrower = r#""ownerGroupsConfirmedMs":3500000"#;
+    platform.request_with(&token("sales", 3_500), "GET /rest/topics");
+    wait_until(narrower, || platform.request("admin", "SHOW QUERIES EXTENDED;").contains(narrower));
     platform.ok("stop");
     platform.launch(&options);
     platform.expect(200, "admin", "SHOW STREAMS;");
@@ -87,7 +90,8 @@ fn everything_that_a_query_writes_follows_its_owners_newest_token() {
     wait_until("the witness", || has(&platform, "WITNESS", 2));
     assert!(outputs.iter().all(|(topic, _)| !has(&platform, topic, 2)));
     let queries = platform.expect(200, "admin", "SHOW QUERIES EXTENDED;");
-    says(&queries, &[r#""ownerGroupsConfirmedMs":3000000"#]);
+    says(&queries, &[narrower]);
+    all_report(&platform, "User:ann is denied READ on topic med");
 
     platform.request_with(&token("med", 4_000), "SHOW STREAMS;");
     outputs.iter().for_each(|(topic, _)| wait_until(topic, || has(&platform, topic, 2)));
