@@ -18,6 +18,9 @@ use crate::{tiered, topic_name};
 const MAX_VALUE_LENGTH: usize = i16::MAX as usize;
 
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+/// The entry of a group's configuration that names the client who has configured its dead letters.
+/// It is not a setting: clients can neither describe nor change it.
+pub const DEAD_LETTER_OWNER: &str = "headwater.share.dead.letter.owner";
 
 impl Controller {
     /// Validates a resource's configuration after a change. `all` is the complete resulting
@@ -56,7 +59,10 @@ impl Controller {
                     let message = "Default group resources are not allowed.";
                     return Err(ApiError::new(ErrorCode::InvalidRequest, message));
                 }
-                group::validate_all(all, &|key| self.effective_node_value(key))?;
+
+                let mut settings = all.clone();
+                settings.remove(DEAD_LETTER_OWNER);
+                group::validate_all(&settings, &|key| self.effective_node_value(key))?;
                 all.get(DEAD_LETTER_TOPIC)
                     .map_or(Ok(()), |topic| self.check_dead_letter_topic(resource, topic))
             }

@@ -79,6 +79,7 @@ pub use alter_partition::LEAVING_EPOCH;
 pub use apply::ApplyError;
 pub use balance_leaders::BalanceLeaders;
 pub use config::ControllerConfig;
+pub use config_rules::DEAD_LETTER_OWNER;
 pub use create_acls::{CreateAcls, CreatedAcls};
 pub use decide::Operation;
 pub use decision::{Context, Decision};

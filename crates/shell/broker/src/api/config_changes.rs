@@ -11,7 +11,7 @@ use headwater_base::config::Kind;
 use headwater_base::config::node::{self, BrokerChange, check_broker_change, dynamic_entries};
 use headwater_base::config::{Definition, Scope};
 use headwater_base::{AclOperation, ErrorCode};
-use headwater_controller::{AlterConfigOp, AlterMode, ApiError};
+use headwater_controller::{AlterConfigOp, AlterMode, ApiError, DEAD_LETTER_OWNER};
 use headwater_metadata::{ConfigResource, Configs, ResourceType};
 
 use super::ControllerRequest;
@@ -70,6 +70,12 @@ pub(super) fn prepare(
         if twice(it) {
             return Some(Err(invalid_request("Each resource must appear at most once.")));
         }
+        if it.keys.iter().any(|key| key.name == DEAD_LETTER_OWNER) {
+            return Some(Err(invalid_config(format!(
+                "Only the cluster sets {DEAD_LETTER_OWNER}."
+            ))));
+        }
+
         // Skip validation of a forwarded request: the forwarding broker has validated the change,
         // which may concern that broker's own settings.
         let examined = if request.peer.is_forwarded {

@@ -2,31 +2,34 @@
 //! letters, because the broker copies those records with its own rights. Kafka has no such check.
 //!
 //! The controller does not know a group's topics, so the receiving broker checks them before it
-//! passes the request on. A refusal fails all resources of the request.
+//! passes the request on. A refusal fails all resources of the request. The active controller
+//! also stores the client as the [`DeadLetterOwner`], which covers later topics and ACLs.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use headwater_base::config::Value;
+use headwater_base::config::node::NodeConfig;
 use headwater_base::config::protection::{PROFILE, SECURED};
 use headwater_base::{AclOperation, ErrorCode, Resource};
-use headwater_controller::ApiError;
+use headwater_controller::{AlterConfigOp, ApiError, DEAD_LETTER_OWNER};
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::messages::alter_configs_request::AlterConfigsRequest;
 use headwater_protocol::messages::incremental_alter_configs_request::IncrementalAlterConfigsRequest;
 use headwater_protocol::messages::{alter_configs_response, incremental_alter_configs_response};
 use headwater_protocol::{ApiKey, Message as _, Reader};
 
-use super::{Reply, ResponseEncoder, Server};
+use super::config_changes::{Key, ResourceChange};
+use super::{ControllerRequest, Reply, ResponseEncoder, Server};
 use crate::broker::Broker;
 use crate::request::{Peer, Response};
+use crate::share::DeadLetterOwner;
 
+const TOPIC: &str = "errors.deadletterqueue.topic.name";
 /// The group settings that decide where records are copied, each with the value that copies none.
-const SETTINGS: [(&str, &str); 2] = [
-    ("errors.deadletterqueue.topic.name", ""),
-    ("errors.deadletterqueue.copy.record.enable", "false"),
-];
+const SETTINGS: [(&str, &str); 2] =
+    [(TOPIC, ""), ("errors.deadletterqueue.copy.record.enable", "false")];
 
 /// A resource of a request, with its settings and their new values.
 type Change = (ConfigResource, Vec<(String, Option<String>)>);
@@ -40,7 +43,8 @@ pub(super) fn guard(
     reply: Reply,
 ) -> Reply {
     let Server::Broker(broker) = server else { return reply };
-    let Some(changes) = decode(answerer, body).filter(|_| applies_to(broker, peer)) else {
+    let Some(changes) = decode(answerer, body).filter(|_| applies_to(broker.config.file(), peer))
+    else {
         return reply;
     };
     let Reply::Later(unchecked) = reply else { return reply };
@@ -57,17 +61,48 @@ pub(super) fn guard(
     }))
 }
 
+/// Adds the owner to each change that configures a group's dead letters, or removes the earlier one.
+pub(super) fn record_owner(request: &ControllerRequest<'_>, changes: &mut [ResourceChange]) {
+    let peer = request.peer;
+    let enables = |key: &Key| {
+        key.operation == AlterConfigOp::Set.code()
+            && key.value.as_ref().is_some_and(|value| enables_letters(&key.name, value))
+    };
+
+    for change in changes.iter_mut().filter(|it| it.kind == ResourceType::GROUP) {
+        let is_enabled = change.keys.iter().any(enables);
+        if !is_enabled && change.keys.iter().all(|key| key.name != TOPIC) {
+            continue;
+        }
+
+        let (operation, value) = if is_enabled && applies_to(request.server.config.file(), peer) {
+            let owner = DeadLetterOwner {
+                principal: peer.principal.clone(),
+                host: peer.host.to_string(),
+                groups: peer.authorizer.groups().clone(),
+            };
+            (AlterConfigOp::Set.code(), Some(owner.encode()))
+        } else {
+            (AlterConfigOp::Delete.code(), None)
+        };
+        change.keys.push(Key { name: DEAD_LETTER_OWNER.to_owned(), operation, value });
+    }
+}
+
 /// A client with ALTER on the cluster is exempt, because it can give itself READ.
-fn applies_to(broker: &Broker, peer: &Peer) -> bool {
-    matches!(broker.config.file().value(PROFILE), Value::Text(profile) if profile == SECURED)
+fn applies_to(config: &NodeConfig, peer: &Peer) -> bool {
+    matches!(config.value(PROFILE), Value::Text(profile) if profile == SECURED)
         && !peer.allows_silently(AclOperation::Alter, Resource::Cluster)
+}
+
+fn enables_letters(name: &str, value: &str) -> bool {
+    SETTINGS.iter().any(|(setting, off)| name == *setting && value != *off)
 }
 
 fn redirects(broker: &Broker, (resource, settings): &Change) -> bool {
     let image = broker.image();
     let is_new = |name: &str, value: &str| {
-        SETTINGS.iter().any(|(setting, off)| name == *setting && value != *off)
-            && image.configs.value(resource, name) != Some(value)
+        enables_letters(name, value) && image.configs.value(resource, name) != Some(value)
     };
     resource.kind == ResourceType::GROUP
         && settings.iter().any(|(name, value)| value.as_ref().is_some_and(|it| is_new(name, it)))

@@ -23,6 +23,7 @@ use super::config_changes::{
     AlterKind, Key, Outcome, ResourceChange, forwarded_results, left, outcomes, prepare,
 };
 use super::controller::ControllerChannel;
+use super::dead_letter_access::record_owner;
 use super::forwarding::Forwarder;
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
@@ -46,11 +47,12 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             keys: keys.collect(),
         }
     };
-    let asked: Vec<ResourceChange> = message.resources.iter().cloned().map(resource).collect();
+    let mut asked: Vec<ResourceChange> = message.resources.iter().cloned().map(resource).collect();
 
     let validate_only = message.validate_only;
     let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
     let prepared = prepare(request, AlterKind::Incremental, mode, &asked);
+    record_owner(request, &mut asked);
 
     Ok(request.answerer.later(async move {
         let resources = left(message.resources, &prepared);

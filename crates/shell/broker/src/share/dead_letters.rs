@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition};
+use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, Principal, TopicIdPartition};
 use headwater_log::ReadMode;
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::messages::create_topics_request::{
@@ -59,6 +59,11 @@ pub(super) enum WriteError {
     UnknownTopic,
     #[error("the topic does not have {CONSENT}=true")]
     NotEnabled,
+    #[error(
+        "{0} has configured this topic and can read it, but lacks READ on the records' own topic; \
+         grant that, or set errors.deadletterqueue.topic.name as another user"
+    )]
+    OwnerDenied(Principal),
     #[error("the controller is not available to create the topic")]
     NoController,
     #[error("cannot create the topic: {}: {message}", .code.name())]
@@ -93,6 +98,13 @@ pub(super) async fn write(
     topic: &DeadLetterTopic,
     due: &[DeadLetter],
 ) -> Result<(), WriteError> {
+    let authorizer = &source.context.server.authorizer;
+    if let Some(owner) = topic.owner.as_ref().filter(|_| topic.copies_records)
+        && owner.gains_access(authorizer, &source.log.name.topic, &topic.name)
+    {
+        return Err(WriteError::OwnerDenied(owner.principal.clone()));
+    }
+
     let destination = destination(&source.context, &topic.name, source.key.partition).await?;
     let writer = Writer { source, topic: &topic.name, destination };
 

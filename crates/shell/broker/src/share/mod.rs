@@ -20,6 +20,7 @@
 
 mod acquire;
 mod batches;
+mod dead_letter_owner;
 mod dead_letters;
 mod decoded;
 mod driver;
@@ -32,6 +33,7 @@ mod persister;
 mod settings;
 
 pub(crate) use acquire::{Delivery, Demand};
+pub(crate) use dead_letter_owner::DeadLetterOwner;
 pub(crate) use manager::SharePartitionManager;
 pub(crate) use partition::{LeaderSharePartition, PendingAcknowledgement};
 pub(crate) use persister::StateOperation;

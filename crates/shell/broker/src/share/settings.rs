@@ -5,9 +5,12 @@ use std::sync::Arc;
 
 use headwater_base::config::iso_duration;
 use headwater_base::config::node::{BoundedValue, ShareGroupValues};
+use headwater_controller::DEAD_LETTER_OWNER;
 use headwater_metadata::{ConfigResource, Image, ResourceType};
 use headwater_share::{Backoff, PartitionConfig};
 use headwater_storage::partition::FetchBound;
+
+use super::dead_letter_owner::DeadLetterOwner;
 
 /// The default of `headwater.share.retry.backoff.max.ms`.
 const DEFAULT_MAX_BACKOFF_MS: i64 = 60_000;
@@ -25,6 +28,7 @@ pub(super) enum OffsetReset {
 pub(super) struct DeadLetterTopic {
     pub(super) name: String,
     pub(super) copies_records: bool,
+    pub(super) owner: Option<DeadLetterOwner>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -59,7 +63,9 @@ impl ShareSettings {
             text("errors.deadletterqueue.topic.name").filter(|name| !name.is_empty()).map(|name| {
                 let copies_records =
                     flag("errors.deadletterqueue.copy.record.enable").unwrap_or(false);
-                DeadLetterTopic { name: name.to_owned(), copies_records }
+                let owner =
+                    configs.and_then(|it| DeadLetterOwner::decode(it.get(DEAD_LETTER_OWNER)?));
+                DeadLetterTopic { name: name.to_owned(), copies_records, owner }
             });
 
         let limit = bounded("share.delivery.count.limit", broker.delivery_count_limit);

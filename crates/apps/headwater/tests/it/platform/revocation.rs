@@ -2,6 +2,7 @@
 //! work does not lock out the others.
 
 use std::io::Read as _;
+use std::process::Stdio;
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use headwater_client::messages::incremental_alter_configs_request::{
@@ -180,6 +181,44 @@ fn redirecting_a_share_groups_dead_letters_needs_read_through_every_broker() {
         assert_eq!(redirect(broker, "hr"), ErrorCode::TopicAuthorizationFailed);
     }
     assert!(!platform.ok("groups config hr").contains("dlq.dev"));
+
+    letters_of_a_later_topic_wait_until_their_owner_is_removed(&platform);
+}
+
+fn letters_of_a_later_topic_wait_until_their_owner_is_removed(platform: &Platform) {
+    platform.ok("topics create dlq.dev3 -c errors.deadletterqueue.group.enable=true");
+    let configure = |change: &str| {
+        platform
+            .run(
+                &format!("groups config jobs {change} --command-config dev -s {}", platform.broker),
+                b"",
+            )
+            .1
+    };
+    says(&configure("errors.deadletterqueue.copy.record.enable=true"), &["Configured"]);
+    says(&configure("--unset headwater.share.dead.letter.owner"), &["Only the cluster sets"]);
+    assert!(!configure("").contains("owner"));
+
+    platform
+        .ok("kafka-share-groups --group jobs --topic hr --reset-offsets --to-earliest --execute");
+    platform.ok_with("produce hr", "salary");
+    let mut command = platform.home.headwater(&format!(
+        "kafka-console-share-consumer --bootstrap-server {} --group jobs --topic hr --reject \
+         --timeout-ms 120000",
+        platform.broker
+    ));
+    let mut consumer = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+
+    wait_until("the refusal", || {
+        let mut logs = (1..=3).map(|node| platform.ok(&format!("logs --data data/node-{node}")));
+        logs.any(|it| it.contains("User:dev has configured this topic"))
+    });
+    assert_eq!(platform.ok("consume dlq.dev3"), "");
+
+    platform.ok("acls delete dev all --topic *");
+    wait_until("the letter", || platform.ok("consume dlq.dev3").contains("salary"));
+    consumer.kill().unwrap();
+    consumer.wait().unwrap();
 }
 
 #[test]
