@@ -3,6 +3,7 @@
 use headwater_connect_data::Record;
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connector_api::Plugin;
+use headwater_connector_api::provisioning::OWNER;
 
 use crate::config::ConnectorConfig;
 use crate::settings::WorkerConfig;
@@ -42,5 +43,5 @@ pub(crate) fn run_id(event: &Record) -> Option<&str> {
 /// Whether a consumer may add and subtract the connector's records. A connector that SQL owns writes
 /// plain rows, so repeating one changes nothing.
 pub(crate) fn may_be_summed(connector: &ConnectorConfig) -> bool {
-    !connector.properties().contains_key("headwater.owner")
+    !connector.properties().contains_key(OWNER)
 }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashMap};
 use headwater_change_events::Adjustment;
 use headwater_connect_data::json::{self, Members, Options};
 use headwater_connect_data::{
-    BigDecimal, ConnectError, Field, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache,
-    SchemaType, Struct, Value, decimal_from_bytes,
+    BigDecimal, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
+    SchemaCache, SchemaType, Struct, Value, decimal_from_bytes,
 };
 use headwater_connector_api::SinkRecord;
 use headwater_connector_api::provisioning::{COLUMN_NAME, Column};
@@ -55,13 +55,13 @@ impl Conformer {
         records: &[SinkRecord],
     ) -> (Vec<SinkRecord>, BTreeMap<usize, ConnectError>) {
         let mut records = records.to_vec();
-        let outcomes = records.iter_mut().map(|record| self.conform(record)).enumerate();
+        let outcomes = records.iter_mut().map(|it| self.conform(&mut it.record)).enumerate();
         let errors =
             outcomes.filter_map(|(index, outcome)| Some((index, outcome.err()?))).collect();
         (records, errors)
     }
 
-    fn conform(&mut self, SinkRecord { record, .. }: &mut SinkRecord) -> Result<()> {
+    pub(in crate::sink) fn conform(&mut self, record: &mut Record) -> Result<()> {
         let (key, value, has_json_keys) = match self {
             Self::Declared { key, value, has_json_keys } => (key, value, *has_json_keys),
             Self::Captured(names) => {

@@ -17,6 +17,7 @@ use crate::sink::catalog::cascading_child;
 use crate::sink::event::table_name;
 use crate::sink::identity;
 use crate::sink::mapping::{Layout, fields};
+use crate::sink::owned::Conformer;
 use crate::sink::settings::Settings;
 use crate::sink::tombstones::named_table;
 
@@ -31,6 +32,7 @@ pub(in crate::sink) struct TablePruner {
 
 struct Current {
     table: VerifiedTable,
+    conformer: Option<Conformer>,
     columns: Vec<String>,
     /// The target table with the columns of its key.
     key: Arc<Layout>,
@@ -122,23 +124,34 @@ impl Pruner for TablePruner {
             )));
         }
 
+        let mut sample = sample.clone();
+        let mut conformer = Conformer::open(&self.settings, &mut self.connection).await?;
+        if let Some((owned, conformer)) = self.settings.owned.as_ref().zip(conformer.as_mut()) {
+            owned.require(&mut self.connection).await?;
+            conformer.conform(&mut sample)?;
+        }
+
         let missing = || ConnectError::config("It no longer exists.");
         let definition = self.connection.table(&name).await?.ok_or_else(missing)?;
         let table = VerifiedTable::open(&mut self.connection, &name).await?.ok_or_else(missing)?;
-        let key = self.key_columns(sample, &definition)?;
+        let key = self.key_columns(&sample, &definition)?;
         let key = Arc::new(Layout::new(name, key.clone(), key.len()));
 
         let kept =
             Staging::default().empty_table(&mut self.connection, &self.settings, &key).await?;
         let columns = definition.columns.into_iter().map(|column| column.name).collect();
-        self.current = Some(Current { table, columns, key, kept, kept_count: 0 });
+        self.current = Some(Current { table, conformer, columns, key, kept, kept_count: 0 });
         Ok(())
     }
 
     async fn keep(&mut self, records: Vec<Record>) -> Result<()> {
         let current = self.current.as_mut().expect("a table has begun");
         let mut changes = Vec::with_capacity(records.len());
-        for record in records {
+        for mut record in records {
+            if let Some(conformer) = &mut current.conformer {
+                conformer.conform(&mut record)?;
+            }
+
             let name = table_name(&record, &self.settings)?;
             let partition = Partition { topic: Arc::clone(&record.topic), index: 0 };
             let source = SinkRecord { record, partition, offset: 0 };
