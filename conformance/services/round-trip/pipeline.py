@@ -6,7 +6,7 @@ from typing import Any
 from harness import binlog
 from harness.connect import JSON_CONVERTER, Worker
 from harness.databases import PostgreSQL
-from harness.guides import advice
+from harness.guides import advice, properties
 from harness.results import eventually, must
 from plan import Feature, Plan
 from servers import Servers
@@ -63,7 +63,9 @@ class Pipeline:
     def converters(self) -> Config:
         options = {".replace.null.with.default": "false"}
         if self.plan.converter != JSON_CONVERTER:
-            options = {".schema.registry.url": self.servers.registry, ".ignore.default.for.nullables": "true"}
+            guide = properties("converters.md", "allow.incompatible.schemas")
+            options = {name.removeprefix("value.converter"): value for name, value in guide.items() if name.startswith("value.converter.")}
+            options[".schema.registry.url"] = self.servers.registry
         if "protobuf" in self.plan.converter:
             options[".optional.for.nullables"] = "true"
         return {f"{part}.converter{name}": value for part in ("key", "value") for name, value in {"": self.plan.converter, **options}.items()}

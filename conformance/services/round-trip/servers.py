@@ -99,5 +99,5 @@ def running(server: str, programs: Path | None, parent: Path) -> Iterator[Server
         broker.start()
         registry = ends.enter_context(contextlib.closing(Services("registry", broker.bootstrap, work)))
         registry.start()
-        eventually(lambda: must(registry.request("PUT", "/config", {"compatibility": "NONE"})[0] == 200, "the registry is not ready"), PATIENCE_S)
+        eventually(lambda: must(registry.request("GET", "/config")[0] == 200, "the registry is not ready"), PATIENCE_S)
         yield Servers(database, broker.bootstrap, registry.url, work)
