@@ -1,5 +1,6 @@
 //! The definition of a stream or table: its columns, topic and formats.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use headwater_topology::Part;
@@ -7,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, Result};
 use crate::format::{Format, FormatSpec};
-use crate::types::{Field, Type};
+use crate::types::{Field, PostgresType, Type};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SourceKind {
@@ -52,6 +53,8 @@ pub struct Capture {
     /// The end offset of the topic's only partition when the columns were declared. Earlier records
     /// can have other columns. A later one that does stops the views that it affects.
     pub declared_offset: i64,
+    /// The columns that have a more specific type in a view than in the table's declaration.
+    pub postgres_types: BTreeMap<String, PostgresType>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

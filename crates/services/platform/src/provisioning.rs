@@ -82,6 +82,7 @@ pub enum ColumnType {
     Boolean,
     Integer,
     Bigint,
+    Real,
     Double,
     /// A column without a scale has another one for each value.
     Decimal {
@@ -93,6 +94,9 @@ pub enum ColumnType {
     Date,
     Time,
     Timestamp,
+    /// A timestamp with a time zone. Like an interval, it is text in the records.
+    ZonedTimestamp,
+    Interval,
     Array(Box<ColumnType>),
     /// A map from strings to values of this type.
     Map(Box<ColumnType>),

@@ -204,6 +204,12 @@ impl Plan {
         self.pipeline.view().is_some()
     }
 
+    /// The type of a view's column in its query. The view's table has some types as text.
+    pub fn view_column_type(&self, name: &str) -> Option<&Type> {
+        let index = self.sink.as_ref()?.row_columns().iter().position(|it| it.name == name)?;
+        self.pipeline.view()?.column_types.get(index)
+    }
+
     /// Whether the query must be refused if an input has lost records.
     pub fn needs_complete_input(&self) -> bool {
         self.pipeline.view().is_some_and(|view| !view.allows_incomplete_input)

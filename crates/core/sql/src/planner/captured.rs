@@ -5,7 +5,7 @@ use crate::error::{Error, Result};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::{Format, FormatSpec};
 use crate::source::{Capture, Column, ColumnRole, Source, SourceKind};
-use crate::types::Type;
+use crate::types::{PostgresType, Type};
 
 pub struct CapturedColumn {
     /// The name in the database.
@@ -13,6 +13,7 @@ pub struct CapturedColumn {
     /// The name in the Avro records.
     pub field: String,
     pub ty: Type,
+    pub postgres_type: Option<PostgresType>,
     pub is_key: bool,
 }
 
@@ -31,15 +32,16 @@ impl Planner<'_> {
         name: &str,
         topic: &str,
         columns: &[CapturedColumn],
-        capture: Capture,
+        mut capture: Capture,
     ) -> Result<Source> {
         let mut format = FormatSpec::new(Format::Avro);
         let mut declared = Vec::new();
-        for CapturedColumn { name, field, ty, is_key } in columns {
+        for CapturedColumn { name, field, ty, postgres_type, is_key } in columns {
             let name = sql_name(name, columns);
             if !name.eq_ignore_ascii_case(field) {
                 format.field_names.insert(name.clone(), field.clone());
             }
+            capture.postgres_types.extend(postgres_type.map(|it| (name.clone(), it)));
 
             let role = if *is_key { ColumnRole::Key } else { ColumnRole::Value };
             declared.push(Column { name, ty: ty.clone(), role });

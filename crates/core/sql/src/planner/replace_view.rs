@@ -7,6 +7,7 @@ use super::{Planned, Planner, Prepared};
 use crate::ast::{Create, Literal, Name, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
 use crate::error::{Error, Result};
+use crate::expr::postgres::{REAL, is_timestamp};
 use crate::parser::parse;
 use crate::source::{Column, Source};
 use crate::types::Type;
@@ -14,6 +15,8 @@ use crate::types::Type;
 /// Whether a topic can have a column's earlier values beside those of its new type.
 fn can_follow(old: &Type, new: &Type) -> bool {
     old == new
+        || (old, new) == (&REAL, &Type::Double)
+        || *old == Type::Timestamp && is_timestamp(new)
         || matches!(
             (old, new),
             (Type::Integer, Type::BigInt) | (Type::Decimal { .. }, Type::Decimal { .. })
@@ -27,9 +30,15 @@ fn unique_key(query: &PersistentQuery) -> Option<BTreeSet<&str>> {
     Some(positions.iter().map(|position| columns[*position].name.as_str()).collect())
 }
 
-fn check_topic(old: &Source, new: &Source) -> Result<()> {
-    let retyped = old.columns.iter().find_map(|Column { name, ty, .. }| {
-        let new = &new.column(name)?.ty;
+fn check_topic(
+    catalog: &Catalog,
+    old: &Source,
+    new: &Source,
+    next: &PersistentQuery,
+) -> Result<()> {
+    let retyped = old.columns.iter().find_map(|Column { name, .. }| {
+        let ty = catalog.materializer(&old.name)?.plan.view_column_type(name)?;
+        let new = next.plan.view_column_type(name)?;
         (!can_follow(ty, new)).then(|| format!("the type of the column {name} from {ty} to {new}"))
     });
     let change = match retyped {
@@ -64,7 +73,7 @@ impl Planner<'_> {
         else {
             unreachable!("a view has a query");
         };
-        check_topic(old, &new)?;
+        check_topic(self.catalog, old, &new, &next)?;
         if let Some(sink) = self.catalog.sinks_of(name).first()
             && let Some(column) = old.columns.iter().find(|it| new.column(&it.name).is_none())
         {
@@ -129,7 +138,11 @@ impl Planner<'_> {
 
         for input in reader.plan.pipeline.all().filter(|it| it.source.topic == new.topic) {
             for (column, is_used) in input.source.row_columns().into_iter().zip(&input.used) {
-                if *is_used && new.column(&column.name).is_none_or(|it| it.ty != column.ty) {
+                let is_real =
+                    |it: &PersistentQuery| it.plan.view_column_type(&column.name) == Some(&REAL);
+                let is_changed = new.column(&column.name).is_none_or(|it| it.ty != column.ty)
+                    || self.catalog.materializer(name).is_some_and(is_real) && !is_real(next);
+                if *is_used && is_changed {
                     return refuse(format!(
                         "reads the column {} of {name} as {}",
                         column.name, column.ty

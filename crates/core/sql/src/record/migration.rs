@@ -9,6 +9,7 @@ use crate::error::ValueError;
 use crate::format::resolution::Resolution;
 use crate::host::Host;
 use crate::source::Source;
+use crate::types::PostgresType;
 use crate::value::{Row, Value};
 
 /// Applies a schema's corrections, and appends the first reason why the row is not exact.
@@ -47,23 +48,42 @@ pub(crate) struct MigrationCheck {
     declared_offset: i64,
     key_columns: usize,
     value_columns: usize,
+    /// The positions and names of the value's REAL columns, which are declared as DOUBLE.
+    real_columns: Vec<(usize, String)>,
 }
 
 impl MigrationCheck {
     /// `None` unless a source captures the table.
     pub fn new(table: &Source) -> Option<MigrationCheck> {
+        let capture = table.capture.as_ref()?;
+        let names = table.fields(Part::Value).into_iter().map(|it| it.name).enumerate();
+        let is_real = |name: &str| capture.postgres_types.get(name) == Some(&PostgresType::Real);
+
         Some(MigrationCheck {
-            declared_offset: table.capture.as_ref()?.declared_offset,
+            declared_offset: capture.declared_offset,
+            real_columns: names.filter(|(_, name)| is_real(name)).collect(),
             table: table.name.clone(),
             key_columns: table.fields(Part::Key).len(),
             value_columns: table.fields(Part::Value).len(),
         })
     }
 
+    fn widened_real(&self, row: &[Value]) -> Option<Value> {
+        let is_wider = |number: f64| number.is_finite() && f64::from(number as f32) != number;
+        self.real_columns.iter().find_map(|(index, name)| match row.get(*index)? {
+            Value::Double(number) if is_wider(*number) => {
+                Some(format!("The column {name} is no longer a REAL.").into())
+            }
+            _ => None,
+        })
+    }
+
     pub fn check(&self, offset: i64, key: &[Value], value: Option<&mut Row>) -> Verdict {
         let must_fit = offset >= self.declared_offset && value.is_some();
         let key_note = key.get(self.key_columns);
-        let value_note = value.filter(|row| row.len() > self.value_columns).and_then(Row::pop);
+        let value_note = value.and_then(|row| {
+            if row.len() > self.value_columns { row.pop() } else { self.widened_real(row) }
+        });
 
         match key_note.or(value_note.as_ref()) {
             Some(Value::String(note)) if must_fit => Verdict::Stop(format!(

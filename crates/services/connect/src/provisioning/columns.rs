@@ -59,11 +59,14 @@ fn column_type(schema: &Schema) -> ColumnType {
         ("VariableScaleDecimal", _) => ColumnType::Decimal { precision: None, scale: None },
         ("Date", _) => ColumnType::Date,
         ("Time" | "MicroTime" | "ZonedTime", _) => ColumnType::Time,
-        ("Timestamp" | "MicroTimestamp" | "ZonedTimestamp", _) => ColumnType::Timestamp,
+        ("Timestamp" | "MicroTimestamp", _) => ColumnType::Timestamp,
+        ("ZonedTimestamp", _) => ColumnType::ZonedTimestamp,
+        ("Interval", _) => ColumnType::Interval,
         (_, SchemaType::Boolean) => ColumnType::Boolean,
         (_, SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32) => ColumnType::Integer,
         (_, SchemaType::Int64) => ColumnType::Bigint,
-        (_, SchemaType::Float32 | SchemaType::Float64) => ColumnType::Double,
+        (_, SchemaType::Float32) => ColumnType::Real,
+        (_, SchemaType::Float64) => ColumnType::Double,
         (_, SchemaType::String) => ColumnType::String,
         (_, SchemaType::Bytes) => ColumnType::Bytes,
         (_, SchemaType::Array) => ColumnType::Array(items()),
@@ -83,7 +86,7 @@ fn schema(column_type: &ColumnType) -> Schema {
         ColumnType::Boolean => SchemaBuilder::new(SchemaType::Boolean),
         ColumnType::Integer => SchemaBuilder::new(SchemaType::Int32),
         ColumnType::Bigint => SchemaBuilder::new(SchemaType::Int64),
-        ColumnType::Double => SchemaBuilder::new(SchemaType::Float64),
+        ColumnType::Real | ColumnType::Double => SchemaBuilder::new(SchemaType::Float64),
         ColumnType::Decimal { scale, .. } => SchemaBuilder::decimal(scale.unwrap_or(OPEN_SCALE)),
         ColumnType::String => SchemaBuilder::new(SchemaType::String),
         ColumnType::Bytes => SchemaBuilder::new(SchemaType::Bytes),
@@ -93,6 +96,12 @@ fn schema(column_type: &ColumnType) -> Schema {
         }
         ColumnType::Timestamp => {
             SchemaBuilder::new(SchemaType::Int64).name("io.debezium.time.MicroTimestamp")
+        }
+        ColumnType::ZonedTimestamp => {
+            SchemaBuilder::new(SchemaType::String).name("io.debezium.time.ZonedTimestamp")
+        }
+        ColumnType::Interval => {
+            SchemaBuilder::new(SchemaType::String).name("io.debezium.time.Interval")
         }
         ColumnType::Array(items) => SchemaBuilder::array(schema(items)),
         ColumnType::Map(values) => SchemaBuilder::map(Schema::string(), schema(values)),

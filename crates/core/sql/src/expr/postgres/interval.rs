@@ -83,8 +83,12 @@ impl Interval {
         })
     }
 
-    /// Parses a text such as `1 year 2 mons`, `1.5h` or `-3 days +04:00:00`.
+    /// Parses a text such as `1 year 2 mons`, `1.5h`, `-3 days +04:00:00` or `P1DT2.5S`.
     pub fn parse(text: &str) -> Option<Interval> {
+        if let Some(designated) = text.strip_prefix('P').filter(|rest| !rest.is_empty()) {
+            return Interval::of_iso_8601(designated);
+        }
+
         let text = text.to_ascii_lowercase();
         let (text, sign) = text.strip_suffix(" ago").map_or((&*text, 1), |text| (text, -1));
         let mut words = text.split_ascii_whitespace().peekable();
@@ -98,6 +102,24 @@ impl Interval {
                 None => Interval::of_unit(word, words.next().unwrap_or("second"))?,
             };
             total = total.plus(part, sign)?;
+        }
+        Some(total)
+    }
+
+    /// Parses what follows the `P`. Change capture writes intervals in this form.
+    fn of_iso_8601(text: &str) -> Option<Interval> {
+        const DATE: &[(char, &str)] = &[('Y', "year"), ('M', "month"), ('W', "week"), ('D', "day")];
+        const TIME: &[(char, &str)] = &[('H', "hour"), ('M', "minute"), ('S', "second")];
+        let (date, time) = text.split_once('T').unwrap_or((text, ""));
+
+        let mut total = Interval::default();
+        for (text, units) in [(date, DATE), (time, TIME)] {
+            for part in text.split_inclusive(char::is_alphabetic) {
+                let (count, unit) = units
+                    .iter()
+                    .find_map(|(letter, unit)| Some((part.strip_suffix(*letter)?, unit)))?;
+                total = total.plus(Interval::of_unit(count, unit)?, 1)?;
+            }
         }
         Some(total)
     }

@@ -37,6 +37,11 @@ impl Planner<'_> {
     pub(super) fn zoned_types(&self, source: &Source) -> Vec<Type> {
         let schema = std::cell::LazyCell::new(|| self.value_schema(source).unwrap_or_default());
         let zoned = |column: &Column| match &column.ty {
+            // A source knows the types before its table has a record, and so a schema.
+            ty if let Some(capture) = &source.capture => capture
+                .postgres_types
+                .get(&column.name)
+                .map_or(ty.clone(), |it| Type::Postgres(*it)),
             Type::Timestamp => field_type(&schema, &column.name).unwrap_or(Type::Timestamp),
             ty => ty.clone(),
         };

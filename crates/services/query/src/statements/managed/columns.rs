@@ -4,7 +4,8 @@ use headwater_host::platform::provisioning::{self, ColumnType, Rows, SourceTable
 use headwater_sql::ast::{TableMapping, database_name};
 use headwater_sql::limits::MAX_PRECISION;
 use headwater_sql::{
-    CapturedColumn, Catalog, Column, ColumnRole, Field, Format, PersistentQuery, Source, Type,
+    CapturedColumn, Catalog, Column, ColumnRole, Field, Format, PersistentQuery, PostgresType,
+    Source, Type,
 };
 
 use crate::failure::{Failure, Result};
@@ -23,9 +24,20 @@ pub(super) fn captured(table: &SourceTable) -> Vec<CapturedColumn> {
         name: column.name.clone(),
         field: column.field.clone(),
         ty: sql_type(&column.column_type),
+        postgres_type: postgres_type(&column.column_type),
         is_key: table.key_fields.contains(&column.field),
     };
     table.columns.iter().map(column).collect()
+}
+
+fn postgres_type(ty: &ColumnType) -> Option<PostgresType> {
+    match ty {
+        ColumnType::Real => Some(PostgresType::Real),
+        ColumnType::Timestamp => Some(PostgresType::LocalTimestamp),
+        ColumnType::ZonedTimestamp => Some(PostgresType::TimestampTz),
+        ColumnType::Interval => Some(PostgresType::Interval),
+        _ => None,
+    }
 }
 
 fn sql_type(ty: &ColumnType) -> Type {
@@ -33,7 +45,7 @@ fn sql_type(ty: &ColumnType) -> Type {
         ColumnType::Boolean => Type::Boolean,
         ColumnType::Integer => Type::Integer,
         ColumnType::Bigint => Type::BigInt,
-        ColumnType::Double => Type::Double,
+        ColumnType::Real | ColumnType::Double => Type::Double,
         ColumnType::Decimal { precision: Some(precision), scale: Some(scale @ 0..) } => {
             let scale = scale.unsigned_abs();
             Type::Decimal { precision: scale.max(*precision), scale }
@@ -42,11 +54,11 @@ fn sql_type(ty: &ColumnType) -> Type {
             precision: MAX_PRECISION,
             scale: scale.map_or(DEFAULT_SCALE, |scale| scale.max(0).unsigned_abs()),
         },
-        ColumnType::String => Type::String,
+        ColumnType::String | ColumnType::Interval => Type::String,
         ColumnType::Bytes => Type::Bytes,
         ColumnType::Date => Type::Date,
         ColumnType::Time => Type::Time,
-        ColumnType::Timestamp => Type::Timestamp,
+        ColumnType::Timestamp | ColumnType::ZonedTimestamp => Type::Timestamp,
         ColumnType::Array(item) => Type::array(sql_type(item)),
         ColumnType::Map(value) => Type::map(Type::String, sql_type(value)),
         ColumnType::Struct(fields) => Type::Struct(
@@ -125,6 +137,7 @@ pub(super) fn rows(
         Format::Kafka => Ok(provisioning::Format::Kafka),
         other => Err(refusal(&format!("it has the format {}", other.name()))),
     };
+    let query = next.or(catalog.materializer(name));
     let column = |Column { name, ty, role }: &Column| {
         let is_key = *role == ColumnRole::Key;
         provisioning::Column {
@@ -134,7 +147,11 @@ pub(super) fn rows(
                 database_name(name)
             },
             field: name.clone(),
-            column_type: column_type(&wider(input.column(name).map_or(ty, |old| &old.ty), ty)),
+            column_type: match query.and_then(|it| it.plan.view_column_type(name)) {
+                Some(Type::Postgres(PostgresType::TimestampTz)) => ColumnType::ZonedTimestamp,
+                Some(Type::Postgres(PostgresType::Interval)) => ColumnType::Interval,
+                _ => column_type(&wider(input.column(name).map_or(ty, |old| &old.ty), ty)),
+            },
             is_key,
         }
     };

@@ -1,6 +1,6 @@
 //! CREATE SOURCE, and the statements that add tables to a source or declare them again.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use headwater_client::ErrorCode;
@@ -156,7 +156,11 @@ impl Execution<'_> {
                 host: &self.host.as_host(),
                 properties: &self.properties,
             };
-            let capture = Capture { source: source.name.clone(), declared_offset };
+            let capture = Capture {
+                source: source.name.clone(),
+                declared_offset,
+                postgres_types: BTreeMap::new(),
+            };
             let table = planner.captured_table(
                 sql_name,
                 &found.topic,
