@@ -40,7 +40,7 @@ def duplicates_microseconds_and_large_values_arrive(node: Node, shop: Shop) -> N
              "INSERT INTO orders VALUES (10); UPDATE orders SET total = total + 1; UPDATE orders SET id = 20 WHERE id = 2;"
              "DELETE FROM orders WHERE id = 3")
     shop.must_have_revenue()
-    shop.must_equal("SELECT customer, at::timestamptz, digest FROM writer.notes", NOTES)
+    shop.must_equal("SELECT customer, at, digest FROM writer.notes", NOTES)
     shop.must_equal(f"SELECT {ORDER_COLUMNS} FROM writer.copy", f"SELECT {ORDER_COLUMNS} FROM orders")
 
     def in_sqlite() -> Rows:
@@ -74,6 +74,23 @@ def a_table_is_added(node: Node, shop: Shop) -> None:
     shop.must_equal('SELECT "Order", n, price FROM writer.prices', f'{query} "Line Items"')
 
 
+def a_view_of_an_empty_table_has_the_types_of_the_database(node: Node, shop: Shop) -> None:
+    shop.sql("CREATE TABLE trips (id INT PRIMARY KEY, km REAL, took INTERVAL, began TIMESTAMP, ended TIMESTAMPTZ, due TIME)")
+    query = ("SELECT km, took, took > '2 days' AS slow, began AT TIME ZONE 'Asia/Tokyo' AS began, ended AT TIME ZONE 'Asia/Tokyo' AS ended, due "
+             "FROM trips")
+    statement = "ALTER SOURCE shop ADD TABLES (trips);"
+    shop.sql(node.advice(statement))
+    node.sql(f"{statement} CREATE MATERIALIZED VIEW times AS {query}; CREATE SINK times FROM times INTO {shop.url('writer')};")
+
+    shop.sql("""INSERT INTO trips VALUES (1, 0.1, '1 day -02:03:04.000005', '2026-01-02 03:04:05.000007', now(), '23:59:59.999999'),
+                                         (2, NULL, '1 year 2 mons', NULL, NULL, NULL)""")
+    shop.must_equal("SELECT km, took, slow, began, ended, due FROM writer.times", query)
+
+    shop.sql("ALTER TABLE trips ALTER km TYPE float8; UPDATE trips SET km = 0.1")
+    node.shows("SHOW QUERIES EXTENDED;", "The column KM is no longer a REAL")
+    node.sql("DROP SINK times DELETE TABLE; DROP MATERIALIZED VIEW times DELETE TOPIC;")
+
+
 def a_migration_stops_only_the_views_that_it_affects(node: Node, shop: Shop) -> None:
     shop.sql("ALTER TABLE orders RENAME note TO remark; INSERT INTO orders VALUES (40, 4, 2, NULL, 'new')")
     node.shows("SHOW QUERIES EXTENDED;", "The column NOTE was dropped or renamed")
@@ -81,18 +98,18 @@ def a_migration_stops_only_the_views_that_it_affects(node: Node, shop: Shop) -> 
 
     query = NOTES.replace("note", "remark")
     node.sql(f"CREATE OR REPLACE MATERIALIZED VIEW notes AS {query};")
-    shop.must_equal("SELECT customer, at::timestamptz, digest FROM writer.notes", query)
+    shop.must_equal("SELECT customer, at, digest FROM writer.notes", query)
     node.must_become_healthy()
 
 
 def a_password_is_changed_and_never_shown(node: Node, shop: Shop) -> None:
     shop.sql(f"ALTER USER capture PASSWORD '{PASSWORD}b'")
-    response = node.request("/sql/ksql", {"ksql": f"ALTER SOURCE shop SET URL {shop.url('capture', PASSWORD + 'b')};"})
+    response = node.request("POST", "/sql/ksql", {"ksql": f"ALTER SOURCE shop SET URL {shop.url('capture', PASSWORD + 'b')};"})
     node.sql("ALTER SOURCE shop PAUSE; ALTER SOURCE shop RESUME;")
     shop.sql("DELETE FROM orders WHERE id = 40")
     shop.must_equal("SELECT id FROM writer.copy", "SELECT id FROM orders")
 
-    must("PutConnector" in node.command("consume", "_headwater-sql-default_-catalog"), "the catalog has no source")
+    must("PutConnector" in node.headwater("consume", "_headwater-sql-default_-catalog"), "the catalog has no source")
     must(PASSWORD not in f"{response} {node.said()} {node.sql('DESCRIBE SINK report;')}", "the password is shown")
 
 
@@ -107,13 +124,13 @@ def drop_removes_only_what_was_created(node: Node, shop: Shop) -> None:
     node.sql("".join(f"DROP MATERIALIZED VIEW {name};" for name in ["revenue", "notes", "prices"]) + "DROP SOURCE shop;")
     node.refuses(source.replace(PASSWORD, PASSWORD + "b"), "already has records")
 
-    must(not shop.slots() and not node.request("/connect/connectors"), "a slot or a connector is left")
+    must(not shop.slots() and not node.request("GET", "/connect/connectors"), "a slot or a connector is left")
     must(shop.sql("SELECT pubname FROM pg_publication"), "the administrator's publication was dropped")
     shop.must_equal("SELECT tablename FROM pg_tables WHERE schemaname = 'writer'", "SELECT 'revenue'")
 
 
 STEPS = [refusals_create_nothing, three_statements_make_a_pipeline, duplicates_microseconds_and_large_values_arrive,
-         truncate_deletes_the_earlier_rows, a_sink_follows_a_replaced_view, a_table_is_added,
+         truncate_deletes_the_earlier_rows, a_sink_follows_a_replaced_view, a_table_is_added, a_view_of_an_empty_table_has_the_types_of_the_database,
          a_migration_stops_only_the_views_that_it_affects, a_password_is_changed_and_never_shown, drop_removes_only_what_was_created]
 
 

@@ -48,7 +48,7 @@ def killed_life_cycle(node: Node, shop: Shop, seed: int) -> None:
     run(DROPS[0])
     node.sql(DROPS[1])
     run(DROPS[2])
-    left = shop.slots() + shop.sql("SELECT tablename FROM pg_tables WHERE schemaname = 'writer'") + node.request("/connect/connectors")
+    left = shop.slots() + shop.sql("SELECT tablename FROM pg_tables WHERE schemaname = 'writer'") + node.request("GET", "/connect/connectors")
     must(not left, f"these are left: {left}")
 
 
@@ -66,10 +66,10 @@ def restored_copies(work: Path, shop: Shop) -> None:
         shop.create_pipeline(original)
         original.sql("ALTER SOURCE shop PAUSE;")
         original.shows("SHOW SOURCES;", "PAUSED")
-        original.command("backup", backup)
+        original.headwater("backup", backup)
 
     with Node(work / "drill") as drill:
-        drill.command("restore", backup, "--execute")
+        drill.headwater("restore", backup, "--execute")
         drill.shows("SHOW SINKS;", "PAUSED")
         drill.refuses("ALTER SOURCE shop RESUME;", "ALTER SOURCE SHOP ADOPT")
         drill.refuses(DROPS[0], "ALTER SINK REPORT ADOPT")
@@ -77,7 +77,7 @@ def restored_copies(work: Path, shop: Shop) -> None:
         must(shop.slots(), "the copy has dropped the original's slot")
 
     with Node(work / "successor") as successor:
-        successor.command("restore", backup, "--execute")
+        successor.headwater("restore", backup, "--execute")
         successor.shows("SHOW SINKS;", "PAUSED")
         shop.sql("INSERT INTO orders VALUES (1, 1, 5)")
         successor.sql("ALTER SOURCE shop ADOPT; ALTER SOURCE shop RESUME; ALTER SINK report ADOPT;")

@@ -1,20 +1,17 @@
 """A node with its services, and a shop's database with the statements of its pipeline."""
-import json
 import os
 import signal
 import subprocess
-import urllib.request
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, Self
 
+from harness import connect
 from harness.databases import PostgreSQL
 from harness.paths import HEADWATER
-from harness.ports import free_port
-from harness.processes import Process, end_process
+from harness.processes import end_process
 from harness.results import eventually, must
-from harness.services import OPENER
 
 WAIT_S = int(os.environ.get("WAIT_S", "180"))
 PASSWORD = "hunter-2"
@@ -38,25 +35,17 @@ def must_become_equal(found: Callable[[], Rows], expected: Rows) -> None:
     eventually(compare, WAIT_S, 0.3)
 
 
-class Node(Process):
-    """Use it in a `with` block."""
+class Node(connect.Node):
+    """It starts with its `with` block."""
 
     def __init__(self, directory: Path) -> None:
         directory.mkdir()
-        super().__init__(directory / "node.log")
-        self.directory, self.bootstrap, self.services = directory, f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+        super().__init__(directory)
+        self.directory, self.url = directory, f"http://{self.id}"
 
     def __enter__(self) -> Self:
         self.start()
         return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    def start(self) -> None:
-        self.spawn([HEADWATER, "start", "--data", str(self.directory / "data"), "--listen", self.bootstrap, "--services", self.services,
-                    f"--override=headwater.connect.allowed.paths={self.directory}"])
-        eventually(lambda: self.request("/sql/info"), WAIT_S)
 
     def kill(self) -> None:
         """Kills the services too, so that they cannot finish a statement."""
@@ -66,26 +55,19 @@ class Node(Process):
                     end_process(int(pid), signal.SIGKILL)
         super().kill()
 
-    def request(self, path: str, body: object = None) -> Any:
-        self.must_run()
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(f"http://{self.services}{path}", data, {"Content-Type": "application/json"})
-        with OPENER.open(request, timeout=WAIT_S) as response:
-            return json.load(response)
-
-    def command(self, *words: str, codes: tuple[int, ...] = (0,)) -> str:
+    def headwater(self, *words: str, codes: tuple[int, ...] = (0,)) -> str:
         """The command's output, which must not have the password."""
-        address = ["--url", f"http://{self.services}/sql"] if words[0] == "sql" else ["--bootstrap-server", self.bootstrap]
+        address = ["--url", f"{self.url}/sql"] if words[0] == "sql" else ["--bootstrap-server", self.bootstrap]
         done = subprocess.run([HEADWATER, *words, *address], capture_output=True, text=True, errors="replace", timeout=WAIT_S, check=False)
         output = done.stdout + done.stderr
         must(done.returncode in codes and PASSWORD not in output, f"{words} exits with {done.returncode}: {output}")
         return output
 
     def sql(self, statements: str) -> str:
-        return self.command("sql", "-e", statements)
+        return self.headwater("sql", "-e", statements)
 
     def refuses(self, statement: str, reason: str) -> str:
-        output = self.command("sql", "-e", statement, codes=(1,))
+        output = self.headwater("sql", "-e", statement, codes=(1,))
         must(reason in output, f"{statement} is refused without '{reason}': {output}")
         return output
 
@@ -100,7 +82,7 @@ class Node(Process):
         return "\n".join(line for line in self.refuses(statement, ";").splitlines() if line.endswith(";"))
 
     def reported(self, field: str) -> list[Any]:
-        return [item for service in self.request("/platform")["services"] for item in service[field]]
+        return [item for service in self.request("GET", "/platform")["services"] for item in service[field]]
 
     def must_become_healthy(self) -> None:
         must_become_equal(lambda: [[str(problem)] for problem in self.reported("problems")], [])
