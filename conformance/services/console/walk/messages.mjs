@@ -278,6 +278,8 @@ check("the form starts with the schema's example and checks against the schema",
   await field('Value').fill('{"origin": 5}')
   await see(dialog.getByRole('alert'), 'origin')
   ok(await button('Produce', dialog).isDisabled())
+  await field('Value format').selectOption('json')
+  await see(dialog, 'readers cannot decode this format')
 })
 
 check('a download that stops at its limit says that records remain', async () => {
@@ -337,6 +339,23 @@ check('a tombstone for a copied key goes to the partition of the original', asyn
   await field('Value format').selectOption('null')
   await click('Produce', dialog)
   await see(dialog, 'partition 3 at offset 1')
+  await api('DELETE', `/topics/${topic}`)
+})
+
+check('a key is deleted in every partition that has it', async () => {
+  const topic = fresh('deleted')
+  await api('POST', '/topics', { name: topic, partitions: 6 })
+  for (const partition of [3, 5]) {
+    await api('POST', `/topics/${topic}/records`, { partition, key: { type: 'text', text: 'c0' }, value: { type: 'text', text: 'v' } })
+  }
+
+  await open(`/topics/${topic}?record=3:0`)
+  await click('Delete this key')
+  await see(dialog, 'Every partition that has this key')
+  await click('Produce', dialog)
+  await see(dialog, 'at offset 1')
+
+  for (const partition of [3, 5]) equal((await api('GET', `/topics/${topic}/records/${partition}/1`)).value.base64, null)
   await api('DELETE', `/topics/${topic}`)
 })
 

@@ -50,6 +50,9 @@
       {@attach input => input.focus()}
     />
   {/if}
+  {#if draft.schema && draft.text && !['schema', 'hex', 'base64', 'null'].includes(draft.type)}
+    <p class="warn">The topic's readers cannot decode this format. Choose {draft.schema.label}.</p>
+  {/if}
   {#if error}<p class="bad" role="alert"><Text text={error} multiline /></p>{/if}
 </div>
 
