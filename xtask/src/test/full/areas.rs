@@ -378,11 +378,11 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "sql-views",
-        what: "materialized views beside PostgreSQL while servers and the broker are killed",
+        what: "generated views beside PostgreSQL while servers and the broker are killed",
         build: &[RELEASE],
         parts: Parts::Counted {
             total: 200,
-            count: 20,
+            count: 100,
             run: "FIRST_SEED=$((from + 1)) SEEDS=$count conformance/services/sql/run headwater \
                   views",
         },
