@@ -41,6 +41,12 @@ pub enum PostgresType {
     TimestampTz,
     /// TIMESTAMP WITHOUT TIME ZONE. A [`Type::Timestamp`] can stand for either kind.
     LocalTimestamp,
+    /// CHAR(n). A value keeps its trailing spaces until it is compared or converted to text.
+    Char,
+    /// Text that is compared without regard to case.
+    Citext,
+    /// A label of an enum, whose order only the database knows.
+    Enum,
 }
 
 /// A field of a struct, or a column of a result.
@@ -129,6 +135,9 @@ impl Type {
             Type::Postgres(PostgresType::Jsonb) => "JSONB",
             Type::Postgres(PostgresType::TimestampTz) => "TIMESTAMPTZ",
             Type::Postgres(PostgresType::LocalTimestamp) => "TIMESTAMP",
+            Type::Postgres(PostgresType::Char) => "BPCHAR",
+            Type::Postgres(PostgresType::Citext) => "CITEXT",
+            Type::Postgres(PostgresType::Enum) => "ENUM",
         }
     }
 

@@ -90,6 +90,11 @@ pub enum ColumnType {
         scale: Option<i32>,
     },
     String,
+    /// PostgreSQL's CHAR(n). Like the next three types, it is text in the records.
+    Char,
+    Citext,
+    Enum,
+    Json,
     Bytes,
     Date,
     Time,

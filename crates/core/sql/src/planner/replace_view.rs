@@ -7,7 +7,7 @@ use super::{Planned, Planner, Prepared};
 use crate::ast::{Create, Literal, Name, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{REAL, is_timestamp};
+use crate::expr::postgres::{ENUM, REAL, is_timestamp};
 use crate::parser::parse;
 use crate::source::{Column, Source};
 use crate::types::Type;
@@ -19,7 +19,10 @@ fn can_follow(old: &Type, new: &Type) -> bool {
         || *old == Type::Timestamp && is_timestamp(new)
         || matches!(
             (old, new),
-            (Type::Integer, Type::BigInt) | (Type::Decimal { .. }, Type::Decimal { .. })
+            (&ENUM, Type::String)
+                | (Type::String, &ENUM)
+                | (Type::Integer, Type::BigInt)
+                | (Type::Decimal { .. }, Type::Decimal { .. })
         )
 }
 

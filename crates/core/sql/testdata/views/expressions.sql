@@ -34,6 +34,7 @@ nullif($1, $2)
 greatest($1, $2)
 least($1, $2, NULL)
 CASE $1 WHEN 1 THEN 'one' WHEN NULL THEN 'null' ELSE 'other' END
+CASE WHEN b1 THEN s1::bpchar ELSE $2 END
 CASE WHEN $1 <> 0 THEN 10 / $1 ELSE 0.5 END
 $1::boolean
 $1::int
@@ -167,6 +168,7 @@ concat(s1 LIKE 'a!_%' ESCAPE '!', s1 COLLATE "C" < 'b', md5(E'\n\t\\'))
 
 -- Intervals and time zones
 ~$1::interval
+concat_ws('|', 'P1Y2M-3DT4H5M-6.000007S'::interval, 'P2W'::interval, 'PT1.5M'::interval)
 concat_ws('|', '1.5 hours'::interval, '1.25 years 1.5 mons 0.5w'::interval, '-1 day +100:00:00.5'::interval, '2d 3min ago'::interval, '3 mons'::interval month, INTERVAL '0')
 concat(t1 - t2 > '1 day', INTERVAL '1 day' = '24 hours', (i1 % 40 || ' days')::interval < '1 mon')
 $1 + '1 day'

@@ -55,6 +55,7 @@ fn column_type(schema: &Schema) -> ColumnType {
 
     let items = || Box::new(schema.value_schema().map_or(ColumnType::String, column_type));
     let name = schema.name().and_then(|name| name.rsplit('.').next()).unwrap_or_default();
+    let declared = schema.parameter("__debezium.source.column.type").unwrap_or_default();
     match (name, schema.schema_type()) {
         ("VariableScaleDecimal", _) => ColumnType::Decimal { precision: None, scale: None },
         ("Date", _) => ColumnType::Date,
@@ -62,6 +63,11 @@ fn column_type(schema: &Schema) -> ColumnType {
         ("Timestamp" | "MicroTimestamp", _) => ColumnType::Timestamp,
         ("ZonedTimestamp", _) => ColumnType::ZonedTimestamp,
         ("Interval", _) => ColumnType::Interval,
+        // Only MySQL calls a type ENUM, and its operators and functions take that as text.
+        ("Enum", _) if declared != "ENUM" => ColumnType::Enum,
+        ("Json", _) if declared != "HSTORE" => ColumnType::Json,
+        (_, SchemaType::String) if declared == "BPCHAR" => ColumnType::Char,
+        (_, SchemaType::String) if declared == "CITEXT" => ColumnType::Citext,
         (_, SchemaType::Boolean) => ColumnType::Boolean,
         (_, SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32) => ColumnType::Integer,
         (_, SchemaType::Int64) => ColumnType::Bigint,
@@ -88,7 +94,11 @@ fn schema(column_type: &ColumnType) -> Schema {
         ColumnType::Bigint => SchemaBuilder::new(SchemaType::Int64),
         ColumnType::Real | ColumnType::Double => SchemaBuilder::new(SchemaType::Float64),
         ColumnType::Decimal { scale, .. } => SchemaBuilder::decimal(scale.unwrap_or(OPEN_SCALE)),
-        ColumnType::String => SchemaBuilder::new(SchemaType::String),
+        ColumnType::String
+        | ColumnType::Char
+        | ColumnType::Citext
+        | ColumnType::Enum
+        | ColumnType::Json => SchemaBuilder::new(SchemaType::String),
         ColumnType::Bytes => SchemaBuilder::new(SchemaType::Bytes),
         ColumnType::Date => SchemaBuilder::date(),
         ColumnType::Time => {

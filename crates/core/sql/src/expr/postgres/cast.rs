@@ -4,8 +4,8 @@ use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive};
 
 use super::interval::Interval;
 use super::{
-    INTERVAL, JSONB, REAL, arrays, integer, is_number, is_timestamp, json, numbers, out_of_range,
-    time,
+    CHAR, INTERVAL, JSONB, REAL, TEXTUAL, arrays, integer, is_number, is_timestamp, json, numbers,
+    out_of_range, time,
 };
 use crate::cast::{fit_decimal, invalid, parse_boolean, parse_decimal};
 use crate::error::ValueError;
@@ -34,6 +34,10 @@ pub(crate) fn is_supported(from: &Type, to: &Type) -> bool {
 
 pub(crate) fn convert(value: &Value, from: &Type, to: &Type) -> Outcome {
     match (value, to) {
+        (Value::String(text), Type::String) if *from == CHAR => {
+            Ok(text.trim_end_matches(' ').into())
+        }
+        (Value::String(_), _) if TEXTUAL.contains(to) => Ok(value.clone()),
         (Value::Null, _) | (Value::String(_), Type::String) => Ok(value.clone()),
         (Value::Array(items), Type::Array(to)) if let Type::Array(from) = from => {
             let items = items.iter().map(|item| convert(item, from, to));

@@ -31,6 +31,11 @@ pub(crate) const INTERVAL: Type = Type::Postgres(PostgresType::Interval);
 pub(crate) const JSONB: Type = Type::Postgres(PostgresType::Jsonb);
 pub(crate) const TIMESTAMPTZ: Type = Type::Postgres(PostgresType::TimestampTz);
 pub(crate) const LOCAL_TIMESTAMP: Type = Type::Postgres(PostgresType::LocalTimestamp);
+pub(crate) const CHAR: Type = Type::Postgres(PostgresType::Char);
+pub(crate) const CITEXT: Type = Type::Postgres(PostgresType::Citext);
+pub(crate) const ENUM: Type = Type::Postgres(PostgresType::Enum);
+/// The types whose values are plain text, but which compare differently.
+pub(crate) const TEXTUAL: [Type; 3] = [CHAR, CITEXT, ENUM];
 
 /// The decimal places that a quotient or another inexact result has beyond those of its operands.
 /// They hold all of PostgreSQL's digits unless the result is tiny.
@@ -129,7 +134,6 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     }),
     strict("AS SMALLINT", &[], cast::to_smallint),
     strict("AS UUID", &["text -> text"], text::uuid),
-    strict("AS BPCHAR", &["text -> text"], |args, _| text::trim(args, false, true)),
     strict("AS ENUM", &["text -> text"], |args, _| Ok(args[0].clone())),
     strict("AS RESULT", &[], cast::to_result),
     strict("+", &[], |args, ty| numbers::arithmetic(Arithmetic::Add, args, ty)),

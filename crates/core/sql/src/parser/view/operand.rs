@@ -7,7 +7,9 @@ use super::expr::{Precedence, literal, node};
 use crate::ast::Literal;
 use crate::ast::view::{AggregateCall, CastTarget, Expr, ExprKind, SubqueryKind};
 use crate::error::{Error, Position, Result};
-use crate::expr::postgres::{AGGREGATES, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ};
+use crate::expr::postgres::{
+    AGGREGATES, CHAR, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ,
+};
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
 
@@ -25,7 +27,7 @@ const TYPES: [(&[&str], CastTarget); 18] = [
     (&["DECIMAL", "NUMERIC"], CastTarget::Numeric),
     (&["TEXT"], CastTarget::Type(Type::String)),
     (&["CHARACTER VARYING", "VARCHAR"], CastTarget::Type(Type::String)),
-    (&["BPCHAR"], CastTarget::Textual("AS BPCHAR")),
+    (&["BPCHAR"], CastTarget::Type(CHAR)),
     (&["UUID"], CastTarget::Textual("AS UUID")),
     (&["DATE"], CastTarget::Type(Type::Date)),
     (&["TIME WITHOUT TIME ZONE", "TIME"], CastTarget::Type(Type::Time)),

@@ -10,7 +10,9 @@ use super::types::{self, boolean, call, case, cast, numeric, typed};
 use crate::ast::Direction;
 use crate::ast::view as ast;
 use crate::error::{Error, Result};
-use crate::expr::postgres::{INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number};
+use crate::expr::postgres::{
+    CHAR, CITEXT, ENUM, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number,
+};
 use crate::expr::{Expr, joined};
 use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::sortable::ASCENDING;
@@ -109,8 +111,9 @@ impl Translation<'_, '_> {
 
     fn function(&mut self, name: &str, args: &[Expr]) -> Result<Expr> {
         let types: Vec<Type> = args.iter().map(|arg| arg.ty.clone()).collect();
-        let has_extremes =
-            |ty: &Type| !ty.is_nested() && ![Type::Boolean, Type::Bytes, JSONB].contains(ty);
+        let has_extremes = |ty: &Type| {
+            !ty.is_nested() && ![Type::Boolean, Type::Bytes, JSONB, CITEXT, ENUM].contains(ty)
+        };
         let has_sum = |ty: &Type| is_number(ty) || *ty == INTERVAL && !self.is_distinct;
         let is_variance = name.starts_with("STDDEV") || name.starts_with("VAR");
         let is_covariance = ["CORR", "COVAR_", "REGR_"].iter().any(|it| name.starts_with(it));
@@ -135,10 +138,11 @@ impl Translation<'_, '_> {
             ("BOOL_OR", [Type::Boolean]) => {
                 self.column(AggregateFunction::Max, Type::Boolean, args)
             }
-            ("STRING_AGG", [Type::String, Type::String]) => {
-                self.sorted(AggregateFunction::StringAgg, Type::String, args)
+            ("STRING_AGG", [Type::String | CHAR, Type::String]) => {
+                let args = [types::without_padding(args[0].clone()), args[1].clone()];
+                self.sorted(AggregateFunction::StringAgg, Type::String, &args)
             }
-            ("GROUP_CONCAT", [Type::String]) => {
+            ("GROUP_CONCAT", [Type::String | CHAR]) => {
                 self.binder.planner.host.warn(GROUP_CONCAT_WARNING.to_owned());
                 self.function("STRING_AGG", &[args[0].clone(), types::text(", ")])
             }

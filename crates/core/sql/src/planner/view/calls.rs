@@ -8,7 +8,8 @@ use super::types::{
 use crate::error::Result;
 use crate::expr::postgres::cast::{convert, is_supported};
 use crate::expr::postgres::{
-    self, INTERVAL, JSONB, LOCAL_TIMESTAMP, TIMESTAMPTZ, is_number, is_timestamp,
+    self, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, TEXTUAL, TIMESTAMPTZ, is_number,
+    is_timestamp,
 };
 use crate::expr::{Expr, Op};
 use crate::types::Type;
@@ -32,6 +33,7 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             // The result has the type in which PostgreSQL's `=` takes its first operand.
             let value = match types::operand_type(&args)? {
                 _ if first.ty == postgres::REAL => first.clone(),
+                _ if second.ty == CHAR => cast(first.clone(), &CHAR)?,
                 Type::Decimal { .. } => to_decimal(first.clone())?,
                 ty if ty == Type::Double || is_untyped(first) => cast(first.clone(), &ty)?,
                 _ => first.clone(),
@@ -46,6 +48,11 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             Ok(call(name, Type::String, each(args, printed)?))
         }
         ("FORMAT", [template, values @ ..]) => format(template, values),
+        ("OCTET_LENGTH", [text]) => overload(name, vec![types::with_padding(text.clone())]),
+        // The functions that search a CITEXT would have to ignore case.
+        ("LOWER" | "UPPER" | "LENGTH" | "MD5", [text @ Expr { ty: CITEXT, .. }]) => {
+            overload(name, vec![cast(text.clone(), &Type::String)?])
+        }
         ("MOD", [_, _]) => operator("%", args),
         ("DATE", [value]) => cast(value.clone(), &Type::Date),
         ("EXTRACT", [field, time]) => extract(field, time.clone()),
@@ -75,7 +82,7 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             Ok(types::array(types::unify(args)?))
         }
         ("ARRAY_TO_STRING", [array @ Expr { ty: Type::Array(item), .. }, separator])
-            if **item != Type::Boolean =>
+            if ![Type::Boolean, CHAR].contains(item) =>
         {
             overload(
                 name,
@@ -118,7 +125,7 @@ pub(super) fn returned_rows(name: &str, args: &[Expr]) -> Result<Option<Expr>> {
 /// A value as CONCAT writes it. A BOOLEAN is `t` or `f`, unlike in its cast.
 fn printed(value: Expr) -> Result<Expr> {
     let is_boolean = value.ty == Type::Boolean;
-    let text = cast(value, &Type::String)?;
+    let text = cast(types::with_padding(value), &Type::String)?;
     if is_boolean { overload("LEFT", vec![text, types::integer(1)]) } else { Ok(text) }
 }
 
@@ -152,7 +159,10 @@ pub(super) fn to_jsonb(value: Expr) -> Result<Expr> {
 /// The pair of a key and a value for a JSON object.
 pub(super) fn json_member(pair: &[Expr]) -> Result<Expr> {
     let key = match &pair[0].ty {
-        ty if is_number(ty) || [Type::String, Type::Boolean, Type::Date].contains(ty) => {
+        ty if is_number(ty)
+            || TEXTUAL.contains(ty)
+            || [Type::String, Type::Boolean, Type::Date].contains(ty) =>
+        {
             json_text(to_jsonb(pair[0].clone())?)
         }
         ty => return Err(unsupported(format_args!("{ty} as the key of a JSON object"))),

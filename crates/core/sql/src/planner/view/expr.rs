@@ -197,10 +197,15 @@ impl Binder<'_> {
 
     fn case(&mut self, mut args: Vec<Expr>, has_operand: bool) -> Result<Expr> {
         let operand = has_operand.then(|| args.remove(0));
-        let results: Vec<Expr> = args.chunks(2).filter_map(|it| it.last().cloned()).collect();
+        let mut results: Vec<Expr> = args.chunks(2).filter_map(|it| it.last().cloned()).collect();
+
+        // Where the first of two types wins, PostgreSQL begins with that of ELSE.
+        results.rotate_right(args.len() % 2);
+        let mut results = types::unify(results)?;
+        results.rotate_left(args.len() % 2);
 
         let mut branches = Vec::new();
-        for (branch, result) in args.chunks(2).zip(types::unify(results)?) {
+        for (branch, result) in args.chunks(2).zip(results) {
             match (branch, &operand) {
                 ([value, _], Some(operand)) => {
                     let operand = self.counted(operand.clone())?;

@@ -2,13 +2,13 @@
 
 use super::binder::Binder;
 use super::from::aliased;
-use super::relation::{ColumnSet, Relation};
+use super::relation::{ColumnSet, Relation, columns_of};
 use super::scope::{Entry, Scope};
 use super::types::{cast, unsupported};
 use crate::ast::view::{Alias, InputName};
 use crate::ast::{self, Name};
 use crate::error::{Error, Result};
-use crate::expr::postgres::is_timestamp;
+use crate::expr::postgres::{TEXTUAL, is_timestamp};
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
 use crate::plan::Pipeline;
 use crate::planner::Planner;
@@ -26,16 +26,14 @@ impl Binder<'_> {
         let types = upstream
             .map_or_else(|| self.planner.zoned_types(&source), |it| it.column_types.clone());
 
-        // Timestamps and numbers keep their values. The other types are converted back.
+        // Timestamps, decimals and texts keep their values. The other types are converted back.
         let stored = source.row_columns();
         let (mut columns, mut values) = (Vec::new(), Vec::new());
         for (index, column) in stored.iter().enumerate() {
             let ty = types.get(index).unwrap_or(&column.ty);
             let label = format!("{}.{}", alias.name, column.name);
-            columns.push(self.new_column(
-                &label,
-                if is_timestamp(ty) || ty.is_numeric() { ty } else { &column.ty },
-            ));
+            let keeps_value = is_timestamp(ty) || ty.is_numeric() || TEXTUAL.contains(ty);
+            columns.push(self.new_column(&label, if keeps_value { ty } else { &column.ty }));
             values.push(cast(self.column(columns[index]), ty)?);
         }
 
@@ -59,7 +57,7 @@ impl Binder<'_> {
             }
         }
 
-        let dependency = (key.clone(), columns.iter().copied().collect());
+        let mut dependency = (key.clone(), ColumnSet::from_iter(columns.iter().copied()));
         let primary_key = match upstream {
             Some(view) => {
                 view.unique_key.as_ref().map(|it| it.iter().map(|it| columns[*it]).collect())
@@ -68,6 +66,7 @@ impl Binder<'_> {
         };
         let (names, mut exprs): (Vec<_>, Vec<_>) = shown.into_iter().unzip();
         let relation = self.compute(Relation::Read { input, columns, primary_key }, &mut exprs);
+        dependency.1.extend(columns_of(&exprs));
 
         let mut scope = aliased(alias, names, exprs)?;
         scope.dependencies.extend(source.keeps_rows().then_some(dependency));

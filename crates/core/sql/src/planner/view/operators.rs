@@ -8,7 +8,8 @@ use super::types::{
 };
 use crate::error::Result;
 use crate::expr::postgres::{
-    INTERVAL, JSONB, LOCAL_TIMESTAMP, QUOTIENT_PLACES, REAL, is_number, is_timestamp, regexp,
+    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, QUOTIENT_PLACES, REAL, is_number,
+    is_timestamp, regexp,
 };
 use crate::expr::{Expr, Op};
 use crate::types::Type;
@@ -39,6 +40,12 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
             let above = operator(">=", vec![value.clone(), low.clone()])?;
             predicate(Op::And, vec![above, operator("<=", vec![value.clone(), high.clone()])?])
         }
+        ("LIKE" | "ILIKE" | "~" | "~*", [text @ Expr { ty: CHAR, .. }, pattern]) => {
+            operator(name, vec![types::with_padding(text.clone()), pattern.clone()])?
+        }
+        ("LIKE" | "ILIKE", [text @ Expr { ty: CITEXT, .. }, pattern]) => {
+            operator("ILIKE", vec![cast(text.clone(), &Type::String)?, pattern.clone()])?
+        }
         ("LIKE", _) => overload(name, args)?,
         ("ILIKE", _) => overload("LIKE", each(args, |arg| overload("LOWER", vec![arg]))?)?,
         ("~", _) => overload("REGEXP_LIKE", args)?,
@@ -49,11 +56,15 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         }
         ("^", _) => overload("POWER", args)?,
         ("AT TIME ZONE", [time, zone]) => at_time_zone(zone.clone(), time.clone())?,
-        ("@>" | "&&", [Expr { ty: Type::Array(_), .. }, _]) => call(
-            if name == "@>" { "ARRAY CONTAINS" } else { name },
-            Type::Boolean,
-            types::unify(args)?,
-        ),
+        ("@>" | "&&", [Expr { ty: Type::Array(item), .. }, _])
+            if ![CHAR, CITEXT].contains(item) =>
+        {
+            call(
+                if name == "@>" { "ARRAY CONTAINS" } else { name },
+                Type::Boolean,
+                types::unify(args)?,
+            )
+        }
         ("->" | "#>" | "@>" | "?" | "&&", _) => overload(name, args)?,
         ("->>" | "#>>", _) => json_text(overload(&name[..2], args)?),
         ("[]", _) => overload("ARRAY ELEMENT", args)?,
@@ -62,7 +73,7 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("||", _) if args.iter().any(|arg| arg.ty == JSONB) => {
             return Err(no_overload(name, &args));
         }
-        ("||", _) if args.iter().any(|arg| matches!(arg.ty, Type::String | Type::Null)) => {
+        ("||", _) if args.iter().any(|arg| matches!(arg.ty, Type::String | Type::Null | CHAR)) => {
             call(name, Type::String, each(args, |arg| cast(arg, &Type::String))?)
         }
         ("||", _) => return Err(no_overload(name, &args)),
@@ -73,6 +84,9 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("+" | "-" | "*" | "/" | "%", _) => arithmetic(name, args)?,
         ("<" | "<=" | ">" | ">=", _) if args.iter().any(|it| args_of("AS ENUM", it).is_some()) => {
             return Err(unsupported("the order of an enum"));
+        }
+        ("<" | "<=" | ">" | ">=", _) => {
+            call(name, Type::Boolean, comparable(each(args, types::ordered)?)?)
         }
         _ => call(name, Type::Boolean, comparable(args)?),
     })
@@ -91,15 +105,20 @@ fn compare_rows(name: &str, left: &Expr, right: &Expr) -> Result<Expr> {
 }
 
 fn is_in_array(value: &Expr, array: &Expr) -> Result<Expr> {
-    let mut operands = vec![types::ordered(value.clone())?];
+    let value = match value.ty {
+        CHAR | ENUM => cast(value.clone(), &Type::String)?,
+        _ => types::ordered(value.clone())?,
+    };
+
+    let mut operands = vec![value.clone()];
     match &array.ty {
         Type::Array(item) => operands.push(types::null(item)),
         _ if is_untyped(array) && value.ty.digits().is_none_or(|(_, scale)| scale == 0) => {}
-        _ => return Err(no_overload("ANY", &[value.clone(), array.clone()])),
+        _ => return Err(no_overload("ANY", &[value, array.clone()])),
     }
 
     let ty = types::operand_type(&operands)?;
-    let args = vec![cast(value.clone(), &ty)?, cast(array.clone(), &Type::array(ty))?];
+    let args = vec![cast(value, &ty)?, cast(array.clone(), &Type::array(ty))?];
     Ok(call("IN ARRAY", Type::Boolean, args))
 }
 

@@ -6,7 +6,7 @@ use crate::ast::Literal;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryKind};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
-use crate::expr::postgres::{REAL, is_timestamp};
+use crate::expr::postgres::{JSONB, REAL, TEXTUAL, is_timestamp};
 use crate::limits::MAX_COLUMNS;
 use crate::types::{Field, Type};
 
@@ -79,6 +79,14 @@ pub(super) fn stored_columns(
             ty if is_timestamp(ty) => (Type::Timestamp, expr),
             // The text keeps 0.1 from becoming 0.10000000149.
             &REAL => (Type::Double, cast(cast(expr, &Type::String)?, &Type::Double)?),
+            Type::Array(item) if **item == REAL => {
+                let [texts, doubles] = [Type::String, Type::Double].map(Type::array);
+                (doubles.clone(), cast(cast(expr, &texts)?, &doubles)?)
+            }
+            ty if TEXTUAL.contains(ty) => (Type::String, expr),
+            Type::Array(item) if TEXTUAL.contains(item) || **item == JSONB => {
+                (Type::array(Type::String), expr)
+            }
             Type::Time => (Type::Time, cast(expr, &Type::String)?),
             Type::Postgres(_) => (Type::String, cast(expr, &Type::String)?),
             &Type::Decimal { scale, .. } if expr.ty == fixed(scale) => (numeric(scale), expr),

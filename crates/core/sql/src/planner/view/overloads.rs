@@ -4,7 +4,7 @@ use super::types::{self, call, cast, is_untyped, numeric, scale, to_decimal, uns
 use crate::ast::Literal;
 use crate::error::{Error, Result};
 use crate::expr::postgres::{
-    self, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, TIMESTAMPTZ, is_number, is_timestamp,
+    self, CHAR, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, TIMESTAMPTZ, is_number, is_timestamp,
 };
 use crate::expr::{Expr, Op};
 use crate::types::Type;
@@ -42,6 +42,7 @@ fn accepts(parameter: &Type, arg: &Expr, is_first: bool) -> bool {
         (Type::Integer | Type::BigInt, Type::BigInt | Type::Double | Type::Decimal { .. })
         | (Type::Decimal { .. }, Type::Decimal { .. })
         | (&REAL, Type::Double)
+        | (&CHAR, Type::String)
         | (Type::String, &JSONB) => true,
         (ty, Type::Timestamp) => is_timestamp(ty) || *ty == Type::Date,
         (Type::Array(_), Type::Array(item)) if **item == Type::Null => true,

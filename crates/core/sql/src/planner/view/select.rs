@@ -275,17 +275,23 @@ impl Binder<'_> {
             if order.iter().take(partition.len()).any(|(key, _)| !partition.contains(key)) {
                 return Err(Error::new("ORDER BY must begin with the expressions of DISTINCT ON."));
             }
+            for (key, _) in order.iter().skip(partition.len()) {
+                types::ordered(key.clone())?;
+            }
             let top = Top { limit: Some(1), ..clauses.top(relation, partition, order) };
             relation = Relation::Top(Box::new(top));
         }
 
-        for (key, _) in &mut clauses.order {
-            *key = types::sort_key(key.clone())?;
-        }
-
         // Without a limit, ORDER BY matters only for the result of a history query.
         let Query { limit, offset, .. } = *query;
-        if limit.is_some() || offset > 0 {
+        let is_limited = limit.is_some() || offset > 0;
+        if is_limited || self.is_history() {
+            for (key, _) in &mut clauses.order {
+                *key = types::sort_key(key.clone())?;
+            }
+        }
+
+        if is_limited {
             let order = take(&mut clauses.order);
             let top = Top { limit, offset, ..clauses.top(relation, Vec::new(), order) };
             relation = Relation::Top(Box::new(top));

@@ -114,7 +114,7 @@ impl Binder<'_> {
         cx: &Context<'_>,
         needs: &mut Prerequisites,
     ) -> Result<Expr> {
-        let column = typed(bound.exprs[0].clone());
+        let column = types::ordered(typed(bound.exprs[0].clone()))?;
         let mut calls = Vec::new();
         let tests = [AggregateFunction::Min, AggregateFunction::Max].map(|function| {
             let call = AggregateCall { function, is_distinct: false, ty: column.ty.clone() };

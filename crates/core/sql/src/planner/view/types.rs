@@ -10,7 +10,8 @@ use crate::error::{Error, Result};
 use crate::expr::postgres::cast::{convert, is_supported};
 pub(super) use crate::expr::postgres::constant_text;
 use crate::expr::postgres::{
-    INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ, is_number, is_timestamp, refusal,
+    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ, is_number,
+    is_timestamp, refusal,
 };
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
@@ -170,6 +171,7 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
             let items = value.args.into_iter().map(|it| cast(it, item));
             return Ok(Expr::new(Op::Array, to.clone(), items.collect::<Result<_>>()?));
         }
+        &CHAR if *to != Type::String => return cast(cast(value, &Type::String)?, to),
         from if !is_supported(from, to) => {
             return Err(unsupported(format_args!("a cast from {from} to {to}")));
         }
@@ -183,6 +185,16 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
         convert(&text.into(), &Type::String, to)?;
     }
     Ok(call("CAST", to.clone(), vec![value]))
+}
+
+/// Converts a CHAR(n) to text as PostgreSQL does without a cast, which removes its padding.
+pub(super) fn without_padding(value: Expr) -> Expr {
+    if value.ty == CHAR { call("CAST", Type::String, vec![value]) } else { value }
+}
+
+/// Converts a CHAR(n) to text for the few functions that see its padding, such as LIKE.
+pub(super) fn with_padding(value: Expr) -> Expr {
+    if value.ty == CHAR { call("||", Type::String, vec![value, text("")]) } else { value }
 }
 
 pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
@@ -260,7 +272,10 @@ fn wider(a: &Type, b: &Type) -> Result<Type> {
         (&REAL, other, _) | (other, &REAL, _) if is_number(other) => {
             Ok(if *other == Type::Double { Type::Double } else { REAL })
         }
-        // A captured JSONB is text.
+        (&CHAR, Type::String, _) | (Type::String, &CHAR, _) => Ok(a.clone()),
+        (&CITEXT, Type::String, _) | (Type::String, &CITEXT, _) => Ok(Type::String),
+        // CREATE TABLE declares an enum or a JSONB as text.
+        (&ENUM, Type::String, _) | (Type::String, &ENUM, _) => Ok(ENUM),
         (&JSONB, Type::String, _) | (Type::String, &JSONB, _) => Ok(JSONB),
         (Type::Array(a), Type::Array(b), _) => wider(a, b).map(Type::array),
         (.., Some(Type::Decimal { scale: larger, .. })) if scale(a) != scale(b) => {
@@ -286,6 +301,18 @@ pub(super) fn operand_type(values: &[Expr]) -> Result<Type> {
 
 /// Refuses a value whose order here would not be PostgreSQL's.
 pub(super) fn ordered(value: Expr) -> Result<Expr> {
+    if [CITEXT, ENUM].contains(&value.ty) {
+        return Err(Error::new(format!(
+            "Only the database knows the order of the {} {value}. Use CASE, or append ::text for \
+             the order of its text.",
+            value.ty
+        )));
+    }
+    with_equality(value)
+}
+
+/// Refuses a value whose equality here would not be PostgreSQL's.
+fn with_equality(value: Expr) -> Result<Expr> {
     if value.ty.is_nested() || value.ty == JSONB {
         return Err(unsupported(format_args!("comparing {}", value.ty)));
     }
@@ -295,13 +322,14 @@ pub(super) fn ordered(value: Expr) -> Result<Expr> {
 /// Converts values so that they compare as they do in PostgreSQL.
 pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
     let ty = operand_type(&values)?;
-    let ignores_padding = values.iter().any(|value| args_of("AS BPCHAR", value).is_some());
+    let ignores_padding = values.iter().any(|value| value.ty == CHAR);
 
     let convert = |value: Expr| {
-        let value = ordered(cast(value, &ty)?)?;
+        let value = with_equality(cast(value, &ty)?)?;
         Ok(match ty {
             INTERVAL => call("INTERVAL PART", numeric(0), vec![value, integer(0)]),
-            _ if ignores_padding => call("AS BPCHAR", Type::String, vec![value]),
+            CITEXT => call("LOWER", Type::String, vec![value]),
+            _ if ignores_padding => cast(cast(value, &CHAR)?, &Type::String)?,
             _ => value,
         })
     };
@@ -310,5 +338,5 @@ pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
 
 /// The value by which a row is sorted.
 pub(super) fn sort_key(value: Expr) -> Result<Expr> {
-    Ok(comparable(vec![value])?.remove(0))
+    Ok(comparable(vec![ordered(value)?])?.remove(0))
 }

@@ -34,7 +34,7 @@ const TYPES: [(&str, &str, &str); 10] = [
 ];
 
 /// Values of the types that no column has.
-const COMPUTED: [&str; 3] = ["m@::real", "age(t@, d@)", "t@::timestamptz"];
+const COMPUTED: [&str; 4] = ["m@::real", "s@::bpchar", "age(t@, d@)", "t@::timestamptz"];
 
 /// Rows with two columns of each type. The first takes each value in turn, and the second a random
 /// one.

@@ -1,5 +1,6 @@
 //! Tests of materialized views, most of which compare them with PostgreSQL.
 
+mod captured;
 mod expressions;
 mod generator;
 mod limits;

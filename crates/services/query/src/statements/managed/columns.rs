@@ -36,6 +36,10 @@ fn postgres_type(ty: &ColumnType) -> Option<PostgresType> {
         ColumnType::Timestamp => Some(PostgresType::LocalTimestamp),
         ColumnType::ZonedTimestamp => Some(PostgresType::TimestampTz),
         ColumnType::Interval => Some(PostgresType::Interval),
+        ColumnType::Char => Some(PostgresType::Char),
+        ColumnType::Citext => Some(PostgresType::Citext),
+        ColumnType::Enum => Some(PostgresType::Enum),
+        ColumnType::Json => Some(PostgresType::Jsonb),
         _ => None,
     }
 }
@@ -54,7 +58,12 @@ fn sql_type(ty: &ColumnType) -> Type {
             precision: MAX_PRECISION,
             scale: scale.map_or(DEFAULT_SCALE, |scale| scale.max(0).unsigned_abs()),
         },
-        ColumnType::String | ColumnType::Interval => Type::String,
+        ColumnType::String
+        | ColumnType::Char
+        | ColumnType::Citext
+        | ColumnType::Enum
+        | ColumnType::Json
+        | ColumnType::Interval => Type::String,
         ColumnType::Bytes => Type::Bytes,
         ColumnType::Date => Type::Date,
         ColumnType::Time => Type::Time,

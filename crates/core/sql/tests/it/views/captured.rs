@@ -1,0 +1,108 @@
+//! Compares views with PostgreSQL for the column types that only a source's table has.
+
+use headwater_sql::{Capture, Change, Command, PostgresType, Source};
+
+use super::oracle::{Oracle, sorted};
+use super::view::{View, record, select, world};
+use crate::world::World;
+
+const TYPES: [(&str, PostgresType); 7] = [
+    ("R", PostgresType::Real),
+    ("I", PostgresType::Interval),
+    ("J", PostgresType::Jsonb),
+    ("C", PostgresType::Char),
+    ("X", PostgresType::Citext),
+    ("E", PostgresType::Enum),
+    ("Z", PostgresType::TimestampTz),
+];
+
+const ROWS: [&str; 3] = [
+    r#"{"id":0,"r":9.800000190734863,"i":"P0Y0M0DT9H0M0S","j":{"a":1},"c":"ab  ","x":"Ann","e":"low"}"#,
+    r#"{"id":1,"r":0.15000000596046448,"i":"P0Y0M0DT10H0M0.5S","c":"    ","x":"bob","e":"high"}"#,
+    r#"{"id":2,"z":"2024-01-01T00:00:00Z"}"#,
+];
+
+const QUERIES: [&str; 8] = [
+    "SELECT r, i, j, c, r * r AS square, r::numeric AS exact FROM t GROUP BY id",
+    "SELECT max(i), sum(i), min(c), string_agg(c, ',' ORDER BY id) FROM t WHERE i > '1 hour'",
+    "SELECT jsonb_build_object('j', j, 'e', e), (z AT TIME ZONE 'Asia/Tokyo')::text FROM t",
+    "SELECT c = 'ab' AS equal, c LIKE '%b' AS alike, c = ANY ('{ab}') AS listed, length(c) FROM t",
+    "SELECT x = 'ANN' AS equal, x = 'ANN'::text AS exact, x LIKE 'B%' AS alike, lower(x) FROM t",
+    "SELECT e::text AS label, count(*) FROM t WHERE e IN ('low', 'high') GROUP BY e ORDER BY 1",
+    "SELECT a.id, coalesce(b.e, 'low') || '!' AS label FROM t a LEFT JOIN t b ON a.e = b.e",
+    "SELECT jsonb_object_agg(e, r) FROM t WHERE e <> 'low' OR e = ANY ('{low}')",
+];
+
+fn with_captured_table() -> World {
+    let declared =
+        "t (id INT PRIMARY KEY, r DOUBLE, i TEXT, j TEXT, c TEXT, x TEXT, e TEXT, z TIMESTAMP)";
+    let mut world = world([declared], 1);
+    let postgres_types = TYPES.map(|(name, ty)| (name.to_owned(), ty)).into();
+    let capture = Some(Capture { source: "SHOP".to_owned(), declared_offset: 0, postgres_types });
+    let table = Source { capture, ..world.catalog.source("T").expect("the table").clone() };
+
+    let change = Change::Create { source: table.into(), query: None, replace: true };
+    world.catalog.apply(&Command::from(change)).expect("the columns are the same");
+    world
+}
+
+#[test]
+fn columns_have_the_types_of_their_database() {
+    let mut world = with_captured_table();
+    let mut oracle = Oracle::default();
+    oracle.execute("CREATE EXTENSION IF NOT EXISTS citext");
+    oracle.execute("CREATE TYPE pg_temp.level AS ENUM ('low', 'high')");
+    oracle.create_table(
+        "t (id INT PRIMARY KEY, r REAL, i INTERVAL, j JSONB, c CHAR(4), x CITEXT, e level, \
+         z TIMESTAMPTZ)",
+    );
+    for (id, row) in ROWS.into_iter().enumerate() {
+        oracle.insert("t", row);
+        world.produce("t", record(id, Some(row))).unwrap();
+    }
+
+    for (query, number) in QUERIES.into_iter().zip(1..) {
+        let mut view = View::create(&world, query).expect(query);
+        ROWS.into_iter().enumerate().for_each(|(id, row)| view.send("t", id, Some(row)));
+        let (rows, _) = view.read();
+        oracle.expect(&format!("query {number}"), query, &["true".into()], &view.columns, &rows);
+
+        let selected = select(&world, &format!("({query})"), usize::MAX).expect(query);
+        let [selected, rows] =
+            [selected, rows].map(|it| sorted(it.iter().map(String::as_str), &view.columns));
+        assert_eq!(selected, rows, "{query}");
+    }
+    oracle.check("captured.digests");
+}
+
+#[test]
+fn the_order_of_an_enum_is_refused_where_it_affects_the_rows() {
+    let world = with_captured_table();
+    for query in [
+        "SELECT id FROM t WHERE e > 'low'",
+        "SELECT max(e) FROM t",
+        "SELECT greatest(e, 'low') FROM t",
+        "SELECT id FROM t ORDER BY e LIMIT 1",
+        "SELECT DISTINCT ON (c) id FROM t ORDER BY c, e",
+        "SELECT rank() OVER (ORDER BY e) FROM t",
+        "SELECT array_agg(id ORDER BY e) FROM t",
+    ] {
+        let error = View::create(&world, query).err().expect(query);
+        assert!(error.message.contains("ENUM"), "{error}");
+    }
+
+    View::create(&world, "SELECT DISTINCT ON (e) e, ARRAY[e] FROM t ORDER BY e, id").unwrap();
+}
+
+#[test]
+fn a_replaced_view_keeps_the_types_that_other_views_read() {
+    let mut world = with_captured_table();
+    world.execute("CREATE MATERIALIZED VIEW v AS SELECT r FROM t").unwrap();
+    world.execute("CREATE MATERIALIZED VIEW w AS SELECT r FROM v").unwrap();
+
+    let replace = |column| {
+        world.plan(&format!("CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT {column} AS r FROM t"))
+    };
+    assert!(replace("-r").is_ok());
+    assert!(replace("r / 3").is_err_and(|error| error.message.contains("W reads the column R")));
+}
