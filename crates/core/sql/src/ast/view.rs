@@ -190,6 +190,9 @@ pub(crate) enum CastTarget {
     Numeric,
     /// VARCHAR with a length.
     Varchar(i32),
+    Char(i32),
+    /// The type of a string constant that is not built in, and so may be an enum.
+    Custom(String),
     SmallInt,
     /// A type that is captured as text, with the function that gives a value that form.
     Textual(&'static str),

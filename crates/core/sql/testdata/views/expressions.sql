@@ -44,6 +44,7 @@ $1::double precision
 ~$1::numeric(5, 1)
 $1::text
 $1::varchar(2)
+concat($1::char(5), CAST(s2 AS character))
 $1::date
 date($1)
 ~$1::time
@@ -199,3 +200,8 @@ concat_ws('|', '[1,"x",null,{"a":2}]'::jsonb ->> i1, '{"a":{"b":[3,4]}}'::jsonb 
 concat_ws('|', to_jsonb(m1)::int, to_jsonb(b1)::boolean, jsonb_array_length('[1,2]'), jsonb_extract_path_text('{"a":"x"}', s1))
 concat('{"a":[1,{"b":2.0}],"c":1}'::jsonb @> jsonb_build_object('a', jsonb_build_array(i1, '{"b":2}'::jsonb)), '[1,[2]]'::jsonb @> to_jsonb(i1), '{"a":1}'::jsonb ? s1, '["a",1]'::jsonb ? s1)
 concat(ARRAY[s1, 'a'] @> ARRAY[s2], ARRAY[i1] && '{1,NULL}', ARRAY[i1] @> '{}')
+concat_ws('|', ARRAY[i1] <@ ARRAY[1, 7], string_to_array(s1, ' ') <> '{}', ARRAY[i1, NULL] = ARRAY[i2, NULL], to_jsonb(m1) <@ '[1]'::jsonb)
+concat_ws('|', array_position(ARRAY[$1, NULL], NULL), cardinality(array_remove(ARRAY[$1, NULL, $1], NULL)))
+concat_ws('|', array_position(ARRAY['a', '1'], s1), to_jsonb(array_remove(ARRAY[i1, 1, NULL], n2)), array_remove(string_to_array(s1, ' '), '') IS NULL)
+concat_ws('|', jsonb_typeof(to_jsonb($1)), json_typeof('[{},[],null]'::json -> (i2)))
+concat(jsonb_build_object('a', m1) = '{"a":1.0}', to_jsonb(i1) IN ('250.00', '0.0'), to_jsonb(s1) <> '"1"'::jsonb)

@@ -107,3 +107,4 @@ SELECT id FROM a WHERE (k, t) IN (SELECT k, max(t) FROM a GROUP BY k)
 SELECT id, k > ALL (SELECT n FROM b WHERE b) AS above, k <> ANY (SELECT k FROM c WHERE c.s = a.s) AS differs FROM a
 SELECT id, x.* FROM a, LATERAL (VALUES ('k', k), ('m', m)) x (name, value)
 SELECT '$' || total AS total, mean || '%' AS mean FROM (SELECT sum(m * k) AS total, round(avg(m), 1) AS mean FROM a) x
+SELECT id, n NOT IN (SELECT count(*) FROM b WHERE b.k = a.k) AS differs FROM a WHERE m IN (SELECT max(m) FROM a x WHERE x.s = a.s)

@@ -45,6 +45,16 @@ pub(super) fn length(args: &[Value], ty: &Type) -> Outcome {
     if has_dimension { cardinality(args, ty) } else { Ok(Value::Null) }
 }
 
+pub(super) fn position(args: &[Value], _: &Type) -> Outcome {
+    let index = args[0].as_slice().and_then(|items| items.iter().position(|it| *it == args[1]));
+    Ok(index.map(|index| Value::Integer(index as i32 + 1)).into())
+}
+
+pub(super) fn remove(args: &[Value], _: &Type) -> Outcome {
+    let others = |items: &[Value]| Value::array(items.iter().filter(|it| **it != args[1]).cloned());
+    Ok(args[0].as_slice().map(others).into())
+}
+
 /// `value = ANY (array)`.
 pub(super) fn contains(args: &[Value], ty: &Type) -> Outcome {
     match args[1].as_slice() {

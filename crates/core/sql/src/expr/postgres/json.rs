@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use bigdecimal::BigDecimal;
 use serde_json::value::RawValue;
 
 use super::text::check_size;
@@ -50,19 +51,39 @@ fn object<'a>(
     enclosed(['{', '}'], sorted.into_iter().map(member))
 }
 
-fn normalized(json: &str, depth: usize) -> Option<String> {
-    let inner = |json: &str| normalized(json, depth + 1);
+fn normalized(json: &str, depth: usize, number: fn(&BigDecimal) -> String) -> Option<String> {
+    let inner = |json: &str| normalized(json, depth + 1, number);
     match json.bytes().next().filter(|_| depth < MAX_DEPTH)? {
         b'{' => object(members(json)?.iter().map(|(key, it)| (key.as_str(), it.get())), inner),
         b'[' => enclosed(['[', ']'], elements(json)?.iter().map(|it| inner(it.get()))),
         b'"' => Some(quoted(&serde_json::from_str::<String>(json).ok()?)),
         b't' | b'f' | b'n' => Some(json.to_owned()),
-        _ => Some(parse_decimal(json)?.to_plain_string()),
+        _ => Some(number(&parse_decimal(json)?)),
     }
 }
 
 pub(super) fn parse(text: &str) -> Option<Value> {
-    normalized(serde_json::from_str::<&RawValue>(text).ok()?.get(), 0).map(Value::from)
+    let json = serde_json::from_str::<&RawValue>(text).ok()?.get();
+    normalized(json, 0, BigDecimal::to_plain_string).map(Value::from)
+}
+
+/// The text by which values are compared, in which 1.0 is 1.
+pub(super) fn without_zeros(args: &[Value], _: &Type) -> Outcome {
+    let json = string(&args[0]);
+    let text = normalized(json, 0, |number| number.normalized().to_plain_string());
+    text.map(Value::from).ok_or_else(|| invalid(json, &JSONB))
+}
+
+pub(super) fn type_name(args: &[Value], _: &Type) -> Outcome {
+    let name = match string(&args[0]).bytes().next() {
+        Some(b'{') => "object",
+        Some(b'[') => "array",
+        Some(b'"') => "string",
+        Some(b't' | b'f') => "boolean",
+        Some(b'n') => "null",
+        _ => "number",
+    };
+    Ok(name.into())
 }
 
 fn too_long() -> ValueError {
@@ -83,7 +104,8 @@ pub(super) fn encode(value: &Value, ty: &Type) -> Result<String, ValueError> {
         (Value::Decimal(number), _) => numbers::without_padding(number).to_plain_string(),
         (Value::Double(number), _) if number.is_finite() => {
             let text = cast::to_text(value, ty)?;
-            normalized(&text, 0).ok_or_else(|| invalid(&text, &JSONB))?
+            normalized(&text, 0, BigDecimal::to_plain_string)
+                .ok_or_else(|| invalid(&text, &JSONB))?
         }
         (_, Type::Boolean | Type::Integer | Type::BigInt | Type::Postgres(PostgresType::Jsonb)) => {
             cast::to_text(value, ty)?

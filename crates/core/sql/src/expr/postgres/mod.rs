@@ -259,6 +259,8 @@ pub(crate) static FUNCTIONS: &[Function] = &[
         takes_nulls: true,
         ..strict("STRING_TO_ARRAY", &["text text -> text[]"], arrays::from_string)
     },
+    taking_nulls("ARRAY_POSITION", arrays::position),
+    taking_nulls("ARRAY_REMOVE", arrays::remove),
     taking_nulls("IN ARRAY", arrays::contains),
     strict("ARRAY CONTAINS", &[], |args, _| Ok(arrays::found(args).all(|it| it).into())),
     strict("&&", &[], |args, _| Ok(arrays::found(args).any(|it| it).into())),
@@ -272,6 +274,8 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("#>", &["jsonb text[] -> jsonb"], json::part),
     strict("@>", &["jsonb jsonb -> boolean"], json::contains),
     strict("?", &["jsonb text -> boolean"], json::has_key),
+    strict("JSONB_TYPEOF", &["jsonb -> text"], json::type_name),
+    strict("JSONB WITHOUT ZEROS", &[], json::without_zeros),
     strict("JSONB TEXT", &["jsonb -> text"], json::unquoted),
     strict("JSONB TEXTS", &["jsonb -> text[]"], json::to_texts),
     strict("JSONB ELEMENTS", &["jsonb -> jsonb[]"], json::to_array),

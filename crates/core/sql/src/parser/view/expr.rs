@@ -151,9 +151,10 @@ impl ViewParser<'_, '_, '_> {
             Token::HashLongArrow => ("#>>", Precedence::Other),
             Token::Overlap => ("&&", Precedence::Other),
             Token::AtArrow => ("@>", Precedence::Other),
+            Token::ArrowAt => ("<@", Precedence::Other),
             Token::Question => ("?", Precedence::Other),
             Token::Placeholder(text) if text == "?" => ("?", Precedence::Other),
-            token @ (Token::ArrowAt | Token::Ampersand | Token::Pipe) => {
+            token @ (Token::Ampersand | Token::Pipe) => {
                 return Err(self.refusal(&format!("the operator {token}")));
             }
             _ => {

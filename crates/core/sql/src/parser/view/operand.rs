@@ -8,7 +8,7 @@ use crate::ast::Literal;
 use crate::ast::view::{AggregateCall, CastTarget, Expr, ExprKind, SubqueryKind};
 use crate::error::{Error, Position, Result};
 use crate::expr::postgres::{
-    AGGREGATES, CHAR, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ,
+    AGGREGATES, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ,
 };
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
@@ -17,7 +17,7 @@ const CLOCK_WORDS: [&str; 5] =
     ["CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP"];
 
 /// The spellings of each type, the longer ones first and PostgreSQL's internal name last.
-const TYPES: [(&[&str], CastTarget); 18] = [
+const TYPES: [(&[&str], CastTarget); 20] = [
     (&["BOOLEAN", "BOOL"], CastTarget::Type(Type::Boolean)),
     (&["SMALLINT", "INT2"], CastTarget::SmallInt),
     (&["INTEGER", "INT", "INT4"], CastTarget::Type(Type::Integer)),
@@ -28,6 +28,8 @@ const TYPES: [(&[&str], CastTarget); 18] = [
     (&["TEXT"], CastTarget::Type(Type::String)),
     (&["CHARACTER VARYING", "VARCHAR"], CastTarget::Type(Type::String)),
     (&["BPCHAR"], CastTarget::Type(CHAR)),
+    (&["CHARACTER", "CHAR", "BPCHAR"], CastTarget::Char(1)),
+    (&["CITEXT"], CastTarget::Type(CITEXT)),
     (&["UUID"], CastTarget::Textual("AS UUID")),
     (&["DATE"], CastTarget::Type(Type::Date)),
     (&["TIME WITHOUT TIME ZONE", "TIME"], CastTarget::Type(Type::Time)),
@@ -37,6 +39,10 @@ const TYPES: [(&[&str], CastTarget); 18] = [
     (&["JSON"], CastTarget::Type(JSONB)),
     (&["JSONB"], CastTarget::Type(JSONB)),
 ];
+
+/// The common types of PostgreSQL that are not in [`TYPES`].
+const UNSUPPORTED_TYPES: &str = "BIT BYTEA CIDR DATERANGE DEC HSTORE INET INT4RANGE INT8RANGE \
+    MACADDR MONEY NUMRANGE OID POINT REGCLASS TIMETZ TSQUERY TSRANGE TSTZRANGE TSVECTOR VARBIT XML";
 
 impl ViewParser<'_, '_, '_> {
     pub(super) fn operand(&mut self) -> Result<Expr> {
@@ -225,8 +231,22 @@ impl ViewParser<'_, '_, '_> {
 
     fn cast(&mut self, value: Expr) -> Result<Expr> {
         let position = self.position();
-        let cast = node(self.cast_target()?, vec![value], position)?;
-        self.with_interval_unit(cast)
+        let kind = if matches!(value.kind, ExprKind::Literal(Literal::String(_)))
+            && self.is_custom_type()
+        {
+            ExprKind::Cast(CastTarget::Custom(self.label()?.text), "TEXT")
+        } else {
+            self.cast_target()?
+        };
+        self.with_interval_unit(node(kind, vec![value], position)?)
+    }
+
+    /// Whether the next word names no built-in type. psql shows a view's enums without their schema.
+    fn is_custom_type(&self) -> bool {
+        let supported = TYPES.into_iter().flat_map(|(names, _)| names).copied();
+        self.is_identifier()
+            && !matches!(self.peek(1), Token::Period | Token::LParen | Token::LBracket)
+            && !supported.chain(UNSUPPORTED_TYPES.split(' ')).any(|name| self.is(name))
     }
 
     fn cast_target(&mut self) -> Result<ExprKind> {
@@ -242,6 +262,9 @@ impl ViewParser<'_, '_, '_> {
             ("VARCHAR", &[length]) if let Ok(length) = length.try_into() => {
                 CastTarget::Varchar(length)
             }
+            ("BPCHAR", &[length @ 1..=u32::MAX]) if let Ok(length) = length.try_into() => {
+                CastTarget::Char(length)
+            }
             _ => return Err(self.refusal(&format!("this precision of {name}"))),
         };
 
@@ -256,8 +279,9 @@ impl ViewParser<'_, '_, '_> {
         // pg_dump writes the label of an enum with a cast to the qualified name of its type.
         if *self.peek(1) == Token::Period {
             self.skip_schema()?;
-            self.refuse_any(&["CITEXT"])?;
-            return self.label().map(|_| (CastTarget::Textual("AS ENUM"), "TEXT"));
+            if !self.is("CITEXT") {
+                return self.label().map(|_| (CastTarget::Textual("AS ENUM"), "TEXT"));
+            }
         }
 
         match TYPES.into_iter().find(|(names, _)| names.iter().any(|it| self.take(it))) {

@@ -16,7 +16,8 @@ use crate::types::Type;
 use crate::value::Value;
 
 /// Other names of functions.
-const SYNONYMS: [(&str, &str); 7] = [
+const SYNONYMS: [(&str, &str); 8] = [
+    ("JSON_TYPEOF", "JSONB_TYPEOF"),
     ("LOG10", "LOG"),
     ("POW", "POWER"),
     ("CEILING", "CEIL"),
@@ -88,6 +89,19 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
                 name,
                 vec![cast(array.clone(), &Type::array(Type::String))?, separator.clone()],
             )
+        }
+        (
+            "ARRAY_POSITION" | "ARRAY_REMOVE",
+            [array @ Expr { ty: Type::Array(item), .. }, value],
+        ) if !matches!(**item, Type::Postgres(_)) && !item.is_nested() => {
+            let item = types::common_type(&[types::null(item), value.clone()])?;
+            let args =
+                vec![cast(array.clone(), &Type::array(item.clone()))?, cast(value.clone(), &item)?];
+            Ok(call(
+                name,
+                if name == "ARRAY_REMOVE" { Type::array(item) } else { Type::Integer },
+                args,
+            ))
         }
         ("TO_JSON" | "TO_JSONB", [value]) => to_jsonb(value.clone()),
         ("JSON_BUILD_ARRAY" | "JSONB_BUILD_ARRAY", _) => {

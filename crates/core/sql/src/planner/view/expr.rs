@@ -5,9 +5,9 @@ use super::calls;
 use super::operators::operator;
 use super::types::{self, case, cast, unsupported};
 use crate::ast::Direction;
-use crate::ast::view::{self as ast, ExprKind, SortKey};
+use crate::ast::view::{self as ast, CastTarget, ExprKind, SortKey};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{JSONB, LOCAL_TIMESTAMP, TIMESTAMPTZ};
+use crate::expr::postgres::{ENUM, JSONB, LOCAL_TIMESTAMP, TIMESTAMPTZ};
 use crate::expr::{Expr, Op};
 use crate::format::find_field;
 use crate::types::Type;
@@ -134,6 +134,11 @@ impl Binder<'_> {
             ExprKind::Operator(name @ ("LIKE" | "ILIKE")) if args.len() > 2 => self.any(name, args),
             ExprKind::Operator(name) => operator(name, args),
             ExprKind::Call(name) => self.call(name, args, needs),
+            ExprKind::Cast(CastTarget::Custom(_), _)
+                if self.columns.iter().any(|it| it.ty == ENUM) =>
+            {
+                cast(args.remove(0), &ENUM)
+            }
             ExprKind::Cast(target, _) => types::explicit_cast(args.remove(0), target),
             ExprKind::Case { has_operand } => self.case(args, *has_operand),
             _ => unreachable!("the other kinds bind their own arguments"),

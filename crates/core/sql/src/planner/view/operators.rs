@@ -65,6 +65,7 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
                 types::unify(args)?,
             )
         }
+        ("<@", [part, whole]) => operator("@>", vec![whole.clone(), part.clone()])?,
         ("->" | "#>" | "@>" | "?" | "&&", _) => overload(name, args)?,
         ("->>" | "#>>", _) => json_text(overload(&name[..2], args)?),
         ("[]", _) => overload("ARRAY ELEMENT", args)?,

@@ -43,6 +43,9 @@ impl Binder<'_> {
             (_, Some(Expr { op: Op::Struct, .. })) => {
                 Err(unsupported("IN of a row and a subquery, except as a condition of WHERE"))
             }
+            (SubqueryKind::Any(comparison), Some(value)) if bound.lacks_empty_group => {
+                operator(comparison, vec![value, self.scalar(bound, cx, needs)?])
+            }
             (SubqueryKind::Any(comparison), Some(value)) => {
                 let is_found = match comparison {
                     "=" => self.is_found(value.clone(), &bound, needs)?,
@@ -68,7 +71,10 @@ impl Binder<'_> {
 
         let value = self.expr(&condition.args[0], cx, needs)?;
         self.checked_subquery(SubqueryKind::Any("="), query, cx)
-            .and_then(|bound| self.is_found(value, &bound, needs))
+            .and_then(|bound| match bound.lacks_empty_group {
+                true => operator("=", vec![value, self.scalar(bound, cx, needs)?]),
+                false => self.is_found(value, &bound, needs),
+            })
             .map_err(|error| error.or_at(condition.position))
     }
 
@@ -83,11 +89,13 @@ impl Binder<'_> {
         }
 
         let bound = self.query(query, Some(cx))?;
-        if ![SubqueryKind::Exists, SubqueryKind::Any("=")].contains(&kind) && bound.exprs.len() != 1
-        {
+        // An aggregation without GROUP BY has one row, so IN and ANY take it as a scalar.
+        let allows_several = kind == SubqueryKind::Exists
+            || kind == SubqueryKind::Any("=") && !bound.lacks_empty_group;
+        if !allows_several && bound.exprs.len() != 1 {
             return Err(Error::new("The subquery must have one column."));
-        } else if kind != SubqueryKind::Scalar && bound.lacks_empty_group {
-            return Err(unsupported("EXISTS or IN over a correlated aggregation without GROUP BY"));
+        } else if kind == SubqueryKind::Exists && bound.lacks_empty_group {
+            return Err(unsupported("EXISTS over a correlated aggregation without GROUP BY"));
         }
         Ok(bound)
     }

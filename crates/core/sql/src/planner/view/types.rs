@@ -221,6 +221,11 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
         CastTarget::Textual(_) | CastTarget::Array(_) => {
             Err(unsupported(format_args!("this cast of {}", value.ty)))
         }
+        CastTarget::Custom(name) => Err(unsupported(format_args!("a cast to {name}"))),
+        CastTarget::Char(length) => {
+            let args = vec![cast(value, &Type::String)?, integer(*length)];
+            cast(call("RPAD", Type::String, args), &CHAR)
+        }
         CastTarget::Varchar(length) => {
             let args = vec![cast(value, &Type::String)?, constant(&Literal::Integer(*length))?];
             Ok(call("LEFT", Type::String, args))
@@ -307,27 +312,28 @@ pub(super) fn ordered(value: Expr) -> Result<Expr> {
              the order of its text.",
             value.ty
         )));
-    }
-    with_equality(value)
-}
-
-/// Refuses a value whose equality here would not be PostgreSQL's.
-fn with_equality(value: Expr) -> Result<Expr> {
-    if value.ty.is_nested() || value.ty == JSONB {
+    } else if value.ty.is_nested() || value.ty == JSONB {
         return Err(unsupported(format_args!("comparing {}", value.ty)));
     }
     Ok(value)
 }
 
-/// Converts values so that they compare as they do in PostgreSQL.
+/// Converts values so that they are equal, and if they are [`ordered`] also sort, as in PostgreSQL.
 pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
     let ty = operand_type(&values)?;
     let ignores_padding = values.iter().any(|value| value.ty == CHAR);
 
     let convert = |value: Expr| {
-        let value = with_equality(cast(value, &ty)?)?;
+        let value = cast(value, &ty)?;
         Ok(match ty {
             INTERVAL => call("INTERVAL PART", numeric(0), vec![value, integer(0)]),
+            JSONB => call("JSONB WITHOUT ZEROS", Type::String, vec![value]),
+            Type::Array(ref item)
+                if matches!(**item, Type::Integer | Type::BigInt | Type::String) =>
+            {
+                value
+            }
+            _ if ty.is_nested() => return Err(unsupported(format_args!("comparing {ty}"))),
             CITEXT => call("LOWER", Type::String, vec![value]),
             _ if ignores_padding => cast(cast(value, &CHAR)?, &Type::String)?,
             _ => value,

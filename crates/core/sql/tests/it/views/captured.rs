@@ -27,8 +27,8 @@ const QUERIES: [&str; 8] = [
     "SELECT max(i), sum(i), min(c), string_agg(c, ',' ORDER BY id) FROM t WHERE i > '1 hour'",
     "SELECT jsonb_build_object('j', j, 'e', e), (z AT TIME ZONE 'Asia/Tokyo')::text FROM t",
     "SELECT c = 'ab' AS equal, c LIKE '%b' AS alike, c = ANY ('{ab}') AS listed, length(c) FROM t",
-    "SELECT x = 'ANN' AS equal, x = 'ANN'::text AS exact, x LIKE 'B%' AS alike, lower(x) FROM t",
-    "SELECT e::text AS label, count(*) FROM t WHERE e IN ('low', 'high') GROUP BY e ORDER BY 1",
+    "SELECT x = 'ANN'::citext AS equal, x = 'ANN'::text AS exact, x LIKE 'B%' AS alike, lower(x) FROM t",
+    "SELECT e::text AS label, count(*) FROM t WHERE e IN ('low'::level, 'high') GROUP BY e ORDER BY 1",
     "SELECT a.id, coalesce(b.e, 'low') || '!' AS label FROM t a LEFT JOIN t b ON a.e = b.e",
     "SELECT jsonb_object_agg(e, r) FROM t WHERE e <> 'low' OR e = ANY ('{low}')",
 ];

@@ -152,9 +152,9 @@ fn replay_stored(command: &str, recording: &str) {
         view.send(topic, id, Some(&format!(r#"{{"k":{k},"s":"x"}}"#)));
     }
     for _ in 0..2 {
-        view.driver.advance_clock(Duration::from_secs(1)).unwrap();
+        view.driver.advance_clock(Duration::from_secs(1)).expect("punctuations succeed");
     }
-    view.driver.commit().unwrap();
+    view.driver.commit().expect("a commit succeeds");
 
     let mut records = String::new();
     for topic in view.driver.produced_topics() {
