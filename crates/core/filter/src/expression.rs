@@ -79,6 +79,10 @@ impl Expression {
         self.variables.contains(variable)
     }
 
+    pub(crate) fn compares_with_number(&self, variable: &str) -> bool {
+        self.numeric_paths.iter().any(|path| *path == [variable])
+    }
+
     pub(crate) fn text_compared_with_number(&self, record: &Record<'_>) -> Option<String> {
         let member = |value, name: &String| match value {
             Value::Map(it) => it.map.get(&Key::from(name.clone())).cloned(),

@@ -142,6 +142,11 @@ impl Filter {
         }
     }
 
+    /// Whether the filter is an expression such as `key > 1000`.
+    pub fn compares_key_with_number(&self) -> bool {
+        matches!(self, Self::Expression(it) if it.compares_with_number("key"))
+    }
+
     /// A warning if the filter compares a number with digits that are a string in this record. In
     /// CEL these are never equal, and have no order.
     pub fn type_warning(&self, record: &Record<'_>) -> Option<String> {

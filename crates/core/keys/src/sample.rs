@@ -28,6 +28,8 @@ pub struct KeySample {
     /// Those that explain every record that murmur2 does not. Kafka's tools may have added records
     /// to any topic.
     mixed_candidates: Vec<Partitioner>,
+    /// The smaller partition counts with which murmur2 explains those records.
+    earlier_counts: Vec<i32>,
 }
 
 impl KeySample {
@@ -38,6 +40,7 @@ impl KeySample {
             formats: BTreeMap::new(),
             candidates: Partitioner::ALL.to_vec(),
             mixed_candidates: Partitioner::ALL.to_vec(),
+            earlier_counts: (1..partition_count).collect(),
         }
     }
 
@@ -50,6 +53,9 @@ impl KeySample {
         self.candidates.retain(explains);
         if !explains(&Partitioner::Murmur2) {
             self.mixed_candidates.retain(explains);
+            let hash = Partitioner::Murmur2.hash(key);
+            self.earlier_counts
+                .retain(|count| hash % count.unsigned_abs() == partition.unsigned_abs());
         }
 
         let partitions = self.partitions.entry(fingerprint(key)).or_default();
@@ -95,11 +101,12 @@ impl KeySample {
             return partitioner.partition(key, count);
         }
 
-        // Without any candidate, partitions were added or are chosen by other means, so a key's
-        // earlier partition says nothing about its next one.
+        // If partitions may have been added, or are chosen by other means, a key's earlier
+        // partition says nothing about its next one.
+        let has_other_client = self.earlier_counts.is_empty() && !self.mixed_candidates.is_empty();
         let known =
             self.partitions.get(&fingerprint(key)).filter(|_| count == self.partition_count);
-        let known = known.filter(|it| it.len() == 1 && !self.mixed_candidates.is_empty());
+        let known = known.filter(|it| it.len() == 1 && has_other_client);
         match known.and_then(BTreeSet::first) {
             Some(partition) => *partition,
             None => Partitioner::Murmur2.partition(key, count),
@@ -160,5 +167,12 @@ mod tests {
         keys(0..30).for_each(|key| sample.add(&key, Murmur2.partition(&key, 3)));
 
         assert!(keys(0..60).all(|key| sample.partition_for(&key) == Murmur2.partition(&key, 6)));
+
+        // A single key often matches another partitioner by chance.
+        for (key, earlier_count) in keys(0..100).zip((1..6).cycle()) {
+            let mut sample = KeySample::new(6);
+            sample.add(&key, Murmur2.partition(&key, earlier_count));
+            assert_eq!(sample.partition_for(&key), Murmur2.partition(&key, 6));
+        }
     }
 }

@@ -117,8 +117,8 @@ impl Selection {
             .decoder
             .json(record, Part::Value, record.value().filter(|_| self.filter.reads_value()))
             .await?;
-        // As in the console, an expression sees a binary integer as its number.
-        let key = key.or(number.filter(|_| matches!(self.filter, Filter::Expression(_))));
+        // Any other expression sees the bytes, which may only look like a binary integer.
+        let key = key.or(number.filter(|_| self.filter.compares_key_with_number()));
 
         let seen = Record {
             key: key.as_deref().map(Data::Json).or(record.key().map(Data::Raw)).unwrap_or_default(),
