@@ -30,7 +30,7 @@
 
   async function run() {
     if (!text.trim()) return
-    setParameters({ sql: text.length <= MAX_ADDRESS_TEXT && !/\bCONNECTOR\b|:[^]*@|password/i.test(text) && text })
+    setParameters({ sql: text.length <= MAX_ADDRESS_TEXT && !/\b(CONNECTOR|DEFINE)\b|:[^]*@|password/i.test(text) && text })
     await script.run(text)
     await names.refresh()
   }

@@ -112,6 +112,11 @@ impl<'a> Draft<'a> {
         Ok(Self { worker, is_new, unchanged: Properties::new(), plan })
     }
 
+    /// Whether the plan has the settings of an existing connector, which can include passwords.
+    pub(crate) fn repeats_stored_settings(&self) -> bool {
+        !self.is_new && self.unchanged.is_empty()
+    }
+
     pub(crate) async fn into_source(mut self, request: &SourceRequest) -> Result<Plan> {
         let is_new = self.is_new;
         if is_new && request.tables.is_empty() {

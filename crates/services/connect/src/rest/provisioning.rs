@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use axum::{Extension, Json};
 use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::Plugin;
 use headwater_host::HttpError;
+use headwater_host::audit::Effect;
 use headwater_host::platform::json::from_object;
 use headwater_host::platform::provisioning::{OWNER, Plan, SinkRequest, SourceRequest};
 use serde::de::DeserializeOwned;
@@ -27,24 +28,30 @@ const DATABASE_TIMEOUT: Duration = Duration::from_secs(25);
 const REMOVAL_RETRY_TIME: Duration = Duration::from_secs(5);
 const REMOVAL_PAUSE: Duration = Duration::from_millis(200);
 
-pub(super) async fn source(instance: State, body: Bytes) -> Result<Json<Plan>> {
+type PlanResponse = (Option<Extension<Effect>>, Json<Plan>);
+
+pub(super) async fn source(instance: State, body: Bytes) -> Result<PlanResponse> {
     let request: SourceRequest = parse(&body)?;
     let SourceRequest { connector, owner, url, .. } = &request;
 
     instance.prepare_files_directory();
     let worker = instance.for_writing().await?;
     let draft = draft(&worker, Direction::Source, connector, owner, url.as_deref()).await?;
-    in_time(draft.into_source(&request)).await.map(Json)
+    Ok((disclosure(&draft), Json(in_time(draft.into_source(&request)).await?)))
 }
 
-pub(super) async fn sink(instance: State, body: Bytes) -> Result<Json<Plan>> {
+pub(super) async fn sink(instance: State, body: Bytes) -> Result<PlanResponse> {
     let request: SinkRequest = parse(&body)?;
     let SinkRequest { connector, owner, url, .. } = &request;
 
     instance.prepare_files_directory();
     let worker = instance.for_writing().await?;
     let draft = draft(&worker, Direction::Sink, connector, owner, url.as_deref()).await?;
-    in_time(draft.into_sink(&request)).await.map(Json)
+    Ok((disclosure(&draft), Json(in_time(draft.into_sink(&request)).await?)))
+}
+
+fn disclosure(draft: &Draft<'_>) -> Option<Extension<Effect>> {
+    draft.repeats_stored_settings().then_some(Extension(Effect::Disclosure))
 }
 
 /// The connector is deleted last, so that a repeated request still has its URL and password.
