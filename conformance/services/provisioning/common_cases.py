@@ -122,6 +122,9 @@ def declared_columns_keep_exact_values_and_bytewise_keys(it: Provisioner) -> Non
     produce('c\t{"TOTAL": 0.1234, "OTHER": 5}')
     it.must_become(lambda: it.sql("SELECT total, other FROM copy WHERE id = 'c'"), [["0.1234", "5"]])
 
+    produce('c\t{"schema": null, "payload": {"OTHER": 6}}')
+    it.must_show(request["connector"], "Create the sink from a materialized view")
+
 
 def a_sink_writes_and_drops_only_its_own_table(it: Provisioner) -> None:
     it.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")

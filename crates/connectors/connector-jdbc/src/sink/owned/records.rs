@@ -163,6 +163,16 @@ impl Projection {
         let members = input
             .members()
             .ok_or_else(|| ConnectError::data("Expected a struct or a JSON object."))?;
+
+        // Every column would be NULL, because the fields are inside the payload.
+        let is_declared = |name: &str| self.fields.iter().any(|it| it.eq_ignore_ascii_case(name));
+        let has_undeclared = |name: &str| member(&members, name).is_some() && !is_declared(name);
+        if members.len() == 2 && has_undeclared("schema") && member(&members, "payload").is_some() {
+            return Err(ConnectError::data(
+                "The record has Connect's JSON envelope. Create the sink from a materialized view.",
+            ));
+        }
+
         self.build(self.fields.iter().map(|field| member(&members, field)))
     }
 
