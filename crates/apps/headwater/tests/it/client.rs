@@ -113,8 +113,11 @@ impl Client {
         !answer.brokers.is_empty()
     }
 
-    /// Sends the ApiVersions request with which a client names its library.
+    /// Sends the ApiVersions requests with which a client on a SASL listener names its library.
     pub fn identify(&mut self, software_name: &str) {
+        let nameless = ApiVersionsRequest::default();
+        let _: ApiVersionsResponse = self.call(ApiKey::ApiVersions, 0, &nameless);
+
         let request = ApiVersionsRequest {
             client_software_name: software_name.to_owned(),
             client_software_version: "1".to_owned(),

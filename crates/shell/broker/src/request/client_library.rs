@@ -1,6 +1,8 @@
 //! The library of a connection's client, for the few responses that depend on it.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex};
+
+use headwater_runtime::sync::lock;
 
 /// The only version of ApiVersions that kafkajs sends to a current broker.
 const KAFKAJS_API_VERSIONS: i16 = 2;
@@ -13,14 +15,17 @@ pub(crate) enum Library {
     Other,
 }
 
-/// What the connection's ApiVersions request has shown about its client (KIP-511).
+/// What the connection's ApiVersions requests have shown about its client (KIP-511).
 #[derive(Clone, Debug, Default)]
-pub struct ClientLibrary(Arc<OnceLock<Library>>);
+pub struct ClientLibrary(Arc<Mutex<Option<Library>>>);
 
 impl ClientLibrary {
     pub(crate) fn identify(&self, request_version: i16, software_name: &str) {
-        if request_version != KAFKAJS_API_VERSIONS {
-            self.0.get_or_init(|| match software_name {
+        // With SASL, a Java client names itself only in its second request.
+        let mut library = lock(&self.0);
+        if request_version != KAFKAJS_API_VERSIONS && library.is_none_or(|it| it == Library::Other)
+        {
+            *library = Some(match software_name {
                 "headwater" => Library::Headwater,
                 "apache-kafka-java" => Library::Java,
                 "sarama" => Library::Sarama,
@@ -32,6 +37,6 @@ impl ClientLibrary {
     /// Returns `None` if the client may be kafkajs, which does not name itself, and sends
     /// ApiVersions only on its first connection.
     pub(crate) fn get(&self) -> Option<Library> {
-        self.0.get().copied()
+        *lock(&self.0)
     }
 }
