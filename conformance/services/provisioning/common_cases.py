@@ -45,6 +45,11 @@ def owned_tables_follow_types_and_keys(it: Provisioner) -> None:
         it.must_both_equal(columns)
         it.must_have_no_gap()
 
+    it.sql("INSERT INTO copy (id, größe) VALUES ('x', 9)")
+    subprocess.run([HEADWATER, "connectors", "prune", f"{it.name}-copy", "--execute", "--save", it.file.with_suffix(".jsonl"), "--url", it.node.url],
+                   stdout=subprocess.DEVNULL, timeout=WAIT_S, check=True)
+    it.must_both_equal("id, größe")
+
     # The earlier records cannot be compared by a renamed key, so its gap stays open.
     for statements in "ALTER TABLE t RENAME COLUMN id TO code; DELETE FROM t WHERE code = '007'", "TRUNCATE t; INSERT INTO t VALUES ('z', 1, 1)":
         it.sql(statements)

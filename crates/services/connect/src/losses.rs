@@ -209,8 +209,10 @@ fn dropped_truncate(table: String, source_time: &str, affected: &Affected) -> Ga
         Some((offset, partition)) => affected
             .gap(kinds::TRUNCATED, cause)
             .at(format_args!("offset {offset} of {}-{partition}", affected.topic))
-            .with_remedy("Delete the truncated rows from the destination, as headwater connectors prune does \
-                 for a JDBC sink."),
+            .with_remedy(
+                "Delete the truncated rows from the destination, as headwater connectors \
+                 prune does for a JDBC sink.",
+            ),
         None => Gap::new(GapSubject::Table(table), kinds::TRUNCATED, cause)
             .at(format_args!("source time {source_time}"))
             .with_remedy("If most of the table's rows are gone, its repair needs --force.")
