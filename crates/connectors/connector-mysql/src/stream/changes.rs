@@ -358,8 +358,8 @@ impl Changes {
     }
 }
 
-/// Whether a logged statement may have written a captured table. One that writes only a table of
-/// another database has not, although it can read captured ones, as pt-table-checksum does.
+/// Whether a logged statement may have written a captured table. pt-table-checksum only reads them,
+/// and writes its table `checksums` in another database.
 fn may_change_captured_table(
     sql: &str,
     query: &Query,
@@ -367,9 +367,10 @@ fn may_change_captured_table(
     session: &Session,
 ) -> bool {
     let Session { settings, server, .. } = session;
-    // Within a captured table's database, the written table may be a view or have a trigger.
+    // Any other table may be a view of a captured one, or have a trigger that writes one.
     let is_unrelated = |written: TableId| {
-        !settings.captures(&written)
+        &*written.name == "checksums"
+            && !settings.captures(&written)
             && !schemas.tables().any(|id| id.database == written.database && settings.captures(id))
     };
 
