@@ -39,7 +39,7 @@ pub(super) fn is_coerced(
 
 /// Text in the column's own notation is no coercion, because settings such as
 /// `decimal.handling.mode=string` write numbers and times that way.
-fn is_coerced_text(text: &str, column: ColumnType, dialect: Dialect) -> bool {
+pub(super) fn is_coerced_text(text: &str, column: ColumnType, dialect: Dialect) -> bool {
     let has_digit = text.contains(|it: char| it.is_ascii_digit());
     match column {
         _ if is_number(column) => {
@@ -79,12 +79,6 @@ fn has_form(text: &str, form: &str) -> bool {
         _ => found == wanted,
     };
     text.len() >= form.len() && text.bytes().zip(form.bytes()).all(matches)
-}
-
-/// Whether an integer column of this width stores the text, and prints it unchanged.
-pub(super) fn is_integer_text(text: &str, bits: u8) -> bool {
-    let number = text.parse::<i64>().ok().filter(|number| number.to_string() == text);
-    number.is_some_and(|number| matches!(number >> (bits - 1), 0 | -1))
 }
 
 /// Whether a column of UUIDs accepts the text.

@@ -1,5 +1,6 @@
 //! Maps the fields of a record to the columns of a table.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_change_events::list;
@@ -10,7 +11,7 @@ use headwater_connector_api::{Context, Partition, SinkRecord};
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
 use super::catalog::{ColumnDefinition, Definition, Triggers};
-use super::coercion::{is_coerced, is_integer_text, is_uuid_text};
+use super::coercion::{is_coerced, is_coerced_text, is_uuid_text};
 use super::event::is_change_event;
 use super::settings::{InsertMode, KeyMode, Settings};
 use super::types::{LogicalType, loses_precision, sql_type};
@@ -448,22 +449,41 @@ impl Mapping {
         cells.filter_map(move |(it, cell)| Some((it, it.capacity(dialect).misfit(cell)?)))
     }
 
-    /// The key column of integers or UUIDs that schema evolution must turn into text, because the
-    /// source has done so and this record's key has no exact value in it.
-    pub(super) fn key_needing_text(&self, record: &Record) -> Option<&str> {
+    /// The key column of integers or UUIDs that schema evolution must turn into text for this record.
+    ///
+    /// A user may have chosen that type for a text key. So a field that is not among `typed_fields`,
+    /// which have had another type than text, counts only if its value would stop the task.
+    pub(super) fn key_needing_text(
+        &self,
+        record: &Record,
+        typed_fields: &BTreeSet<String>,
+        is_tolerant: bool,
+        dialect: Dialect,
+    ) -> Option<&str> {
         let key = record.key.value.as_struct().filter(|_| self.may_widen)?;
+        let columns = &self.columns[..self.layout.key_count];
         let needs_text = |it: &&Binding| {
             let Origin::KeyField(index) = it.field.origin else { return false };
             let Value::String(text) = &key.values()[index] else { return false };
-            match it.column.column_type {
-                ColumnType::Integer(bits) => !is_integer_text(text, bits),
-                _ => it.definition.type_name == "uuid" && !is_uuid_text(text),
-            }
+            let (is_refused, is_changed) = match it.column.column_type {
+                column @ ColumnType::Integer(_) => {
+                    // SQLite refuses text only as a row id.
+                    let is_strict = dialect != Dialect::Sqlite
+                        || columns.len() == 1 && it.definition.declared_type() == "INTEGER";
+                    let is_number = text.trim().parse().is_ok_and(f64::is_finite);
+                    let misfit = it.capacity(dialect).misfit(&Cell::from(&**text));
+                    (
+                        is_strict && !is_number || misfit == Some(Misfit::Rejected),
+                        misfit.is_some() || is_coerced_text(text, column, dialect),
+                    )
+                }
+                _ => (it.definition.type_name == "uuid" && !is_uuid_text(text), false),
+            };
+
+            is_refused && !is_tolerant
+                || (is_refused || is_changed) && typed_fields.contains(&it.field.name)
         };
-        self.columns[..self.layout.key_count]
-            .iter()
-            .find(needs_text)
-            .map(|it| it.column.name.as_str())
+        columns.iter().find(needs_text).map(|it| it.column.name.as_str())
     }
 
     /// The columns that schema evolution must widen before `change` is written, with their types.

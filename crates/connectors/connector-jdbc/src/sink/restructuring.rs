@@ -5,6 +5,7 @@ use headwater_connect_data::{ConnectError, Result, Schema};
 use headwater_database::{Cell, Column, ColumnType, Connection, Dialect, ErrorKind, TableName};
 use tracing::info;
 
+use super::alteration::Alteration;
 use super::catalog::{Definition, cascade_warning, key_collation};
 use super::types::{MYSQL_TEXT_KEY, sql_type};
 
@@ -25,6 +26,7 @@ pub(super) enum Step {
     /// Replaces the primary key. Rows that have no value for it are deleted: the source has reported
     /// a gap for that column, whose repair writes them again.
     SetKey(Vec<String>),
+    KeyToText(String),
 }
 
 /// The columns and the key that a table should have.
@@ -141,15 +143,15 @@ impl<'a> Shape<'a> {
     }
 }
 
-/// The step that lets a key column of a table that the sink does not own hold any text.
-pub(super) async fn key_to_text(connection: &mut Connection, column: String) -> Result<Step> {
+/// Lets a key column of a table that the sink does not own hold any text, and keeps its attributes.
+async fn key_to_text(connection: &mut Connection, table: &TableName, column: &str) -> Result<()> {
     let sql_type = match connection.dialect() {
-        Dialect::MySql => {
-            format!("{MYSQL_TEXT_KEY} COLLATE {} NOT NULL", key_collation(connection).await?)
-        }
-        _ => "TEXT".to_owned(),
+        Dialect::Postgres => "TEXT".to_owned(),
+        Dialect::MySql => format!("{MYSQL_TEXT_KEY} COLLATE {}", key_collation(connection).await?),
+        Dialect::Sqlite => return set_type(connection, table, column, "TEXT").await,
     };
-    Ok(Step::SetType { column, types: vec![sql_type] })
+    let sql = Alteration::SetType(&sql_type).statement(connection, table, column).await?;
+    run(connection, &sql).await
 }
 
 fn is_number(type_name: &str) -> bool {
@@ -232,6 +234,7 @@ pub(super) async fn apply(
             Step::SetType { column, types } => {
                 set_first_type(connection, table, column, types).await?
             }
+            Step::KeyToText(column) => key_to_text(connection, table, column).await?,
             Step::SetKey(columns) => set_key(connection, table, columns).await?,
         }
     }

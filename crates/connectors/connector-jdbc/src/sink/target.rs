@@ -1,6 +1,8 @@
 //! What a task knows of one target table: its definition, and how records map to it.
 
-use headwater_connect_data::{Record, Result, Struct, Value};
+use std::collections::BTreeSet;
+
+use headwater_connect_data::{Record, Result, SchemaType, Struct, Value};
 use headwater_connector_api::{Context, Partition, SinkRecord};
 use headwater_database::{Connection, TableName};
 use tracing::info;
@@ -26,6 +28,10 @@ pub(super) struct Target {
     /// The mappings from record fields to columns, newest first.
     mappings: Vec<Mapping>,
     additions: Vec<Addition>,
+    /// The key fields that a record has had with another type than plain text.
+    pub typed_key_fields: BTreeSet<String>,
+    /// Whether the database has refused to turn a key column into text.
+    pub has_fixed_key: bool,
 }
 
 /// A column that the task has added, with the record whose default the existing rows got.
@@ -63,7 +69,15 @@ impl Target {
         {
             context.warn(warning);
         }
-        Ok(Self { table, definition, batch, mappings: Vec::new(), additions: Vec::new() })
+        Ok(Self {
+            table,
+            definition,
+            batch,
+            mappings: Vec::new(),
+            additions: Vec::new(),
+            typed_key_fields: BTreeSet::new(),
+            has_fixed_key: false,
+        })
     }
 
     /// Whether the table existed when its definition was last read.
@@ -126,7 +140,7 @@ impl Target {
         connection: &mut Connection,
         settings: &Settings,
         context: &Context,
-    ) -> Result<&Mapping> {
+    ) -> Result<()> {
         let record = &source.record;
         let fields = fields(record, row, settings)?;
         for addition in self.additions.iter().filter(|it| it.is_contradicted(source, &fields)) {
@@ -135,6 +149,12 @@ impl Target {
         if merges_keys(record, &fields, settings) {
             context.report_gap(partial_key(&self.table, settings.flavor.key_fields()));
         }
+
+        let is_typed = |it: &&Field| {
+            it.is_key
+                && (it.schema.schema_type() != SchemaType::String || it.schema.name().is_some())
+        };
+        self.typed_key_fields.extend(fields.iter().filter(is_typed).map(|it| it.name.clone()));
 
         if let Some(table) = tables.find(connection, &self.table, settings).await?
             && settings.adds_columns
@@ -157,7 +177,12 @@ impl Target {
         mapping.warn(record, settings, context);
         self.mappings.truncate(MAX_SCHEMAS - 1);
         self.mappings.insert(0, mapping);
-        Ok(&self.mappings[0])
+        Ok(())
+    }
+
+    /// The mapping that [`Self::map`] has just made.
+    pub(super) fn newest_mapping(&self) -> &Mapping {
+        &self.mappings[0]
     }
 
     /// Rereads the table definition. If it has changed, reconnects, because prepared statements

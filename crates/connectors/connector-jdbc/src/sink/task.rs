@@ -113,6 +113,7 @@ impl Task {
             records: conformed.as_deref().unwrap_or(records),
             invalid: invalid.unwrap_or_default(),
             restructured: None,
+            is_tolerant: put.is_tolerant(),
             tables: Tables::new(self.context.clone()),
             losses: Losses::default(),
         };
@@ -167,8 +168,21 @@ impl Task {
     }
 
     async fn restructure(&mut self, table: &TableName, steps: &[Step]) -> Result<()> {
-        restructuring::apply(&mut self.connection, table, steps).await?;
+        let is_refused =
+            match (restructuring::apply(&mut self.connection, table, steps).await, steps) {
+                // The key is then written like any other value that does not fit its column.
+                (Err(error), [Step::KeyToText(column)]) if !error.is_retriable() => {
+                    self.context.warn(format!(
+                        "Change the type of the key column {column:?} of {table} to text. The sink \
+                     could not: {error}"
+                    ));
+                    true
+                }
+                (outcome, _) => outcome.map(|()| false)?,
+            };
+
         for target in self.targets.values_mut().filter(|target| target.table == *table) {
+            target.has_fixed_key |= is_refused;
             target.refresh(&mut self.connection, &self.settings).await?;
         }
         Ok(())
@@ -254,11 +268,20 @@ impl Task {
         let mut mapping = match known {
             Some(mapping) => mapping,
             None => {
-                target.map(source, row, &mut batch.tables, connection, settings, context).await?
+                target.map(source, row, &mut batch.tables, connection, settings, context).await?;
+                target.newest_mapping()
             }
         };
-        if let Some(column) = mapping.key_needing_text(record).filter(|_| may_restructure) {
-            let step = restructuring::key_to_text(connection, column.to_owned()).await?;
+        if may_restructure
+            && !target.has_fixed_key
+            && let Some(column) = mapping.key_needing_text(
+                record,
+                &target.typed_key_fields,
+                batch.is_tolerant,
+                settings.dialect(),
+            )
+        {
+            let step = Step::KeyToText(column.to_owned());
             return Ok(Some(Action::Restructure(target.table.clone(), vec![step])));
         }
 
@@ -270,8 +293,8 @@ impl Task {
                 batch.tables.widen(connection, &target.table, column, sql_type).await?;
             }
             target.refresh(connection, settings).await?;
-            mapping =
-                target.map(source, row, &mut batch.tables, connection, settings, context).await?;
+            target.map(source, row, &mut batch.tables, connection, settings, context).await?;
+            mapping = target.newest_mapping();
             change = mapping.change(index, source, row, settings)?;
         }
 
@@ -364,6 +387,7 @@ struct Batch<'a> {
     invalid: BTreeMap<usize, ConnectError>,
     /// The index of the last record for which a table was restructured.
     restructured: Option<usize>,
+    is_tolerant: bool,
     tables: Tables,
     losses: Losses,
 }

@@ -64,7 +64,7 @@ pub async fn start(database: &TestDatabase, settings: &str) -> (Box<dyn SinkTask
     (DebeziumJdbcSink.start(&properties, context.clone()).await.expect("a task"), context)
 }
 
-async fn write(task: &mut dyn SinkTask, records: Vec<SinkRecord>) -> Durable {
+pub async fn write(task: &mut dyn SinkTask, records: Vec<SinkRecord>) -> Durable {
     task.put(&records, &mut PutContext::new(false)).await.expect("a put")
 }
 
