@@ -310,8 +310,14 @@ impl MirrorTask {
         let running = running.map(|(partition, _)| partition.clone()).collect();
         let (copied, waiting) = space.measure(&self.flow, &self.admins.target, running).await?;
 
-        self.consumer.pause(&waiting).await.map_err(source_error)?;
-        self.consumer.resume(&copied).await.map_err(source_error)
+        // An empty slice would select all partitions.
+        if !waiting.is_empty() {
+            self.consumer.pause(&waiting).await.map_err(source_error)?;
+        }
+        if !copied.is_empty() {
+            self.consumer.resume(&copied).await.map_err(source_error)?;
+        }
+        Ok(())
     }
 
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
