@@ -46,9 +46,11 @@ impl Pair {
         }
         pair.wait_for(&keys);
 
-        // A restarted leader keeps no tombstones for a follower that was catching up.
-        user.kill("two");
+        // A clean shutdown stores the high watermark, below which the follower trusts its log.
+        user.ok("stop --data two");
         user.until(&format!("{TOPIC} --describe"), "Isr: 1\t");
+
+        // A restarted leader keeps no tombstones for a follower that was catching up.
         user.ok("stop");
         pair.start_leader();
 
