@@ -26,20 +26,24 @@ pub fn system_property<'a>(java_options: &'a str, name: &str) -> Option<&'a str>
     java_options.split_whitespace().rev().find_map(|option| option.strip_prefix(&prefix))
 }
 
+/// Whether a client's properties select GSSAPI, which is the default SASL mechanism.
+pub fn uses_gssapi(properties: &Properties) -> bool {
+    let text = |key: &str| properties.get(key).map(|it| it.trim().to_ascii_uppercase());
+    text("security.protocol").is_some_and(|it| it.starts_with("SASL"))
+        && text("sasl.mechanism").is_none_or(|it| it == Mechanism::Gssapi.name())
+}
+
 /// Adds the section `KafkaClient` to properties that select GSSAPI without `sasl.jaas.config`.
 pub fn complete_client(mut properties: Properties) -> Result<Properties, ConfigError> {
     const KEY: &str = "sasl.jaas.config";
-    let text = |key: &str| properties.get(key).map(|it| it.trim().to_ascii_uppercase());
-    let uses_gssapi = text("security.protocol").is_some_and(|it| it.starts_with("SASL"))
-        && text("sasl.mechanism").is_none_or(|it| it == Mechanism::Gssapi.name());
-
-    if !uses_gssapi || properties.contains_key(KEY) {
+    if !uses_gssapi(&properties) || properties.contains_key(KEY) {
         return Ok(properties);
     }
 
     // GSSAPI may be only the default, which the command line or a prefixed setting replaces. Such a
     // client does not need the file.
-    let is_explicit = text("sasl.mechanism").or_else(|| text(SERVICE_NAME)).is_some();
+    let is_explicit =
+        properties.contains_key("sasl.mechanism") || properties.contains_key(SERVICE_NAME);
     let module = JaasFile::read(&kafka_opts())
         .and_then(|file| file.map_or(Ok(None), |file| file.module(CLIENT, Mechanism::Gssapi)));
     let module = if is_explicit { module? } else { module.unwrap_or_default() };

@@ -185,7 +185,8 @@ async fn serve_until_stopped(
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
 
-    let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
+    let services =
+        ready.services.as_ref().map(|plan| child::bind(plan, node, &mut this)).transpose()?;
     ready.before_ready.map_or(Ok(()), |step| step())?;
 
     // Write the node's addresses to its run file. `start --background` waits for this update.
