@@ -100,3 +100,21 @@ fn a_plan_of_format_2_that_filters_a_table_by_the_clock_names_that_fault() {
         assert_eq!(cautions.contains("reads the clock"), warns, "{cautions}");
     }
 }
+
+/// The commands create a source, a view and a sink, replace the view, add a table and drop the sink.
+#[test]
+fn the_stored_commands_of_a_pipeline_are_applied() {
+    let mut world = World::new();
+    let catalog = &mut world.catalog;
+    for line in include_str!("../../testdata/views/stored-pipeline.jsonl").lines() {
+        catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+    }
+
+    let source = catalog.capturer("ITEMS").expect("the table was added");
+    assert_eq!(Vec::from_iter(catalog.connectors()), [source]);
+    assert_eq!((source.tables.len(), source.unfinished_statement()), (3, None));
+
+    let query = catalog.materializer("REVENUE").expect("the view was replaced");
+    assert!(catalog.source("REVENUE").is_some_and(|view| view.column("ID").is_some()));
+    assert_eq!(query.id, "CMV_REVENUE_2");
+}
