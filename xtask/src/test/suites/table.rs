@@ -539,7 +539,10 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "provisioning",
-        run: "conformance/services/provisioning/run postgresql",
+        run: "conformance/services/provisioning/run postgresql \
+              unsuitable_tables_are_refused_and_never_published \
+              only_the_owning_cluster_removes_the_slot_and_the_publication \
+              a_sink_writes_and_drops_only_its_own_table",
         ..DEFAULTS
     },
     Suite { name: "quorum", run: "conformance/oracles/quorum/run", ..BROKER },
