@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use headwater_change_events::{list, null_default_warning, unmatched_entries_warning};
 use headwater_connect_data::Result;
 use headwater_connector_api::Problem;
+use headwater_connector_api::provisioning::OWNER;
 
 use crate::catalog::Catalog;
 use crate::coverage;
@@ -75,7 +76,8 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
             }
         }
 
-        if !settings.config.drops_slot_on_stop {
+        // DROP SOURCE removes the slot of a connector that has an owner.
+        if !settings.config.drops_slot_on_stop && !settings.config.properties.contains_key(OWNER) {
             let slot = &settings.config.slot;
             let message = format!(
                 "PostgreSQL keeps its log for the slot {slot} even after the connector is deleted. \
