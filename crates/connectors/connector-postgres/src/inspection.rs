@@ -17,6 +17,10 @@ use crate::wire::Row;
 pub const TOAST_WARNING: &str =
     "Without REPLICA IDENTITY FULL, update events have a placeholder for large unchanged values of";
 
+/// The modifier of `char(n)` is n + 4.
+const PADDED_COLUMNS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = \
+                              'bpchar'::regtype AND atttypmod > 5";
+
 /// Checks for tables that cannot be captured reliably. Each entry has the connector setting to
 /// report, a query for the affected table OIDs and optionally column names, and the message that
 /// precedes their list.
@@ -33,8 +37,7 @@ const CHECKS: [(&str, &str, &str); 6] = [
  have NULL in"),
 ("column.exclude.list", "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = 'varbit'::regtype",
 "Events do not have the length of a varbit value, so its leading zeros are lost in"),
-// The modifier of `char(n)` is n + 4.
-("column.exclude.list", "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = 'bpchar'::regtype AND atttypmod > 5",
+("column.exclude.list", PADDED_COLUMNS,
 "Events have the trailing spaces that PostgreSQL ignores in a shorter char(n) value, so a consumer \
  must trim them before it compares"),
 ("table.include.list", "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = \
@@ -127,6 +130,10 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
 
     let null_warning = null_default_warning(&settings.config.properties);
     let mut checks = Vec::from(CHECKS);
+    if settings.config.properties.contains_key(OWNER) {
+        // SQL knows a source's char(n) columns, and compares them as PostgreSQL does.
+        checks.retain(|(_, sql, _)| *sql != PADDED_COLUMNS);
+    }
     checks.extend(null_warning.as_deref().map(|message| ("value.converter", DEFAULTS, message)));
     if settings.streams() {
         let sql = match setup
