@@ -8,6 +8,7 @@ from shop import PASSWORD, REVENUE, Node, Rows, Shop, must_become_equal
 from harness.results import Checks, must
 
 NOTES = "SELECT customer, at, md5(note) AS digest FROM orders"
+PRICES = 'SELECT "Order", n, round("unit price", 20) AS price FROM'
 LARGE_TEXT = "(SELECT string_agg(md5(n::text), '') FROM generate_series(1, 3000) n)"
 ORDER_COLUMNS = "id, customer, total, at, md5(note)"
 
@@ -68,17 +69,27 @@ def a_sink_follows_a_replaced_view(node: Node, shop: Shop) -> None:
 def a_table_is_added(node: Node, shop: Shop) -> None:
     shop.sql("""CREATE TABLE "Line Items" (n INT, "Order" UUID, "unit price" NUMERIC, PRIMARY KEY ("Order", n));
                 INSERT INTO "Line Items" SELECT n, gen_random_uuid(), n / 3.0 FROM generate_series(1, 3) n""")
-    statement, query = 'ALTER SOURCE shop ADD TABLES ("Line Items" AS items);', 'SELECT "Order", n, round("unit price", 20) AS price FROM'
+    statement = 'ALTER SOURCE shop ADD TABLES ("Line Items" AS items);'
     shop.sql(node.advice(statement))
-    node.sql(f"{statement} CREATE MATERIALIZED VIEW prices AS {query} items; CREATE SINK prices FROM prices INTO {shop.url('writer')};")
-    shop.must_equal('SELECT "Order", n, price FROM writer.prices', f'{query} "Line Items"')
+    node.sql(f"{statement} CREATE MATERIALIZED VIEW prices AS {PRICES} items; CREATE SINK prices FROM prices INTO {shop.url('writer')};")
+    shop.must_equal('SELECT "Order", n, price FROM writer.prices', f'{PRICES} "Line Items"')
+
+
+def another_primary_key_stops_a_view_until_it_is_replaced(node: Node, shop: Shop) -> None:
+    shop.sql('ALTER TABLE "Line Items" DROP CONSTRAINT "Line Items_pkey", ADD PRIMARY KEY (n); DELETE FROM "Line Items" WHERE n = 1')
+    node.shows("SHOW QUERIES EXTENDED;", "The primary key has other columns")
+    node.refuses("SELECT * FROM items;", "REFRESH")
+
+    node.sql(f"CREATE OR REPLACE MATERIALIZED VIEW prices AS {PRICES} items;")
+    shop.must_equal('SELECT "Order", n, price FROM writer.prices', f'{PRICES} "Line Items"')
+    node.shows("SELECT 1000 + SUM(n) FROM items;", "1005")
 
 
 def a_view_of_an_empty_table_has_the_types_of_the_database(node: Node, shop: Shop) -> None:
     shop.sql("CREATE TABLE trips (id INT PRIMARY KEY, km REAL, took INTERVAL, began TIMESTAMP, ended TIMESTAMPTZ, due TIME)")
     query = ("SELECT km, took, took > '2 days' AS slow, began AT TIME ZONE 'Asia/Tokyo' AS began, ended AT TIME ZONE 'Asia/Tokyo' AS ended, due "
              "FROM trips")
-    statement = "ALTER SOURCE shop ADD TABLES (trips);"
+    statement = 'ALTER SOURCE shop ADD TABLES ("trips");'
     shop.sql(node.advice(statement))
     node.sql(f"{statement} CREATE MATERIALIZED VIEW times AS {query}; CREATE SINK times FROM times INTO {shop.url('writer')};")
 
@@ -130,7 +141,8 @@ def drop_removes_only_what_was_created(node: Node, shop: Shop) -> None:
 
 
 STEPS = [refusals_create_nothing, three_statements_make_a_pipeline, duplicates_microseconds_and_large_values_arrive,
-         truncate_deletes_the_earlier_rows, a_sink_follows_a_replaced_view, a_table_is_added, a_view_of_an_empty_table_has_the_types_of_the_database,
+         truncate_deletes_the_earlier_rows, a_sink_follows_a_replaced_view, a_table_is_added,
+         another_primary_key_stops_a_view_until_it_is_replaced, a_view_of_an_empty_table_has_the_types_of_the_database,
          a_migration_stops_only_the_views_that_it_affects, a_password_is_changed_and_never_shown, drop_removes_only_what_was_created]
 
 

@@ -15,6 +15,7 @@ use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::planner::Select;
 use crate::record::RecordQueue;
+use crate::record::migration::{MigrationCheck, Verdict};
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::report;
 use crate::runtime::source::{TopicFormat, is_null_key};
@@ -67,6 +68,7 @@ pub struct InputDecoder {
     /// error or a warning for a row, the row is kept, so that the query's main filter reports the
     /// problem.
     filter: Option<Program>,
+    migrations: Option<MigrationCheck>,
 }
 
 /// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
@@ -198,6 +200,20 @@ impl InputDecoder {
         decoded: &mut DecodedBuilder,
     ) -> Result<(), FormatError> {
         let key = self.decoder.key(record)?;
+        if let Some(migrations) = &self.migrations {
+            // Only the key is checked: a value that does not fit gets a warning.
+            let mut value = record.value.map(|_| Row::new());
+            match migrations.check(record.offset, &key.0, value.as_mut()) {
+                Verdict::Use => {}
+                Verdict::Skip => return Ok(()),
+                Verdict::Stop(reason) => {
+                    let error = Error::new(format!("{reason} Run ALTER SOURCE … REFRESH."));
+                    decoded.push_event(Event::Failure(error));
+                    return Ok(());
+                }
+            }
+        }
+
         if self.wanted_keys.as_ref().is_some_and(|keys| keys.binary_search(&key.0).is_err()) {
             return Ok(());
         }
@@ -258,7 +274,7 @@ impl InputDecoder {
 impl TopicInput {
     pub fn new(
         pipeline: &Pipeline,
-        formats: [TopicFormat; 2],
+        mut formats: [TopicFormat; 2],
         filter: Option<Program>,
         limit: Option<usize>,
         shared: &mut Shared<'_>,
@@ -267,6 +283,9 @@ impl TopicInput {
         shared.next_input += 1;
         let is_strict = shared.root.is_provisional && pipeline.source.is_inferred();
         let is_table = pipeline.source.kind == SourceKind::Table;
+        let migrations = MigrationCheck::new(&pipeline.source);
+        formats[0].reader.notes_migrations = migrations.is_some();
+
         Ok(TopicInput {
             index,
             is_requested: false,
@@ -280,6 +299,7 @@ impl TopicInput {
                 is_strict,
                 wanted_keys: shared.root.inputs[index].bounds.keys.clone(),
                 filter,
+                migrations,
             }),
             row: vec![Value::Null; pipeline.used.len()],
             host: shared.host.clone(),

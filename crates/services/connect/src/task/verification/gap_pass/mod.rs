@@ -39,7 +39,7 @@ use super::topics::TopicReader;
 use super::verdict::{Destination, Writer};
 use super::writers::suspect_topics;
 use super::{Job, unsupported};
-use crate::capture::Capture;
+use crate::capture::{Capture, may_be_summed};
 use crate::config::ConnectorConfig;
 use crate::consumers::are_all_pruned;
 use crate::encoded::EncodedRecords;
@@ -143,7 +143,9 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
     let losses = Losses::of(&gap.gap);
     let mut limits = scope::limits(job, gap, capture, &events, &reader.expired_topics);
     let mut plan = Plan::new(losses, limits.clone());
-    plan.rewrites_moved_rows = gap.gap.kind == KEYS_MOVED && capture.has_update_events;
+    // SQL reads only the records that have a table's present key.
+    plan.rewrites_moved_rows =
+        gap.gap.kind == KEYS_MOVED && (capture.has_update_events || !may_be_summed(&job.connector));
     let (findings, plan) = comparison.finish_with(Destination::Topic, &job.report, plan).await?;
 
     job.report.send_modify(|report| {
