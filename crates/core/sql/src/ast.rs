@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 use crate::error::Position;
 use crate::source::{ColumnRole, SourceKind};
 use crate::types::Type;
-pub use managed::{ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name};
+pub use managed::{
+    ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name, default_sql_name,
+};
 pub use view::ViewDefinition;
 
 /// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and

@@ -91,6 +91,11 @@ pub fn database_name(name: &str) -> String {
     if name.chars().any(char::is_lowercase) { name.to_owned() } else { name.to_lowercase() }
 }
 
+/// The SQL name of a database's table. Views and sinks also find it by the database's spelling.
+pub fn default_sql_name(table: &str) -> String {
+    table.to_uppercase().replace(' ', "_")
+}
+
 /// A URL that can have a password, so it can be neither printed nor stored.
 #[derive(Clone, PartialEq, Eq)]
 pub struct DatabaseUrl(pub(crate) String);

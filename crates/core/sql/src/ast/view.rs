@@ -102,7 +102,7 @@ impl InputName {
             .flat_map(|schema| [self.spelling.clone(), format!("{schema}_{name}")]);
         let written = qualified.chain([name.clone()]);
         let mut names: Vec<_> =
-            written.flat_map(|it| [it.clone(), it.to_uppercase().replace(' ', "_")]).collect();
+            written.flat_map(|it| [it.clone(), super::default_sql_name(&it)]).collect();
         names.dedup();
         names
     }

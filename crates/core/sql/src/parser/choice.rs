@@ -1,7 +1,8 @@
 //! Chooses the dialect of a SELECT.
 //!
-//! A SELECT without EMIT has PostgreSQL's rules if it reads only views, or if only PostgreSQL's
-//! grammar accepts it. So no statement that ran before views existed changes its meaning.
+//! A SELECT without EMIT has PostgreSQL's rules if it reads only views and the tables of sources, or
+//! if only PostgreSQL's grammar accepts it. So no statement that ran before those existed changes
+//! its meaning.
 
 use sqlparser::keywords::Keyword;
 use sqlparser::tokenizer::{Token, Word};
@@ -21,7 +22,7 @@ pub(super) fn statement(text: &str, catalog: &Catalog) -> Result<Statement> {
     let as_postgres = || parse_with(text, catalog, |cursor| cursor.postgres_select());
 
     match parsed {
-        Ok(select) if has_choice && reads_only_views(&select, catalog) => as_postgres(),
+        Ok(select) if has_choice && has_postgres_inputs(&select, catalog) => as_postgres(),
         // The size of a statement must not decide its meaning.
         Err(first) if has_choice && !is_above_limit(&first) => {
             as_postgres().map_err(|second| further(first, second))
@@ -30,14 +31,14 @@ pub(super) fn statement(text: &str, catalog: &Catalog) -> Result<Statement> {
     }
 }
 
-fn reads_only_views(select: &Statement, catalog: &Catalog) -> bool {
-    let is_view = |name: &&Name| {
+fn has_postgres_inputs(select: &Statement, catalog: &Catalog) -> bool {
+    let is_postgres = |name: &&Name| {
         let name =
             name.text.rsplit_once('.').filter(|it| it.0 == "PUBLIC").map_or(&*name.text, |it| it.1);
-        catalog.source(name).is_some_and(|source| source.is_view)
+        catalog.source(name).is_some_and(|source| source.is_view || source.capture.is_some())
     };
     let names = select.relations();
-    !names.is_empty() && names.iter().all(is_view)
+    !names.is_empty() && names.iter().all(is_postgres)
 }
 
 /// The error of the grammar that has accepted more of the statement.

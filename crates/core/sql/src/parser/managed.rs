@@ -5,6 +5,7 @@ use sqlparser::tokenizer::Token;
 use super::cursor::Cursor;
 use crate::ast::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement, TableMapping, database_name,
+    default_sql_name,
 };
 use crate::error::{Error, Result};
 
@@ -112,13 +113,18 @@ impl Cursor<'_, '_> {
 
     fn source_table(&mut self) -> Result<TableMapping> {
         let schema = self.database_schema()?;
+        let position = self.position();
         let table = self.database_identifier()?;
-
-        // Without AS, the same word is the SQL name.
-        if !self.take("AS") {
-            self.parser.prev_token();
+        if self.take("AS") {
+            return Ok(TableMapping { schema, table, sql_name: self.source_name()?.text });
         }
-        Ok(TableMapping { schema, table, sql_name: self.source_name()?.text })
+
+        let sql_name = default_sql_name(&table);
+        if !sql_name.chars().all(|it| it.is_ascii_alphanumeric() || "_-".contains(it)) {
+            let message = "SQL does not allow this name. Give the table another one with AS.";
+            return Err(Error::at(position, message));
+        }
+        Ok(TableMapping { schema, table, sql_name })
     }
 
     fn database_schema(&mut self) -> Result<Option<String>> {

@@ -42,7 +42,9 @@ fn check_topic(
     let retyped = old.columns.iter().find_map(|Column { name, .. }| {
         let ty = catalog.materializer(&old.name)?.plan.view_column_type(name)?;
         let new = next.plan.view_column_type(name)?;
-        (!can_follow(ty, new)).then(|| format!("the type of the column {name} from {ty} to {new}"))
+        (!can_follow(ty, new)).then(|| {
+            format!("the type of the column {name} from {ty} to {new}, which a cast avoids")
+        })
     });
     let change = match retyped {
         _ if old.topic != new.topic => "the topic".to_owned(),

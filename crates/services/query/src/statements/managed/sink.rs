@@ -1,6 +1,6 @@
 //! CREATE SINK, and what the replacement of a view means for its sinks.
 
-use headwater_sql::ast::{DatabaseUrl, TableMapping};
+use headwater_sql::ast::{DatabaseUrl, TableMapping, default_sql_name};
 use headwater_sql::{Host as _, ManagedConnector, PersistentQuery};
 
 use super::{columns, require_ready, require_same_definition};
@@ -20,7 +20,9 @@ impl Execution<'_> {
         table: &TableMapping,
     ) -> Result<Entity> {
         let server = &self.call.server;
-        let input = state.catalog.require(&table.sql_name)?;
+        let input = state.catalog.require(&table.sql_name).or_else(|error| {
+            state.catalog.source(&default_sql_name(&table.sql_name)).ok_or(error)
+        })?;
         self.authorize_topics(sink.kind, vec![input]).await?;
         self.require_unambiguous(state, input).await?;
         let rows = columns::rows(&state.catalog, input, None)?;
@@ -35,7 +37,7 @@ impl Execution<'_> {
         let expiring = expiring_rows(server, &state.catalog, input).await?;
         expired.into_iter().chain(expiring).for_each(|warning| self.host.warn(warning.message));
 
-        sink.tables = vec![table.clone()];
+        sink.tables = vec![TableMapping { sql_name: input.name.clone(), ..table.clone() }];
         let plan = self.connector(&sink).plan_sink(Some(url), &input.topic, rows).await?;
         plan.notes.into_iter().for_each(|note| self.host.warn(note));
         sink.database = plan.database;
