@@ -64,6 +64,14 @@ def walk(command: Any, parents: Sequence[str], inherited: Sequence[Any]) -> Iter
         yield from walk(subcommand, words, [it for it in command["arguments"] if it["is_global"]])
 
 
+def usage(words: Sequence[str], command: Any) -> Iterator[str]:
+    """A sentence with a command's usage, unless that would only repeat its heading."""
+    text = command["usage"].removeprefix("Usage:").replace(" [OPTIONS]", "")
+    lines = [line.strip() for line in text.splitlines()]
+    if lines != [" ".join(words)]:
+        yield f"Usage: {code(*lines)}."
+
+
 def commands(definitions: Any) -> Iterator[str]:
     sections = list(walk(definitions["command"], [], []))
     uses = Counter(row for _, _, rows in sections for row in rows)
@@ -71,13 +79,18 @@ def commands(definitions: Any) -> Iterator[str]:
     yield "## Common options"
     yield table(["Argument", "Meaning"], common)
 
+    first_uses: dict[tuple[tuple[str, ...], ...], list[str]] = {}
     for words, command, rows in sections:
         yield f"{'#' * max(2, len(words))} {' '.join(words)}"
-        yield prose(command["about"]).removesuffix(".") + "."
-        yield "\n".join(["```text", *(line.strip() for line in command["usage"].removeprefix("Usage:").splitlines()), "```"])
+        yield " ".join([prose(command["about"]).removesuffix(".") + ".", *usage(words, command)])
         if flags := [common[row] for row in rows if row in common]:
             yield f"[Common options](#common-options): {code(*flags)}."
-        if own := [row for row in rows if row not in common]:
+
+        own = tuple(row for row in rows if row not in common)
+        first = first_uses.setdefault(own, words)
+        if len(own) > 1 and first != words:
+            yield f"It has the arguments of [`{' '.join(first)}`](#{'-'.join(first)})."
+        elif own:
             yield table(["Argument", "Meaning"], own)
 
     yield "## Kafka's tools"
