@@ -52,7 +52,12 @@ def exports(user: User) -> None:
     export = user.output("consume shop --format json")[0].decode()
     must('"headers":[{"key":"a","value":"b=c"}]' in export, export)
     user.says("produce shop-copy --input-format export", stdin=export)
-    user.prints(export.replace('"shop"', '"shop-copy"'), "consume shop-copy --format json")
+
+    # The copy has its own subject, on which the label of its schema depends.
+    copy = user.output("consume shop-copy --format json")[0].decode()
+    label, own_label = (json.loads(text.splitlines()[0])["valueSchema"] for text in (export, copy))
+    must(copy == export.replace('"shop', '"shop-copy').replace(label, own_label), copy)
+
     user.says("topics create shop-small --partitions 1")
     user.says("produce shop-small --input-format export", "no partition 2", "Nothing was written", stdin=export, code=1)
     user.says("produce shop-small --input-format export --repartition", stdin=export)

@@ -48,3 +48,9 @@ pub fn integer_key(key: &[u8]) -> Option<i64> {
         _ => None,
     }
 }
+
+/// Whether a key is the binary integer with these digits, even if its bytes look like text.
+pub fn encodes_integer(key: &[u8], digits: &str) -> bool {
+    let short = key.try_into().map(|bytes| i32::from_be_bytes(bytes).into());
+    short.or(key.try_into().map(i64::from_be_bytes)).is_ok_and(|it: i64| it.to_string() == digits)
+}

@@ -10,6 +10,6 @@ mod format;
 mod partitioner;
 mod sample;
 
-pub use format::{KeyFormat, integer_key};
+pub use format::{KeyFormat, encodes_integer, integer_key};
 pub use partitioner::Partitioner;
 pub use sample::KeySample;

@@ -7,6 +7,8 @@ use crate::{KeyFormat, Partitioner};
 /// A partitioner is identified if keys in arbitrary partitions would match it at most once in this
 /// many samples.
 const MIN_ODDS: u64 = 100;
+/// The number of keys outside the first partition that identify the partitioner of a grown topic.
+const MIN_KEYS_IF_GROWN: usize = 10;
 /// The share of the keys that gives a topic its key format. Some integers look like text.
 const MIN_FORMAT_PERCENT: usize = 90;
 
@@ -28,19 +30,20 @@ pub struct KeySample {
     /// Those that explain every record that murmur2 does not. Kafka's tools may have added records
     /// to any topic.
     mixed_candidates: Vec<Partitioner>,
-    /// The smaller partition counts with which murmur2 explains those records.
-    earlier_counts: Vec<i32>,
+    /// The partitioners that explain every record if the topic has grown, with its earlier count.
+    grown_candidates: Vec<(Partitioner, i32)>,
 }
 
 impl KeySample {
     pub fn new(partition_count: i32) -> Self {
+        let grown = (1..partition_count).flat_map(|count| Partitioner::ALL.map(|it| (it, count)));
         Self {
             partition_count: partition_count.max(1),
             partitions: BTreeMap::new(),
             formats: BTreeMap::new(),
             candidates: Partitioner::ALL.to_vec(),
             mixed_candidates: Partitioner::ALL.to_vec(),
-            earlier_counts: (1..partition_count).collect(),
+            grown_candidates: grown.collect(),
         }
     }
 
@@ -53,9 +56,13 @@ impl KeySample {
         self.candidates.retain(explains);
         if !explains(&Partitioner::Murmur2) {
             self.mixed_candidates.retain(explains);
-            let hash = Partitioner::Murmur2.hash(key);
-            self.earlier_counts
-                .retain(|count| hash % count.unsigned_abs() == partition.unsigned_abs());
+        }
+        for partitioner in Partitioner::ALL.into_iter().filter(|it| !explains(it)) {
+            let hash = partitioner.hash(key);
+            self.grown_candidates.retain(|(it, earlier_count)| {
+                *it != partitioner
+                    || hash % earlier_count.unsigned_abs() == partition.unsigned_abs()
+            });
         }
 
         let partitions = self.partitions.entry(fingerprint(key)).or_default();
@@ -81,8 +88,18 @@ impl KeySample {
 
         match self.candidates[..] {
             [only] if odds >= MIN_ODDS => Some(only),
+            [] => self.partitioner_if_grown(),
             _ => None,
         }
+    }
+
+    fn partitioner_if_grown(&self) -> Option<Partitioner> {
+        let (first, _) = *self.grown_candidates.first()?;
+        let is_only = self.grown_candidates.iter().all(|(it, _)| *it == first);
+
+        // Every partitioner explains the first partition, which may once have been the only one.
+        let keys = self.partitions.values().filter(|it| it.last() != Some(&0)).count();
+        (is_only && keys >= MIN_KEYS_IF_GROWN).then_some(first)
     }
 
     /// Whether some keys are not where murmur2 puts them.
@@ -103,7 +120,8 @@ impl KeySample {
 
         // If partitions may have been added, or are chosen by other means, a key's earlier
         // partition says nothing about its next one.
-        let has_other_client = self.earlier_counts.is_empty() && !self.mixed_candidates.is_empty();
+        let may_have_grown = self.grown_candidates.iter().any(|it| it.0 == Partitioner::Murmur2);
+        let has_other_client = !may_have_grown && !self.mixed_candidates.is_empty();
         let known =
             self.partitions.get(&fingerprint(key)).filter(|_| count == self.partition_count);
         let known = known.filter(|it| it.len() == 1 && has_other_client);
@@ -162,11 +180,17 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_that_has_grown_keeps_murmur2() {
-        let mut sample = KeySample::new(6);
-        keys(0..30).for_each(|key| sample.add(&key, Murmur2.partition(&key, 3)));
-
-        assert!(keys(0..60).all(|key| sample.partition_for(&key) == Murmur2.partition(&key, 6)));
+    fn a_topic_that_has_grown_keeps_its_partitioner() {
+        for partitioner in Partitioner::ALL {
+            let mut sample = KeySample::new(6);
+            for count in [3, 6] {
+                keys(0..30).for_each(|key| sample.add(&key, partitioner.partition(&key, count)));
+                assert!(
+                    keys(0..60)
+                        .all(|key| sample.partition_for(&key) == partitioner.partition(&key, 6))
+                );
+            }
+        }
 
         // A single key often matches another partitioner by chance.
         for (key, earlier_count) in keys(0..100).zip((1..6).cycle()) {

@@ -10,7 +10,7 @@ mod ranges;
 mod sample;
 mod search;
 
-pub use headwater_keys::{KeyFormat, KeySample, Partitioner, integer_key};
+pub use headwater_keys::{KeyFormat, KeySample, Partitioner, encodes_integer, integer_key};
 use headwater_serdes::{Part, RegistryClient, SubjectVersion, Version, topic_subject};
 pub use ranges::{CONSUMER_SETTINGS, RangeReader, Ranges, shared_consumer, whole_ranges};
 pub use sample::{SAMPLE_TIMEOUT, SampledEnds, sample_keys};

@@ -36,6 +36,20 @@ pub fn allows(topic: &TopicDescription, operation: AclOperation) -> bool {
     is_unknown || topic.authorized_operations & (1 << operation.code()) != 0
 }
 
+/// Fails with the name of the first right that `action` lacks.
+pub fn require(
+    topic: &TopicDescription,
+    needed: &[AclOperation],
+    action: &str,
+) -> Result<(), Failure> {
+    match needed.iter().find(|it| !allows(topic, **it)) {
+        Some(missing) => {
+            Err(Failure(format!("{action} needs {missing} on the topic {}.", topic.name)))
+        }
+        None => Ok(()),
+    }
+}
+
 pub fn indexes(topic: &TopicDescription) -> Vec<i32> {
     topic.partitions.iter().map(|it| it.index).collect()
 }

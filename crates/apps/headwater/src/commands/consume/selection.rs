@@ -3,7 +3,7 @@
 use headwater_client::ConsumedRecord;
 use headwater_filter::{Data, Filter, Record};
 use headwater_serdes::Part;
-use headwater_topic_profile::integer_key;
+use headwater_topic_profile::{encodes_integer, integer_key};
 
 use super::decoder::Decoder;
 use crate::commands::time;
@@ -100,12 +100,9 @@ impl Selection {
             return Ok(is_in_range);
         }
 
-        let number = record
-            .key()
-            .filter(|_| self.filter.reads_key())
-            .and_then(integer_key)
-            .map(|it| it.to_string());
-        if matches!(&self.filter, Filter::Key(wanted) if Some(wanted) == number.as_ref()) {
+        if let (Filter::Key(wanted), Some(key)) = (&self.filter, record.key())
+            && encodes_integer(key, wanted)
+        {
             return Ok(true);
         }
 
@@ -118,7 +115,8 @@ impl Selection {
             .json(record, Part::Value, record.value().filter(|_| self.filter.reads_value()))
             .await?;
         // Any other expression sees the bytes, which may only look like a binary integer.
-        let key = key.or(number.filter(|_| self.filter.compares_key_with_number()));
+        let numeric_key = record.key().filter(|_| self.filter.compares_key_with_number());
+        let key = key.or(numeric_key.and_then(integer_key).map(|it| it.to_string()));
 
         let seen = Record {
             key: key.as_deref().map(Data::Json).or(record.key().map(Data::Raw)).unwrap_or_default(),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use headwater_client::admin::NewTopic;
 use headwater_client::config::{ClientConfig, Properties};
 use headwater_client::{Admin, Error, ErrorCode, ErrorKind, Producer, Record, Runtime};
+use headwater_records::Codec;
 use headwater_runtime::Tick;
 use headwater_tools::diagnosis::Topics;
 use headwater_topic_profile::KeySample;
@@ -22,6 +23,9 @@ const DEFAULT_BUFFER_MEMORY: usize = 32 << 20;
 /// An upper bound of the bytes that a batch adds to the key and the value of its only record.
 const BATCH_OVERHEAD_BYTES: usize = 128;
 const REQUEST_SIZE_KEY: &str = "max.request.size";
+const COMPRESSION_KEY: &str = "compression.type";
+/// The largest record of a compressed copy. It is also the default limit of a request.
+const MAX_UNCOMPRESSED_BYTES: usize = 100 << 20;
 /// How long a partition count is used to choose partitions.
 const MAX_COUNT_AGE: Duration = Duration::from_secs(5);
 /// How long a broker may take to learn of a new topic.
@@ -116,7 +120,7 @@ impl<'a> Writer<'a> {
         outcome.map_err(|failure| {
             Failure(format!(
                 "{failure}\nAll records were written, but the settings \
-                             message.timestamp.* are missing."
+                 message.timestamp.* are missing."
             ))
         })
     }
@@ -294,6 +298,27 @@ impl<'a> Writer<'a> {
         given
             .entry("buffer.memory".to_owned())
             .or_insert_with(|| limit.max(DEFAULT_BUFFER_MEMORY).to_string());
+        self.replace_producer(given).await
+    }
+
+    /// Compresses a copy from its first compressed record on, which may not fit the topic otherwise.
+    pub async fn adopt_compression(&mut self, codec: Codec) -> Result<(), Failure> {
+        if codec == Codec::None || self.given.contains_key(COMPRESSION_KEY) {
+            return Ok(());
+        }
+
+        // The producer limits a record before compression, and a topic only after it.
+        let mut given = self.given.clone();
+        given.insert(COMPRESSION_KEY.to_owned(), codec.name().to_owned());
+        for name in [REQUEST_SIZE_KEY, "buffer.memory"] {
+            given.insert(name.to_owned(), MAX_UNCOMPRESSED_BYTES.to_string());
+        }
+
+        self.flush().await?;
+        self.replace_producer(given).await
+    }
+
+    async fn replace_producer(&mut self, given: Properties) -> Result<(), Failure> {
         self.producer.close().await;
         Self { given: self.given, producer: self.producer, watch: self.watch, .. } =
             Self::new(self.runtime.clone(), given, self.topic)?;

@@ -2,13 +2,12 @@
 
 use std::process::ExitCode;
 
+use headwater_base::AclOperation;
 use headwater_client::admin::{IsolationLevel, NewTopic, TopicDescription};
-use headwater_client::config::Properties;
 use headwater_client::{ConsumedRecord, Record};
 use headwater_health::words::things;
-use headwater_records::Codec;
 use headwater_serdes::{Frame, Part, SchemaId, header_in};
-use headwater_topic_profile::{Partitioner, RangeReader};
+use headwater_topic_profile::{KeySample, Partitioner, RangeReader};
 use serde_json::json;
 
 use super::context::Context;
@@ -19,8 +18,7 @@ use crate::remote::admin::about_topic;
 use crate::remote::registry::RegistryOption;
 use crate::remote::topic::{self, TopicSettings};
 
-/// The producer limits a record before compression, and a topic only after it.
-const MAX_UNCOMPRESSED_BYTES: usize = 32 << 20;
+const PARTITIONERS: &str = "murmur2 for Java, crc32 for librdkafka, or fnv1a for Sarama";
 
 #[derive(Debug, clap::Args)]
 pub struct CopyArguments {
@@ -30,6 +28,9 @@ pub struct CopyArguments {
     /// Give the copy this many partitions, among which the source's partitioner places the keys.
     #[arg(long, short, value_name = "COUNT", value_parser = clap::value_parser!(i32).range(1..))]
     partitions: Option<i32>,
+    /// The producers' partitioner, if the keys do not show it: murmur2, crc32 or fnv1a.
+    #[arg(long, requires = "partitions", value_name = "NAME", value_parser = parse_partitioner)]
+    partitioner: Option<Partitioner>,
     #[command(flatten)]
     registry: RegistryOption,
 }
@@ -44,9 +45,7 @@ impl CopyArguments {
     pub async fn run(&self, context: &Context<'_>) -> Result<ExitCode, Failure> {
         let Self { source, target, .. } = self;
         let topic = topic::describe(&context.admin, source).await?;
-        if !topic::allows(&topic, headwater_base::AclOperation::Read) {
-            return Err(Failure(format!("A copy needs READ on the topic {source}.")));
-        }
+        topic::require(&topic, &[AclOperation::Read, AclOperation::DescribeConfigs], "A copy")?;
         let new_topic = self.validated_target(context, &topic).await?;
 
         // The source may be deleted after its copy, so a copy without some records is no success.
@@ -63,22 +62,21 @@ impl CopyArguments {
         };
 
         let mut reader = RangeReader::new(&consumer, source, ranges)?;
-        let mut has_records = reader.advance().await?;
-        let properties = producer_properties(&context.given, reader.records().next());
-        let mut writer = Writer::new(context.runtime.clone(), properties, target)?.of_records();
+        let mut writer =
+            Writer::new(context.runtime.clone(), context.given.clone(), target)?.of_records();
         writer.create_topic(new_topic).await?.map_err(|error| about_topic(target, &error))?;
 
         let mut has_schema_ids = false;
         let transfer = async {
-            while has_records {
+            while reader.advance().await? {
                 for record in reader.records() {
                     has_schema_ids = has_schema_ids || has_schema_id(&record);
+                    writer.adopt_compression(record.batch_info().codec).await?;
                     writer
                         .send(writer.lines + 1, self.copy_of(&record, repartitioning.as_ref()))
                         .await?;
                 }
                 writer.check()?;
-                has_records = reader.advance().await?;
             }
             writer.finish().await
         };
@@ -134,19 +132,23 @@ impl CopyArguments {
             return Ok(None);
         };
 
-        // With few keys several partitioners may agree, of which murmur2 is the first.
-        let sample = topic::newest_keys(&context.runtime, &context.given, source).await?;
-        let agreeing = Partitioner::ALL
-            .into_iter()
-            .find(|it| sample.as_ref().is_some_and(|keys| keys.agrees_with(*it)));
-        if agreeing.is_none() {
+        let name = &source.name;
+        let keys = topic::newest_keys(&context.runtime, &context.given, source).await?;
+        let keys = keys.filter(|it| it.distinct_keys() > 0);
+        let inferred = keys.as_ref().map_or(Some(Partitioner::Murmur2), KeySample::partitioner);
+        let partitioner = self.partitioner.or(inferred).ok_or_else(|| {
+            Failure(format!(
+                "The keys of {name} do not show its partitioner. Add --partitioner {PARTITIONERS}."
+            ))
+        })?;
+
+        if keys.is_some_and(|keys| !Partitioner::ALL.iter().any(|it| keys.agrees_with(*it))) {
             eprintln!(
-                "Warning: the keys of {} follow no single partitioner. The copy uses murmur2, and \
-                 the records of a key that is in several partitions may change their order.",
-                source.name
+                "Warning: a key may be in several partitions of {name}. Its records may then change \
+                 their order in the copy."
             );
         }
-        Ok(Some(Repartitioning { partitioner: agreeing.unwrap_or(Partitioner::Murmur2), count }))
+        Ok(Some(Repartitioning { partitioner, count }))
     }
 
     fn copy_of(
@@ -155,13 +157,16 @@ impl CopyArguments {
         repartitioning: Option<&Repartitioning>,
     ) -> Record {
         let partition = match (repartitioning, record.key()) {
-            (None, _) => Some(record.partition),
-            (Some(it), key) => key.map(|key| it.partitioner.partition(key, it.count)),
+            (None, _) => record.partition,
+            (Some(it), Some(key)) => it.partitioner.partition(key, it.count),
+            (Some(it), None) => {
+                ((record.offset() + i64::from(record.partition)) % i64::from(it.count)) as i32
+            }
         };
 
         Record {
             topic: self.target.clone(),
-            partition,
+            partition: Some(partition),
             key: record.key().map(Vec::from),
             value: record.value().map(Vec::from),
             headers: record.owned_headers(),
@@ -170,16 +175,8 @@ impl CopyArguments {
     }
 }
 
-/// Compresses the copy like the first record of the source.
-fn producer_properties(given: &Properties, first: Option<ConsumedRecord<'_>>) -> Properties {
-    let mut properties = Properties::new();
-    if let Some(codec) = first.map(|it| it.batch_info().codec).filter(|it| *it != Codec::None) {
-        properties.insert("compression.type".to_owned(), codec.name().to_owned());
-        properties.insert("max.request.size".to_owned(), MAX_UNCOMPRESSED_BYTES.to_string());
-    }
-
-    properties.extend(given.clone());
-    properties
+fn parse_partitioner(name: &str) -> Result<Partitioner, &'static str> {
+    Partitioner::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name)).ok_or(PARTITIONERS)
 }
 
 fn has_schema_id(record: &ConsumedRecord<'_>) -> bool {

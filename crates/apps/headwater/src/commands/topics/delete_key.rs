@@ -7,7 +7,7 @@ use headwater_client::ConsumedRecord;
 use headwater_client::admin::TopicDescription;
 use headwater_health::words::things;
 use headwater_serdes::Part;
-use headwater_topic_profile::{LiveKeys, RangeReader, integer_key, latest_schema};
+use headwater_topic_profile::{LiveKeys, RangeReader, encodes_integer, integer_key, latest_schema};
 use serde_json::{Value, json};
 
 use super::context::Context;
@@ -38,6 +38,7 @@ impl DeleteKeyArguments {
     pub async fn run(&self, context: &Context<'_>) -> Result<ExitCode, Failure> {
         let Self { name, key, .. } = self;
         let topic = topic::describe(&context.admin, name).await?;
+        topic::require(&topic, &[AclOperation::Write], "A tombstone")?;
         if !topic::allows(&topic, AclOperation::Read) {
             return Err(Failure(format!(
                 "Finding the key's partitions needs READ on the topic {name}. `headwater produce \
@@ -108,16 +109,25 @@ impl DeleteKeyArguments {
         let (consumer, ranges) = context.open(topic, READ_ALL).await?;
         let mut reader = RangeReader::new(&consumer, &topic.name, ranges)?;
         let mut live = LiveKeys::default();
+        // A binary integer may look like text. It counts as a number among other binary integers.
+        let mut lookalikes = LiveKeys::default();
+        let mut has_integers = false;
+
         while reader.advance().await? {
             for record in reader.records() {
                 if wanted.is_key_of(&record).await? {
                     live.add(&record);
+                } else if let Some(key) = record.key().filter(|_| self.key_format.is_none()) {
+                    has_integers = has_integers || integer_key(key).is_some();
+                    if encodes_integer(key, &self.key) {
+                        lookalikes.add(&record);
+                    }
                 }
             }
         }
 
         consumer.close().await?;
-        Ok(live)
+        Ok(if has_integers && live.record_count() == 0 { lookalikes } else { live })
     }
 }
 

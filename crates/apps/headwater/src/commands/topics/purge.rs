@@ -49,9 +49,7 @@ impl PurgeArguments {
     pub async fn run(&self, context: &Context<'_>) -> Result<ExitCode, Failure> {
         let name = &self.name;
         let topic = topic::describe(&context.admin, name).await?;
-        if !topic::allows(&topic, AclOperation::Delete) {
-            return Err(Failure(format!("A purge needs DELETE on the topic {name}.")));
-        }
+        topic::require(&topic, &[AclOperation::Delete], "A purge")?;
 
         // Records that arrive while the user decides are not deleted.
         let (new_starts, count) = context.watch(name)?.run(self.plan(context, &topic)).await?;

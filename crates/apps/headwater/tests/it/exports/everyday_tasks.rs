@@ -79,6 +79,11 @@ fn keys_and_values_in_another_encoding_are_found_and_warned_of() {
     assert!(cluster.pipe("produce longs --key 1001", "y").1.contains("--key-format int64"));
     assert!(cluster.0.ok("topics delete-key longs 1001 --yes").contains("with 2 records"));
 
+    // The bytes of the first number are the text `abcd`.
+    cluster.produce("ints --key-separator = --key-format int32", "1633837924=x\n1=y");
+    assert_eq!(cluster.0.ok("consume ints --filter key:1633837924"), "x\n");
+    cluster.0.ok("topics delete-key ints 1633837924 --yes");
+
     // The same key under two schema ids is two keys for compaction.
     for kind in ["int", "long"] {
         let schema =
@@ -130,6 +135,21 @@ fn a_copy_outlives_its_source_and_the_subject_of_that() {
     assert_eq!(cluster.latest_schema("imported-value"), "\"int\"");
     cluster.0.until("topics config copy", &settings);
     cluster.0.until("topics config imported", &settings);
+}
+
+#[test]
+fn a_copy_guesses_no_partitioner_and_takes_records_that_only_fit_compressed() {
+    let cluster = Cluster::start();
+    let settings = "compression.type=zstd\nmax.request.size=4000000";
+    std::fs::write(cluster.0.folder.path().join("zstd"), settings).unwrap();
+    cluster.produce("t --key ann", "small");
+    cluster.produce("t --key ann --command-config zstd", &"x".repeat(2_000_000));
+
+    cluster.0.refused("topics copy t copy --partitions 6", "Add --partitioner");
+    assert!(
+        cluster.0.ok("topics copy t copy --partitions 6 --partitioner crc32").contains("2 records")
+    );
+    assert_eq!(cluster.0.ok("consume copy --partition 3 -n 1"), "small\n");
 }
 
 #[test]
