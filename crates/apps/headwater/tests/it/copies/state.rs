@@ -112,6 +112,27 @@ fn a_saved_offset_is_checked_against_the_log() {
 }
 
 #[test]
+fn a_restore_fails_if_the_requested_state_has_no_place() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.fill("orders", 0..5);
+    node.commit("billing", "orders", 2);
+    node.ok("backup saved");
+    let refusal = |options: &str| node.exits(1, &format!("restore saved --only {options}"));
+
+    node.ok("topics delete orders");
+    user.wait_for_metadata(9092..=9092);
+    says(&refusal("settings"), &["no usable topic"]);
+
+    node.create("orders", &["min.compaction.lag.ms=999999"]);
+    user.wait_for_metadata(9092..=9092);
+    says(&refusal("offsets"), &["All topics with saved offsets are left out"]);
+    says(&refusal("offsets --group billing"), &["Topic orders was created again"]);
+    says(&refusal("acls"), &["Set authorizer.class.name"]);
+    says(&node.ok("restore saved --only settings"), &["lag.ms=0, the brokers can delete records"]);
+}
+
+#[test]
 fn a_group_with_members_or_newer_state_keeps_its_offsets() {
     let user = User::with_own_address();
     let node = Node::start(&user, 9092, &[]);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use headwater_client::ErrorCode;
 use headwater_client::admin::AclBinding;
 
 use super::comparison::{Comparison, StateKind, StatePlan};
@@ -12,8 +13,17 @@ impl Comparison<'_> {
     /// Returns the ACLs to create.
     pub(super) async fn acls(&self, plan: &mut StatePlan) -> Result<Vec<AclBinding>> {
         let saved = BTreeSet::from_iter(self.cluster.acls.iter().cloned().map(AclBinding::from));
-        let present = describe_acls(self.admin).await;
-        let present = BTreeSet::from_iter(present.map_err(|it| Error::about("the ACLs", &it))?);
+        let present = match describe_acls(self.admin).await {
+            Ok(present) => BTreeSet::from_iter(present),
+            Err(error) if error.is(ErrorCode::SecurityDisabled) => {
+                return Err(Error::Refused(
+                    "The cluster has no authorizer. Set authorizer.class.name on its nodes, or \
+                     remove acls from --only."
+                        .to_owned(),
+                ));
+            }
+            Err(error) => return Err(Error::about("the ACLs", &error)),
+        };
 
         let groups = self.groups();
         let resources = Resources {

@@ -185,13 +185,20 @@ impl<'a> Comparison<'a> {
                 }
             }
         }
+
+        if self.is_whole() && live.is_empty() && !self.saved.is_empty() {
+            plan.blockers.insert("The cluster has no usable topic of the backup.".to_owned());
+        }
         Ok(live)
     }
 
-    /// Reports a topic whose state cannot be restored. That is a refusal if the user has named it.
+    /// Reports a topic whose state cannot be restored. That is a refusal if the user has named it,
+    /// or has asked for the offsets of a group that reads it.
     pub(super) fn leave_out(&self, topic: &str, cause: &str, plan: &mut StatePlan) {
         if self.options.topics.iter().any(|it| it == topic) {
             plan.blockers.insert(format!("Topic {topic} {cause}."));
+        } else if !self.is_whole() && self.options.kinds.contains(&StateKind::Offsets) {
+            plan.blockers.insert(format!("Topic {topic} {cause}. --topic selects other topics."));
         } else {
             plan.notes.insert(format!("Left out: topic {topic} {cause}."));
         }
@@ -212,7 +219,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The ids of the groups that have saved offsets in the selected topics.
-    fn readers(&self) -> BTreeSet<String> {
+    pub(super) fn readers(&self) -> BTreeSet<String> {
         let named = &self.options.topics;
         let topics = self.saved.iter().filter(|(name, _)| named.is_empty() || named.contains(name));
         topics.flat_map(|(_, it)| it.state.groups()).map(|group| group.id).collect()

@@ -24,6 +24,14 @@ impl Comparison<'_> {
     /// Returns the offsets to set.
     pub(super) async fn offsets(&self, plan: &mut StatePlan) -> Result<Changes> {
         let inputs = self.inputs(plan);
+        if inputs.is_empty()
+            && plan.blockers.is_empty()
+            && self.is_whole()
+            && !self.readers().is_empty()
+        {
+            plan.blockers.insert("All topics with saved offsets are left out.".to_owned());
+        }
+
         let names = BTreeSet::from_iter(inputs.values().flatten());
         let list = async |spec| {
             let names = names.iter().copied();

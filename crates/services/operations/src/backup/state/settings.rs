@@ -153,7 +153,9 @@ fn keeps_fewer_records(name: &str, current: &str, restored: &str) -> bool {
     // A negative limit is unlimited.
     let limit = |text: &str| text.parse().unwrap_or(u64::MAX);
     match name {
-        "retention.ms" | "retention.bytes" => limit(restored) < limit(current),
+        "retention.ms" | "retention.bytes" | "delete.retention.ms" | "min.compaction.lag.ms" => {
+            limit(restored) < limit(current)
+        }
         "cleanup.policy" => restored.split(',').any(|policy| !current.contains(policy.trim())),
         _ => false,
     }
