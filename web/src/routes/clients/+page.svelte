@@ -25,7 +25,9 @@
   const clients = $derived(report.data?.clients ?? [])
   const disabled = $derived(report.data?.disabled_brokers ?? [])
   const unread = $derived(report.data?.unread_brokers ?? [])
-  const rows = $derived(clients.filter(it => matches([it.client_id, it.user, it.software, it.address, it.group].join(' '), search)))
+  const rows = $derived(
+    clients.filter(it => matches([it.client_id, it.user, it.software, it.address, it.group].join(' '), search)),
+  )
   const selected = $derived(clients.find(it => it.instance_id === instance && it.user === parameter('user')))
 
   const columns: Column<ClientInstance>[] = [
