@@ -5,7 +5,7 @@ from harness.binlog import numbers
 from harness.guides import example
 from harness.paths import HEADWATER
 from harness.results import must, wait_for
-from provisioner import WAIT_S, Provisioner
+from provisioner import OWNER, WAIT_S, Provisioner
 
 
 def must_verify(it: Provisioner, connector: str) -> None:
@@ -153,7 +153,8 @@ def a_sink_writes_and_drops_only_its_own_table(it: Provisioner) -> None:
 
     it.sql("DROP TABLE copy; CREATE TABLE copy (id int PRIMARY KEY); INSERT INTO t VALUES (2)")
     it.must_show(sink, "has not created the table")
-    it.remove(sink, "&drop_table=true")
+    refusal = it.node.exchange("DELETE", f"/provisioning/connectors/{sink}?owner={OWNER}&drop_table=true")
+    must("was not dropped" in str(refusal), f"{refusal}")
     it.remove(f"{sink}-file", "&drop_table=true")
     must(it.sql("SELECT count(*) FROM copy") == [["0"]], "the sink has written another table")
     must(not it.sqlite("SELECT name FROM sqlite_schema WHERE name = 'copy'"), "the sink's own table stays")

@@ -102,11 +102,17 @@ impl Provisioner for TableProvisioner {
         }
 
         let connection = &mut Connection::open(&database).await?;
-        if table.ownership(connection).await? == Ownership::Own {
-            let sql = format!("DROP TABLE {}", database.dialect().quote_table(&table.name));
-            restructuring::run(connection, &sql).await?;
+        match table.ownership(connection).await? {
+            Ownership::Missing => Ok(()),
+            Ownership::Own => {
+                let sql = format!("DROP TABLE {}", database.dialect().quote_table(&table.name));
+                restructuring::run(connection, &sql).await
+            }
+            Ownership::Foreign => Err(ConnectError::fatal(format!(
+                "The table {} was not dropped, because its comment lacks \"{}\"",
+                table.name, table.marker
+            ))),
         }
-        Ok(())
     }
 }
 
