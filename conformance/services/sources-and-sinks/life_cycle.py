@@ -87,15 +87,15 @@ def another_primary_key_stops_a_view_until_it_is_replaced(node: Node, shop: Shop
 
 def a_view_of_an_empty_table_has_the_types_of_the_database(node: Node, shop: Shop) -> None:
     shop.sql("CREATE TABLE trips (id INT PRIMARY KEY, km REAL, took INTERVAL, began TIMESTAMP, ended TIMESTAMPTZ, due TIME)")
-    query = ("SELECT km, took, took > '2 days' AS slow, began AT TIME ZONE 'Asia/Tokyo' AS began, ended AT TIME ZONE 'Asia/Tokyo' AS ended, due "
-             "FROM trips")
+    query = ("SELECT km, took, took > '2 days' AS slow, began AT TIME ZONE 'Asia/Tokyo' AS began, ended AT TIME ZONE 'Asia/Tokyo' AS ended, due, "
+             "jsonb_build_array(id) AS ids FROM trips")
     statement = 'ALTER SOURCE shop ADD TABLES ("trips");'
     shop.sql(node.advice(statement))
     node.sql(f"{statement} CREATE MATERIALIZED VIEW times AS {query}; CREATE SINK times FROM times INTO {shop.url('writer')};")
 
     shop.sql("""INSERT INTO trips VALUES (1, 0.1, '1 day -02:03:04.000005', '2026-01-02 03:04:05.000007', now(), '23:59:59.999999'),
                                          (2, NULL, '1 year 2 mons', NULL, NULL, NULL)""")
-    shop.must_equal("SELECT km, took, slow, began, ended, due FROM writer.times", query)
+    shop.must_equal("SELECT km, took, slow, began, ended, due, ids #> '{}' FROM writer.times", query)
 
     shop.sql("ALTER TABLE trips ALTER km TYPE float8; UPDATE trips SET km = 0.1")
     node.shows("SHOW QUERIES EXTENDED;", "The column KM is no longer a REAL")

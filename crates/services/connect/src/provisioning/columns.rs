@@ -94,11 +94,10 @@ fn schema(column_type: &ColumnType) -> Schema {
         ColumnType::Bigint => SchemaBuilder::new(SchemaType::Int64),
         ColumnType::Real | ColumnType::Double => SchemaBuilder::new(SchemaType::Float64),
         ColumnType::Decimal { scale, .. } => SchemaBuilder::decimal(scale.unwrap_or(OPEN_SCALE)),
-        ColumnType::String
-        | ColumnType::Char
-        | ColumnType::Citext
-        | ColumnType::Enum
-        | ColumnType::Json => SchemaBuilder::new(SchemaType::String),
+        ColumnType::String | ColumnType::Char | ColumnType::Citext | ColumnType::Enum => {
+            SchemaBuilder::new(SchemaType::String)
+        }
+        ColumnType::Json => SchemaBuilder::new(SchemaType::String).name("io.debezium.data.Json"),
         ColumnType::Bytes => SchemaBuilder::new(SchemaType::Bytes),
         ColumnType::Date => SchemaBuilder::date(),
         ColumnType::Time => {

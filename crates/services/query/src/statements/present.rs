@@ -199,10 +199,14 @@ fn managed_sinks(output: &mut Output, sinks: &[ManagedStatus]) {
 }
 
 fn managed_problems(output: &mut Output, status: &ManagedStatus) {
-    let gaps = status
-        .gaps
-        .iter()
-        .map(|it| format!("Gap {} in {}: {} {}", it.id, it.subject, it.cause, it.remedy));
+    let gaps = status.gaps.iter().map(|it| {
+        let failure =
+            or_empty(it.repair_error.as_ref().map(|it| format!(" Its repair has failed: {it}")));
+        format!(
+            "Gap in {}: {}{failure} For its remedy, run: headwater connectors status {}",
+            it.subject, it.cause, status.connector
+        )
+    });
     for problem in status.problems.iter().cloned().chain(gaps) {
         message(output, format!("{}: {problem}", status.name));
     }

@@ -158,6 +158,7 @@ pub(super) fn rows(
             field: name.clone(),
             column_type: match query.and_then(|it| it.plan.view_column_type(name)) {
                 Some(Type::Postgres(PostgresType::TimestampTz)) => ColumnType::ZonedTimestamp,
+                Some(Type::Postgres(PostgresType::Jsonb)) => ColumnType::Json,
                 Some(Type::Postgres(PostgresType::Interval)) => ColumnType::Interval,
                 _ => column_type(&wider(input.column(name).map_or(ty, |old| &old.ty), ty)),
             },

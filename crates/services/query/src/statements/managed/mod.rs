@@ -94,7 +94,7 @@ impl Execution<'_> {
                 self.create_sink(state, self.draft(state, *kind, name).await?, url, table).await
             }
             ManageAction::AddTables(tables) => self.add_tables(state, existing()?, tables).await,
-            ManageAction::Refresh => self.refresh(state, existing()?, &existing()?.tables).await,
+            ManageAction::Refresh => self.refresh(state, existing()?).await,
             ManageAction::SetUrl(url) => self.set_url(state, existing()?, url).await,
             ManageAction::SetPaused(paused) => self.set_paused(existing()?, *paused).await,
             ManageAction::Adopt => self.adopt(existing()?).await,
@@ -320,7 +320,9 @@ impl Execution<'_> {
                 let option = if is_source { "add KEEP SLOT" } else { "leave out DELETE TABLE" };
                 Failure::new(
                     code,
-                    format!("{message}\nRepeat the statement. If the database is gone, {option}."),
+                    format!(
+                        "{message}\nRepeat the statement. To leave the database as it is, {option}."
+                    ),
                 )
             },
         )?;

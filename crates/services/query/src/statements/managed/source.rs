@@ -82,18 +82,32 @@ impl Execution<'_> {
         self.completed("Altered", &source).await
     }
 
-    pub(super) async fn refresh(
+    pub(super) async fn refresh(&self, state: &State, source: &ManagedConnector) -> Result<Entity> {
+        let plan = self.redeclare(state, source, &source.tables).await?;
+
+        // The plan excludes a generated column that a migration has added.
+        let connector = self.connector(source);
+        let stored = connector.settings().await?;
+        if plan.config.iter().any(|(name, value)| stored.get(name) != Some(value)) {
+            connector.patch(&plan.config).await?;
+            plan.notes.into_iter().for_each(|note| self.host.warn(note));
+        }
+        self.completed("Refreshed", source).await
+    }
+
+    /// Stores the columns that these tables have now.
+    async fn redeclare(
         &self,
         state: &State,
         source: &ManagedConnector,
         tables: &[TableMapping],
-    ) -> Result<Entity> {
+    ) -> Result<Plan> {
         let plan = self.connector(source).plan_source(None, tables).await?;
         let changed = self.declare(state, source, tables, &plan).await?;
         if !changed.is_empty() {
             self.store(&source.name, Some(source), put(source, changed)).await?;
         }
-        self.completed("Refreshed", source).await
+        Ok(plan)
     }
 
     /// Refreshes the captured tables that a new view reads, if the caller may. Otherwise the view
@@ -115,12 +129,12 @@ impl Execution<'_> {
                 continue;
             }
 
-            let reason = match timeout(REFRESH_TIMEOUT, self.refresh(state, source, &tables)).await
-            {
-                Ok(Ok(_)) => continue,
-                Ok(Err(failure)) => failure.message,
-                Err(_) => "The database has not responded.".to_owned(),
-            };
+            let reason =
+                match timeout(REFRESH_TIMEOUT, self.redeclare(state, source, &tables)).await {
+                    Ok(Ok(_)) => continue,
+                    Ok(Err(failure)) => failure.message,
+                    Err(_) => "The database has not responded.".to_owned(),
+                };
             self.host.warn(format!(
                 "The columns of the source {} were not refreshed. {reason}",
                 source.name

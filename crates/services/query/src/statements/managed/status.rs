@@ -47,6 +47,10 @@ fn status(
     }
     problems.dedup();
 
+    // A task's warnings repeat the causes of its gaps.
+    let gaps = status.map(|it| it.gaps.clone()).unwrap_or_default();
+    problems.retain(|problem| gaps.iter().all(|gap| !problem.starts_with(&gap.cause)));
+
     let tables = managed.tables.iter().zip(state.catalog.tables_of(managed));
     let tables = tables.map(|(mapping, table)| ManagedTable {
         name: table.name.clone(),
@@ -62,7 +66,7 @@ fn status(
         snapshot: runs().find_map(|run| run.details.progress.clone()),
         delay_ms: runs().filter_map(|run| run.details.gauges.get("lag_ms").copied()).max(),
         lag: connector.and_then(|it| it.lag.flatten()),
-        gaps: status.map(|it| it.gaps.clone()).unwrap_or_default(),
+        gaps,
         problems,
     }
 }
