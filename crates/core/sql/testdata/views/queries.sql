@@ -108,3 +108,4 @@ SELECT id, k > ALL (SELECT n FROM b WHERE b) AS above, k <> ANY (SELECT k FROM c
 SELECT id, x.* FROM a, LATERAL (VALUES ('k', k), ('m', m)) x (name, value)
 SELECT '$' || total AS total, mean || '%' AS mean FROM (SELECT sum(m * k) AS total, round(avg(m), 1) AS mean FROM a) x
 SELECT id, n NOT IN (SELECT count(*) FROM b WHERE b.k = a.k) AS differs FROM a WHERE m IN (SELECT max(m) FROM a x WHERE x.s = a.s)
+SELECT ids[i] AS id, texts[i] AS s, split_part(keys, ',', i) AS k FROM (SELECT array_agg(s) AS texts, array_agg(id) AS ids, string_agg(concat(k), ',') AS keys FROM a) x, generate_series(1, cardinality(ids)) i

@@ -21,6 +21,32 @@ use crate::types::{Field, Type};
 const GROUP_CONCAT_WARNING: &str = "PostgreSQL has no GROUP_CONCAT, so it is computed as \
     STRING_AGG(text, ', '). If your database defines it otherwise, write STRING_AGG.";
 
+/// Gives the calls without ORDER BY one order, that of all their arguments. PostgreSQL leaves the
+/// order open, but the elements of parallel lists belong together. Here it must not depend on arrival.
+pub(super) fn share_order(binder: &mut Binder<'_>, calls: &mut [BoundCall]) -> Result<()> {
+    let unordered =
+        calls.iter_mut().filter_map(|BoundCall { call, args, .. }| match &mut call.function {
+            AggregateFunction::StringAgg(order) | AggregateFunction::ArrayAgg(order)
+                if order.is_empty() && !call.is_distinct =>
+            {
+                Some((order, args))
+            }
+            _ => None,
+        });
+    let unordered = Vec::from_iter(unordered);
+
+    let all_args = unordered.iter().flat_map(|(_, args)| args.iter());
+    let values = all_args.map(|arg| types::args_of("TO_JSONB", arg).map_or(arg, |args| &args[0]));
+    let keys = Vec::from_iter(values.filter(|it| !it.columns().is_empty()).cloned());
+    for (order, args) in unordered {
+        order.resize(keys.len(), ASCENDING);
+        for key in &keys {
+            args.push(binder.counted(key.clone())?);
+        }
+    }
+    Ok(())
+}
+
 impl Binder<'_> {
     /// Binds an aggregate function without OVER.
     pub fn grouped_aggregate(
@@ -61,8 +87,7 @@ impl Binder<'_> {
             cx.scope.check_unordered(&call.name)?;
         }
 
-        // PostgreSQL leaves the order open without ORDER BY. Here it must not depend on arrival.
-        if is_distinct || order.is_empty() {
+        if is_distinct {
             let sorted = args.iter().filter(|arg| !arg.columns().is_empty());
             order.extend(sorted.map(|arg| (arg.clone(), ASCENDING)));
         }

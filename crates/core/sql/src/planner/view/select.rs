@@ -3,6 +3,7 @@
 
 use std::mem::take;
 
+use super::aggregates::share_order;
 use super::binder::{
     Binder, Bound, BoundWindow, Context, Prerequisites, join_subqueries, substitute,
 };
@@ -226,7 +227,8 @@ impl Binder<'_> {
         }
 
         let rows = join_subqueries(rows, take(&mut clauses.needs.aggregated_subqueries));
-        let calls = take(&mut clauses.needs.aggregates);
+        let mut calls = take(&mut clauses.needs.aggregates);
+        share_order(self, &mut calls)?;
         if !columns_of(calls.iter().flat_map(|call| &call.args)).is_subset(&rows.columns()) {
             return Err(misplaced_correlation());
         }

@@ -1,5 +1,6 @@
 //! Binds window functions and their frames.
 
+use super::aggregates::share_order;
 use super::binder::{Binder, BoundWindow, Context, Prerequisites};
 use super::operators::operator;
 use super::overloads::no_overload;
@@ -93,6 +94,7 @@ impl Binder<'_> {
                     ast::AggregateCall { order_by: window.order, ..(**aggregate).clone() };
                 let mut parts = Vec::new();
                 let result = self.aggregate(&aggregate, &call.args, cx, needs, &mut parts)?;
+                share_order(self, &mut parts)?;
                 parts
                     .into_iter()
                     .for_each(|it| add(it.id, WindowFunction::Aggregate(it.call), it.args));
