@@ -47,6 +47,9 @@ pub enum PostgresType {
     Citext,
     /// A label of an enum, whose order only the database knows.
     Enum,
+    Uuid,
+    /// The text of a range, an address or another type that has only its equality here.
+    Opaque,
 }
 
 /// A field of a struct, or a column of a result.
@@ -138,6 +141,8 @@ impl Type {
             Type::Postgres(PostgresType::Char) => "BPCHAR",
             Type::Postgres(PostgresType::Citext) => "CITEXT",
             Type::Postgres(PostgresType::Enum) => "ENUM",
+            Type::Postgres(PostgresType::Uuid) => "UUID",
+            Type::Postgres(PostgresType::Opaque) => "OPAQUE",
         }
     }
 

@@ -90,9 +90,12 @@ pub enum ColumnType {
         scale: Option<i32>,
     },
     String,
-    /// PostgreSQL's CHAR(n). Like the next three types, it is text in the records.
+    /// PostgreSQL's CHAR(n). Like the next five types, it is text in the records.
     Char,
     Citext,
+    Uuid,
+    /// A range, an address or another type whose operators are not those of its text.
+    Opaque,
     Enum,
     Json,
     Bytes,

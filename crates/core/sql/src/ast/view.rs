@@ -194,8 +194,8 @@ pub(crate) enum CastTarget {
     /// The type of a string constant that is not built in, and so may be an enum.
     Custom(String),
     SmallInt,
-    /// A type that is captured as text, with the function that gives a value that form.
-    Textual(&'static str),
+    /// A type with a schema, as pg_dump writes it for the label of an enum.
+    Qualified,
     Array(Box<CastTarget>),
 }
 

@@ -7,6 +7,7 @@ use headwater_host::platform::provisioning::{Column, ColumnType, SourceTable};
 
 /// The scale that a sink declares for decimals without one. Only MySQL needs it, and has no larger.
 const OPEN_SCALE: i32 = 30;
+const OPAQUE_TYPES: [&str; 5] = ["CIDR", "HSTORE", "INET", "LTREE", "TSVECTOR"];
 
 fn fields(value: Option<&Value>) -> &[Field] {
     value.and_then(Value::as_struct).map_or(&[], |it| it.schema().fields())
@@ -68,6 +69,12 @@ fn column_type(schema: &Schema) -> ColumnType {
         ("Json", _) if declared != "HSTORE" => ColumnType::Json,
         (_, SchemaType::String) if declared == "BPCHAR" => ColumnType::Char,
         (_, SchemaType::String) if declared == "CITEXT" => ColumnType::Citext,
+        ("Uuid", _) => ColumnType::Uuid,
+        (_, SchemaType::String)
+            if declared.ends_with("RANGE") || OPAQUE_TYPES.contains(&declared) =>
+        {
+            ColumnType::Opaque
+        }
         (_, SchemaType::Boolean) => ColumnType::Boolean,
         (_, SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32) => ColumnType::Integer,
         (_, SchemaType::Int64) => ColumnType::Bigint,
@@ -94,9 +101,12 @@ fn schema(column_type: &ColumnType) -> Schema {
         ColumnType::Bigint => SchemaBuilder::new(SchemaType::Int64),
         ColumnType::Real | ColumnType::Double => SchemaBuilder::new(SchemaType::Float64),
         ColumnType::Decimal { scale, .. } => SchemaBuilder::decimal(scale.unwrap_or(OPEN_SCALE)),
-        ColumnType::String | ColumnType::Char | ColumnType::Citext | ColumnType::Enum => {
-            SchemaBuilder::new(SchemaType::String)
-        }
+        ColumnType::String
+        | ColumnType::Char
+        | ColumnType::Citext
+        | ColumnType::Uuid
+        | ColumnType::Opaque
+        | ColumnType::Enum => SchemaBuilder::new(SchemaType::String),
         ColumnType::Json => SchemaBuilder::new(SchemaType::String).name("io.debezium.data.Json"),
         ColumnType::Bytes => SchemaBuilder::new(SchemaType::Bytes),
         ColumnType::Date => SchemaBuilder::date(),

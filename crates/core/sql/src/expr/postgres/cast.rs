@@ -4,8 +4,8 @@ use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive};
 
 use super::interval::Interval;
 use super::{
-    CHAR, INTERVAL, JSONB, REAL, TEXTUAL, arrays, integer, is_number, is_timestamp, json, numbers,
-    out_of_range, time,
+    CHAR, INTERVAL, JSONB, REAL, TEXTUAL, UUID, arrays, integer, is_number, is_timestamp, json,
+    numbers, out_of_range, time,
 };
 use crate::cast::{fit_decimal, invalid, parse_boolean, parse_decimal};
 use crate::error::ValueError;
@@ -37,6 +37,7 @@ pub(crate) fn convert(value: &Value, from: &Type, to: &Type) -> Outcome {
         (Value::String(text), Type::String) if *from == CHAR => {
             Ok(text.trim_end_matches(' ').into())
         }
+        (Value::String(text), &UUID) => super::text::uuid(text),
         (Value::String(_), _) if TEXTUAL.contains(to) => Ok(value.clone()),
         (Value::Null, _) | (Value::String(_), Type::String) => Ok(value.clone()),
         (Value::Array(items), Type::Array(to)) if let Type::Array(from) = from => {

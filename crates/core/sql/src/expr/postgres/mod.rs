@@ -34,8 +34,10 @@ pub(crate) const LOCAL_TIMESTAMP: Type = Type::Postgres(PostgresType::LocalTimes
 pub(crate) const CHAR: Type = Type::Postgres(PostgresType::Char);
 pub(crate) const CITEXT: Type = Type::Postgres(PostgresType::Citext);
 pub(crate) const ENUM: Type = Type::Postgres(PostgresType::Enum);
+pub(crate) const UUID: Type = Type::Postgres(PostgresType::Uuid);
+pub(crate) const OPAQUE: Type = Type::Postgres(PostgresType::Opaque);
 /// The types whose values are plain text, but which compare differently.
-pub(crate) const TEXTUAL: [Type; 3] = [CHAR, CITEXT, ENUM];
+pub(crate) const TEXTUAL: [Type; 5] = [CHAR, CITEXT, ENUM, OPAQUE, UUID];
 
 /// The decimal places that a quotient or another inexact result has beyond those of its operands.
 /// They hold all of PostgreSQL's digits unless the result is tiny.
@@ -133,7 +135,6 @@ pub(crate) static FUNCTIONS: &[Function] = &[
         Ok(Box::new(move |args| cast::convert(&args[0], &from, &to)))
     }),
     strict("AS SMALLINT", &[], cast::to_smallint),
-    strict("AS UUID", &["text -> text"], text::uuid),
     strict("AS ENUM", &["text -> text"], |args, _| Ok(args[0].clone())),
     strict("AS RESULT", &[], cast::to_result),
     strict("+", &[], |args, ty| numbers::arithmetic(Arithmetic::Add, args, ty)),

@@ -185,8 +185,8 @@ pub(super) fn chr(args: &[Value], _: &Type) -> Outcome {
 }
 
 /// The text in which PostgreSQL prints a UUID, and in which one is captured.
-pub(super) fn uuid(args: &[Value], _: &Type) -> Outcome {
-    let digits = string(&args[0]).replace('-', "").to_ascii_lowercase();
+pub(super) fn uuid(text: &str) -> Outcome {
+    let digits = text.replace('-', "").to_ascii_lowercase();
     if digits.len() != 32 || !digits.bytes().all(|it| it.is_ascii_hexdigit()) {
         return Err(ValueError::mismatch("The text is no UUID."));
     }

@@ -8,7 +8,7 @@ use crate::ast::Literal;
 use crate::ast::view::{AggregateCall, CastTarget, Expr, ExprKind, SubqueryKind};
 use crate::error::{Error, Position, Result};
 use crate::expr::postgres::{
-    AGGREGATES, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ,
+    AGGREGATES, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ, UUID,
 };
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
@@ -30,7 +30,7 @@ const TYPES: [(&[&str], CastTarget); 20] = [
     (&["BPCHAR"], CastTarget::Type(CHAR)),
     (&["CHARACTER", "CHAR", "BPCHAR"], CastTarget::Char(1)),
     (&["CITEXT"], CastTarget::Type(CITEXT)),
-    (&["UUID"], CastTarget::Textual("AS UUID")),
+    (&["UUID"], CastTarget::Type(UUID)),
     (&["DATE"], CastTarget::Type(Type::Date)),
     (&["TIME WITHOUT TIME ZONE", "TIME"], CastTarget::Type(Type::Time)),
     (&["TIMESTAMP WITH TIME ZONE", "TIMESTAMPTZ"], CastTarget::Type(TIMESTAMPTZ)),
@@ -280,7 +280,7 @@ impl ViewParser<'_, '_, '_> {
         if *self.peek(1) == Token::Period {
             self.skip_schema()?;
             if !self.is("CITEXT") {
-                return self.label().map(|_| (CastTarget::Textual("AS ENUM"), "TEXT"));
+                return self.label().map(|_| (CastTarget::Qualified, "TEXT"));
             }
         }
 

@@ -10,9 +10,7 @@ use super::types::{self, boolean, call, case, cast, numeric, typed};
 use crate::ast::Direction;
 use crate::ast::view as ast;
 use crate::error::{Error, Result};
-use crate::expr::postgres::{
-    CHAR, CITEXT, ENUM, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number,
-};
+use crate::expr::postgres::{CHAR, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number};
 use crate::expr::{Expr, joined};
 use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::sortable::ASCENDING;
@@ -136,9 +134,8 @@ impl Translation<'_, '_> {
 
     fn function(&mut self, name: &str, args: &[Expr]) -> Result<Expr> {
         let types: Vec<Type> = args.iter().map(|arg| arg.ty.clone()).collect();
-        let has_extremes = |ty: &Type| {
-            !ty.is_nested() && ![Type::Boolean, Type::Bytes, JSONB, CITEXT, ENUM].contains(ty)
-        };
+        let has_extremes =
+            |ty: &Type| !ty.is_nested() && ![Type::Boolean, Type::Bytes, JSONB].contains(ty);
         let has_sum = |ty: &Type| is_number(ty) || *ty == INTERVAL && !self.is_distinct;
         let is_variance = name.starts_with("STDDEV") || name.starts_with("VAR");
         let is_covariance = ["CORR", "COVAR_", "REGR_"].iter().any(|it| name.starts_with(it));
@@ -152,10 +149,10 @@ impl Translation<'_, '_> {
                 operator("/", vec![self.sum(args)?, self.function("COUNT", args)?])
             }
             ("MIN", [ty]) if has_extremes(ty) => {
-                self.column(AggregateFunction::Min, ty.clone(), args)
+                self.column(AggregateFunction::Min, ty.clone(), &[types::ordered(args[0].clone())?])
             }
             ("MAX", [ty]) if has_extremes(ty) => {
-                self.column(AggregateFunction::Max, ty.clone(), args)
+                self.column(AggregateFunction::Max, ty.clone(), &[types::ordered(args[0].clone())?])
             }
             ("BOOL_AND" | "EVERY", [Type::Boolean]) => {
                 self.column(AggregateFunction::Min, Type::Boolean, args)

@@ -8,7 +8,7 @@ use super::types::{
 };
 use crate::error::Result;
 use crate::expr::postgres::{
-    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, QUOTIENT_PLACES, REAL, is_number,
+    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, OPAQUE, QUOTIENT_PLACES, REAL, is_number,
     is_timestamp, regexp,
 };
 use crate::expr::{Expr, Op};
@@ -70,8 +70,8 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("->>" | "#>>", _) => json_text(overload(&name[..2], args)?),
         ("[]", _) => overload("ARRAY ELEMENT", args)?,
         ("IN ARRAY", [value, array]) => is_in_array(value, array)?,
-        // With a JSONB, PostgreSQL would merge two objects.
-        ("||", _) if args.iter().any(|arg| arg.ty == JSONB) => {
+        // With a JSONB or an HSTORE, PostgreSQL would merge two objects.
+        ("||", _) if args.iter().any(|arg| matches!(arg.ty, JSONB | OPAQUE)) => {
             return Err(no_overload(name, &args));
         }
         ("||", _) if args.iter().any(|arg| matches!(arg.ty, Type::String | Type::Null | CHAR)) => {

@@ -10,8 +10,8 @@ use crate::error::{Error, Result};
 use crate::expr::postgres::cast::{convert, is_supported};
 pub(super) use crate::expr::postgres::constant_text;
 use crate::expr::postgres::{
-    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ, is_number,
-    is_timestamp, refusal,
+    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, OPAQUE, REAL, TIMESTAMPTZ, UUID,
+    is_number, is_timestamp, refusal,
 };
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
@@ -176,7 +176,10 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
             return Err(unsupported(format_args!("a cast from {from} to {to}")));
         }
         from if to.contains(&|it| *it == Type::String) && from.contains(&has_varying_scale) => {
-            return Err(Error::new("ROUND a computed decimal before it is converted to text."));
+            return Err(Error::new(format!(
+                "The number of decimal places of {value} can vary, so its text is unknown. Write \
+                 ROUND(…, places)."
+            )));
         }
         _ => {}
     }
@@ -210,15 +213,13 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
         CastTarget::SmallInt => {
             Ok(call("AS SMALLINT", Type::Integer, vec![cast(value, &Type::Integer)?]))
         }
-        CastTarget::Textual(function)
-            if is_untyped(&value) || value.ty == Type::String && *function != "AS ENUM" =>
-        {
-            Ok(call(function, Type::String, vec![value]))
+        CastTarget::Qualified if is_untyped(&value) => {
+            Ok(call("AS ENUM", Type::String, vec![value]))
         }
         CastTarget::Array(item) if let CastTarget::Type(item) = &**item => {
             cast(value, &Type::array(item.clone()))
         }
-        CastTarget::Textual(_) | CastTarget::Array(_) => {
+        CastTarget::Qualified | CastTarget::Array(_) => {
             Err(unsupported(format_args!("this cast of {}", value.ty)))
         }
         CastTarget::Custom(name) => Err(unsupported(format_args!("a cast to {name}"))),
@@ -279,9 +280,12 @@ fn wider(a: &Type, b: &Type) -> Result<Type> {
         }
         (&CHAR, Type::String, _) | (Type::String, &CHAR, _) => Ok(a.clone()),
         (&CITEXT, Type::String, _) | (Type::String, &CITEXT, _) => Ok(Type::String),
-        // CREATE TABLE declares an enum or a JSONB as text.
-        (&ENUM, Type::String, _) | (Type::String, &ENUM, _) => Ok(ENUM),
-        (&JSONB, Type::String, _) | (Type::String, &JSONB, _) => Ok(JSONB),
+        // CREATE TABLE declares these types as text.
+        (ty, Type::String, _) | (Type::String, ty, _)
+            if [ENUM, JSONB, OPAQUE, UUID].contains(ty) =>
+        {
+            Ok(ty.clone())
+        }
         (Type::Array(a), Type::Array(b), _) => wider(a, b).map(Type::array),
         (.., Some(Type::Decimal { scale: larger, .. })) if scale(a) != scale(b) => {
             Ok(numeric(larger))
@@ -306,9 +310,9 @@ pub(super) fn operand_type(values: &[Expr]) -> Result<Type> {
 
 /// Refuses a value whose order here would not be PostgreSQL's.
 pub(super) fn ordered(value: Expr) -> Result<Expr> {
-    if [CITEXT, ENUM].contains(&value.ty) {
+    if [CITEXT, ENUM, OPAQUE].contains(&value.ty) {
         return Err(Error::new(format!(
-            "Only the database knows the order of the {} {value}. Use CASE, or append ::text for \
+            "Only the database knows the order of the {} value {value}. Use CASE, or append ::text for \
              the order of its text.",
             value.ty
         )));

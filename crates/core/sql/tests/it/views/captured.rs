@@ -6,23 +6,26 @@ use super::oracle::{Oracle, sorted};
 use super::view::{View, record, select, world};
 use crate::world::World;
 
-const TYPES: [(&str, PostgresType); 7] = [
+const TYPES: [(&str, PostgresType); 9] = [
     ("R", PostgresType::Real),
     ("I", PostgresType::Interval),
     ("J", PostgresType::Jsonb),
     ("C", PostgresType::Char),
     ("X", PostgresType::Citext),
     ("E", PostgresType::Enum),
+    ("U", PostgresType::Uuid),
+    ("A", PostgresType::Opaque),
     ("Z", PostgresType::TimestampTz),
 ];
 
 const ROWS: [&str; 3] = [
     r#"{"id":0,"r":9.800000190734863,"i":"P0Y0M0DT9H0M0S","j":{"a":1},"c":"ab  ","x":"Ann","e":"low"}"#,
     r#"{"id":1,"r":0.15000000596046448,"i":"P0Y0M0DT10H0M0.5S","c":"    ","x":"bob","e":"high"}"#,
-    r#"{"id":2,"z":"2024-01-01T00:00:00Z"}"#,
+    r#"{"id":2,"z":"2024-01-01T00:00:00Z","u":"a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11","a":"10.0.0.1"}"#,
 ];
 
-const QUERIES: [&str; 8] = [
+const QUERIES: [&str; 9] = [
+    "SELECT u::text FROM t WHERE u = 'A0EEBC999C0B4EF8BB6D6BB9BD380A11' AND a = '10.0.0.1'",
     "SELECT r, i, j, c, r * r AS square, r::numeric AS exact FROM t GROUP BY id",
     "SELECT max(i), sum(i), min(c), string_agg(c, ',' ORDER BY id) FROM t WHERE i > '1 hour'",
     "SELECT jsonb_build_object('j', j, 'e', e), (z AT TIME ZONE 'Asia/Tokyo')::text FROM t",
@@ -34,8 +37,8 @@ const QUERIES: [&str; 8] = [
 ];
 
 fn with_captured_table() -> World {
-    let declared =
-        "t (id INT PRIMARY KEY, r DOUBLE, i TEXT, j TEXT, c TEXT, x TEXT, e TEXT, z TIMESTAMP)";
+    let declared = "t (id INT PRIMARY KEY, r DOUBLE, i TEXT, j TEXT, c TEXT, x TEXT, e TEXT, u TEXT, a TEXT, \
+                    z TIMESTAMP)";
     let mut world = world([declared], 1);
     let postgres_types = TYPES.map(|(name, ty)| (name.to_owned(), ty)).into();
     let capture = Some(Capture { source: "SHOP".to_owned(), declared_offset: 0, postgres_types });
@@ -54,7 +57,7 @@ fn columns_have_the_types_of_their_database() {
     oracle.execute("CREATE TYPE pg_temp.level AS ENUM ('low', 'high')");
     oracle.create_table(
         "t (id INT PRIMARY KEY, r REAL, i INTERVAL, j JSONB, c CHAR(4), x CITEXT, e level, \
-         z TIMESTAMPTZ)",
+         u UUID, a INET, z TIMESTAMPTZ)",
     );
     for (id, row) in ROWS.into_iter().enumerate() {
         oracle.insert("t", row);
@@ -76,10 +79,11 @@ fn columns_have_the_types_of_their_database() {
 }
 
 #[test]
-fn the_order_of_an_enum_is_refused_where_it_affects_the_rows() {
+fn an_unknown_order_is_refused_where_it_affects_the_rows() {
     let world = with_captured_table();
     for query in [
         "SELECT id FROM t WHERE e > 'low'",
+        "SELECT id FROM t WHERE a > '9.0.0.1'",
         "SELECT max(e) FROM t",
         "SELECT greatest(e, 'low') FROM t",
         "SELECT id FROM t ORDER BY e LIMIT 1",
@@ -88,7 +92,7 @@ fn the_order_of_an_enum_is_refused_where_it_affects_the_rows() {
         "SELECT array_agg(id ORDER BY e) FROM t",
     ] {
         let error = View::create(&world, query).err().expect(query);
-        assert!(error.message.contains("ENUM"), "{error}");
+        assert!(error.message.contains("knows the order"), "{error}");
     }
 
     View::create(&world, "SELECT DISTINCT ON (e) e, ARRAY[e] FROM t ORDER BY e, id").unwrap();

@@ -38,6 +38,8 @@ fn postgres_type(ty: &ColumnType) -> Option<PostgresType> {
         ColumnType::Interval => Some(PostgresType::Interval),
         ColumnType::Char => Some(PostgresType::Char),
         ColumnType::Citext => Some(PostgresType::Citext),
+        ColumnType::Uuid => Some(PostgresType::Uuid),
+        ColumnType::Opaque => Some(PostgresType::Opaque),
         ColumnType::Enum => Some(PostgresType::Enum),
         ColumnType::Json => Some(PostgresType::Jsonb),
         _ => None,
@@ -61,6 +63,8 @@ fn sql_type(ty: &ColumnType) -> Type {
         ColumnType::String
         | ColumnType::Char
         | ColumnType::Citext
+        | ColumnType::Uuid
+        | ColumnType::Opaque
         | ColumnType::Enum
         | ColumnType::Json
         | ColumnType::Interval => Type::String,
