@@ -9,7 +9,7 @@ use sqlparser::tokenizer::{Token, Word};
 
 use super::cursor::{Cursor, is_above_limit};
 use super::parse_with;
-use crate::ast::{Name, Statement};
+use crate::ast::{Name, Statement, default_sql_name};
 use crate::catalog::Catalog;
 use crate::error::{Error, Result};
 
@@ -33,9 +33,13 @@ pub(super) fn statement(text: &str, catalog: &Catalog) -> Result<Statement> {
 
 fn has_postgres_inputs(select: &Statement, catalog: &Catalog) -> bool {
     let is_postgres = |name: &&Name| {
-        let name =
-            name.text.rsplit_once('.').filter(|it| it.0 == "PUBLIC").map_or(&*name.text, |it| it.1);
-        catalog.source(name).is_some_and(|source| source.is_view || source.capture.is_some())
+        let name = name
+            .text
+            .rsplit_once('.')
+            .filter(|it| it.0.eq_ignore_ascii_case("PUBLIC"))
+            .map_or(&*name.text, |it| it.1);
+        let source = catalog.source(name).or_else(|| catalog.source(&default_sql_name(name)));
+        source.is_some_and(|source| source.is_view || source.capture.is_some())
     };
     let names = select.relations();
     !names.is_empty() && names.iter().all(is_postgres)

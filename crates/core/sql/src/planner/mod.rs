@@ -245,9 +245,10 @@ impl Planner<'_> {
     }
 
     fn drop_source(&self, kind: SourceKind, name: &Name, delete_topic: bool) -> Result<Prepared> {
-        let Source { name, topic, read_only, .. } = self.source_of_kind(kind, name)?;
+        let Source { name, topic, read_only, is_view, .. } = self.source_of_kind(kind, name)?;
+        let what = if *is_view { "materialized view".to_owned() } else { kind.to_string() };
         let mut prepared =
-            self.prepare(Change::Drop(name.clone()), format!("Dropped the {kind} {name}"))?;
+            self.prepare(Change::Drop(name.clone()), format!("Dropped the {what} {name}"))?;
         if delete_topic && *read_only {
             return Err(Error::new(format!(
                 "The topic of the SOURCE {kind} {name} cannot be deleted. Leave out DELETE TOPIC."

@@ -109,3 +109,4 @@ SELECT id, x.* FROM a, LATERAL (VALUES ('k', k), ('m', m)) x (name, value)
 SELECT '$' || total AS total, mean || '%' AS mean FROM (SELECT sum(m * k) AS total, round(avg(m), 1) AS mean FROM a) x
 SELECT id, n NOT IN (SELECT count(*) FROM b WHERE b.k = a.k) AS differs FROM a WHERE m IN (SELECT max(m) FROM a x WHERE x.s = a.s)
 SELECT ids[i] AS id, texts[i] AS s, split_part(keys, ',', i) AS k FROM (SELECT array_agg(s) AS texts, array_agg(id) AS ids, string_agg(concat(k), ',') AS keys FROM a) x, generate_series(1, cardinality(ids)) i
+SELECT id, (SELECT count(e.id) FROM b JOIN c ON c.k = b.k AND c.b = a.b LEFT JOIN e ON e.n = b.n) FROM a WHERE NOT EXISTS (SELECT 1 FROM b JOIN c ON c.id = b.k AND b.m > a.m WHERE b.k = a.k)

@@ -57,7 +57,7 @@ impl Cursor<'_, '_> {
     pub(super) fn create_view(&mut self, or_replace: bool) -> Result<Statement> {
         let if_not_exists = !or_replace && self.take("IF NOT EXISTS");
         self.skip_schema()?;
-        let name = self.source_name()?;
+        let name = self.folded(Cursor::source_name)?;
 
         let mut parser = ViewParser::new(self);
         let columns = parser.column_names()?;
@@ -94,7 +94,7 @@ impl Cursor<'_, '_> {
     pub(super) fn drop_view(&mut self) -> Result<Statement> {
         let if_exists = self.take("IF EXISTS");
         self.skip_schema()?;
-        let name = self.name()?;
+        let name = self.folded(Cursor::name)?;
         let delete_topic = self.take("DELETE TOPIC");
         Ok(Statement::Drop {
             kind: SourceKind::Table,
@@ -114,6 +114,19 @@ impl Cursor<'_, '_> {
         let definition = ViewDefinition { columns: Vec::new(), query, inputs: parser.inputs };
         let select = Statement::PostgresSelect(Box::new(definition));
         Ok(if is_explained { Statement::Explain(Box::new(select)) } else { select })
+    }
+
+    /// Parses a name with `rule`. As in PostgreSQL, `"total"` is `total`.
+    fn folded(&mut self, rule: fn(&mut Self) -> Result<Name>) -> Result<Name> {
+        let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '_';
+        let has_double_quotes =
+            matches!(self.peek(0), Token::Word(it) if it.quote_style == Some('"'));
+
+        let mut name = rule(self)?;
+        if has_double_quotes && name.text.chars().all(is_plain) {
+            name.text.make_ascii_uppercase();
+        }
+        Ok(name)
     }
 
     /// Skips the schema that pg_dump writes before each name.
@@ -184,17 +197,9 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             && !self.is("EMIT CHANGES")
     }
 
-    /// Parses a name, which may be a reserved word. As in PostgreSQL, `"total"` is `total`.
+    /// Parses a name, which may be a reserved word.
     fn label(&mut self) -> Result<Name> {
-        let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '_';
-        let has_double_quotes =
-            matches!(self.peek(0), Token::Word(it) if it.quote_style == Some('"'));
-
-        let mut name = self.any_name()?;
-        if has_double_quotes && name.text.chars().all(is_plain) {
-            name.text.make_ascii_uppercase();
-        }
-        Ok(name)
+        self.folded(Cursor::any_name)
     }
 
     fn identifier(&mut self) -> Result<Name> {
@@ -299,6 +304,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         }
         if query.limit.is_none() && (self.take("FETCH FIRST") || self.take("FETCH NEXT")) {
             query.limit = Some(if self.word(0).is_some() { 1 } else { self.number()? });
+            self.refuse_any(&["ROWS WITH TIES", "ROW WITH TIES"])?;
             self.choose(&[("ROWS ONLY", ()), ("ROW ONLY", ())])?;
         } else if query.limit.is_none() {
             query.limit = self.clause("LIMIT", Cursor::number)?;

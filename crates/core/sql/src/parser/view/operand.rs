@@ -151,6 +151,7 @@ impl ViewParser<'_, '_, '_> {
         let position = self.position();
         self.expect("ARRAY")?;
         if !self.take_token(&Token::LBracket) {
+            self.subquery()?;
             return Err(self.refusal("ARRAY of a subquery; use ARRAY_AGG"));
         }
 

@@ -19,7 +19,7 @@ use crate::plan::view::Matching;
 pub(super) struct Rows {
     pub relation: Relation,
     pub scope: Scope,
-    /// The conditions of WHERE that use columns of an enclosing query.
+    /// The conditions of WHERE and ON that use columns of an enclosing query.
     pub correlation: Vec<Expr>,
 }
 
@@ -88,7 +88,7 @@ impl Binder<'_> {
                 continue;
             }
 
-            let (relation, names) = self.item(item)?;
+            let (relation, names) = self.item(item, outer)?;
             items.push(relation);
             scope.append(names)?;
         }
@@ -103,7 +103,7 @@ impl Binder<'_> {
             conditions.extend(implied_conditions(&condition));
         }
 
-        let mut correlation = Vec::new();
+        let mut correlation = scope.correlation.clone();
         let mut apply = |relation: &mut Relation, condition: Expr| match reads_only(
             &condition,
             &relation.columns(),
@@ -125,7 +125,8 @@ impl Binder<'_> {
         Ok(Rows { relation, scope, correlation })
     }
 
-    fn item(&mut self, item: &FromItem) -> Result<(Relation, Scope)> {
+    /// `outer` is the enclosing query, if the item's conditions can move into WHERE.
+    fn item(&mut self, item: &FromItem, outer: Option<&Context<'_>>) -> Result<(Relation, Scope)> {
         match item {
             FromItem::Input(name, alias) => {
                 self.input(name, alias).map_err(|error| error.or_at(name.name.position))
@@ -140,7 +141,10 @@ impl Binder<'_> {
                 ))
             }
             FromItem::Join { sides, kind, on, using } => {
-                let (left, mut scope) = self.nested(|it| it.item(&sides[0]))?;
+                let outer_of_left =
+                    outer.filter(|_| matches!(kind, JoinKind::Inner | JoinKind::Left));
+                let outer = outer.filter(|_| *kind == JoinKind::Inner);
+                let (left, mut scope) = self.nested(|it| it.item(&sides[0], outer_of_left))?;
                 if is_lateral(&sides[1]) && using.as_ref().is_some_and(Vec::is_empty) {
                     return Ok((
                         self.lateral(left, &mut scope, &sides[1], *kind, on.as_deref())?,
@@ -148,7 +152,7 @@ impl Binder<'_> {
                     ));
                 }
 
-                let (right, right_scope) = self.nested(|it| it.item(&sides[1]))?;
+                let (right, right_scope) = self.nested(|it| it.item(&sides[1], outer))?;
                 if on.is_none() {
                     return self.join_using(
                         [left, right],
@@ -158,7 +162,15 @@ impl Binder<'_> {
                     );
                 }
                 scope.append(right_scope)?;
-                Ok((self.join_on([left, right], &scope, *kind, Vec::new(), on.as_deref())?, scope))
+                let join = self.join_on(
+                    [left, right],
+                    &mut scope,
+                    *kind,
+                    Vec::new(),
+                    on.as_deref(),
+                    outer,
+                )?;
+                Ok((join, scope))
             }
         }
     }
@@ -212,16 +224,24 @@ impl Binder<'_> {
     fn join_on(
         &mut self,
         mut sides: [Relation; 2],
-        scope: &Scope,
+        scope: &mut Scope,
         kind: JoinKind,
         mut conditions: Vec<Expr>,
         on: Option<&ast::Expr>,
+        outer: Option<&Context<'_>>,
     ) -> Result<Relation> {
         let conjuncts = on.into_iter().flat_map(ast::Expr::conjuncts);
         let (with_subquery, plain): (Vec<_>, Vec<_>) = conjuncts.partition(|it| it.has_subquery());
+        let own_columns = &sides[0].columns() | &sides[1].columns();
         for conjunct in plain {
-            let condition = self.row_expr(conjunct, &Context::new(scope, None), "ON")?;
-            conditions.extend(implied_conditions(&types::condition(condition)?));
+            let cx = Context { outer, ..Context::new(scope, None) };
+            let condition = types::condition(self.row_expr(conjunct, &cx, "ON")?)?;
+            for implied in implied_conditions(&condition) {
+                match reads_only(&implied, &own_columns) {
+                    true => conditions.push(implied),
+                    false => scope.correlation.push(implied),
+                }
+            }
         }
 
         let mut needs = Prerequisites::default();
@@ -313,7 +333,7 @@ impl Binder<'_> {
                     return Err(misplaced_correlation());
                 }
                 scope.append(aliased(alias, names, exprs)?)?;
-                return self.join_on([left, right], scope, kind, correlation, on);
+                return self.join_on([left, right], scope, kind, correlation, on, None);
             }
         };
 

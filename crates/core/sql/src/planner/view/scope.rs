@@ -23,6 +23,8 @@ pub(super) struct Scope {
     pub dependencies: Vec<(ColumnSet, ColumnSet)>,
     /// Whether a subquery of FROM has ORDER BY.
     pub is_sorted: bool,
+    /// The conditions of ON that use columns of an enclosing query.
+    pub correlation: Vec<Expr>,
 }
 
 impl Scope {
@@ -35,6 +37,7 @@ impl Scope {
 
         self.entries.extend(other.entries);
         self.dependencies.extend(other.dependencies);
+        self.correlation.extend(other.correlation);
         self.is_sorted |= other.is_sorted;
         Ok(())
     }
@@ -81,7 +84,12 @@ impl Scope {
     pub fn unknown(&self, relation: Option<&str>, name: &str) -> Error {
         if let Some(alias) = relation.filter(|it| !self.has_relation(it)) {
             return Error::new(format!("There is no relation {alias} in this part of the query."));
+        } else if relation.is_none() && self.has_relation(name) {
+            return Error::new(format!(
+                "The whole row of {name} cannot be a value. List its columns."
+            ));
         }
+
         let hint = suggestion(name, self.visible(relation).iter().map(|it| it.name.as_str()));
         Error::new(format!("There is no column {name}.{hint}"))
     }

@@ -176,10 +176,9 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
             return Err(unsupported(format_args!("a cast from {from} to {to}")));
         }
         from if to.contains(&|it| *it == Type::String) && from.contains(&has_varying_scale) => {
-            return Err(Error::new(format!(
-                "The number of decimal places of {value} can vary, so its text is unknown. Write \
-                 ROUND(…, places)."
-            )));
+            return Err(Error::new(
+                "This decimal has no fixed scale in PostgreSQL. ROUND it before it becomes text.",
+            ));
         }
         _ => {}
     }
