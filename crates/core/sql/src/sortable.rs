@@ -85,9 +85,13 @@ fn write_decimal(number: &BigDecimal, out: &mut Vec<u8>) {
 
 /// Writes bytes that end with two zeros. A zero among them is followed by 1.
 fn write_bytes(bytes: &[u8], out: &mut Vec<u8>) {
-    for byte in bytes {
-        out.push(*byte);
-        out.extend((*byte == 0).then_some(1));
+    if bytes.contains(&0) {
+        for byte in bytes {
+            out.push(*byte);
+            out.extend((*byte == 0).then_some(1));
+        }
+    } else {
+        out.extend_from_slice(bytes);
     }
     out.extend([0, 0]);
 }

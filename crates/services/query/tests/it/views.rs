@@ -143,15 +143,16 @@ fn a_select_of_views_or_with_a_subquery_has_the_rules_of_postgresql() {
 /// rows are joined from the disk.
 #[test]
 fn a_view_joins_more_state_than_its_caches_hold() {
-    const ORDERS: i32 = 160;
     let fixture = shop([1, 1]);
     fixture.run(
         "CREATE MATERIALIZED VIEW v AS SELECT COUNT(*), SUM(OCTET_LENGTH(o.text || c.name))
          FROM (SELECT customer, REPEAT(MD5(total::text), 8000) AS text FROM orders) o
          LEFT JOIN customers c ON c.id = o.customer;",
     );
-    fixture.produce((0..ORDERS).map(|total| order("1", total)));
-    fixture.await_rows("SELECT * FROM v;", "[160,null]");
+    for end in [40, 80, 120, 160] {
+        fixture.produce((end - 40..end).map(|total| order("1", total)));
+        fixture.await_rows("SELECT * FROM v;", &format!("[{end},null]"));
+    }
 
     fixture.produce([customer("1", Some("x"))]);
     fixture.await_rows("SELECT * FROM v;", "[160,40960160]");
