@@ -78,12 +78,14 @@ class Scenario:
             worker.start()
         self.add_sink("archive", {"value.converter": STRING_CONVERTER})
         self.produce("lines", "not JSON")
+
+        cluster.ours("kafka-topics", "--create", "--topic", "history", "--replica-assignment", "2", "--config", "remote.storage.enable=true")
+        eventually(lambda: cluster.ours("kafka-topics", "--describe", "--topic", "__remote_log_metadata"), PATIENCE_S, every=1)
         cluster.start(cluster.brokers[3], cluster.brokers[4])
 
     def start_work(self) -> None:
         self.cluster.ours("kafka-topics", "--create", "--topic", "orders", "--replica-assignment", "3:4,3:4",
                           "--config", "min.insync.replicas=2", "--config", "unclean.leader.election.enable=true")
-        self.cluster.ours("kafka-topics", "--create", "--topic", "history", "--replica-assignment", "2", "--config", "remote.storage.enable=true")
         self.produce("orders", "order", count=10)
         self.cluster.ours("kafka-consumer-groups", "--group", "billing", "--topic", "orders", "--reset-offsets", "--to-latest", "--execute")
 
@@ -186,11 +188,15 @@ class Scenario:
         self.expect_alerts("a killed follower", ["UnderReplicatedPartitions", "UnderReplicatedPartition", "UnderMinIsrPartitionCount", "ScrapeProblem"],
                            ["UnderReplicatedPartitions > 0", "UnderMinIsrPartitionCount > 0"])
 
+        # The follower stays eligible for a clean election until records can be committed without it.
+        self.cluster.ours("kafka-configs", "--alter", "--topic", "orders", "--add-config", "min.insync.replicas=1")
+        self.expect_values({'absent(ALERTS{alertname="OfflinePartitions"})': 1})
         brokers[3].kill()
         self.expect_alerts("a killed leader", ["OfflinePartitions"], ["OfflinePartitionCount > 0"])
         self.expect_values({'sum(kafka_topic_partition_replicas{topic="orders"})': 4, 'sum(headwater_consumergroup_lag_unknown{unit="records"})': 2})
 
         brokers[4].start()
+        self.cluster.ready(brokers[4])
         self.expect_alerts("the follower's return", [], ["UncleanLeaderElectionsPerSec > 0"])
 
         shutil.rmtree(self.work / "second-disk")
