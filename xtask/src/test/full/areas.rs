@@ -1,7 +1,9 @@
 //! The areas of `./test --full`. A new area is a row.
 
+mod ecosystem;
 mod fuzz;
 mod pipeline;
+mod security;
 mod simulation;
 mod streams;
 
@@ -135,45 +137,10 @@ pub(super) const AREAS: &[Area] = &[
             run: "conformance/oracles/topology/run $count $from",
         },
     },
-    Area {
-        name: "strangers",
-        what: "clients that never log in, at listeners with SASL and TLS, until the node has \
-               closed them all",
-        build: &[RELEASE],
-        parts: Parts::Counted {
-            total: 200_000,
-            count: 20_000,
-            run: "conformance/scenarios/hostile/strangers $count 6000 70 $((from + 1))",
-        },
-    },
-    Area {
-        name: "security",
-        what: "tokens, every client with every credential, secured directories and clusters; ours \
-               and the reference",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["headwater", "apache"],
-            run: "conformance/scenarios/security/run $part",
-        },
-    },
-    Area {
-        name: "kerberos",
-        what: "GSSAPI with an MIT KDC, Java, and a cluster mixed with Apache Kafka",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["clients", "tickets", "cluster", "java", "mixed"],
-            run: "conformance/scenarios/kerberos/run $part",
-        },
-    },
-    Area {
-        name: "client-metrics",
-        what: "the metrics that clients push, through a restart of the broker",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["librdkafka", "java"],
-            run: "conformance/scenarios/client-metrics/run $part",
-        },
-    },
+    security::STRANGERS,
+    security::SECURITY,
+    security::KERBEROS,
+    ecosystem::CLIENT_METRICS,
     Area {
         name: "soak",
         what: "the native client over kills and stops, two minutes a part",
@@ -416,15 +383,7 @@ pub(super) const AREAS: &[Area] = &[
                   pages || echo headwater $part)",
         },
     },
-    Area {
-        name: "sign-on",
-        what: "single sign-on to the console with Keycloak, in Chromium",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["keycloak", "base-path"],
-            run: "conformance/lib/install kafka && conformance/services/console/run headwater $part",
-        },
-    },
+    security::SIGN_ON,
     Area {
         name: "tour",
         what: "the tour on three secured nodes, while each is killed in turn",
@@ -544,16 +503,7 @@ pub(super) const AREAS: &[Area] = &[
                   *) conformance/scenarios/rolling/run upgrade ${part/-/ } ;; esac",
         },
     },
-    Area {
-        name: "securing",
-        what: "a plaintext cluster gets TLS, SASL and ACLs by the documented steps, under load \
-               from librdkafka",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["start", "server"],
-            run: "conformance/scenarios/rolling/run secure $part",
-        },
-    },
+    security::SECURING,
     Area {
         name: "recover",
         what: "a quorum is rebuilt from one of three killed nodes, while clients of librdkafka \
@@ -662,52 +612,10 @@ pub(super) const AREAS: &[Area] = &[
             run: "FROM=$from FAULTS=$count conformance/scenarios/mixed/run headwater nemesis",
         },
     },
-    Area {
-        name: "ecosystem",
-        what: "other programs' jobs through killed brokers, a switch-over and repairs",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["flink", "spark", "spring", "clickhouse"],
-            run: "conformance/scenarios/ecosystem/run $part",
-        },
-    },
-    Area {
-        name: "alerts",
-        what: "failures beside Prometheus, with Strimzi's and Confluent's alerts and dashboards",
-        build: &[RELEASE],
-        parts: Parts::Named { names: &["all"], run: "conformance/scenarios/alerts/run" },
-    },
-    Area {
-        name: "x509-limbo",
-        what: "certificate path validation, compared with the x509-limbo vectors and with Java",
-        build: &["cargo test --quiet -p headwater-tls --lib --no-run"],
-        parts: Parts::Named { names: &["all"], run: "conformance/oracles/x509-limbo/run" },
-    },
-    Area {
-        name: "own-tests",
-        what: "Apache Kafka's own integration tests",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["clients", "core"],
-            run: "conformance/clients/kafka-own-tests/run $part",
-        },
-    },
-    Area {
-        name: "own-mixed",
-        what: "the same with the controller of Apache Kafka",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["clients"],
-            run: "CONTROLLERS=apache conformance/clients/kafka-own-tests/run $part",
-        },
-    },
-    Area {
-        name: "suites",
-        what: "other clients' own test suites",
-        build: &[RELEASE],
-        parts: Parts::Named {
-            names: &["franz-go", "librdkafka", "kafka-python"],
-            run: "conformance/clients/suites/run headwater $part",
-        },
-    },
+    ecosystem::ECOSYSTEM,
+    ecosystem::ALERTS,
+    security::X509_LIMBO,
+    ecosystem::OWN_TESTS,
+    ecosystem::OWN_MIXED,
+    ecosystem::SUITES,
 ];
