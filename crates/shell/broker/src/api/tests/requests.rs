@@ -2,6 +2,7 @@
 
 use headwater_base::Uuid;
 use headwater_metadata::ResourceType;
+use headwater_protocol::messages::push_telemetry_request::PushTelemetryRequest;
 use headwater_protocol::messages::{
     add_offsets_to_txn_request as add_offsets, add_partitions_to_txn_request as add_partitions,
     allocate_producer_ids_request as producer_ids, alter_client_quotas_request as alter_quotas,
@@ -32,8 +33,8 @@ use headwater_protocol::messages::{
     list_transactions_request as list_transactions, metadata_request as metadata,
     offset_commit_request as commit, offset_delete_request as offset_delete,
     offset_fetch_request as offset_fetch, offset_for_leader_epoch_request as epochs,
-    produce_request as produce, push_telemetry_request as push,
-    sasl_authenticate_request as sasl_authenticate, sasl_handshake_request as sasl_handshake,
+    produce_request as produce, sasl_authenticate_request as sasl_authenticate,
+    sasl_handshake_request as sasl_handshake,
     streams_group_topology_description_update_request as description, sync_group_request as sync,
     unregister_broker_request as unregister,
     unregister_controller_request as unregister_controller, update_features_request as features,
@@ -106,9 +107,7 @@ pub(super) async fn ask(
         ApiKey::GetTelemetrySubscriptions => {
             client.answer(version, &subscribe::GetTelemetrySubscriptionsRequest::default()).await
         }
-        ApiKey::PushTelemetry => {
-            client.answer(version, &push::PushTelemetryRequest::default()).await
-        }
+        ApiKey::PushTelemetry => client.answer(version, &PushTelemetryRequest::default()).await,
         _ if key.row().name.contains("Share") => {
             super::share_requests::ask(client, key, version, named).await
         }

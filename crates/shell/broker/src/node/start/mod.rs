@@ -129,10 +129,7 @@ pub async fn start_with(
     let mut of_controller =
         Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
     if config.roles.controller {
-        tasks.0.push(runtime.spawn_local("dead brokers", dead_brokers::run(Arc::clone(&shared))));
-        tasks
-            .0
-            .push(runtime.spawn_local("silent brokers", silent_brokers::run(Arc::clone(&shared))));
+        tasks.0.extend(detect_failed_brokers(&shared));
     }
 
     registration::catch_up(runtime, &config, &mut quorum).await?;
@@ -173,6 +170,14 @@ pub async fn start_with(
     let quotas = acceptors.quotas;
     let controller_acceptors = std::mem::take(&mut of_controller.0);
     Ok(Node { broker, data, quorum, bound, tasks, controller_acceptors, quotas, metrics })
+}
+
+/// Starts a controller's tasks that fence brokers before their sessions expire.
+fn detect_failed_brokers(server: &Arc<SharedServer>) -> [TaskHandle<()>; 2] {
+    [
+        server.runtime.spawn_local("dead brokers", dead_brokers::run(Arc::clone(server))),
+        server.runtime.spawn_local("silent brokers", silent_brokers::run(Arc::clone(server))),
+    ]
 }
 
 fn remote_log_manager(
