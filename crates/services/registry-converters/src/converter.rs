@@ -1,6 +1,5 @@
 //! Registers and fetches schemas, and frames records with their ids.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Weak};
 
@@ -376,10 +375,10 @@ impl Reader {
             Self::Avro(reader) => reader.read(record),
             Self::Protobuf(reader) => reader.read(record),
             Self::Json(reader) => {
-                let field = OnceCell::new();
-                let data = reader.read(record, NullWatch(loss.is_some().then_some(&field)));
+                let mut field = None;
+                let data = reader.read(record, NullWatch(loss.is_some().then_some(&mut field)));
                 if let Some(loss) = loss {
-                    *loss = field.into_inner().map(replaced_null);
+                    *loss = field.map(replaced_null);
                 }
                 data
             }

@@ -1,6 +1,5 @@
 //! `JsonConverter`, with and without the envelope of `schema` and `payload`.
 
-use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -62,7 +61,7 @@ impl JsonConfig {
             parsed_bytes: 0,
             last: None,
             loses_nulls: !self.replaces_null.is_set,
-            replaced_null: OnceCell::new(),
+            replaced_null: None,
         }))
     }
 }
@@ -83,17 +82,17 @@ struct JsonConverter {
     /// Whether nulls are replaced by default, and not by the user's choice.
     loses_nulls: bool,
     /// A field of the last record that was read as its default.
-    replaced_null: OnceCell<Arc<str>>,
+    replaced_null: Option<Arc<str>>,
 }
 
 impl JsonConverter {
-    fn read(&self, text: &str, schema: Option<Schema>) -> Result<SchemaAndValue> {
-        let watch = NullWatch(self.loses_nulls.then_some(&self.replaced_null));
+    fn read(&mut self, text: &str, schema: Option<Schema>) -> Result<SchemaAndValue> {
+        let watch = NullWatch(self.loses_nulls.then_some(&mut self.replaced_null));
         let value = json::read_watching(text, schema.as_ref(), self.options, watch)?;
         Ok(SchemaAndValue { value, schema })
     }
 
-    fn read_with_last_schema(&self, bytes: &[u8]) -> Option<SchemaAndValue> {
+    fn read_with_last_schema(&mut self, bytes: &[u8]) -> Option<SchemaAndValue> {
         let (start, schema) = self.last.as_ref()?;
         let payload = bytes.strip_prefix(start.as_bytes())?.strip_suffix(b"}")?;
         self.read(str::from_utf8(payload).ok()?, schema.clone()).ok()
@@ -161,12 +160,12 @@ impl Converter for JsonConverter {
     }
 
     fn read_loss(&self) -> Option<Loss> {
-        let field = Arc::clone(self.replaced_null.get()?);
+        let field = self.replaced_null.clone()?;
         Some(Loss::ReplacedNull { field, setting: KEEPING_NULLS.into() })
     }
 
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue> {
-        self.replaced_null.take();
+        self.replaced_null = None;
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         if let Some(data) = self.read_with_last_schema(bytes) {
             return Ok(data);

@@ -89,7 +89,6 @@ impl<'de> Visitor<'de> for Members<'de> {
     }
 }
 
-#[derive(Clone, Copy)]
 struct Reader<'a> {
     schema: Option<&'a Schema>,
     options: Options,
@@ -97,16 +96,21 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn with(self, schema: Option<&'a Schema>) -> Self {
-        Self { schema, ..self }
+    fn with(&mut self, schema: Option<&'a Schema>) -> Reader<'_> {
+        Reader { schema, options: self.options, watch: self.watch.reborrow() }
+    }
+
+    /// Reads the key of a map's entry.
+    fn of_key(schema: Option<&'a Schema>, options: Options) -> Self {
+        Self { schema, options, watch: NullWatch::default() }
     }
 
     /// The schema's type, or `default` if there is no schema.
-    fn schema_type(self, default: SchemaType) -> SchemaType {
+    fn schema_type(&self, default: SchemaType) -> SchemaType {
         self.schema.map_or(default, Schema::schema_type)
     }
 
-    fn null<E: de::Error>(self, name: &str) -> Result<Value, E> {
+    fn null<E: de::Error>(&self, name: &str) -> Result<Value, E> {
         let Some(schema) = self.schema else { return Ok(Value::Null) };
         match schema.default_value() {
             Some(default) if self.options.replace_null_with_default => Ok(default.clone()),
@@ -119,8 +123,8 @@ impl<'a> Reader<'a> {
     }
 
     /// A type mismatch error. It omits the value, because the message goes to logs and statuses.
-    fn unexpected<E: de::Error>(self, found: &str) -> E {
-        E::invalid_type(Unexpected::Other(found), &self)
+    fn unexpected<E: de::Error>(&self, found: &str) -> E {
+        E::invalid_type(Unexpected::Other(found), self)
     }
 
     /// Parses a decimal or a 32-bit float directly from its JSON text, because going through an
@@ -150,7 +154,7 @@ impl<'a> Reader<'a> {
     }
 
     fn structure<'de, A: MapAccess<'de>>(
-        self,
+        mut self,
         schema: &'a Schema,
         mut members: A,
     ) -> Result<Value, A::Error> {
@@ -163,8 +167,8 @@ impl<'a> Reader<'a> {
             };
             let field = &schema.fields()[index];
             let watch = self.watch.within(schema, field);
-            let reader = Self { schema: Some(&field.schema), watch, ..self };
-            value.values_mut()[index] = match watch.covers(field) {
+            let reader = Reader { schema: Some(&field.schema), options: self.options, watch };
+            value.values_mut()[index] = match reader.watch.covers(field) {
                 true => members.next_value_seed(WatchedField(reader, field))?,
                 false => members.next_value_seed(reader)?,
             };
@@ -231,8 +235,10 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 
     fn visit_u64<E: de::Error>(self, number: u64) -> Result<Value, E> {
-        i64::try_from(number)
-            .map_or_else(|_| self.visit_f64(number as f64), |number| self.visit_i64(number))
+        match i64::try_from(number) {
+            Ok(number) => self.visit_i64(number),
+            Err(_) => self.visit_f64(number as f64),
+        }
     }
 
     fn visit_f64<E: de::Error>(self, number: f64) -> Result<Value, E> {
@@ -260,16 +266,23 @@ impl<'de> Visitor<'de> for Reader<'_> {
         }
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut items: A) -> Result<Value, A::Error> {
         let keys = self.schema.and_then(Schema::key_schema);
-        let values = self.with(self.schema.and_then(Schema::value_schema));
+        let values = self.schema.and_then(Schema::value_schema);
         match self.schema_type(SchemaType::Array) {
-            SchemaType::Array => std::iter::from_fn(|| items.next_element_seed(values).transpose())
-                .collect::<Result<_, _>>()
-                .map(Value::Array),
+            SchemaType::Array => {
+                std::iter::from_fn(|| items.next_element_seed(self.with(values)).transpose())
+                    .collect::<Result<_, _>>()
+                    .map(Value::Array)
+            }
             SchemaType::Map if keys.is_none_or(|keys| keys.schema_type() != SchemaType::String) => {
                 let pairs = std::iter::from_fn(|| {
-                    items.next_element_seed(Pair(self.with(keys), values)).transpose()
+                    items
+                        .next_element_seed(Pair(
+                            Reader::of_key(keys, self.options),
+                            self.with(values),
+                        ))
+                        .transpose()
                 });
                 pairs.collect::<Result<_, _>>().map(Value::map)
             }
@@ -277,14 +290,19 @@ impl<'de> Visitor<'de> for Reader<'_> {
         }
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Value, A::Error> {
-        let keys = self.with(self.schema.and_then(Schema::key_schema));
-        let values = self.with(self.schema.and_then(Schema::value_schema));
+    fn visit_map<A: MapAccess<'de>>(mut self, mut members: A) -> Result<Value, A::Error> {
+        let keys = self.schema.and_then(Schema::key_schema);
+        let values = self.schema.and_then(Schema::value_schema);
         match (self.schema, self.schema_type(SchemaType::Map)) {
             (Some(schema), SchemaType::Struct) => self.structure(schema, members),
-            (_, SchemaType::Map) if keys.schema_type(SchemaType::String) == SchemaType::String => {
-                let entries =
-                    std::iter::from_fn(|| members.next_entry_seed(keys, values).transpose());
+            (_, SchemaType::Map)
+                if keys.is_none_or(|it| it.schema_type() == SchemaType::String) =>
+            {
+                let entries = std::iter::from_fn(|| {
+                    members
+                        .next_entry_seed(Reader::of_key(keys, self.options), self.with(values))
+                        .transpose()
+                });
                 entries.collect::<Result<_, _>>().map(Value::map)
             }
             _ => Err(self.unexpected("an object")),
@@ -310,7 +328,7 @@ impl<'de> Visitor<'de> for WatchedField<'_> {
         self.0.expecting(formatter)
     }
 
-    fn visit_none<E: de::Error>(self) -> Result<Value, E> {
+    fn visit_none<E: de::Error>(mut self) -> Result<Value, E> {
         self.0.watch.note_null(self.1);
         self.0.null(&self.1.name)
     }
@@ -353,6 +371,8 @@ impl Visitor<'_> for FieldIndex<'_> {
 /// pair.
 struct Pair<'a>(Reader<'a>, Reader<'a>);
 
+const PAIR: &str = "an array of a key and a value";
+
 impl<'de> DeserializeSeed<'de> for Pair<'_> {
     type Value = (Value, Value);
 
@@ -365,15 +385,15 @@ impl<'de> Visitor<'de> for Pair<'_> {
     type Value = (Value, Value);
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("an array of a key and a value")
+        formatter.write_str(PAIR)
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Self::Value, A::Error> {
         let key =
-            items.next_element_seed(self.0)?.ok_or_else(|| de::Error::invalid_length(0, &self))?;
+            items.next_element_seed(self.0)?.ok_or_else(|| de::Error::invalid_length(0, &PAIR))?;
         Ok((
             key,
-            items.next_element_seed(self.1)?.ok_or_else(|| de::Error::invalid_length(1, &self))?,
+            items.next_element_seed(self.1)?.ok_or_else(|| de::Error::invalid_length(1, &PAIR))?,
         ))
     }
 }

@@ -25,7 +25,7 @@ pub(crate) struct VerificationSlot {
 #[derive(Default)]
 struct Reports {
     verification: Option<watch::Receiver<Report>>,
-    /// Whether the verification runs, or nobody has read its result.
+    /// Whether the verification runs, or no client has read its result.
     is_awaited: bool,
     /// The passes of a gap's repair, if they run or have ended after the verification began.
     repair: Option<watch::Receiver<Report>>,

@@ -63,13 +63,13 @@ pub(super) fn read_slowly(
     text: &str,
     schema: &Schema,
     options: json::Options,
-    watch: NullWatch<'_>,
+    mut watch: NullWatch<'_>,
 ) -> Result<Value> {
     let invalid = |error: serde_json::Error| {
         ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
     };
 
-    let member = |members: &Members<'_>, name: &str, schema, watch| {
+    let member = |members: &Members<'_>, name: &str, schema, watch: NullWatch<'_>| {
         read_slowly(members.get(name).unwrap_or("null"), schema, options, watch)
             .map_err(in_field(name))
     };
@@ -89,7 +89,7 @@ pub(super) fn read_slowly(
         (SchemaType::Struct, ..) => {
             let members = object(text)?;
             let values = schema.fields().iter().map(|field| {
-                let watch = watch.within(schema, field);
+                let mut watch = watch.within(schema, field);
                 if members.get(&field.name) == Some("null") {
                     watch.note_null(field);
                 }
@@ -99,15 +99,15 @@ pub(super) fn read_slowly(
         }
         (SchemaType::Array, _, Some(item), Some(b'[')) => items()?
             .iter()
-            .map(|json| read_slowly(json.get(), item, options, watch))
+            .map(|json| read_slowly(json.get(), item, options, watch.reborrow()))
             .collect::<Result<_>>()
             .map(Value::Array),
         (_, Some(keys), Some(values), Some(b'[')) => {
             let entries = items()?.into_iter().map(|json| {
                 object(json.get()).and_then(|entry| {
                     Ok((
-                        member(&entry, "key", keys, watch)?,
-                        member(&entry, "value", values, watch)?,
+                        member(&entry, "key", keys, watch.reborrow())?,
+                        member(&entry, "value", values, watch.reborrow())?,
                     ))
                 })
             });
@@ -116,7 +116,9 @@ pub(super) fn read_slowly(
         (_, Some(keys), Some(values), Some(b'{')) if keys.schema_type() == SchemaType::String => {
             object(text)?
                 .iter()
-                .map(|(key, json)| Ok((key.into(), read_slowly(json, values, options, watch)?)))
+                .map(|(key, json)| {
+                    Ok((key.into(), read_slowly(json, values, options, watch.reborrow())?))
+                })
                 .collect::<Result<_>>()
                 .map(Value::map)
         }
@@ -130,7 +132,7 @@ fn one_of(
     text: &str,
     schema: &Schema,
     options: json::Options,
-    watch: NullWatch<'_>,
+    mut watch: NullWatch<'_>,
 ) -> Result<Value> {
     let members = Members::parse(text)?;
     let known = |branch: &Schema| {
@@ -150,9 +152,9 @@ fn one_of(
             text.starts_with('"') && branch.schema_type() != SchemaType::String,
         )
     });
-    let found = branches
-        .into_iter()
-        .find_map(|(index, branch)| Some((index, read_slowly(text, branch, options, watch).ok()?)));
+    let found = branches.into_iter().find_map(|(index, branch)| {
+        Some((index, read_slowly(text, branch, options, watch.reborrow()).ok()?))
+    });
     let (index, value) =
         found.ok_or_else(|| ConnectError::data("The JSON fits no branch of its oneOf"))?;
     let mut result = Struct::new(schema.clone());
