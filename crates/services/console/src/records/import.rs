@@ -104,7 +104,12 @@ impl Import {
                     ApiError::invalid(format!("Line {}: {}.", error.line, error.kind))
                 })?;
             }
-            warnings.extend(translator.take_notices().iter().map(ToString::to_string));
+
+            // A preview also says what the import will register.
+            let is_preview = self.query.validate_only == Some(true);
+            let notices = translator.take_notices();
+            let shown = notices.iter().filter(|it| is_preview || it.is_warning());
+            warnings.extend(shown.map(ToString::to_string));
         }
 
         let (keeps_partitions, warning) = self.fit_partitions(&records);

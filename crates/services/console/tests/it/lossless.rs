@@ -88,7 +88,18 @@ fn an_imported_download_is_the_same_topic_and_a_copy_keeps_its_partition() {
         world.raw(&format!("POST /api/topics/{topic}/import"), "", download("t").as_bytes()).ok()
     };
     assert_eq!(import("same")["written"], 60);
-    assert_eq!(download("same"), download("t"));
+
+    // The copy has its own subject, on which the label of its schema depends.
+    let (original, copy) = (download("t"), download("same"));
+    let label = |file: &str| {
+        let (_, rest) = file.split_once(r#""label":""#).unwrap();
+        rest.split('"').next().unwrap().to_owned()
+    };
+    assert_eq!(
+        copy,
+        original.replace("t-key", "same-key").replace(&label(&original), &label(&copy))
+    );
+
     assert_eq!(
         import("small")["warnings"],
         json!(["This topic has no partition 3, so the keys choose the partitions."])
