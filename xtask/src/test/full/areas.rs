@@ -115,6 +115,12 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "memory",
+        what: "the readers of records within 1 GiB, on a topic that decompresses to 3.4 GB",
+        build: &[RELEASE],
+        parts: Parts::Named { names: &["readers"], run: "conformance/scenarios/memory/run" },
+    },
+    Area {
         name: "features",
         what: "Connect and the demo without the optional connectors, as the default install has them",
         build: &[
