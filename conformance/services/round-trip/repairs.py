@@ -201,6 +201,24 @@ def sums(schema: CapturedSchema) -> None:
     must("adds and subtracts" not in schema.command("status"), "an exact repair has a warning")
 
 
+def reloaded(schema: CapturedSchema) -> None:
+    """Rows that return before their deletes are written count twice for a consumer that adds and subtracts, and the gap says so."""
+    if not schema.is_postgres:
+        return
+    schema.create("items", 5)
+    schema.create("swapped", 4)
+    schema.capture()
+    schema.copy("items", "swapped")
+
+    schema.sql("BEGIN; TRUNCATE $.items; INSERT INTO $.items VALUES (0, 0), (1, 11), (9, 9); COMMIT",
+               "BEGIN; CREATE TABLE $.t_new (LIKE $.swapped INCLUDING ALL); INSERT INTO $.t_new SELECT id, 2 * n FROM $.swapped",
+               "DROP TABLE $.swapped; ALTER TABLE $.t_new RENAME TO swapped; COMMIT")
+    for kind, count in ("unsent-truncate", 2), ("missed-changes", 4):
+        summary = schema.await_gap(kind, "REPAIRED")["repair_summary"]
+        must(f"repeated or deleted {count} rows" in summary, summary)
+    schema.await_equal("items", "swapped")
+
+
 def batches(schema: CapturedSchema) -> None:
     """A repair that needs several batches writes each row once."""
     schema.create("items", 60)
@@ -321,7 +339,7 @@ def rekeyed(schema: CapturedSchema) -> None:
 
 
 CASES = {case.__name__: case for case in (locks, archive, unpublished, moved, expired, resets, sums, batches, unordered, cancelled, kept, relocated, rekeyed,
-                                          *DESTINATION_CASES)}
+                                          reloaded, *DESTINATION_CASES)}
 
 
 def run(checks: Checks, servers: Servers, names: list[str], patience_s: float) -> None:

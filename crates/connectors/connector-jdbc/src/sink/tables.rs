@@ -119,13 +119,15 @@ impl Tables {
             } else if has_unwritten_column(&table, fields) {
                 self.context.warn(format!(
                     "The new column {:?} of {name} has no source values in existing rows. If it is \
-                     a renamed column, snapshot the source table again.",
+                     a renamed column and the source has repaired no gap for it, snapshot the \
+                     source table again.",
                     field.name
                 ));
             } else if is_filled_at_source {
                 self.context.warn(format!(
                     "The new column {:?} of {name} has its field's default in existing rows. If \
-                     those have another value at the source, snapshot the source table again.",
+                     those have another value at the source and it has repaired no gap for them, \
+                     snapshot the source table again.",
                     field.name
                 ));
             }

@@ -218,7 +218,11 @@ impl Job {
             }
         });
 
-        let summary = written.summary();
+        // The summary is stored, whereas the task's warnings end with the task.
+        let mut summary = written.summary();
+        if may_be_summed(connector) {
+            summary.extend(written.warnings().take(MAX_NOTES).map(|it| format!(" {it}")));
+        }
         tracing::info!(gap = gap.id, summary, "the passes of a repair have ended");
         if let Some(task) = self.task.upgrade() {
             task.verification.end_repair();

@@ -102,6 +102,8 @@ pub(super) struct Consumed {
     pub key_form: KeyForm,
     /// The row of a write, as the converter has read it; otherwise null.
     pub received: Value,
+    /// Whether the record is a create or a read event.
+    pub adds_row: bool,
 }
 
 pub(super) enum KeyForm {
@@ -233,6 +235,7 @@ impl Events {
             writer: Writer::Unknown,
             key_form: KeyForm::Present,
             received: Value::Null,
+            adds_row: false,
         };
         let Some(record) = unless_invalid(self.pipeline.read(consumed).await)? else {
             return Ok(invalid);
@@ -249,7 +252,15 @@ impl Events {
             _ => KeyForm::Present,
         };
         let writer = topic.writer(&record, consumed, &self.prefix);
-        Ok(Consumed { effect, writer, key_form, received: row.cloned().unwrap_or_default() })
+        let adds_row =
+            matches!(record.value.value.get("op").and_then(Value::as_str), Some("c" | "r"));
+        Ok(Consumed {
+            effect,
+            writer,
+            key_form,
+            adds_row,
+            received: row.cloned().unwrap_or_default(),
+        })
     }
 
     /// Passes a connector's change event through the transforms and converters, and returns its

@@ -163,7 +163,11 @@ impl Job {
     }
 
     fn note(&self, text: &str) {
-        self.report.send_modify(|report| report.note(self.connector.secrets.scrub(text)));
+        // A sink's topics can be read twice.
+        let text = self.connector.secrets.scrub(text);
+        if !self.report.borrow().notes.contains(&text) {
+            self.report.send_modify(|report| report.note(text));
+        }
     }
 
     fn omit(&self, text: &str) {

@@ -147,6 +147,7 @@ impl<'a> TopicReader<'a> {
             writer: Writer::Unknown,
             spooled: None,
             key_bytes: None,
+            adds_row: false,
             is_tombstone: record.value().is_none(),
         }
     }

@@ -51,6 +51,9 @@ pub(super) struct RecordPosition {
     pub key_bytes: Option<Spooled>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_tombstone: bool,
+    /// Whether the record is a create or a read event that follows the gap which is being repaired.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub adds_row: bool,
 }
 
 impl RecordPosition {
@@ -116,6 +119,8 @@ pub(super) struct KeyState {
     /// The row's event, if the repair of a gap has kept it.
     pub spooled: Option<Spooled>,
     has_several_rows: bool,
+    /// Whether a record [adds](RecordPosition::adds_row) a row that the topic already had.
+    pub is_added_twice: bool,
     pub histories: Vec<History>,
     /// The records with [key bytes](RecordPosition::key_bytes) and a row that compaction keeps.
     pub retained: Vec<RecordPosition>,
@@ -162,6 +167,7 @@ impl KeyState {
             self.histories.push(History::default());
         }
         let history = self.histories.last_mut().expect("the partition has a history");
+        self.is_added_twice |= position.adds_row && history.row.is_some();
         history.last = position;
         history.apply(columns);
         if position.supersedes {

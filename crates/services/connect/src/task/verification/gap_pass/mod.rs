@@ -164,6 +164,10 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         return Ok(pass);
     };
 
+    for (topic, tally) in plan.tallies.iter().filter(|(_, it)| it.added_twice > 0) {
+        written.0.entry(topic.clone()).or_default().added_twice = tally.added_twice;
+    }
+
     // The settings have asked for the truncate event, which would have deleted all rows.
     let limits_deletes = |topic: &str| {
         losses.deletes && gap.gap.kind != UNSENT_TRUNCATE && limits[topic].archive.is_none()

@@ -80,6 +80,8 @@ pub(super) struct EventCounts {
     pub deletes: u64,
     /// The events that repeat a row, or whose `before` is not the key's last row.
     pub inexact: u64,
+    /// The keys that a snapshot or an insert has added again before the repair could write them.
+    pub added_twice: u64,
 }
 
 /// The events that Kafka has acknowledged, by topic.
@@ -103,11 +105,11 @@ impl Written {
     }
 
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
-        self.0.iter().filter(|(_, counts)| counts.inexact > 0).map(|(topic, counts)| {
+        self.0.iter().filter(|(_, counts)| counts.inexact + counts.added_twice > 0).map(|(topic, counts)| {
             format!(
-                "A repair has repeated or deleted {} rows of {topic} without their last values as \
+                "Events have repeated or deleted {} rows of {topic} without their last values as \
                  before, so a consumer that adds and subtracts may have wrong results.",
-                counts.inexact
+                counts.inexact + counts.added_twice
             )
         })
     }

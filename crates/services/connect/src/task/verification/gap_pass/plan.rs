@@ -47,6 +47,8 @@ pub(super) struct Tally {
     /// How many keys get a delete or a tombstone, and how many a row.
     pub deletes: u64,
     pub writes: u64,
+    /// How many keys were [added twice](KeyState::is_added_twice).
+    pub added_twice: u64,
     /// The time of the oldest [retained](KeyState::retained) record.
     pub oldest_retained_ms: Option<i64>,
 }
@@ -106,6 +108,7 @@ impl KeyVisitor for Plan {
             self.deletes.add((folded_key(), None), bytes)?;
         }
         tally.common += u64::from(state.row.is_some() && last.is_some());
+        tally.added_twice += u64::from(state.is_added_twice);
         tally.stale += u64::from(self.losses.updates && state.keeps_stale_value());
 
         let retained_ms = state.retained.iter().map(|it| it.timestamp_ms);

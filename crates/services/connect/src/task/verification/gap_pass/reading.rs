@@ -170,6 +170,8 @@ impl Rows {
                         && source.capture.has_update_events
                     {
                         add_schema(row, &consumed.received);
+                        position.adds_row =
+                            consumed.adds_row && position.timestamp_ms >= source.gap.opened_ms;
                         position.spooled = Some(self.spool.add(&consumed.received).await?);
                     }
 

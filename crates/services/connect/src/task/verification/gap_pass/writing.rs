@@ -251,7 +251,15 @@ impl Writing<'_> {
         barrier.release(encoded).await?;
 
         self.changed.own.clear();
-        for ((change, is_exact), _) in changes.into_iter().zip(is_due).filter(|(_, it)| *it) {
+        for ((change, is_exact), is_due) in changes.into_iter().zip(is_due) {
+            if !is_due {
+                // An insert has overtaken the delete of its key's earlier row.
+                if change.row.is_none() && change.last_row.is_some() {
+                    self.written.0.entry(change.topic).or_default().added_twice += 1;
+                }
+                continue;
+            }
+
             let key = self.changed.hash(&change.topic, &change.key);
             self.changed.own.insert(key);
 
