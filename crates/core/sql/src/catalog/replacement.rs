@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Catalog, Change, Command, PersistentQuery, TopicState};
 use crate::error::{Error, Result};
+use crate::plan::Step;
 
 /// The phase of a query that is going to replace that of a view.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +50,17 @@ impl Catalog {
     /// The query that is going to replace that of a view.
     pub fn next_query(&self, view: &str) -> Option<&PersistentQuery> {
         self.queries().find(|it| it.owner.as_deref() == Some(view) && it.replacement.is_some())
+    }
+
+    /// A copy in which any two rows of a view can be equal. Its columns keep their types.
+    pub(crate) fn without_unique_key(&self, view: &str) -> Catalog {
+        let mut catalog = self.clone();
+        for query in catalog.queries.values_mut().filter(|it| it.owner.as_deref() == Some(view)) {
+            if let [Step::View(plan)] = &mut Arc::make_mut(query).plan.pipeline.steps[..] {
+                plan.unique_key = None;
+            }
+        }
+        catalog
     }
 
     /// Refuses a new reader of a view whose columns are about to change.

@@ -166,10 +166,10 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Whether a view would have another plan if nothing were known about the rows of its `input`.
+    /// Whether a view would have another plan if its `input` had no unique key.
     fn relies_on_unique_key(&self, reader: &PersistentQuery, input: &str) -> bool {
         let Some(view) = reader.plan.sink.as_ref().filter(|it| it.is_view) else { return false };
-        let catalog = self.catalog.without_source(input).as_seen_by(&reader.plan);
+        let catalog = self.catalog.without_unique_key(input).as_seen_by(&reader.plan);
         let Ok(Statement::Create(create)) = parse(&reader.statement, &catalog) else { return true };
 
         let planned = self.plan_in_place_of(view, &catalog, create, &reader.statement);
