@@ -6,17 +6,19 @@
 //! client  "no security layer"         server  (empty)
 //! ```
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 use headwater_login::ServerAuthError;
 use headwater_login::gssapi::{NO_SECURITY_LAYER, is_acceptable_offer};
 use headwater_runtime::gssapi::{GssError, PendingContext, SecurityContext};
+use headwater_runtime::sync::lock;
 
 /// One GSSAPI authentication, whose ticket has been obtained.
 pub struct GssapiExchange {
     first_message: Vec<u8>,
-    state: State,
+    /// The mutex only keeps the public `ConnectionMachine` `Sync`, which a GSSAPI context is not.
+    state: Mutex<State>,
     /// Tells the source of the ticket that a server has rejected it.
     was_rejected: Arc<AtomicBool>,
 }
@@ -40,7 +42,7 @@ impl GssapiExchange {
         first_message: Vec<u8>,
         was_rejected: Arc<AtomicBool>,
     ) -> Self {
-        Self { first_message, state: State::AwaitsProof(context), was_rejected }
+        Self { first_message, state: Mutex::new(State::AwaitsProof(context)), was_rejected }
     }
 
     pub(crate) fn take_first_message(&mut self) -> Vec<u8> {
@@ -52,9 +54,10 @@ impl GssapiExchange {
     pub(crate) fn step(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, ServerAuthError> {
         let unverified = |error: GssError| ServerAuthError(error.to_string());
 
-        match std::mem::replace(&mut self.state, State::Over) {
+        let mut state = lock(&self.state);
+        match std::mem::replace(&mut *state, State::Over) {
             State::AwaitsProof(pending) => {
-                self.state = State::AwaitsOffer(pending.complete(message).map_err(unverified)?);
+                *state = State::AwaitsOffer(pending.complete(message).map_err(unverified)?);
                 Ok(Some(Vec::new()))
             }
             State::AwaitsOffer(mut context) => {
@@ -63,7 +66,7 @@ impl GssapiExchange {
                 }
 
                 let choice = context.wrap_message(&NO_SECURITY_LAYER).map_err(unverified)?;
-                self.state = State::AwaitsOutcome;
+                *state = State::AwaitsOutcome;
                 Ok(Some(choice))
             }
             State::AwaitsOutcome => Ok(None),
