@@ -64,8 +64,9 @@ def tools_and_kcat(world: World) -> None:
 
 def java_options(world: World) -> None:
     """A JAAS file and a krb5.conf that only KAFKA_OPTS names, as in Kafka's documentation."""
-    jaas = world.file(f"KafkaServer {{\n{world.module('kafka/localhost')}\n}};\nKafkaClient {{\n{world.module('alice')}\n}};\n")
-    options = f"-Djava.security.krb5.conf={os.environ['KRB5_CONFIG']} -Djava.security.auth.login.config={jaas}"
+    sections = f"KafkaServer {{\n{world.module('kafka/localhost')}\n}};\nKafkaClient {{\n{world.module('alice')}\n}};\n"
+    jaas = world.file(sections.replace(f"{world.kdc.folder}/", "${keytabs}${/}"))
+    options = f"-Djava.security.krb5.conf={os.environ['KRB5_CONFIG']} -Djava.security.auth.login.config={jaas} -Dkeytabs={world.kdc.folder}"
 
     node = Node(world)
     node.settings = {key: value for key, value in node.settings.items() if ".gssapi." not in key}

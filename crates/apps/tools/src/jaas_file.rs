@@ -55,6 +55,7 @@ pub fn complete_client(mut properties: Properties) -> Result<Properties, ConfigE
 /// A JAAS file. It contains passwords, so it has no `Debug`.
 pub struct JaasFile {
     path: String,
+    java_options: String,
     sections: Sections,
 }
 
@@ -70,7 +71,7 @@ impl JaasFile {
         let bytes = std::fs::read(path).map_err(|error| unusable(path, &error))?;
         let text = headwater_base::text::decode(&bytes).map_err(|error| unusable(path, &error))?;
         let sections = sections(&text).map_err(|error| unusable(path, &error))?;
-        Ok(Some(Self { path: path.to_owned(), sections }))
+        Ok(Some(Self { path: path.to_owned(), java_options: java_options.to_owned(), sections }))
     }
 
     /// The mechanism's login module in the section `LISTENER.KafkaServer`, or else `KafkaServer`.
@@ -86,9 +87,39 @@ impl JaasFile {
     fn module(&self, section: &str, mechanism: Mechanism) -> Result<Option<String>, ConfigError> {
         let entries = self.sections.get(section).into_iter().flatten();
         let modules: Result<Vec<_>, _> = entries.map(|entry| jaas::parse(entry)).collect();
-        let modules = modules.map_err(|error| unusable(&self.path, &error))?;
+        let mut modules = modules.map_err(|error| unusable(&self.path, &error))?;
+
+        // Other mechanisms' values stay literal, because a password may contain `${`.
+        if mechanism == Mechanism::Gssapi {
+            for value in modules.iter_mut().flat_map(|module| module.options.values_mut()) {
+                *value = expand_properties(value, &self.java_options);
+            }
+        }
         Ok(merged(&modules, mechanism.login_module()))
     }
+}
+
+/// Replaces each `${NAME}` with that Java system property. An unknown name stays, so that the error
+/// about the keytab or principal shows it.
+fn expand_properties(text: &str, java_options: &str) -> String {
+    let property = |name: &str| match (system_property(java_options, name), name) {
+        (Some(value), _) => Some(value.to_owned()),
+        (None, "/" | "file.separator") => Some("/".to_owned()),
+        (None, "user.home") => std::env::var("HOME").ok(),
+        (None, "user.name") => std::env::var("USER").ok(),
+        (None, "user.dir") => std::env::current_dir().ok().map(|it| it.display().to_string()),
+        (None, _) => None,
+    };
+
+    let mut pieces = text.split("${");
+    let mut expanded = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        match piece.split_once('}').and_then(|(name, rest)| Some((property(name)?, rest))) {
+            Some((value, rest)) => expanded.extend([value.as_str(), rest]),
+            None => expanded.extend(["${", piece]),
+        }
+    }
+    expanded
 }
 
 fn unusable(path: &str, why: &dyn std::fmt::Display) -> ConfigError {
