@@ -89,6 +89,10 @@ impl<'a> Conventions<'a> {
             self.check_key_format(key);
         }
 
+        if let Some(partitioner) = self.arguments.partitioner {
+            return Ok(Some(partitioner.partition(key, writer.current_partition_count().await?)));
+        }
+
         match self
             .keys
             .as_ref()

@@ -1,6 +1,14 @@
-//! The encodings of a key that is given as text.
+//! The encodings of a key that is given as text, and the names of partitioners.
+
+use headwater_topic_profile::Partitioner;
 
 use crate::failure::Failure;
+
+pub const PARTITIONERS: &str = "murmur2 for Java, crc32 for librdkafka, or fnv1a for Sarama";
+
+pub fn parse_partitioner(name: &str) -> Result<Partitioner, &'static str> {
+    Partitioner::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name)).ok_or(PARTITIONERS)
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum KeyEncoding {

@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use headwater_client::Record;
+use headwater_topic_profile::Partitioner;
 use serde_json::json;
 
 use super::arguments::TopicArgument;
@@ -23,7 +24,7 @@ use crate::remote::servers::{ServerOption, ask};
 use crate::terminal::OutputFormat;
 use conventions::Conventions;
 use input::{Stdin, about_input};
-pub use keys::KeyEncoding;
+pub use keys::{KeyEncoding, PARTITIONERS, parse_partitioner};
 use mistakes::Mistakes;
 use schema::SchemaArguments;
 pub use writer::Writer;
@@ -65,6 +66,9 @@ pub struct ProduceArguments {
     /// Send records without a key to the partitions in turn, not in batches to one.
     #[arg(long, conflicts_with = "partition")]
     pub round_robin: bool,
+    /// Place keys by murmur2, crc32 or fnv1a. Default: as in the topic's newest records.
+    #[arg(long, conflicts_with = "partition", value_name = "NAME", value_parser = parse_partitioner)]
+    pub partitioner: Option<Partitioner>,
     /// Add a header to each record. Can be repeated.
     #[arg(long = "header", short = 'H', value_name = "NAME=VALUE", value_parser = parse_header)]
     pub headers: Vec<Header>,
@@ -225,6 +229,7 @@ mod tests {
             null_marker: None,
             value_file: Vec::new(),
             round_robin: false,
+            partitioner: None,
             headers: Vec::new(),
             partition: None,
             schema: SchemaArguments::default(),

@@ -12,13 +12,11 @@ use serde_json::json;
 
 use super::context::Context;
 use super::subjects;
-use crate::commands::produce::Writer;
+use crate::commands::produce::{PARTITIONERS, Writer, parse_partitioner};
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
 use crate::remote::registry::RegistryOption;
 use crate::remote::topic::{self, TopicSettings};
-
-const PARTITIONERS: &str = "murmur2 for Java, crc32 for librdkafka, or fnv1a for Sarama";
 
 #[derive(Debug, clap::Args)]
 pub struct CopyArguments {
@@ -173,10 +171,6 @@ impl CopyArguments {
             timestamp: Some(record.timestamp()).filter(|it| *it >= 0),
         }
     }
-}
-
-fn parse_partitioner(name: &str) -> Result<Partitioner, &'static str> {
-    Partitioner::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name)).ok_or(PARTITIONERS)
 }
 
 fn has_schema_id(record: &ConsumedRecord<'_>) -> bool {

@@ -150,6 +150,9 @@ fn a_copy_guesses_no_partitioner_and_takes_records_that_only_fit_compressed() {
         cluster.0.ok("topics copy t copy --partitions 6 --partitioner crc32").contains("2 records")
     );
     assert_eq!(cluster.0.ok("consume copy --partition 3 -n 1"), "small\n");
+
+    cluster.produce("copy --key ann --partitioner murmur2", "chosen");
+    assert_eq!(cluster.0.ok("consume copy --partition 2"), "chosen\n");
 }
 
 #[test]
