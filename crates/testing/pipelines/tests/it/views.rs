@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_client::Record;
-use headwater_sql::{Next, Planned, Row, Run};
+use headwater_sql::{Next, Planned, Row, Run, Value};
 use headwater_streams::topology::{InputRecord, RawRecord};
 use headwater_testkit::{Random, seeds};
 
@@ -141,6 +141,12 @@ impl Trial<'_> {
         }
 
         let mut rows = Vec::from_iter(run.take_rows().into_iter().map(|row| row.values));
+        // A timestamp with microseconds is returned as text, which has no order with the others.
+        for value in rows.iter_mut().flatten() {
+            if let Value::Timestamp(ms) = *value {
+                *value = ms.to_string().into();
+            }
+        }
         rows.sort();
         rows
     }
