@@ -112,7 +112,8 @@ fn report(node: &Running) -> Result<String, Failure> {
                    headwater.metrics.listener. Its log has the same.";
     let metrics = node.metrics.as_ref().ok_or_else(|| Failure(missing.to_owned()))?;
     let text = remote::read(metrics, "/denied", TIMEOUT)?;
-    Ok(with_whole_commands(&text, &banner::program(), node.address().as_deref()))
+    let address = node.kerberos_address.clone().or_else(|| node.address());
+    Ok(with_whole_commands(&text, &banner::program(), address.as_deref()))
 }
 
 /// Expands the ACL suggestions in a report of denied requests into complete `kafka-acls` commands

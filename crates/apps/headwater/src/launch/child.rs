@@ -5,8 +5,6 @@ use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 use std::sync::{Arc, Weak};
 
-use headwater_base::config::host_port::HostPort;
-use headwater_broker::node::Node;
 use headwater_runtime::sync::oneshot;
 use headwater_tools::jaas_file::uses_gssapi;
 
@@ -17,9 +15,8 @@ use crate::terminal::logging;
 
 /// Binds the services' ports and stores their URL in `running`. The node's listeners are already
 /// bound, so a default service port never takes one of their ports.
-pub fn bind(plan: &Plan, node: &Node, running: &mut Running) -> Result<Bound, Failure> {
-    // A Kerberos client derives the broker's principal from the host name that it connects to.
-    let advertised = advertised_address(node, running).filter(|_| uses_gssapi(&plan.client));
+pub fn bind(plan: &Plan, running: &mut Running) -> Result<Bound, Failure> {
+    let advertised = running.kerberos_address.clone().filter(|_| uses_gssapi(&plan.client));
     let address = advertised.or_else(|| running.address()).unwrap_or_default();
 
     let mut plan = plan.clone();
@@ -27,14 +24,6 @@ pub fn bind(plan: &Plan, node: &Node, running: &mut Running) -> Result<Bound, Fa
     let bound = Bound::new(&plan)?;
     running.services = Some(bound.url());
     Ok(bound)
-}
-
-/// The address that the broker has registered for its main client listener.
-fn advertised_address(node: &Node, running: &Running) -> Option<String> {
-    let (listener, _) = running.listeners.first()?.split_once("://")?;
-    let image = node.broker().image();
-    let endpoint = image.cluster.broker(node.broker().node_id)?.listeners.get(listener)?;
-    Some(HostPort { host: endpoint.host.clone(), port: endpoint.port }.to_string())
 }
 
 /// Starts the child process for the platform services, and returns its supervisor. Afterwards only

@@ -15,6 +15,7 @@ use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::NodeConfig;
 use headwater_broker::api::Scope;
 use headwater_broker::node::{self, Node};
@@ -182,11 +183,11 @@ async fn serve_until_stopped(
     signal: impl Future<Output = io::Result<Signal>>,
     took_ms: u128,
 ) -> Result<ExitCode, Failure> {
+    this.kerberos_address = kerberos_address(node, &this);
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
 
-    let services =
-        ready.services.as_ref().map(|plan| child::bind(plan, node, &mut this)).transpose()?;
+    let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
     ready.before_ready.map_or(Ok(()), |step| step())?;
 
     // Write the node's addresses to its run file. `start --background` waits for this update.
@@ -233,6 +234,16 @@ async fn serve_until_stopped(
         Either3::First(outcome) | Either3::Third(outcome) => outcome,
         Either3::Second(why) => Err(Failure(why)),
     }
+}
+
+/// The address that the broker has registered for its main client listener, if that has GSSAPI.
+fn kerberos_address(node: &Node, running: &Running) -> Option<String> {
+    let (listener, _) = running.listeners.first()?.split_once("://")?;
+    let has_gssapi = node.broker().config.file().logins(listener)?.kerberos.is_some();
+
+    let image = node.broker().image();
+    let endpoint = image.cluster.broker(node.broker().node_id)?.listeners.get(listener)?;
+    has_gssapi.then(|| HostPort { host: endpoint.host.clone(), port: endpoint.port }.to_string())
 }
 
 /// The contents of the run file before the node has started.

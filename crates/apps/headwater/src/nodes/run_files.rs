@@ -30,6 +30,9 @@ pub struct Running {
     /// The listeners as `NAME://HOST:PORT`, the main client listener first. Empty while the node
     /// starts.
     pub listeners: Vec<String>,
+    /// The advertised address of the main client listener, if that has GSSAPI. A Kerberos client
+    /// derives the broker's principal from the host name that it connects to.
+    pub kerberos_address: Option<String>,
     /// The running node's log directories (`log.dirs`).
     pub data: Vec<String>,
     /// The metrics address as `HOST:PORT`, prefixed with `https://` if it uses TLS.
@@ -95,6 +98,7 @@ impl Running {
             ("process.roles", &self.roles),
             ("command", &self.command),
             ("listeners", &listeners),
+            ("kerberos.address", self.kerberos_address.as_deref().unwrap_or_default()),
             ("log.dirs", &data),
             ("metrics", self.metrics.as_deref().unwrap_or_default()),
             ("services", self.services.as_deref().unwrap_or_default()),
@@ -122,6 +126,7 @@ impl Running {
             // run files only for that command.
             command: optional("command").unwrap_or_else(|| "kafka-server-start".to_owned()),
             listeners: list("listeners"),
+            kerberos_address: optional("kerberos.address"),
             data: list("log.dirs"),
             metrics: optional("metrics"),
             services: optional("services"),
@@ -237,11 +242,17 @@ fn read_all(folder: &Path) -> io::Result<Vec<Running>> {
         }
         match read(&path) {
             Some(running) => found.push(running),
-            None => remove_unless_locked(&path),
+            None if is_named_after_a_process(&path) => remove_unless_locked(&path),
+            None => {}
         }
     }
     found.sort_by_key(|running| running.pid);
     Ok(found)
+}
+
+/// Whether a file has a run file's name. Other programs may keep their pid files in the directory.
+fn is_named_after_a_process(path: &Path) -> bool {
+    path.file_stem().is_some_and(|stem| stem.to_string_lossy().parse::<u32>().is_ok())
 }
 
 fn remove_unless_locked(path: &Path) {
@@ -302,6 +313,15 @@ mod tests {
         file.rewrite(&invisible).expect("rewritten");
         assert_eq!(running(&directory).expect("read"), []);
         assert!(file.path.exists());
+    }
+
+    #[test]
+    fn the_pid_file_of_another_program_is_kept() {
+        let directory = headwater_testkit::TempDir::new("run-files");
+        fs::write(directory.join("kdc.pid"), "1234567\n").expect("written");
+
+        assert_eq!(running(&directory).expect("read"), []);
+        assert!(directory.join("kdc.pid").exists());
     }
 
     #[test]
