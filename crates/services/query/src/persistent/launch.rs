@@ -91,8 +91,8 @@ impl From<headwater_streams::Error> for QueryError {
         let (is_permanent, remedy) = match error.kind() {
             ErrorKind::BadRecord => (
                 true,
-                "DROP the query and create it again, or SET 'ksql.errors.policy' = 'skip' and run \
-                 CREATE OR REPLACE.",
+                "DROP the query and create it again. Only if the record's own data is wrong, SET \
+                 'ksql.errors.policy' = 'skip' and run CREATE OR REPLACE instead.",
             ),
             ErrorKind::Inconsistent | ErrorKind::Processing => {
                 (true, "DROP the query and create it again.")

@@ -56,7 +56,7 @@ pub(crate) fn awaited_clock(
         WarningCode::WindowsWaiting.with(format!(
             "A record is {ahead_ms} ms ahead of the clock, and closes windows only up to the \
              clock. To let such records close later windows, SET 'watermark.max.ahead.ms' above \
-             that and run CREATE OR REPLACE."
+             that, run CREATE OR REPLACE, and then send another such record."
         ))
     })
 }
