@@ -11,7 +11,7 @@ use crate::ast::view::{self as ast, ExprKind, Frame, Window};
 use crate::error::{Error, Result};
 use crate::expr::postgres::{INTERVAL, LOCAL_TIMESTAMP, is_timestamp};
 use crate::expr::{Expr, eval};
-use crate::plan::view::{FrameBound, WindowCall, WindowFunction};
+use crate::plan::view::{AggregateFunction, FrameBound, WindowCall, WindowFunction};
 use crate::types::Type;
 
 /// A window with the clauses of the named windows that it extends.
@@ -45,6 +45,11 @@ fn range_key(key: Expr) -> Result<Expr> {
         ty if is_timestamp(ty) || *ty == Type::Double => Ok(key),
         ty => Err(unsupported(format_args!("RANGE with an offset for {ty}"))),
     }
+}
+
+fn builds_list(bound: &BoundWindowCall) -> bool {
+    let WindowFunction::Aggregate(call) = &bound.call.function else { return false };
+    matches!(call.function, AggregateFunction::StringAgg(_) | AggregateFunction::ArrayAgg(_))
 }
 
 impl Binder<'_> {
@@ -113,7 +118,12 @@ impl Binder<'_> {
             return Err(Error::new("A window function cannot contain another one."));
         }
 
+        // Each list would sort its own values, so their elements would not belong together.
+        let has_unordered_list = order.is_empty() && calls.iter().any(builds_list);
         match windows.iter_mut().find(|it| it.partition == partition && it.order == order) {
+            Some(known) if has_unordered_list && known.calls.iter().any(builds_list) => {
+                return Err(unsupported("two list aggregates over a window without ORDER BY"));
+            }
             Some(known) => known.calls.extend(calls),
             None => {
                 self.count_relations(1)?;

@@ -109,6 +109,16 @@ fn a_damaged_query_is_refused_or_runs() {
 }
 
 #[test]
+fn parallel_lists_over_a_window_need_its_order() {
+    let world = world(lines(TABLES), 1);
+    let lists = "SELECT array_agg(id) OVER w, string_agg(s, ',') OVER w FROM a WINDOW w AS";
+    assert!(View::create(&world, &format!("{lists} (ORDER BY id)")).is_ok());
+
+    let unordered = View::create(&world, &format!("{lists} (PARTITION BY k)"));
+    assert!(unordered.is_err_and(|error| error.message.contains("two list aggregates")));
+}
+
+#[test]
 fn every_aggregate_function_is_compared() {
     // PostgreSQL has no GROUP_CONCAT.
     for name in functions::aggregates_of_views().filter(|name| *name != "GROUP_CONCAT") {
