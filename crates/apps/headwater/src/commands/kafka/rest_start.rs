@@ -109,6 +109,8 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
         if name == "bootstrap.servers" {
             let brokers = Vec::from_iter(value.split(',').filter_map(servers::whole));
             plan.client.insert(name.to_owned(), brokers.join(","));
+        } else if key.ends_with(".interceptor.classes") && !value.is_empty() {
+            tracing::warn!("{key} is ignored, so its interceptors trace and monitor no records");
         } else if ["security.", "ssl.", "sasl."].iter().any(|start| name.starts_with(start)) {
             // Do not overwrite an existing value: it comes from the same setting with the prefix
             // `client.`, which takes precedence and was inserted first because the settings are

@@ -16,6 +16,7 @@ use std::process::ExitCode;
 
 use headwater_client::admin::{AclResourceType, NewPartitions, NewTopic, OffsetSpec, ResourceType};
 use headwater_client::{Admin, PartitionIndex, TopicPartition};
+use headwater_platform::SubjectKind;
 use headwater_tools::table::{Cell, Screen, Table};
 use serde_json::json;
 
@@ -37,6 +38,8 @@ use replicate::{MIN_ISR, warn_of_min_isr};
 
 const ESTIMATES_NOTE: &str =
     "~ includes compacted records or transaction markers. `headwater topics count` is exact.\n";
+const MARKERS_NOTE: &str =
+    "A SQL query writes no markers after SET 'processing.guarantee' = 'at_least_once'.\n";
 /// The subcommands whose names, without further arguments, also describe a topic of that name.
 pub const VERBS_AS_NAMES: [&str; 4] = ["count", "purge", "delete-key", "copy"];
 
@@ -328,11 +331,15 @@ async fn list(
     online.retain(|it| marks_estimates && topics[&it.name].1 > Some(0));
     let estimated = estimates::estimated_topics(admin, &online).await;
 
+    let report = read_report(server);
+    let has_results =
+        report.jobs().any(|it| it.subject.kind == SubjectKind::Query && !it.outputs.is_empty());
+
     let mut listing = Listing::new(
         AclResourceType::Topic,
         &["TOPIC", "PARTITIONS", "RECORDS"],
         shows_all,
-        read_report(server),
+        report,
     );
     let mut listed = Vec::new();
     for (topic, (partitions, records)) in topics {
@@ -344,7 +351,8 @@ async fn list(
 
     let table = listing.render(Screen::of_process());
     let note = if table.contains('~') { ESTIMATES_NOTE } else { "" };
-    format.print(&text(table + note, &names), &listed.into())?;
+    let advice = if has_results && !note.is_empty() { MARKERS_NOTE } else { "" };
+    format.print(&text(table + note + advice, &names), &listed.into())?;
 
     match offline.first() {
         None => Ok(ExitCode::SUCCESS),
