@@ -72,6 +72,10 @@ impl KeySample {
         partitions.insert(partition);
     }
 
+    pub fn contains(&self, key: &[u8]) -> bool {
+        self.partitions.contains_key(&fingerprint(key))
+    }
+
     pub fn distinct_keys(&self) -> usize {
         self.partitions.len()
     }
@@ -99,7 +103,8 @@ impl KeySample {
 
         // Every partitioner explains the first partition, which may once have been the only one.
         let keys = self.partitions.values().filter(|it| it.last() != Some(&0)).count();
-        (is_only && keys >= MIN_KEYS_IF_GROWN).then_some(first)
+        let may_be_shared = !self.mixed_candidates.is_empty();
+        (is_only && !may_be_shared && keys >= MIN_KEYS_IF_GROWN).then_some(first)
     }
 
     /// Whether some keys are not where murmur2 puts them.

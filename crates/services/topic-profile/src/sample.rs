@@ -12,14 +12,15 @@ pub const SAMPLE_TIMEOUT: Duration = Duration::from_secs(10);
 const SAMPLED_PARTITIONS: usize = 16;
 /// The number of offsets that are read at one end of a partition.
 const SAMPLED_OFFSETS: i64 = 100;
-/// A sample of the newest records ends after this many bytes.
+/// The most bytes that a write reads at each end of a topic.
 const MAX_SAMPLED_BYTES: usize = 16 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SampledEnds {
-    /// Shows how the producers write now. Partitions without a leader are left out.
+    /// Shows how the producers write now, and also before unless that is by murmur2. Partitions
+    /// without a leader are left out.
     Newest,
-    /// Also shows whether they wrote differently before, and may read remote storage for that.
+    /// Always shows whether they wrote differently before, and may read remote storage for that.
     Both,
 }
 
@@ -32,14 +33,12 @@ pub async fn sample_keys(consumer: &Consumer, topic: &str, ends: SampledEnds) ->
     for (index, range) in whole.into_iter().filter(|it| !it.1.is_empty()).take(SAMPLED_PARTITIONS) {
         let newest_start = range.start.max(range.end - SAMPLED_OFFSETS);
         newest.insert(index, newest_start..range.end);
-        if ends == SampledEnds::Both {
-            oldest.insert(index, range.start..newest_start.min(range.start + SAMPLED_OFFSETS));
-        }
+        oldest.insert(index, range.start..newest_start.min(range.start + SAMPLED_OFFSETS));
     }
 
     let mut sample = KeySample::new(partitions.len() as i32);
-    let mut bytes = 0;
-    for ranges in [oldest, newest] {
+    for ranges in [newest, oldest] {
+        let mut bytes = 0;
         let mut reader = RangeReader::new(consumer, topic, ranges)?;
         while (ends == SampledEnds::Both || bytes < MAX_SAMPLED_BYTES) && reader.advance().await? {
             for record in reader.records() {
@@ -49,6 +48,11 @@ pub async fn sample_keys(consumer: &Consumer, topic: &str, ends: SampledEnds) ->
                     sample.add(key, record.partition);
                 }
             }
+        }
+
+        // Before a write departs from murmur2, the oldest records must not show a second client.
+        if ends == SampledEnds::Newest && !sample.has_other_partitioner() {
+            break;
         }
     }
     Ok(sample)

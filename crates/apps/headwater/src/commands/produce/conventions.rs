@@ -1,12 +1,13 @@
 //! Makes the records of `produce` fit those that the topic has: it follows their partitioner, and
 //! warns before the first record that their readers could not decode.
 
+use std::io::IsTerminal as _;
 use std::sync::mpsc;
 use std::time::Duration;
 
 use headwater_client::Record;
 use headwater_serdes::{Frame, Part, block_on, id_header};
-use headwater_topic_profile::{KeyFormat, KeySample, latest_schema};
+use headwater_topic_profile::{KeyFormat, KeySample, Partitioner, latest_schema};
 
 use super::ProduceArguments;
 use super::writer::Writer;
@@ -23,6 +24,7 @@ pub struct Conventions<'a> {
     unchecked_parts: Vec<Part>,
     has_key_subject: bool,
     has_sampled: bool,
+    announces_partitioner: bool,
     keys: Option<KeySample>,
 }
 
@@ -40,6 +42,7 @@ impl<'a> Conventions<'a> {
             unchecked_parts,
             has_key_subject: false,
             has_sampled: false,
+            announces_partitioner: std::io::stderr().is_terminal(),
             keys: None,
         }
     }
@@ -93,16 +96,25 @@ impl<'a> Conventions<'a> {
             return Ok(Some(partitioner.partition(key, writer.current_partition_count().await?)));
         }
 
-        match self
+        let keys = self
             .keys
             .as_ref()
-            .filter(|it| it.has_other_partitioner() && !writer.has_own_partitioner())
+            .filter(|it| it.has_other_partitioner() && !writer.has_own_partitioner());
+        let Some(keys) = keys else { return Ok(None) };
+        let count = writer.current_partition_count().await?;
+        let partition = keys.partition_among(key, count);
+
+        // A key that the sample lacks may have been written with murmur2 before.
+        if self.announces_partitioner
+            && !keys.contains(key)
+            && partition != Partitioner::Murmur2.partition(key, count)
         {
-            Some(keys) => {
-                Ok(Some(keys.partition_among(key, writer.current_partition_count().await?)))
-            }
-            None => Ok(None),
+            self.announces_partitioner = false;
+            eprintln!(
+                "Keys follow the topic's partitioner, not murmur2. --partitioner chooses one."
+            );
         }
+        Ok(Some(partition))
     }
 
     fn check_key_format(&self, key: &[u8]) {

@@ -70,6 +70,18 @@ fn every_manual_write_follows_the_partitioner_and_a_deletion_reaches_every_parti
 }
 
 #[test]
+fn a_key_keeps_its_partition_after_another_client_has_written_many_records() {
+    let cluster = Cluster::start();
+    cluster.0.ok("topics create t:6");
+    cluster.produce("t --key ann", "first");
+
+    let others = String::from_iter((0..2_000).map(|number| format!("k{number}=x\n")));
+    cluster.produce("t --key-separator = --partitioner crc32", &others);
+    cluster.produce("t --key ann", "second");
+    assert_eq!(cluster.0.ok("consume t --partition 2 --filter key:ann"), "first\nsecond\n");
+}
+
+#[test]
 fn keys_and_values_in_another_encoding_are_found_and_warned_of() {
     let cluster = Cluster::start();
     cluster.produce("longs --key 1001 --key-format int64", "x");
