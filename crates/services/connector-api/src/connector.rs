@@ -9,8 +9,6 @@ use headwater_connect_data::{ConfigDef, Properties, Result};
 use crate::context::Context;
 use crate::problem::Problem;
 use crate::provisioning::Provisioner;
-use crate::sink::SinkConnector;
-use crate::source::SourceConnector;
 
 /// A class of connectors. It has no state: every method gets the settings, with variables such as
 /// `${file:…}` resolved.
@@ -80,25 +78,5 @@ pub trait Connector: Send + Sync {
     /// restart if the result changes.
     fn reconfigure_interval(&self, _properties: &Properties) -> Option<Duration> {
         None
-    }
-}
-
-/// A connector plugin that the worker can run.
-#[derive(Clone, Copy)]
-pub enum Plugin {
-    /// A source connector, which copies data from an external system into topics.
-    Source(&'static dyn SourceConnector),
-    /// A sink connector, which writes records from Kafka topics to an external system.
-    Sink(&'static dyn SinkConnector),
-}
-
-impl Plugin {
-    /// The interface that source and sink connectors share.
-    #[must_use]
-    pub fn connector(self) -> &'static dyn Connector {
-        match self {
-            Self::Source(source) => source,
-            Self::Sink(sink) => sink,
-        }
     }
 }

@@ -9,7 +9,7 @@ use headwater_connect_data::{ConnectError, Result};
 
 use crate::files::FileAccess;
 use crate::gaps::{self, Gap, GapLedger, GapState, GapSubject, RepairOutcome, StoredGap};
-use crate::sink::SinkRecord;
+use crate::sink_record::SinkRecord;
 use crate::warnings::{Kind, MAX_SHOWN, Warnings};
 
 /// How far a long job, such as a snapshot, has come.

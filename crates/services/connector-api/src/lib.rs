@@ -31,12 +31,14 @@ mod files;
 pub mod gaps;
 mod numbers;
 mod offsets;
+mod plugin;
 mod problem;
 pub mod provisioning;
 mod put;
 pub mod reporter;
 mod signals;
 mod sink;
+mod sink_record;
 mod source;
 pub mod suite;
 pub mod tables;
@@ -46,16 +48,18 @@ pub use async_trait::async_trait;
 pub use headwater_connect_data::{ConnectError, Properties, Result};
 
 pub use clock::{now_ms, now_us};
-pub use connector::{Connector, Plugin};
+pub use connector::Connector;
 pub use context::{Context, Progress, Report};
 pub use file_path::FilePath;
 pub use files::FileAccess;
 pub use numbers::first_inexact_number;
 pub use offsets::{Fields, SourceOffsets};
+pub use plugin::Plugin;
 pub use problem::Problem;
 pub use put::{BadRecords, PutContext, PutHost};
 pub use signals::{Signal, SignalTopic};
-pub use sink::{Durable, Flush, Partition, SinkConnector, SinkRecord, SinkTask, TopicInfo};
+pub use sink::{Flush, SinkConnector, SinkTask};
+pub use sink_record::{Durable, Partition, SinkRecord, TopicInfo};
 pub use source::{
     Boundary, RecordFailure, SourceBatch, SourceConnector, SourceTask, WriteObserver, WrittenRun,
 };

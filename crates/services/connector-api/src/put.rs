@@ -11,7 +11,7 @@ use headwater_connect_data::{ConnectError, Result};
 use tokio::time::{Instant, sleep};
 
 use crate::reporter::ReporterRecord;
-use crate::sink::{Durable, Partition};
+use crate::sink_record::{Durable, Partition};
 
 /// An alias of [`PutContext`] for sinks that use it only to report bad records.
 pub type BadRecords = PutContext;

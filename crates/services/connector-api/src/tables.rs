@@ -10,7 +10,7 @@ use tokio::sync::mpsc::Sender;
 use crate::Fields;
 use crate::context::Context;
 pub use crate::gaps::kinds::{ALTERED, KEYS_MOVED, LOST_LOG, RENAMED, UNREAD_ROWS};
-use crate::sink::SinkRecord;
+use crate::sink_record::SinkRecord;
 
 /// The gauge in which a source counts the values that it has changed or replaced with null,
 /// because no event holds them. A verification whose scan has met one is incomplete.
