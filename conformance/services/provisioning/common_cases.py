@@ -120,7 +120,7 @@ def declared_columns_keep_exact_values_and_bytewise_keys(it: Provisioner) -> Non
         it.must_become(lambda: query("SELECT id FROM copy"), [["a"], ["A"], ["a "], ["ä"], ["c"]])
         it.must_become(lambda: query("SELECT total, at, due FROM copy WHERE tags IS NOT NULL"),
                        [["12345678901234567890.12", "2024-02-29 13:00:00.123456", "1970-01-02"]])
-    must_verify(it, request["connector"])
+    must_verify(it, str(request["connector"]))
 
     it.create(request | {"url": None} | rows(id="string", total={"decimal": {"scale": 4}}, other="bigint"))
     it.must_become(lambda: it.sql("SELECT count(other) FROM copy WHERE id = 'c'"), [["0"]])
@@ -128,7 +128,7 @@ def declared_columns_keep_exact_values_and_bytewise_keys(it: Provisioner) -> Non
     it.must_become(lambda: it.sql("SELECT total, other FROM copy WHERE id = 'c'"), [["0.1234", "5"]])
 
     produce('c\t{"schema": null, "payload": {"OTHER": 6}}')
-    it.must_show(request["connector"], "Create the sink from a materialized view")
+    it.must_show(str(request["connector"]), "Create the sink from a materialized view")
 
 
 def a_sink_writes_and_drops_only_its_own_table(it: Provisioner) -> None:
