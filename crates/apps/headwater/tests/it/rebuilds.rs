@@ -63,7 +63,7 @@ impl Pair {
         user.ok("stop");
 
         let stored = fs::read_to_string(pair.path("one/t-0/headwater-expired")).unwrap();
-        assert_eq!(stored, include_str!("../released/984d64b/headwater-expired"));
+        assert_eq!(stored, include_str!("../released/e175f6d/headwater-expired"));
         pair
     }
 
