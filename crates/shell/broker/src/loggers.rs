@@ -18,6 +18,7 @@ pub const KNOWN: &[&str] = &[
     "headwater_broker::audit_writer",
     "headwater_broker::authorizer",
     "headwater_broker::cleaner",
+    "headwater_broker::client_metrics",
     "headwater_broker::client_quotas",
     "headwater_broker::committer",
     "headwater_broker::connection",
