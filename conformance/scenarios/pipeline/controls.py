@@ -61,9 +61,9 @@ def damaged_files(world: World) -> None:
 
 
 def unexcused_alarms(world: World) -> None:
-    """A migration causes a gap, and a sink fails on a record that is not in Avro."""
+    """A migration causes a gap that no automatic repair ends, and a sink fails on a record that is not in Avro."""
     alarms, name = Alarms(world, set()), "planted"
-    world.shop.execute("ALTER TABLE customers ADD COLUMN planted INT DEFAULT 1")
+    world.shop.execute("ALTER TABLE customers ADD COLUMN planted INT GENERATED ALWAYS AS (id) STORED; UPDATE customers SET region = region")
     world.cluster.request("PUT", f"/connect/connectors/{name}/config", world.pipeline.sink(COPY._replace(name=name, topic=JOBS)))
     must_fail(alarms.must_have_no_gap, "planted")
     must_fail(alarms.must_run_all_connectors, f"{name} is FAILED")
