@@ -16,6 +16,7 @@ const END: &str = "<!-- keys:end -->";
 const FIXED: &[&str] = &["listeners", "listener.security.protocol.map", "ssl."];
 /// Exceptions to `FIXED`: these settings are dynamic for one listener of one broker.
 const PER_LISTENER: &[&str] = &["ssl.key.password", "ssl.keystore.", "ssl.truststore."];
+const ONE_OR_ALL: &str = "one, all";
 
 pub fn run(arguments: &[String]) -> Outcome {
     let check = match arguments {
@@ -58,29 +59,15 @@ fn tables() -> String {
     let topics = public(topic::definitions().collect());
     let groups = public(group::definitions().collect());
 
-    let mut out = String::new();
-    section(
-        &mut out,
-        "Settings of a node",
-        "\"While it runs\" says whether `kafka-configs` changes the setting, for one broker or \
-         also for all.",
-        "While it runs",
-        &nodes,
-    );
-    section(
-        &mut out,
-        "Settings of a topic",
-        "A topic without its own value uses the node's.",
-        "Node's setting",
-        &topics,
-    );
-    section(
-        &mut out,
-        "Settings of a group",
-        "A group without its own value uses the node's.",
-        "Node's setting",
-        &groups,
-    );
+    let mut out = node_sections(&nodes, &[topics.as_slice(), groups.as_slice()].concat());
+    for (owner, rows) in [("topic", &topics), ("group", &groups)] {
+        let about = format!(
+            "A {owner} without its own value uses the node's setting. That has the same values and \
+             default, unless it has a row of its own."
+        );
+        let rows = used(rows).map(|row| line(row, Some(&node_setting_cell(row))));
+        out += &section(&format!("Settings of a {owner}"), &about, Some("Node's setting"), rows);
+    }
 
     out += "### Known, without effect\n\nA value other than the default causes a warning at \
             startup.\n\n";
@@ -93,22 +80,58 @@ fn tables() -> String {
     out
 }
 
-fn section(out: &mut String, title: &str, about: &str, last: &str, rows: &[&Definition]) {
-    *out += &format!(
-        "### {title}\n\n{about}\n\n| Setting | Values | Default | {last} | |\n| --- | --- | --- | \
-         --- | --- |\n"
+fn used(rows: &[&'static Definition]) -> impl Iterator<Item = &'static Definition> {
+    rows.iter().copied().filter(|row| row.support == Support::Used)
+}
+
+/// The node's settings, without those that the row of a topic's or group's setting describes.
+fn node_sections(nodes: &[&'static Definition], overrides: &[&'static Definition]) -> String {
+    let described =
+        Vec::from_iter(used(overrides).filter_map(equal_node_setting).map(|it| it.name));
+    let (dynamic, fixed): (Vec<_>, Vec<_>) = used(nodes)
+        .filter(|row| !described.contains(&row.name))
+        .partition(|row| update_mode(row).is_some());
+
+    let fixed = section(
+        "Settings of a node",
+        "A node reads these at its start. Most defaults for [topics](#settings-of-a-topic) and \
+         [groups](#settings-of-a-group) are in those tables.",
+        None,
+        fixed.into_iter().map(|row| line(row, None)),
     );
-    for row in rows.iter().filter(|row| row.support == Support::Used) {
-        *out += &format!(
-            "| `{}` | {} | {} | {} | {} |\n",
-            row.name,
-            values(row),
-            default(row),
-            where_else(row),
-            row.documentation.replace('|', "\\|")
-        );
-    }
-    out.push('\n');
+    let dynamic = section(
+        "Dynamic settings of a node",
+        "`kafka-configs` changes these while the node runs, for one broker or also for all. The \
+         node's settings in the next two tables are dynamic for both, unless they are marked as \
+         static.",
+        Some("Brokers"),
+        dynamic.into_iter().map(|row| line(row, update_mode(row))),
+    );
+    fixed + &dynamic
+}
+
+/// A table under its heading. `extra` is the heading of a column before the meaning.
+fn section(
+    title: &str,
+    about: &str,
+    extra: Option<&str>,
+    lines: impl Iterator<Item = String>,
+) -> String {
+    let rule = " --- |".repeat(4 + usize::from(extra.is_some()));
+    format!(
+        "### {title}\n\n{about}\n\n| Setting | Values | Default |{} Meaning |\n|{rule}\n{}\n",
+        cell(extra),
+        String::from_iter(lines)
+    )
+}
+
+fn line(row: &Definition, extra: Option<&str>) -> String {
+    let meaning = row.documentation.replace('|', "\\|");
+    format!("| `{}` | {} | {} |{} {meaning} |\n", row.name, values(row), default(row), cell(extra))
+}
+
+fn cell(text: Option<&str>) -> String {
+    text.map(|text| format!(" {text} |")).unwrap_or_default()
 }
 
 fn names(rows: &[&Definition], support: Support) -> String {
@@ -156,28 +179,41 @@ fn default(row: &Definition) -> String {
     }
 }
 
-/// For a node setting, its dynamic update mode; for other settings, the node setting that they
-/// override.
-fn where_else(row: &Definition) -> String {
+/// The brokers for which a node setting can change while they run, or `None` if it is static.
+fn update_mode(row: &Definition) -> Option<&'static str> {
+    let has_prefix = |prefixes: &[&str]| prefixes.iter().any(|it| row.name.starts_with(it));
     match row.scope {
-        Scope::ReadOnly => "–".to_owned(),
-        _ if PER_LISTENER.iter().any(|it| row.name.starts_with(it)) => {
-            "one, with a listener's prefix".to_owned()
-        }
-        Scope::PerBroker | Scope::ClusterWide
-            if FIXED.iter().any(|it| row.name.starts_with(it)) =>
-        {
-            "–".to_owned()
-        }
-        Scope::PerBroker => "one".to_owned(),
-        Scope::ClusterWide if row.dynamic_only => "one, all; only then".to_owned(),
-        Scope::ClusterWide => "one, all".to_owned(),
-        Scope::Topic => topic::synonyms(row.name)
-            .first()
-            .map_or("–".to_owned(), |it| format!("`{}`", it.name)),
-        Scope::Group | Scope::ClientMetrics => {
-            group::synonym(row.name).map_or("–".to_owned(), |it| format!("`{}`", it.name))
-        }
+        Scope::ReadOnly | Scope::Topic | Scope::Group | Scope::ClientMetrics => None,
+        _ if has_prefix(PER_LISTENER) => Some("one, with a listener's prefix"),
+        _ if has_prefix(FIXED) => None,
+        Scope::PerBroker => Some("one"),
+        Scope::ClusterWide if row.dynamic_only => Some("one, all; not in the file"),
+        Scope::ClusterWide => Some(ONE_OR_ALL),
+    }
+}
+
+/// The node setting that a topic's or group's setting overrides.
+fn node_setting(row: &Definition) -> Option<&'static Definition> {
+    match row.scope {
+        Scope::Topic => node::definition(topic::synonyms(row.name).first()?.name),
+        _ => group::synonym(row.name),
+    }
+}
+
+/// That node setting, if it needs no row of its own.
+fn equal_node_setting(row: &Definition) -> Option<&'static Definition> {
+    node_setting(row).filter(|node| {
+        values(node) == values(row)
+            && default(node) == default(row)
+            && matches!(update_mode(node), None | Some(ONE_OR_ALL))
+    })
+}
+
+fn node_setting_cell(row: &Definition) -> String {
+    match node_setting(row) {
+        None => "–".to_owned(),
+        Some(node) if update_mode(node).is_none() => format!("`{}` (static)", node.name),
+        Some(node) => format!("`{}`", node.name),
     }
 }
 
@@ -189,6 +225,17 @@ mod tests {
     fn the_configuration_page_is_up_to_date() {
         if let Err(why) = run(&["--check".to_owned()]) {
             panic!("{why}");
+        }
+    }
+
+    #[test]
+    fn a_node_setting_has_its_own_row_only_if_it_differs_from_the_topics() {
+        let text = tables();
+        assert!(!text.contains("\n| `log.segment.bytes` |"));
+        assert!(text.contains("\n| `log.retention.ms` |"));
+
+        for row in node::definitions().filter(|row| row.support == Support::Used && !row.internal) {
+            assert!(text.contains(&format!("`{}`", row.name)), "{}", row.name);
         }
     }
 
