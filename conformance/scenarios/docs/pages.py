@@ -275,7 +275,7 @@ def links():
 
 def apis():
     """The table of APIs in docs/reference/compatibility.md, against a node."""
-    rows = re.findall(r"(?m)^\| (\w+) \| (\d+)(?:–(\d+))? \|(?:.*advertised from (\d+))?", (ROOT / "docs/reference/compatibility.md").read_text())
+    rows = re.findall(r"(?m)^\| (\w+) \| (\d+)(?:–(\d+))?(?: \||, advertised from (\d+))", (ROOT / "docs/reference/compatibility.md").read_text())
     written = {name: (int(advertised or least), int(most or least)) for name, least, most, advertised in rows}
     with tempfile.TemporaryDirectory(prefix="headwater-docs.") as folder:
         port = pathlib.Path(folder, "port")
