@@ -27,12 +27,49 @@ const SHARED_SECTIONS: &[(&str, &[&str])] = &[
     ("Mirrored topics", &["MirrorSourceConnector", "CheckpointConnector"]),
 ];
 
+/// Settings that several sections define alike, apart from a prefix.
+struct Family {
+    title: &'static str,
+    /// How the names begin after the prefix.
+    stem: &'static str,
+    /// The end of each section's title, and its prefix.
+    members: &'static [(&'static str, &'static str)],
+}
+
+const FAMILIES: &[Family] = &[
+    Family {
+        title: "TLS",
+        stem: "ssl.",
+        members: &[
+            ("OpenSearch", "elastic.https."),
+            ("AWS connections", "aws."),
+            ("HTTPS", "https."),
+        ],
+    },
+    Family {
+        title: "Reporter topics",
+        stem: "reporter.",
+        members: &[("HttpSinkConnector", ""), ("LambdaSinkConnector", "")],
+    },
+    Family {
+        title: "AWS credentials",
+        stem: "credentials.provider.",
+        members: &[("S3 buckets", "s3."), ("LambdaSinkConnector", "aws.")],
+    },
+];
+
 /// A setting as the page prints it.
-#[derive(Clone, PartialEq)]
-enum Entry {
-    Obeyed(String),
-    Refused(String),
-    Ignored(String),
+#[derive(Clone, Debug, PartialEq)]
+struct Entry {
+    name: String,
+    details: Details,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Details {
+    Obeyed { cells: String },
+    Refused { accepted: String },
+    Ignored,
 }
 
 struct Section {
@@ -50,7 +87,7 @@ fn prose(text: &str) -> String {
     text.replace('|', "\\|").replace('*', "\\*").replace('$', "\\$")
 }
 
-fn row(setting: &Setting) -> String {
+fn cells(setting: &Setting) -> String {
     let type_name = setting.setting_type.name().to_lowercase();
     let values = match (setting.validator, setting.recommended_values()) {
         (Some(Validator::AtLeast(min)), _) => format!("{type_name}, at least {min}"),
@@ -62,23 +99,18 @@ fn row(setting: &Setting) -> String {
         true => "required".to_owned(),
         false => setting.default.as_deref().map(code).unwrap_or_default(),
     };
-    format!(
-        "| {} | {values} | {default} | {} |\n",
-        code(&setting.name),
-        prose(&setting.documentation)
-    )
+    format!("{values} | {default} | {}", prose(&setting.documentation))
 }
 
 fn entry(setting: &Setting) -> Entry {
-    let name = code(&setting.name);
-    match &setting.support {
-        Support::Obeyed => Entry::Obeyed(row(setting)),
-        Support::Ignored => Entry::Ignored(name),
-        Support::Refused(reason) => {
-            let accepted = code(setting.default.as_deref().unwrap_or_default());
-            Entry::Refused(format!("| {name} | {accepted} | {} |\n", prose(reason)))
+    let details = match &setting.support {
+        Support::Obeyed => Details::Obeyed { cells: cells(setting) },
+        Support::Ignored => Details::Ignored,
+        Support::Refused(_) => {
+            Details::Refused { accepted: setting.default.as_deref().unwrap_or_default().to_owned() }
         }
-    }
+    };
+    Entry { name: String::from(&*setting.name), details }
 }
 
 /// One section for each connector of this build, followed by the shared sections.
@@ -99,38 +131,81 @@ fn sections() -> Vec<Section> {
 
         for member in members {
             member.entries.retain(|entry| !entries.contains(entry));
-            member.links.push(format!("[{title}](#{})", title.to_lowercase().replace(' ', "-")));
+            member.links.push(link(title));
         }
         sections.push(Section { title, links: Vec::new(), entries });
+    }
+
+    for family in FAMILIES {
+        extract_family(family, &mut sections);
     }
     sections
 }
 
-fn render(section: &Section) -> String {
-    let mut text = format!("\n## {}\n\n", section.title);
-    if !section.links.is_empty() {
-        text += &format!("It also has the settings under {}.\n\n", section.links.join(" and "));
+fn link(title: &str) -> String {
+    format!("[{title}](#{})", title.to_lowercase().replace(' ', "-"))
+}
+
+/// Moves a family's settings from its members to a new section, if this build has a member.
+fn extract_family(family: &Family, sections: &mut Vec<Section>) {
+    let mut shared = None;
+    for &(title, prefix) in family.members {
+        let Some(member) = sections.iter_mut().find(|it| it.title.ends_with(title)) else {
+            continue;
+        };
+
+        let start = format!("{prefix}{}", family.stem);
+        let taken = member.entries.extract_if(.., |entry| entry.name.starts_with(&start));
+        let entries = Vec::from_iter(
+            taken.map(|entry| Entry { name: entry.name[prefix.len()..].to_owned(), ..entry }),
+        );
+        assert_eq!(*shared.get_or_insert_with(|| entries.clone()), entries, "{title}");
+
+        member.links.push(match prefix {
+            "" => link(family.title),
+            _ => format!("{} (with the prefix `{prefix}`)", link(family.title)),
+        });
     }
 
-    text += "| Setting | Values | Default | Meaning |\n| --- | --- | --- | --- |\n";
-    let mut refused = String::new();
+    sections.extend(shared.map(|entries| Section {
+        title: family.title,
+        links: Vec::new(),
+        entries,
+    }));
+}
+
+fn render(section: &Section) -> String {
+    let mut rows: Vec<(Vec<String>, &String)> = Vec::new();
+    let mut refused = Vec::new();
     let mut ignored = Vec::new();
     for entry in &section.entries {
-        match entry {
-            Entry::Obeyed(row) => text += row,
-            Entry::Refused(row) => refused += row,
-            Entry::Ignored(name) => ignored.push(name.as_str()),
+        let name = code(&entry.name);
+        match &entry.details {
+            Details::Obeyed { cells } => match rows.iter_mut().find(|row| row.1 == cells) {
+                Some((names, _)) => names.push(name),
+                None => rows.push((vec![name], cells)),
+            },
+            Details::Refused { accepted } if accepted.is_empty() => refused.push(name),
+            Details::Refused { accepted } => refused.push(format!("{name} (except `{accepted}`)")),
+            Details::Ignored => ignored.push(name),
         }
     }
 
-    if !refused.is_empty() {
-        text += &format!(
-            "\n| Refused setting | Unless it is | Reason |\n| --- | --- | --- |\n{refused}"
-        );
+    let mut text = format!("\n## {}\n\n", section.title);
+    if !section.links.is_empty() {
+        text += &format!("The settings under {} also apply.\n\n", section.links.join(" and "));
     }
-    if !ignored.is_empty() {
-        let lines = Vec::from_iter(ignored.chunks(3).map(|names| names.join(", ")));
-        text += &format!("\nIgnored: {}.\n", lines.join(",\n"));
+
+    text += "| Setting | Values | Default | Meaning |\n| --- | --- | --- | --- |\n";
+    for (names, cells) in rows {
+        text += &format!("| {} | {cells} |\n", names.join(", "));
+    }
+
+    for (label, names) in [("Refused", refused), ("Ignored", ignored)] {
+        if !names.is_empty() {
+            let lines = Vec::from_iter(names.chunks(3).map(|names| names.join(", ")));
+            text += &format!("\n{label}: {}.\n", lines.join(",\n"));
+        }
     }
     text
 }
@@ -145,7 +220,9 @@ fn the_page_has_the_settings_of_every_connector() {
             "# Connector settings\n\n<!-- Generated by `{COMMAND}`. -->\n\n\
              Each connector also has the [worker's common settings](../connectors/connect.md). A \
              `*` in a name matches any text.\n\
-             An ignored setting only tunes the Java connector, and accepts any value.\n"
+             An ignored setting only tunes the Java connector, and accepts any value.\n\
+             A refused setting fails the validation, whose message gives the reason or the \
+             alternative.\n"
         );
         headwater_testkit::script::compare(&path, &(head + &sections.concat()));
     } else {
