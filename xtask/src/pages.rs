@@ -12,8 +12,15 @@ const PAGE: &str = "docs/reference/configuration.md";
 const BEGIN: &str = "<!-- keys:begin -->\n";
 const END: &str = "<!-- keys:end -->";
 
-/// Prefixes of settings that are dynamic in Kafka but not in Headwater (`check_broker_change`).
-const FIXED: &[&str] = &["listeners", "listener.security.protocol.map", "ssl."];
+/// Prefixes of settings that are dynamic in Kafka but that Headwater reads only from its file.
+const FIXED: &[&str] = &[
+    "listeners",
+    "listener.security.protocol.map",
+    "sasl.kerberos.",
+    "sasl.login.refresh.",
+    "sasl.mechanism.inter.broker.protocol",
+    "ssl.",
+];
 /// Exceptions to `FIXED`: these settings are dynamic for one listener of one broker.
 const PER_LISTENER: &[&str] = &["ssl.key.password", "ssl.keystore.", "ssl.truststore."];
 const ONE_OR_ALL: &str = "one, all";
@@ -101,7 +108,7 @@ fn node_sections(nodes: &[&'static Definition], overrides: &[&'static Definition
     );
     let dynamic = section(
         "Dynamic settings of a node",
-        "`kafka-configs` changes these while the node runs, for one broker or also for all. The \
+        "`kafka-configs` changes these while the node runs, for one broker or for all. The \
          node's settings in the next two tables are dynamic for both, unless they are marked as \
          static.",
         Some("Brokers"),
@@ -183,6 +190,7 @@ fn default(row: &Definition) -> String {
 fn update_mode(row: &Definition) -> Option<&'static str> {
     let has_prefix = |prefixes: &[&str]| prefixes.iter().any(|it| row.name.starts_with(it));
     match row.scope {
+        Scope::ReadOnly if can_be_cluster_default(row) => Some("all"),
         Scope::ReadOnly | Scope::Topic | Scope::Group | Scope::ClientMetrics => None,
         _ if has_prefix(PER_LISTENER) => Some("one, with a listener's prefix"),
         _ if has_prefix(FIXED) => None,
@@ -190,6 +198,13 @@ fn update_mode(row: &Definition) -> Option<&'static str> {
         Scope::ClusterWide if row.dynamic_only => Some("one, all; not in the file"),
         Scope::ClusterWide => Some(ONE_OR_ALL),
     }
+}
+
+/// Whether nodes obey a cluster-wide value, as they do for some settings that are static in Kafka.
+fn can_be_cluster_default(row: &Definition) -> bool {
+    let Fallback::Text(default) = row.default else { return false };
+    let entries = [(row.name.to_owned(), default.to_owned())].into();
+    !node::dynamic_entries(&entries, false).is_empty()
 }
 
 /// The node setting that a topic's or group's setting overrides.
@@ -237,6 +252,15 @@ mod tests {
         for row in node::definitions().filter(|row| row.support == Support::Used && !row.internal) {
             assert!(text.contains(&format!("`{}`", row.name)), "{}", row.name);
         }
+    }
+
+    #[test]
+    fn update_modes_are_headwaters_where_they_differ_from_kafkas() {
+        let mode = |name| update_mode(node::definition(name).expect("a node setting"));
+
+        assert_eq!(mode("sasl.kerberos.service.name"), None);
+        assert_eq!(mode("default.replication.factor"), Some("all"));
+        assert_eq!(mode("log.dir"), None);
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! Measures a controller with a million partitions, without disk and network. Prints the figures of
-//! `docs/reference/limits.md`:
+//! `docs/reference/measured.md`:
 //!
 //!     cargo run --release -p headwater-controller --example million_partitions
 
