@@ -18,11 +18,10 @@ impl Shard {
         request: AddPartitions,
     ) -> Decision {
         let known = match self.get(&request.transactional_id) {
-            // If the transaction is being committed or aborted, return CONCURRENT_TRANSACTIONS
-            // before checking the producer epoch, because the producer may already use its next
-            // epoch.
+            // Check the state before the producer epoch, because the producer may already use its
+            // next epoch.
             Some(known) if known.state.is_prepared() => {
-                return Decision::answer(ticket, ErrorCode::ConcurrentTransactions);
+                return self.wait_for_markers(context, known, ticket, request);
             }
             known => match owned(known, request.producer) {
                 Ok(known) => known,
@@ -35,12 +34,7 @@ impl Shard {
             return Decision::answer(ticket, ErrorCode::None);
         }
 
-        let mut next = known.to(TransactionState::Ongoing, context.wall_ms);
-        if !is_ongoing {
-            next.start_ms = context.wall_ms;
-        }
-        next.partitions.extend(request.partitions);
-        next.client_version = request.client_version;
+        let next = known.with_partitions(context, request.partitions, request.client_version);
         answered(self.write(context, next, EventKind::PartitionsAdded), ticket, ErrorCode::None)
     }
 
@@ -60,6 +54,24 @@ impl Shard {
             .into_iter()
             .map(|partition| (partition.clone(), verdict(&partition)))
             .collect()
+    }
+}
+
+impl Transaction {
+    /// This transaction with more partitions, or a new one if it is not ongoing.
+    pub(crate) fn with_partitions(
+        &self,
+        context: &Context<'_>,
+        partitions: impl IntoIterator<Item = TopicPartition>,
+        client_version: i16,
+    ) -> Transaction {
+        let mut next = self.to(TransactionState::Ongoing, context.wall_ms);
+        if self.state != TransactionState::Ongoing {
+            next.start_ms = context.wall_ms;
+        }
+        next.partitions.extend(partitions);
+        next.client_version = client_version;
+        next
     }
 }
 

@@ -19,19 +19,30 @@ impl Shard {
         request: &MarkersWritten,
     ) -> Decision {
         let is_that = |it: &&Transaction| it.state.is_prepared() && it.producer == request.producer;
-        match self.get(&request.transactional_id).filter(is_that) {
-            Some(known) => answered(
-                self.write(context, known.completed(context), EventKind::Completed),
-                ticket,
-                (),
-            ),
+        let Some(known) = self.get(&request.transactional_id).filter(is_that) else {
             // Ignore a duplicate notification that the transaction's markers are written.
-            None => Decision::answer(ticket, ()),
-        }
+            return Decision::answer(ticket, ());
+        };
+
+        let completed = known.completed(context);
+        let mut decision =
+            answered(self.write(context, completed.clone(), EventKind::Completed), ticket, ());
+        self.end_marker_wait(context, &completed, &mut decision);
+        decision
     }
 }
 
 impl Transaction {
+    /// The producer id and epoch that are valid once this prepared transaction is complete.
+    pub(crate) fn next_producer(&self) -> ProducerIdAndEpoch {
+        let raises_epoch = self.client_version >= EPOCH_PER_TRANSACTION;
+        match self.next_producer_id {
+            ProducerId::NONE => self.producer,
+            next if raises_epoch => ProducerIdAndEpoch::new(next, 0),
+            _ => self.producer,
+        }
+    }
+
     /// This prepared transaction after its transition to CompleteCommit or CompleteAbort.
     pub(crate) fn completed(&self, context: &Context<'_>) -> Transaction {
         debug_assert!(
@@ -43,14 +54,8 @@ impl Transaction {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,
         };
-        let raises_epoch = self.client_version >= EPOCH_PER_TRANSACTION;
-        let producer = match self.next_producer_id {
-            ProducerId::NONE => self.producer,
-            next if raises_epoch => ProducerIdAndEpoch::new(next, 0),
-            _ => self.producer,
-        };
         Transaction {
-            producer,
+            producer: self.next_producer(),
             next_producer_id: ProducerId::NONE,
             partitions: Default::default(),
             ..self.to(state, context.wall_ms)

@@ -77,11 +77,8 @@ impl Shard {
             Ok(next) => {
                 // Return the id and epoch for the next transaction, without waiting for the
                 // markers.
-                let producer = if raises_epoch {
-                    next.completed(context).producer
-                } else {
-                    ProducerIdAndEpoch::NONE
-                };
+                let producer =
+                    if raises_epoch { next.next_producer() } else { ProducerIdAndEpoch::NONE };
                 answered(self.write(context, next, EventKind::Ended), ticket, Ok(producer))
             }
             Err(refusal) => Decision::answer(ticket, Err(refusal)),

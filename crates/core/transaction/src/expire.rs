@@ -28,6 +28,7 @@ impl Shard {
                 effects: self.get(id).and_then(markers).into_iter().collect(),
                 ..Decision::default()
             },
+            TimerKey::MarkerWait(id) => self.expire_marker_wait(id),
             TimerKey::ExpiredIds => self.expire_ids(context),
         }
     }

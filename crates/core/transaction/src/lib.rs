@@ -43,6 +43,7 @@ mod expire;
 mod init_producer_id;
 mod list;
 mod machine;
+mod marker_wait;
 mod operation;
 mod record;
 mod state;
@@ -52,6 +53,7 @@ mod transaction;
 pub use config::TransactionConfig;
 pub use event::{Event, EventKind};
 pub use list::{ListTransactions, ListedTransaction};
+pub use marker_wait::MARKER_WAIT_MS;
 pub use operation::{
     AbortTimedOut, AddPartitions, ConfirmLeadership, Context, Decision, DescribeTransaction,
     Effect, EndTransaction, InitProducerId, MarkersWritten, Outcome, Refusal, Soft,

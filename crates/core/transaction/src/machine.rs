@@ -9,6 +9,7 @@ use headwater_protocol::{EncodeError, FrameError};
 
 use crate::config::TransactionConfig;
 use crate::event::Event;
+use crate::marker_wait::MarkerWait;
 use crate::operation::{Context, Decision, Effect, Soft};
 use crate::record::TransactionRecord;
 use crate::state::Shard;
@@ -48,6 +49,14 @@ impl Machine for Shard {
                 }
             }
             Soft::Timer(key, at_ms) => self.timers.set(key, at_ms),
+            Soft::WaitForMarkers(id, ticket, request) => {
+                self.marker_waits.entry(id).or_default().requests.push((ticket, request));
+            }
+            Soft::ExpireMarkerWait(id) => {
+                let expired = MarkerWait { requests: Vec::new(), has_expired: true };
+                self.marker_waits.insert(id, expired);
+            }
+            Soft::EndMarkerWait(id) => drop(self.marker_waits.remove(&id)),
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerEpoch, ProducerId, TopicPartition};
+use headwater_coordinator::Ticket;
 use headwater_protocol::messages::describe_transactions_response::TransactionState as DescribedTransaction;
 
 use crate::config::TransactionConfig;
@@ -62,6 +63,8 @@ pub struct AddPartitions {
     pub partitions: BTreeSet<TopicPartition>,
     /// The level of `transaction.version` that the client uses.
     pub client_version: i16,
+    /// Whether the response may wait for the markers of the previous transaction.
+    pub may_wait: bool,
 }
 
 /// AddPartitionsToTxn that only asks whether partitions belong to the transaction.
@@ -168,6 +171,12 @@ pub enum Soft {
     },
     /// Sets a deadline in monotonic milliseconds, or cancels it.
     Timer(TimerKey, Option<i64>),
+    /// Keeps a request until the markers of its transactional id are written.
+    WaitForMarkers(Arc<str>, Ticket<ErrorCode>, AddPartitions),
+    /// Removes the waiting requests, and lets no others wait for the same markers.
+    ExpireMarkerWait(Arc<str>),
+    /// Removes the waiting requests, because the markers are written.
+    EndMarkerWait(Arc<str>),
 }
 
 headwater_coordinator::operations! { Shard,

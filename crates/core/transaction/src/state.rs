@@ -6,6 +6,7 @@ use std::sync::Arc;
 use headwater_coordinator::Ticket;
 
 use crate::event::{Event, EventKind};
+use crate::marker_wait::MarkerWait;
 use crate::operation::{Context, Decision, Effect, Soft, WriteMarkers};
 use crate::record::TransactionRecord;
 use crate::timers::{TimerKey, Timers};
@@ -17,6 +18,7 @@ use crate::transaction::{Transaction, TransactionState};
 pub struct Shard {
     pub(crate) transactions: BTreeMap<Arc<str>, Transaction>,
     pub(crate) timers: Timers,
+    pub(crate) marker_waits: BTreeMap<Arc<str>, MarkerWait>,
 }
 
 impl Shard {

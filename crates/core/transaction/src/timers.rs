@@ -10,6 +10,8 @@ pub enum TimerKey {
     Transaction(Arc<str>),
     /// The timer that resends the markers of a transaction that a previous coordinator prepared.
     Markers(Arc<str>),
+    /// The deadline of the requests that wait for a transaction's markers.
+    MarkerWait(Arc<str>),
     /// The periodic check for expired transactional ids.
     ExpiredIds,
 }

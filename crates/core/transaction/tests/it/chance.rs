@@ -64,6 +64,7 @@ fn run_random_requests(seed: u64, version: i16) -> usize {
                     producer,
                     partitions,
                     client_version: version,
+                    may_wait: false,
                 };
                 if world.ask(request) == Some(headwater_base::ErrorCode::None) {
                     assert_eq!(producer, newest, "seed {seed}: a fenced producer writes");

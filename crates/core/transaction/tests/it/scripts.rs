@@ -4,6 +4,7 @@
 //! - `A init`, or `A init 1000/3` with an existing producer id and epoch. Option: `timeout=`.
 //! - `A add t-0 t-1`, `A verify t-0`, `A commit` and `A abort` use the id and epoch that A last
 //!   received, or `as=1000/3`. `v=2` selects transaction protocol V2.
+//! - `A begin t-0` is an `add` that may wait for the previous transaction's markers.
 //! - `A written` reports that the markers are written. `epoch A 32766` advances A to that epoch.
 //! - `wait 3000`, `version 2`, `restart`, `disk broken`, `disk whole`, `describe A`, `list`,
 //!   `list states=Ongoing`.
@@ -99,14 +100,19 @@ impl Player {
 
                 show_outcome(outcome)
             }
-            "add" => {
+            "add" | "begin" => {
                 let partitions = plain.map(|text| partition(text)).collect();
                 let request = AddPartitions {
                     transactional_id,
                     producer: asking,
                     partitions,
                     client_version: version,
+                    may_wait: verb == "begin",
                 };
+                if request.may_wait {
+                    self.world.submit(request);
+                    return "submitted".to_owned();
+                }
                 show_code(self.world.ask(request))
             }
             "verify" => {
@@ -165,6 +171,7 @@ impl Player {
     fn take_effects(&mut self) -> Vec<String> {
         let effects = std::mem::take(&mut self.world.effects);
         let mut lines: Vec<String> = effects.iter().map(show_effect).collect();
+        lines.extend(self.world.responses.drain(..).map(|it| format!("response {}", it.name())));
         for effect in effects {
             if let Effect::AbortWithNewProducerId(id, producer) = effect {
                 self.world.next_producer_id += 1;
@@ -232,6 +239,11 @@ fn first_protocol() {
 #[test]
 fn second_protocol() {
     check("second_protocol");
+}
+
+#[test]
+fn marker_wait() {
+    check("marker_wait");
 }
 
 #[test]

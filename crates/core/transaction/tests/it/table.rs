@@ -36,6 +36,7 @@ fn init(world: &mut World, expected: Option<ProducerIdAndEpoch>) -> String {
 fn add(world: &mut World, asking: ProducerIdAndEpoch, version: i16) -> String {
     let partitions = [partition("t-0")].into();
     let request = AddPartitions {
+        may_wait: false,
         transactional_id: ID.to_owned(),
         producer: asking,
         partitions,

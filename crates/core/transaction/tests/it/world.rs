@@ -8,12 +8,15 @@ use headwater_coordinator::{Machine, Operation, Ticket};
 use headwater_metadata::{Delta, Image, Provenance};
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 use headwater_transaction::{
-    Context, Decision, Effect, Event, Outcome, ProducerIdAndEpoch, Refusal, Shard,
+    AddPartitions, Context, Decision, Effect, Event, Outcome, ProducerIdAndEpoch, Refusal, Shard,
     TransactionConfig, TransactionRecord,
 };
 
 /// The wall-clock time at the start of a test.
 const WALL_BASE_MS: i64 = 1_000_000;
+
+/// The ticket of the requests whose response may come later.
+const WAITING: u64 = 8;
 
 #[derive(Clone)]
 pub struct World {
@@ -27,6 +30,8 @@ pub struct World {
     /// The effects emitted since the test last took them.
     pub effects: Vec<Effect>,
     pub events: Vec<Event>,
+    /// The responses to [`World::submit`] since the test last took them.
+    pub responses: Vec<ErrorCode>,
     /// Whether appends to the simulated transaction log fail.
     pub broken: bool,
 }
@@ -43,6 +48,7 @@ impl World {
             next_producer_id: 1_000,
             effects: Vec::new(),
             events: Vec::new(),
+            responses: Vec::new(),
             broken: false,
         };
         world.finalize(version);
@@ -78,6 +84,12 @@ impl World {
         Some(answer)
     }
 
+    /// Runs a request whose response may come later.
+    pub fn submit(&mut self, request: AddPartitions) {
+        let decision = request.decide(&self.shard, &self.context(), Ticket::new(WAITING));
+        self.take(decision).expect("a working disk");
+    }
+
     /// Runs an operation like [`World::ask`], and retries it with a new producer id if it needs
     /// one.
     pub fn ask_with_id<O: Operation<Shard, Answer = Outcome<ProducerIdAndEpoch>>>(
@@ -93,7 +105,7 @@ impl World {
         }
     }
 
-    fn take(&mut self, decision: Decision) -> Option<Vec<headwater_coordinator::Reply>> {
+    fn take(&mut self, mut decision: Decision) -> Option<Vec<headwater_coordinator::Reply>> {
         if self.broken && !decision.records.is_empty() {
             return None;
         }
@@ -109,6 +121,10 @@ impl World {
         decision.soft.into_iter().for_each(|soft| self.shard.apply_soft(soft));
         self.effects.extend(decision.effects);
         self.events.extend(decision.events);
+
+        let submitted = decision.replies.extract_if(.., |reply| reply.ticket == WAITING);
+        self.responses
+            .extend(submitted.map(headwater_coordinator::Reply::into_answer::<ErrorCode>));
         Some(decision.replies)
     }
 

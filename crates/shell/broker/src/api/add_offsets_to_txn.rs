@@ -69,6 +69,7 @@ async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCo
         // Only clients of the older transaction protocol send AddOffsetsToTxn; in protocol v2,
         // TxnOffsetCommit adds the partition.
         client_version: 0,
+        may_wait: true,
     };
     broker.transactions.ask_confirmed(operation).await
 }

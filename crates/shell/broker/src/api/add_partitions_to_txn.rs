@@ -65,6 +65,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         message.transactions.iter().map(|transaction| refuse(request, transaction)).collect();
     let broker = Arc::clone(request.broker);
     let last_heard = request.peer.last_heard.clone();
+    // One transaction's markers must not delay the response for the others.
+    let may_wait = message.transactions.len() == 1;
 
     Ok(
         request.answerer.later(async move {
@@ -76,7 +78,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 let transactional_id = transaction.transactional_id.clone();
                 let verdicts = match refused {
                     Some(verdicts) => verdicts,
-                    None => add_or_verify(broker, transaction, version).await,
+                    None => add_or_verify(broker, transaction, version, may_wait).await,
                 };
                 AddPartitionsToTxnResult { transactional_id, topic_results: by_topic(verdicts) }
             };
@@ -144,6 +146,7 @@ async fn add_or_verify(
     broker: &Broker,
     transaction: AddPartitionsToTxnTransaction,
     version: i16,
+    may_wait: bool,
 ) -> Verdicts {
     let partitions = partitions(&transaction.topics);
     let transactional_id = transaction.transactional_id;
@@ -172,6 +175,7 @@ async fn add_or_verify(
         producer,
         partitions: partitions.clone(),
         client_version,
+        may_wait,
     };
     let error = broker.transactions.ask_confirmed(operation).await.unwrap_or_else(|error| error);
     all(fenced_in(version, FENCED_FROM, error))

@@ -94,8 +94,8 @@ impl VerificationRequest {
         let mut delays = Delays::new(FIRST_PAUSE, longest);
         loop {
             let answer = self.attempt(broker).await;
-            // Retry CONCURRENT_TRANSACTIONS in the broker while the previous transaction's markers
-            // are written; that is faster than a retry by the producer.
+            // Retry in the broker if the coordinator has not waited for the previous transaction's
+            // markers; that is faster than a retry by the producer.
             if answer == ErrorCode::ConcurrentTransactions
                 && self.adds
                 && broker.runtime.now() < deadline
@@ -161,8 +161,13 @@ impl VerificationRequest {
         let producer = self.producer;
         let partitions = [self.partition.clone()].into();
         if self.adds {
-            let operation =
-                AddPartitions { transactional_id, producer, partitions, client_version: 2 };
+            let operation = AddPartitions {
+                transactional_id,
+                producer,
+                partitions,
+                client_version: 2,
+                may_wait: true,
+            };
             return broker
                 .transactions
                 .ask_confirmed(operation)

@@ -38,6 +38,7 @@ const RETRY_MS: i64 = 1_000;
 /// The delay before the coordinator retries a failed append of the records that follow a side
 /// effect, such as completing a transaction after its markers are written.
 const OUTCOME_RETRY: Duration = Duration::from_millis(100);
+const _: () = assert!(OUTCOME_RETRY.as_millis() > headwater_transaction::MARKER_WAIT_MS as u128);
 /// How often a coordinator that failed to load checks whether its partition is still damaged.
 const DAMAGE_POLL: Duration = Duration::from_secs(1);
 
@@ -74,6 +75,13 @@ enum Release<M: Machine> {
     Effect(M::Effect),
 }
 
+/// The operation that records the result of a side effect.
+struct FollowUp<M: Machine> {
+    outcome: Outcome<M>,
+    /// Whether an attempt has failed with an error that is not temporary.
+    was_rejected: bool,
+}
+
 struct Driver<S: CoordinatorService> {
     runtime: Runtime,
     start: Start<S>,
@@ -84,7 +92,7 @@ struct Driver<S: CoordinatorService> {
     pending: Pending<Release<S::Machine>>,
     /// The side effects of committed operations, in commit order. Only the first
     /// [`CoordinatorService::EFFECTS_AT_ONCE`] are running.
-    effects: Vec<LocalBoxFuture<'static, Outcome<S::Machine>>>,
+    effects: Vec<LocalBoxFuture<'static, FollowUp<S::Machine>>>,
     lines: LineLimit,
 }
 
@@ -216,7 +224,7 @@ impl<S: CoordinatorService> Driver<S> {
                 }
                 Either3::Second(None) => return Ok(()),
                 Either3::Third(Either::First(())) => {}
-                Either3::Third(Either::Second(outcome)) => self.follow_up(outcome).await?,
+                Either3::Third(Either::Second(next)) => self.follow_up(next).await?,
             }
         }
     }
@@ -241,7 +249,10 @@ impl<S: CoordinatorService> Driver<S> {
                     partition: Arc::clone(&self.start.partition),
                     image: self.start.image.clone(),
                 };
-                self.effects.push(self.start.service.carry_out(effect, surroundings));
+                let running = self.start.service.carry_out(effect, surroundings);
+                self.effects.push(Box::pin(async {
+                    FollowUp { outcome: running.await, was_rejected: false }
+                }));
             }
         }
     }
@@ -289,16 +300,23 @@ impl<S: CoordinatorService> Driver<S> {
 
     /// Runs the coordinator operation that records the result of a completed side effect. Retries
     /// after temporary errors such as too few replicas or a full disk.
-    async fn follow_up(&mut self, outcome: Outcome<S::Machine>) -> Result<(), ErrorCode> {
-        let refusal = self.operate(outcome(), None, None).await?;
-        if refusal.is_some_and(|error| error != ErrorCode::UnknownServerError) {
-            let runtime = self.runtime.clone();
-            let later = async move {
-                runtime.sleep(OUTCOME_RETRY).await;
-                outcome
-            };
-            self.effects.insert(0, Box::pin(later));
+    ///
+    /// Any other error gets one retry: the batch may have been too large only because of the
+    /// requests that waited for the side effect, and their wait has ended by then.
+    async fn follow_up(&mut self, mut next: FollowUp<S::Machine>) -> Result<(), ErrorCode> {
+        match self.operate((next.outcome)(), None, None).await? {
+            None => return Ok(()),
+            Some(ErrorCode::UnknownServerError) if next.was_rejected => return Ok(()),
+            Some(ErrorCode::UnknownServerError) => next.was_rejected = true,
+            Some(_) => {}
         }
+
+        let runtime = self.runtime.clone();
+        let later = async move {
+            runtime.sleep(OUTCOME_RETRY).await;
+            next
+        };
+        self.effects.insert(0, Box::pin(later));
         Ok(())
     }
 
