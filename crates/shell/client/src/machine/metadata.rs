@@ -53,6 +53,13 @@ impl Topic {
     /// The partition with this index.
     #[must_use]
     pub fn partition(&self, index: i32) -> Option<&Partition> {
+        // A search is needed only if the indexes have gaps.
+        if let Some(partition) = self.partitions.get(index.cast_unsigned() as usize)
+            && partition.index == index
+        {
+            return Some(partition);
+        }
+
         let at = self.partitions.binary_search_by_key(&index, |partition| partition.index).ok()?;
         self.partitions.get(at)
     }

@@ -32,6 +32,11 @@ impl<'a> RecordRef<'a> {
 
 impl Record {
     pub(crate) fn header_refs(&self) -> Vec<Header<'_>> {
+        // Without inlining, even an empty `collect` takes several calls.
+        if self.headers.is_empty() {
+            return Vec::new();
+        }
+
         self.headers
             .iter()
             .map(|(key, value)| Header { key: key.as_bytes(), value: value.as_deref() })

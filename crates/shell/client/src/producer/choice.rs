@@ -71,11 +71,9 @@ impl PartitionChooser {
             return PartitionChoice { partition: partition_for_key(key, count), sticky: false };
         }
 
-        if !self.topics.contains_key(&topic.name) {
-            self.topics.insert(topic.name.clone(), TopicState::default());
-        }
-        let Some(memory) = self.topics.get_mut(&topic.name) else {
-            return PartitionChoice { partition: 0, sticky: false };
+        let memory = match self.topics.get_mut(&topic.name) {
+            Some(memory) => memory,
+            None => self.topics.entry(topic.name.clone()).or_default(),
         };
 
         if self.partitioner == Partitioner::RoundRobin {

@@ -6,6 +6,7 @@
 //! cancels the send only if the record is not in a batch yet. A single sender task runs until the
 //! last handle is dropped; records that are still pending then fail.
 
+mod append;
 mod borrowed;
 mod bulk;
 mod choice;
@@ -25,7 +26,7 @@ use std::task::{Context, Poll};
 
 use headwater_base::ErrorCode;
 use headwater_macros::boxed;
-use headwater_runtime::sync::{Notify, Permit, Permits, oneshot, yield_now};
+use headwater_runtime::sync::{Notify, Permit, Permits, oneshot};
 use headwater_runtime::{Runtime, Tick};
 
 pub use borrowed::RecordRef;
@@ -37,10 +38,10 @@ pub use transactions::{Transaction, TransactionalProducer};
 use crate::config::Properties;
 use crate::error::{Error, ErrorKind, Result, check};
 use crate::machine::metadata::Topic;
-use crate::machine::producer::{ProducerMachine, Settled, Verdict, size_of};
+use crate::machine::producer::{ProducerMachine, Settled, Verdict};
 use crate::net::cluster::{Cluster, Topics};
 use bulk::BulkCompletion;
-use choice::{PartitionChoice, PartitionChooser};
+use choice::PartitionChooser;
 use transaction_state::TransactionState;
 use troubles::LastErrors;
 
@@ -265,7 +266,7 @@ impl Producer {
     /// As [`Producer::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<Delivery> {
         let (sender, receiver) = oneshot::channel();
-        self.place(record, Completion::Future(sender)).await?;
+        self.core.place(&record, Completion::Future(sender)).await?;
         Ok(Delivery(receiver))
     }
 
@@ -282,12 +283,16 @@ impl Producer {
         self.send_ref_with(record.borrow_with(&record.header_refs()), callback).await
     }
 
-    pub(crate) async fn send_ref_with(
+    /// Appends a record with borrowed bytes to a batch; see [`Producer::send_with`].
+    ///
+    /// # Errors
+    /// As [`Producer::enqueue`]; the callback is then not called.
+    pub async fn send_ref_with(
         &self,
         record: RecordRef<'_>,
         callback: impl FnOnce(Result<RecordMetadata>) + 'static,
     ) -> Result<()> {
-        self.place(record, Completion::Callback(Box::new(callback))).await
+        self.core.place(&record, Completion::Callback(Box::new(callback))).await
     }
 
     /// The partitions of a topic. The topic is created if the broker auto-creates topics.
@@ -343,50 +348,6 @@ impl Producer {
     pub fn send_only_while(&self, condition: impl Fn() -> bool + 'static) {
         self.core.may_send.replace(Some(Box::new(condition)));
     }
-
-    async fn place(&self, record: RecordRef<'_>, completion: Completion) -> Result<()> {
-        let core = &*self.core;
-        if core.full.take() {
-            yield_now().await;
-        }
-
-        core.check_open()?;
-        let RecordRef { key, value, headers, .. } = record;
-        let size = size_of(key, value, headers);
-        core.check_size(size)?;
-
-        let known = record.partition.unwrap_or(0);
-        let mut deadline = None;
-        if !core.knows(record.topic, known) {
-            let until = core.cluster.after_ms(core.config.max_block_ms);
-            deadline = Some(until);
-            core.learn(record.topic, Some(known), until).await?;
-        }
-        let memory = core.reserve(size as u64, deadline).await?;
-        core.check_open()?;
-
-        let chosen = match record.partition {
-            Some(partition) => PartitionChoice { partition, sticky: false },
-            None => core.choose(record.topic, key)?,
-        };
-        let timestamp = record.timestamp.unwrap_or_else(|| core.cluster.runtime().wall_clock_ms());
-        let now_ms = core.cluster.now().as_millis();
-        let ticket = PendingRecord { completion, timestamp, _memory: Some(memory) };
-        let place = (record.topic, chosen.partition);
-        let appended =
-            core.machine.borrow_mut().append(now_ms, place, timestamp, key, value, headers, ticket);
-
-        if chosen.sticky
-            && core.choice.borrow_mut().placed(record.topic, appended.bytes, appended.open)
-        {
-            core.switch(record.topic);
-        }
-        if appended.notable {
-            core.full.set(core.full.get() || appended.full);
-            core.wake.notify_one();
-        }
-        Ok(())
-    }
 }
 
 impl Core {
@@ -398,41 +359,20 @@ impl Core {
     }
 
     fn check_size(&self, size: usize) -> Result<()> {
-        let limits = [
-            (self.config.limits.max_request_size as u64, "max.request.size"),
-            (self.config.buffer_memory, "buffer.memory"),
-        ];
-        for (limit, key) in limits {
-            if size as u64 > limit {
-                let what = if key == "buffer.memory" {
-                    format!(
-                        "the total memory buffer you have configured with the {key} configuration."
-                    )
-                } else {
-                    format!("{limit}, which is the value of the {key} configuration.")
-                };
-                let message = format!(
-                    "The message is {size} bytes when serialized which is larger than {what}"
-                );
-                return Err(Error::new(ErrorKind::RecordTooLarge, message));
-            }
-        }
-        Ok(())
-    }
+        let max_request_size = self.config.limits.max_request_size;
+        let limit = if size > max_request_size {
+            format!("{max_request_size}, which is the value of the max.request.size")
+        } else if size as u64 > self.config.buffer_memory {
+            "the total memory buffer you have configured with the buffer.memory".to_owned()
+        } else {
+            return Ok(());
+        };
 
-    fn choose(&self, topic: &str, key: Option<&[u8]>) -> Result<PartitionChoice> {
-        let metadata = self.cluster.inner.metadata.borrow();
-        let unknown = || Error::api(ErrorCode::UnknownTopicOrPartition, None);
-        let topic = metadata.topic(topic).ok_or_else(unknown)?;
-        let (random, machine) = (self.cluster.runtime().random_u64(), self.machine.borrow());
-        let is_open = |partition| machine.is_open(&topic.name, partition);
-        Ok(self.choice.borrow_mut().partition(topic, key, random, is_open))
-    }
-
-    fn switch(&self, topic: &str) {
-        if let Some(topic) = self.cluster.inner.metadata.borrow().topic(topic) {
-            self.choice.borrow_mut().switch(topic, self.cluster.runtime().random_u64());
-        }
+        let message = format!(
+            "The message is {size} bytes when serialized which is larger than {limit} \
+             configuration."
+        );
+        Err(Error::new(ErrorKind::RecordTooLarge, message))
     }
 
     fn knows(&self, topic: &str, partition: i32) -> bool {

@@ -157,7 +157,11 @@ impl Transaction<'_> {
         self.producer.partitions_for(topic).await
     }
 
-    pub(crate) async fn send_ref_with(
+    /// Enqueues a record with borrowed bytes in the transaction; see [`Transaction::send_with`].
+    ///
+    /// # Errors
+    /// As [`Transaction::enqueue`]; the callback is then not called.
+    pub async fn send_ref_with(
         &self,
         record: RecordRef<'_>,
         callback: impl FnOnce(Result<RecordMetadata>) + 'static,

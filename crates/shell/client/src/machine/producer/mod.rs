@@ -284,18 +284,21 @@ impl<T> ProducerMachine<T> {
         ticket: T,
     ) -> Appended {
         let most = size_of(key, value, headers) - BATCH_OVERHEAD;
-        if !self.topics.contains_key(topic) {
-            self.topics.insert(topic.to_owned(), BTreeMap::new());
-        }
-        let Some(partitions) = self.topics.get_mut(topic) else {
-            return Appended { notable: true, full: false, bytes: 0, open: false };
+        let partitions = match self.topics.get_mut(topic) {
+            Some(partitions) => partitions,
+            None => self.topics.entry(topic.to_owned()).or_default(),
+        };
+        let queue = match partitions.get_mut(&partition) {
+            Some(queue) => queue,
+            None => partitions.entry(partition).or_default(),
         };
 
-        let queue = partitions.entry(partition).or_default();
         let ratio = self.ratios.get(topic).copied().unwrap_or(Ratio::NONE);
         let expected = |batch: &Batch<T>| ratio.expect(batch.size(), self.limits.compression);
         let mut full = false;
-        if queue.open.as_ref().is_some_and(|open| expected(open) + most > self.limits.batch_size) {
+        let mut before = queue.open.as_ref().map_or(0, expected);
+        if queue.open.is_some() && before + most > self.limits.batch_size {
+            before = 0;
             queue.waiting.extend(queue.open.take());
             full = true;
         }
@@ -322,7 +325,6 @@ impl<T> ProducerMachine<T> {
             }
         });
 
-        let before = if batch.count == 0 { 0 } else { expected(batch) };
         if let Content::Open(builder) = &mut batch.content {
             builder.append(timestamp, key, value, headers);
         }
