@@ -14,7 +14,7 @@ use std::pin::pin;
 use std::rc::Rc;
 
 use headwater_client::Error;
-use headwater_client::producer::{Producer, ProducerConfig, Record};
+use headwater_client::producer::{Producer, ProducerConfig};
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, Signal};
 
@@ -84,7 +84,7 @@ fn run(
     block_on(async |runtime| {
         let producer = Producer::new(&runtime, config);
         runtime.spawn_detached("refusals", warn_of_refusals(runtime.clone(), producer.clone()));
-        let outcomes = Rc::new(Outcomes::default());
+        let outcomes = Rc::new(Outcomes { topic: topic.clone(), ..Outcomes::default() });
         let outcome = write(&runtime, &producer, reader, sync, &outcomes, console).await;
 
         // Flush and close the producer even after an error, so that the lines already read are
@@ -106,9 +106,32 @@ fn run(
 /// was written.
 #[derive(Default)]
 struct Outcomes {
+    topic: String,
     /// Errors that are not printed yet, in Kafka's log format.
     failures: RefCell<Vec<String>>,
     any_written: Cell<bool>,
+}
+
+/// The sizes of a record's key and value in bytes; `None` for null.
+#[derive(Clone, Copy)]
+struct Sizes {
+    key: Option<usize>,
+    value: Option<usize>,
+}
+
+impl Outcomes {
+    /// Adds the line that Kafka's `ErrorLoggingCallback` logs for a record.
+    fn fail(&self, sizes: Sizes, error: &Error) {
+        let [key, value] = [sizes.key, sizes.value]
+            .map(|size| size.map_or_else(|| "null".to_owned(), |size| format!("{size} bytes")));
+        self.failures.borrow_mut().push(format!(
+            "ERROR Error when sending message to topic {} with key: {key}, value: {value} with \
+             error: {}: {} (org.apache.kafka.clients.producer.internals.ErrorLoggingCallback)",
+            self.topic,
+            exception_class(error),
+            error.message()
+        ));
+    }
 }
 
 async fn write(
@@ -156,17 +179,17 @@ async fn write(
             continue;
         }
 
-        let told = message(&record);
+        let sizes = Sizes {
+            key: record.key.as_ref().map(Vec::len),
+            value: record.value.as_ref().map(Vec::len),
+        };
         let kept = outcomes.clone();
-        let callback = {
-            let told = told.clone();
-            move |result: Result<_, Error>| match result {
-                Ok(_) => kept.any_written.set(true),
-                Err(error) => kept.failures.borrow_mut().push(failure(&told, &error)),
-            }
+        let callback = move |result: Result<_, Error>| match result {
+            Ok(_) => kept.any_written.set(true),
+            Err(error) => kept.fail(sizes, &error),
         };
         if let Err(error) = producer.send_with(record, callback).await {
-            outcomes.failures.borrow_mut().push(failure(&told, &error));
+            outcomes.fail(sizes, &error);
         }
 
         report(outcomes, console);
@@ -192,24 +215,4 @@ fn report(outcomes: &Outcomes, console: &mut Console) {
         console.note_error();
         console.error_line(text);
     }
-}
-
-/// The message that Kafka's `ErrorLoggingCallback` logs for a record.
-fn message(record: &Record) -> String {
-    let size = |bytes: &Option<Vec<u8>>| {
-        bytes.as_ref().map_or_else(|| "null".to_owned(), |bytes| format!("{} bytes", bytes.len()))
-    };
-    format!(
-        "ERROR Error when sending message to topic {} with key: {}, value: {} with error:",
-        record.topic,
-        size(&record.key),
-        size(&record.value)
-    )
-}
-
-fn failure(told: &str, error: &Error) -> String {
-    // Append the Java logger's name, so that the line matches the log output of Kafka's console
-    // producer.
-    let logger = "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback";
-    format!("{told} {}: {} ({logger})", exception_class(error), error.message())
 }

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use headwater_client::config::Properties;
 use headwater_client::producer::{
-    Producer, ProducerConfig, Record, RecordMetadata, Transaction, TransactionalProducer,
+    Producer, ProducerConfig, RecordMetadata, RecordRef, Transaction, TransactionalProducer,
 };
 use headwater_client::{Error, Uuid};
 use headwater_runtime::Runtime;
@@ -36,6 +36,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 /// The statistics and pending output lines that send callbacks produce.
 struct Progress {
+    clock: Runtime,
     all: Stats,
     steady: Option<Stats>,
     lines: Vec<String>,
@@ -169,6 +170,7 @@ impl<'a> Load<'a> {
         }
 
         let progress = Progress {
+            clock: runtime.clone(),
             all: Stats::new(records, interval_ms, false, runtime.wall_clock_ms()),
             steady: None,
             lines: Vec::new(),
@@ -208,9 +210,10 @@ impl<'a> Load<'a> {
     /// Sends until nothing is left, or the time is up.
     async fn send(&mut self, writer: &Writer<'_>, duration_ms: Option<i64>, console: &mut Console) {
         let begun_ms = self.runtime.wall_clock_ms();
+        let mut buffer = Vec::new();
         while self.sent < self.records {
             let number = self.sent;
-            let value = self.payload.next(number, &mut self.random);
+            let value = self.payload.next(number, &mut self.random, &mut buffer);
             let key = self.key_range.map(|range| match self.has_random_keys {
                 true => self.random.below(range).to_string(),
                 false => (number % u64::from(range)).to_string(),
@@ -224,8 +227,10 @@ impl<'a> Load<'a> {
             }
             // Warm-up records do not count towards the steady state.
             let steady = self.warmup > 0 && number >= self.warmup;
-            let record =
-                Record { key: key.map(String::into_bytes), ..Record::new(&self.topic, value) };
+            let record = RecordRef {
+                key: key.as_deref().map(str::as_bytes),
+                ..RecordRef::new(&self.topic, value)
+            };
             self.send_one(writer, record, steady, sent_ms).await;
             self.sent += 1;
             tell(&self.progress, console);
@@ -236,26 +241,31 @@ impl<'a> Load<'a> {
         }
     }
 
-    async fn send_one(&self, writer: &Writer<'_>, record: Record, steady: bool, sent_ms: i64) {
-        let bytes = record.value.as_ref().map_or(0, Vec::len) as u64;
-        let clock = self.runtime.clone();
+    async fn send_one(
+        &self,
+        writer: &Writer<'_>,
+        record: RecordRef<'_>,
+        steady: bool,
+        sent_ms: i64,
+    ) {
+        let bytes = record.value.map_or(0, <[u8]>::len) as u64;
         let kept = self.progress.clone();
         let callback = move |outcome: Result<RecordMetadata, Error>| {
-            let now_ms = clock.wall_clock_ms();
             let progress = &mut *kept.borrow_mut();
+            let now_ms = progress.clock.wall_clock_ms();
             match outcome {
                 Ok(_) => {
-                    progress.lines.extend(progress.all.record(now_ms - sent_ms, bytes, now_ms));
+                    progress.all.record(now_ms - sent_ms, bytes, now_ms, &mut progress.lines);
                     if let Some(stats) = progress.steady.as_mut().filter(|_| steady) {
-                        progress.lines.extend(stats.record(now_ms - sent_ms, bytes, now_ms));
+                        stats.record(now_ms - sent_ms, bytes, now_ms, &mut progress.lines);
                     }
                 }
                 Err(error) => progress.errors.push(Thrown::from(error).described()),
             }
         };
         let sent = match writer {
-            Writer::Plain(producer) => producer.send_with(record, callback).await,
-            Writer::Transaction(transaction) => transaction.send_with(record, callback).await,
+            Writer::Plain(producer) => producer.send_ref_with(record, callback).await,
+            Writer::Transaction(transaction) => transaction.send_ref_with(record, callback).await,
         };
         if let Err(error) = sent {
             self.progress.borrow_mut().errors.push(Thrown::from(error).described());
@@ -291,18 +301,16 @@ impl<'a> Load<'a> {
 }
 
 fn tell(progress: &Rc<RefCell<Progress>>, console: &mut Console) {
-    let (lines, errors) = {
-        let mut progress = progress.borrow_mut();
-        (std::mem::take(&mut progress.lines), std::mem::take(&mut progress.errors))
-    };
-    if lines.is_empty() && errors.is_empty() {
+    let mut progress = progress.borrow_mut();
+    if progress.lines.is_empty() && progress.errors.is_empty() {
         return;
     }
-    for line in lines {
+
+    for line in progress.lines.drain(..) {
         console.line(line);
     }
     console.flush();
-    for error in errors {
+    for error in progress.errors.drain(..) {
         console.note_error();
         console.error_line(error);
     }

@@ -20,14 +20,22 @@ impl Random {
         Self(seed)
     }
 
-    /// This loop bounds the tool's throughput. The crate is optimized for size, so without forced
-    /// inlining each byte would cost several calls.
-    fn letters(&mut self, count: usize) -> Vec<u8> {
-        let mut letters = vec![b'A'; count];
-        for letter in &mut letters {
-            *letter += self.below(26) as u8;
+    /// Draws each letter as `below(26)` would. This loop is much of the tool's work, and the crate
+    /// is optimized for size, which would keep a division and several calls for each byte.
+    fn fill_with_letters(&mut self, mut letters: &mut [u8]) {
+        const UNBIASED_END: u64 = (1 << 31) / 26 * 26;
+        const RECIPROCAL: u64 = (1_u64 << 35).div_ceil(26);
+
+        while let [letter, rest @ ..] = letters {
+            let mut half = UNBIASED_END;
+            while half >= UNBIASED_END {
+                half = u64::from(self.next() >> 1);
+            }
+
+            let quotient = (half * RECIPROCAL) >> 35;
+            *letter = b'A' + (half - quotient * 26) as u8;
+            letters = rest;
         }
-        letters
     }
 
     #[inline(always)]
@@ -38,7 +46,6 @@ impl Random {
     }
 
     /// A random number below `bound`, which must be at least 1.
-    #[inline(always)]
     pub fn below(&mut self, bound: u32) -> u32 {
         let drawn = self.next();
         if bound.is_power_of_two() {
@@ -57,15 +64,27 @@ impl Random {
 }
 
 impl Payload {
-    /// The next record's payload.
-    pub fn next(&self, number: u64, random: &mut Random) -> Vec<u8> {
+    /// The next record's payload. One that has to be generated is written to `buffer`.
+    pub fn next<'a>(
+        &'a self,
+        number: u64,
+        random: &mut Random,
+        buffer: &'a mut Vec<u8>,
+    ) -> &'a [u8] {
         match self {
-            Self::Random(size) => random.letters(*size),
+            Self::Random(size) => {
+                buffer.resize(*size, 0);
+                random.fill_with_letters(buffer);
+                buffer
+            }
             Self::OneOf(payloads) => {
                 let count = u32::try_from(payloads.len()).unwrap_or(u32::MAX);
-                payloads[random.below(count.max(1)) as usize].clone()
+                &payloads[random.below(count.max(1)) as usize]
             }
-            Self::Number => number.to_string().into_bytes(),
+            Self::Number => {
+                *buffer = number.to_string().into_bytes();
+                buffer
+            }
         }
     }
 }
@@ -105,8 +124,23 @@ mod tests {
     #[test]
     fn random_payloads_match_java() {
         let mut random = Random::new(0);
-        let payload = Payload::Random(20).next(0, &mut random);
+        let payload = Payload::Random(20).next(0, &mut random, &mut Vec::new()).to_vec();
         assert_eq!(String::from_utf8_lossy(&payload), "YQHHNEBSEPDNSEIFGAMS");
+    }
+
+    #[test]
+    fn letters_equal_bounded_draws() {
+        // The first draw of this seed is in the incomplete range, and has to be rejected.
+        let rejecting = 0x715b_1bdd_7fbd_dceb;
+        assert_eq!(Random::new(rejecting).next(), u32::MAX);
+
+        for seed in [0, rejecting] {
+            let mut letters = vec![0; 50_000];
+            Random::new(seed).fill_with_letters(&mut letters);
+
+            let mut random = Random::new(seed);
+            assert!(letters.iter().all(|letter| u32::from(letter - b'A') == random.below(26)));
+        }
     }
 
     #[test]

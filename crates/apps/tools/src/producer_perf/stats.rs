@@ -62,8 +62,8 @@ impl Stats {
         }
     }
 
-    /// Counts an acknowledged record. Returns any progress lines that are due.
-    pub fn record(&mut self, latency_ms: i64, bytes: u64, now_ms: i64) -> Vec<String> {
+    /// Counts an acknowledged record, and adds any progress lines that are due to `lines`.
+    pub fn record(&mut self, latency_ms: i64, bytes: u64, now_ms: i64, lines: &mut Vec<String>) {
         if self.total.count.is_multiple_of(self.sampling.max(1)) {
             self.latencies.push(latency_ms);
         }
@@ -72,10 +72,9 @@ impl Stats {
 
         let elapsed_ms = now_ms - self.window_started_ms;
         if elapsed_ms < self.interval_ms {
-            return Vec::new();
+            return;
         }
 
-        let mut lines = Vec::new();
         if self.steady && self.total.count == self.window.count {
             lines.push("In steady state.".to_owned());
         }
@@ -94,7 +93,6 @@ impl Stats {
 
         self.window = Sum::default();
         self.window_started_ms = now_ms;
-        lines
     }
 
     /// The number of acknowledged records and their total bytes.
@@ -135,11 +133,15 @@ mod tests {
     #[test]
     fn lines_as_the_reference_writes_them() {
         let mut stats = Stats::new(1000, 5000, false, 0);
+        let mut lines = Vec::new();
         for latency in 0..999 {
-            assert!(stats.record(latency, 100, 1000).is_empty());
+            stats.record(latency, 100, 1000, &mut lines);
         }
+        assert!(lines.is_empty());
+
+        stats.record(2000, 100, 5000, &mut lines);
         assert_eq!(
-            stats.record(2000, 100, 5000),
+            lines,
             ["1000 records sent, 200.0 records/sec (0.02 MB/sec), 500.5 ms avg latency, 2000.0 \
                  ms max latency."]
         );
