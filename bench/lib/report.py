@@ -67,10 +67,11 @@ def verdict(figure, ours, theirs, context):
 
 
 def context_of(results: dict, row: Row, figure: Figure) -> dict:
-    """What targets may refer to: facts of the machine, and as `floor` the bare server's figure."""
+    """What targets may refer to: facts of the machine, as `floor` the bare server's figure, and as `baseline` that of the row's baseline."""
     ours = results.get("headwater", {})
     found = [run[figure.key] for run in ours.get("floor", {}).get(row.id, []) if figure.key in run]
-    return ours.get("context", {}) | {"floor": statistics.median(found) if found else None}
+    baseline = next((median(results, "headwater", other, figure.key) for other in ALL if other.id == row.baseline), None)
+    return ours.get("context", {}) | {"floor": statistics.median(found) if found else None, "baseline": baseline}
 
 
 def lines(results, full):

@@ -55,6 +55,10 @@ def half_way() -> Target:
                   lambda ours, theirs, context: None if theirs is None else ours <= (context["floor"] + theirs) / 2)
 
 
+def times_baseline(times: int, name: str) -> Target:
+    return Target(f"≤ {times} {name}", lambda ours, _theirs, context: None if context["baseline"] is None else ours <= times * context["baseline"])
+
+
 def fraction(share):
     return f"1/{1 / share:.3g}" if share < 0.85 else f"{share:.2g}×"
 
@@ -112,6 +116,8 @@ class Row:
     sync_rate: int = 0
     # Too much for the warm-up round and for every other round.
     heavy: bool = False
+    # The id of the row with whose figures a target compares, instead of Kafka's.
+    baseline: str | None = None
 
 
 ONE = "One record of 100 B a request"
@@ -270,10 +276,12 @@ def transactions():
     for promise, name in ((MEMORY, "memory"), (SYNCED, "synced")):
         # The busy load comes first, because one producer needs many minutes to get a JVM's code compiled.
         for connections, requests in ((100, 20000), (1, 4000)):
+            alone = promise is SYNCED and connections == 1
+            latency = p50(times_baseline(6, "synced Produce requests") if alone else None)
             yield Row(f"transaction-{connections}-{name}", TRANSACTIONS, f"one record of 100 B and a commit, {connections} producer{'s' * (connections > 1)}, 6 partitions",
-                      promise, [commits(), p50(), p99(), *([cpu()] if promise is MEMORY else [])],
+                      promise, [commits(), latency, p99(), *([cpu()] if promise is MEMORY else [])],
                       f"transactions {{t}} --partitions 6 --connections {connections} --requests {{{requests}}} --config {{offsets}}", 6,
-                      "" if promise is MEMORY else DISK)
+                      "" if promise is MEMORY else DISK, baseline="one-1-synced" if alone else None)
     yield Row("transaction-feed", TRANSACTIONS, "(what is read: transactions of one record)", MEMORY, [],
               "transactions {t} --connections 20 --requests {20000} --config {offsets}", 1)
     for level, isolation in (("uncommitted", 0), ("committed", 1)):
