@@ -13,6 +13,7 @@ use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, 
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use headwater_protocol::messages::list_transactions_request::ListTransactionsRequest;
+use headwater_runtime::metrics::Distribution;
 use headwater_storage::partition::{Partition, sample};
 
 use super::node::{Client, config_with, with_node_of};
@@ -108,6 +109,68 @@ fn idle_ids_expire_even_if_their_names_exceed_one_batch() {
         assert_eq!(listed().await, 40);
         broker.runtime.sleep(Duration::from_secs(35)).await;
         assert_eq!(listed().await, 0);
+    });
+}
+
+/// Commits the producer's transaction, and gives it its next epoch.
+async fn commit(client: &Client, producer: &mut AddPartitionsToTxnTransaction) {
+    let end = EndTxnRequest {
+        transactional_id: producer.transactional_id.clone(),
+        producer_id: producer.producer_id,
+        producer_epoch: producer.producer_epoch,
+        committed: true,
+    };
+    let ended = client.ask(5, &end).await;
+    assert_eq!(ended.error_code, 0);
+    producer.producer_epoch = ended.producer_epoch;
+}
+
+#[test]
+fn consecutive_transactions_need_no_retry_and_share_a_sync() {
+    with_coordinator(&[], |broker, client| async move {
+        let mut producer = producer(&client, "id").await;
+        assert_eq!(add(&client, vec![producer.clone()]).await, [ErrorCode::None]);
+
+        let partition = broker.partition(TRANSACTIONS_TOPIC, 0).expect("led");
+        let syncs = || {
+            let mut syncs = Distribution::default();
+            partition.directory().committer.syncs.add_to(&mut syncs);
+            syncs.count()
+        };
+
+        let mut shared = 0;
+        for _ in 0..20 {
+            let before = syncs();
+            commit(&client, &mut producer).await;
+
+            // A few simulated syncs take longer than a request waits.
+            let began = broker.runtime.now();
+            while add(&client, vec![producer.clone()]).await != [ErrorCode::None] {
+                let waited_ms = broker.runtime.now().as_millis() - began.as_millis();
+                assert!((20..1_000).contains(&waited_ms), "refused after {waited_ms} ms");
+                broker.runtime.sleep(Duration::from_millis(10)).await;
+            }
+
+            let high_watermark = partition.standing().expect("open").high_watermark;
+            assert_eq!(high_watermark, partition.extent().1, "a response that could be lost");
+            // PrepareCommit, the marker, and CompleteCommit together with Ongoing.
+            shared += usize::from(syncs() - before == 3);
+        }
+        assert!(shared >= 15, "{shared} of 20");
+    });
+}
+
+#[test]
+fn a_transaction_completes_if_the_next_one_does_not_fit_into_its_batch() {
+    with_coordinator(&[("message.max.bytes", "3000")], |broker, client| async move {
+        let mut producer = producer(&client, &"x".repeat(2_000)).await;
+        assert_eq!(add(&client, vec![producer.clone()]).await, [ErrorCode::None]);
+
+        commit(&client, &mut producer).await;
+        assert_eq!(add(&client, vec![producer.clone()]).await, [ErrorCode::ConcurrentTransactions]);
+
+        broker.runtime.sleep(Duration::from_secs(1)).await;
+        assert_eq!(add(&client, vec![producer]).await, [ErrorCode::None]);
     });
 }
 
