@@ -5,7 +5,7 @@
 //!
 //! Invariants
 //! - Batch offsets increase; only compaction leaves gaps. Records below the durable offset survive
-//!   a power loss.
+//!   a power loss, in their segments or in the log directory's [`journal`].
 //! - A failed append changes nothing. If its write cannot be rolled back, the log rejects all
 //!   further changes.
 //! - An append does not sync: a [`SyncPlan`] lists the files that a committer syncs without the
@@ -38,6 +38,7 @@ pub mod dir;
 pub mod epochs;
 pub mod error;
 mod index;
+pub mod journal;
 mod lock;
 mod log;
 mod manifest;

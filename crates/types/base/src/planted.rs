@@ -222,4 +222,10 @@ pub enum PlantedBug {
     /// Injected bug: a follower that starts its local log at the end of the remote log does not
     /// load the producer state from remote storage.
     RemoteProducersForgotten,
+    /// Injected bug: the journal takes a log's last batch without the unsynced batches before it.
+    JournalSkipsBatches,
+    /// Injected bug: journal entries are released although their segment was not synced.
+    JournalReleasedUnsynced,
+    /// Injected bug: journal entries stay valid when their log is truncated, moved or deleted.
+    JournalEntriesKept,
 }

@@ -1,10 +1,19 @@
 //! `meta.properties`, which identifies the cluster and node that own a log directory.
 
+use std::collections::BTreeMap;
+use std::io;
+
 use headwater_base::{NodeId, Uuid, properties};
 
 use crate::disk::{Disk, read_whole, replace_whole};
 use crate::error::LogError;
 use crate::names::META_PROPERTIES;
+
+/// The `version` of a directory whose segments may be incomplete without its
+/// [journal](crate::journal). Apache Kafka and releases up to 0.3.0 refuse it. The other entries
+/// are those of version 1.
+pub const JOURNAL_VERSION: &str = "1-headwater-journal";
+const MAX_BYTES: u64 = 1 << 20;
 
 /// The contents of `meta.properties`, version 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +56,7 @@ impl MetaProperties {
             values.get(key).map(|text| text.trim()).ok_or(MetaPropertiesError::Key(key))
         };
         match value("version")? {
-            "1" => {}
+            "1" | JOURNAL_VERSION => {}
             "0" => return Err(MetaPropertiesError::ZooKeeper),
             _ => return Err(MetaPropertiesError::Key("version")),
         }
@@ -86,7 +95,7 @@ impl MetaProperties {
 /// # Errors
 /// See [`MetaPropertiesError`].
 pub fn read_meta_properties(disk: &dyn Disk) -> Result<MetaProperties, MetaPropertiesError> {
-    let bytes = read_whole(disk, META_PROPERTIES, 1 << 20);
+    let bytes = read_whole(disk, META_PROPERTIES, MAX_BYTES);
     let bytes =
         bytes.map_err(|source| MetaPropertiesError::Log(LogError::io(META_PROPERTIES)(source)))?;
     let bytes = bytes.ok_or(MetaPropertiesError::Missing)?;
@@ -100,6 +109,26 @@ pub fn read_meta_properties(disk: &dyn Disk) -> Result<MetaProperties, MetaPrope
 pub fn write_meta_properties(disk: &dyn Disk, properties: &MetaProperties) -> Result<(), LogError> {
     replace_whole(disk, META_PROPERTIES, properties.text().as_bytes())
         .map_err(LogError::io(META_PROPERTIES))
+}
+
+pub(crate) fn requires_journal(disk: &dyn Disk) -> Result<bool, LogError> {
+    let entries = read_entries(disk).map_err(LogError::io(META_PROPERTIES))?;
+    Ok(entries.get("version").is_some_and(|version| version.trim() == JOURNAL_VERSION))
+}
+
+/// Durably changes the version, and keeps all other entries.
+pub(crate) fn set_requires_journal(disk: &dyn Disk, requires: bool) -> Result<(), LogError> {
+    let mut entries = read_entries(disk).map_err(LogError::io(META_PROPERTIES))?;
+    entries.insert("version".to_owned(), if requires { JOURNAL_VERSION } else { "1" }.to_owned());
+
+    let text = properties::write(entries.iter().map(|(key, value)| (&**key, &**value)));
+    replace_whole(disk, META_PROPERTIES, format!("#\n#\n{text}").as_bytes())
+        .map_err(LogError::io(META_PROPERTIES))
+}
+
+fn read_entries(disk: &dyn Disk) -> io::Result<BTreeMap<String, String>> {
+    let bytes = read_whole(disk, META_PROPERTIES, MAX_BYTES)?.ok_or(io::ErrorKind::NotFound)?;
+    properties::read(&bytes).map_err(io::Error::other)
 }
 
 #[cfg(test)]

@@ -22,8 +22,10 @@ pub use clean_shutdown::{
     CleanShutdown, read_clean_shutdown, remove_clean_shutdown, write_clean_shutdown,
 };
 pub use meta_properties::{
-    MetaProperties, MetaPropertiesError, read_meta_properties, write_meta_properties,
+    JOURNAL_VERSION, MetaProperties, MetaPropertiesError, read_meta_properties,
+    write_meta_properties,
 };
+pub(crate) use meta_properties::{requires_journal, set_requires_journal};
 
 /// Maximum size of a checkpoint file.
 const MAX_FILE: u64 = 256 << 20;
@@ -150,7 +152,7 @@ pub fn remove_folder(disk: &dyn Disk, folder: &str) -> Result<(), LogError> {
     disk.remove_dir(folder).map_err(LogError::io(folder))
 }
 
-fn remove_durably(disk: &dyn Disk, name: &str) -> Result<(), LogError> {
+pub(crate) fn remove_durably(disk: &dyn Disk, name: &str) -> Result<(), LogError> {
     match disk.remove_file(name) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(LogError::io(name)(error)),

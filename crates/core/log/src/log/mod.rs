@@ -240,7 +240,9 @@ impl Log {
         self.poisoned.get_or_insert_with(|| why.to_owned());
     }
 
-    fn check_poison(&self) -> Result<(), LogError> {
+    /// # Errors
+    /// [`LogError::Poisoned`] if the log has failed.
+    pub fn check_poison(&self) -> Result<(), LogError> {
         match &self.poisoned {
             Some(why) => Err(LogError::Poisoned(why.clone())),
             None => Ok(()),

@@ -11,12 +11,13 @@
 use std::io;
 use std::sync::Arc;
 
-use headwater_base::Offset;
+use headwater_base::{Offset, planted};
 
 use super::Log;
 use crate::checkpoint::format_epochs;
-use crate::disk::{Disk, OpenMode, replace_whole};
+use crate::disk::{Disk, OpenMode, ReadMode, replace_whole};
 use crate::error::{LogError, lacks_descriptor};
+use crate::journal::{MAX_APPEND_BYTES, SmallAppend};
 use crate::manifest::Listing;
 use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, file_name};
 use crate::segment::sync::{SyncKind, into_permanent};
@@ -364,6 +365,39 @@ impl Log {
         }
 
         Ok(plan)
+    }
+
+    /// Returns the unsynced batches if they are few, and are all that a data sync would cover. Once
+    /// a journal has committed them, the plan counts as run. Otherwise it can be dropped.
+    pub fn small_append(&mut self) -> Option<(SmallAppend, SyncPlan)> {
+        let sync = &self.sync;
+        let segment = Arc::clone(self.active()?);
+        let has_other_changes = sync.has_unsynced_names()
+            || sync.topic_id_is_new
+            || !sync.sealed.is_empty()
+            || self.lacks_topic_id()
+            || self.manifest.is_outdated();
+        if has_other_changes
+            || sync.appended > MAX_APPEND_BYTES
+            || !(segment.base()..self.log_end_offset).contains(&sync.durable)
+            || !self.is_writable()
+            || (self.may_be_damaged && !segment.damage().is_empty())
+        {
+            return None;
+        }
+
+        let mut first = sync.durable;
+        planted!(self.config.planted, JournalSkipsBatches, first = self.log_end_offset + -1);
+        let position = segment.locate(first, u64::MAX, ReadMode::CachedOnly).ok()??.position;
+        let len = segment.size().ok()? - position;
+        if len > MAX_APPEND_BYTES {
+            return None;
+        }
+
+        let folder = Arc::clone(&self.dir);
+        let position = u32::try_from(position).ok()?;
+        let append = SmallAppend { folder, segment, position, len: len as usize };
+        Some((append, self.dirty(SyncKind::Data).ok()?))
     }
 
     /// The segments that hold offsets from `offset` to the end.

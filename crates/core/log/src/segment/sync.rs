@@ -59,7 +59,7 @@ impl Segment {
     /// Checks that no other program has removed, renamed or replaced the segment's open `.log`
     /// file. The log's own renames cannot race with this: they hold the segment's lock, or happen
     /// after the segment has left the log.
-    fn check_name(&self, file: &dyn DiskFile) -> io::Result<()> {
+    pub(crate) fn check_name(&self, file: &dyn DiskFile) -> io::Result<()> {
         let state = self.lock();
         let path = self.path(FileKind::Log);
         if state.retired || self.disk.leads_to(&path, file)? {

@@ -8,6 +8,7 @@ mod crash_points;
 mod damage;
 mod following;
 mod handles;
+mod journal;
 mod missing;
 mod model;
 mod old_formats;

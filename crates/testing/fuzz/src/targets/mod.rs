@@ -3,6 +3,7 @@
 mod backup_manifest;
 mod batches;
 mod csv;
+mod journal;
 mod mysql_ddl;
 mod requests;
 mod schemas;
@@ -32,6 +33,7 @@ pub const TARGETS: &[Target] = &[
     backup_manifest::TARGET,
     segment_manifest::TARGET,
     tiered_manifest::TARGET,
+    journal::TARGET,
 ];
 
 /// Joins a text and binary data into one input, with a NUL byte between them.

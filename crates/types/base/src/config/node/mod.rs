@@ -449,6 +449,13 @@ impl NodeConfig {
         u64::try_from(self.values.long("headwater.log.dir.reserve.bytes")).ok()
     }
 
+    /// The size of each log directory's journal; `None` if the journal is off.
+    #[must_use]
+    pub fn log_journal_bytes(&self) -> Option<usize> {
+        let bytes = usize::try_from(self.values.long("headwater.log.journal.bytes")).ok();
+        bytes.filter(|_| self.values.boolean("headwater.log.journal.enable"))
+    }
+
     /// Bytes per second that the scrub reads from each log directory; `None` if the scrub is off.
     #[must_use]
     pub fn log_scrub_bytes_per_second(&self) -> Option<u64> {

@@ -62,6 +62,10 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Time from the start of one scrub of a log directory to the start of the next. The first starts after log.initial.task.delay.ms."),
     long("headwater.log.dir.reserve.bytes", is("-1")).at_least(-1.0).used()
         .doc("Bytes of each log directory's file system that records leave free, for metadata, indexes and deletions; -1 takes 64 MiB, or a twentieth of a small file system."),
+    boolean("headwater.log.journal.enable", is("false")).used()
+        .doc("Whether small appends to the partitions of a log directory share the syncs of one journal. Apache Kafka and releases up to 0.3.0 then open the directory only after a clean shutdown."),
+    long("headwater.log.journal.bytes", is("16777216")).between(8192.0, 1073741824.0).used()
+        .doc("Size of each log directory's journal. When it is full, the segments are synced and it is emptied."),
     long("headwater.remote.cache.bytes", is("67108864")).at_least(1024.0).used()
         .doc("Memory for records and indexes that a broker has read from remote storage."),
     long("headwater.remote.request.timeout.ms", is("30000")).at_least(1.0).used()
