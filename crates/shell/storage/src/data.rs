@@ -1,9 +1,10 @@
 //! The set of a node's log directories: their locks, identities and checkpoints.
 //!
 //! Opening a log directory reads `meta.properties`, the checkpoints and the subdirectory names; it
-//! opens no log and changes only what an interrupted rebuild has left. [`DataDirectories::begin`]
-//! then removes the clean shutdown marker and the leftovers of interrupted deletions. Directories
-//! of topics that are not in the metadata stay untouched until [`DataDirectories::take_unclaimed`].
+//! opens no log, but replays the journal and cleans up after an interrupted rebuild.
+//! [`DataDirectories::begin`] then removes the clean shutdown marker and the leftovers of
+//! interrupted deletions. Directories of topics that are not in the metadata stay untouched until
+//! [`DataDirectories::take_unclaimed`].
 //!
 //! A log directory whose disk fails at startup is offline, and the node continues with the others.
 //! Startup fails if that is the metadata log's directory, or if any directory belongs to another
@@ -19,6 +20,7 @@ use headwater_base::{NodeId, Offset, TopicIdPartition, TopicPartition, Uuid};
 use headwater_log::checkpoint::OffsetsByPartition;
 use headwater_log::dir::{self, Checkpoint, MetaProperties, MetaPropertiesError, Subdirectories};
 use headwater_log::disk::Disk;
+use headwater_log::journal::{self, Replayed};
 use headwater_log::{LogError, OpenContext, recover_replaced_logs};
 use headwater_metadata::directory::is_reserved;
 use headwater_runtime::sync::Notify;
@@ -84,6 +86,8 @@ pub struct RecoveryHints {
     pub clean: bool,
     /// Whether unsynced writes may be missing.
     pub power_lost: bool,
+    /// Whether the journal may have had records of this log that could not be replayed.
+    pub lost_journal_entries: bool,
     /// Whether only Headwater wrote the data after the recovery point. Recovery must know, because
     /// Apache Kafka keeps appending after a gap that a power loss left between two segments.
     pub own: bool,
@@ -128,6 +132,7 @@ struct Directory {
     broker_epoch: Option<i64>,
     power_lost: bool,
     own: bool,
+    journal: Replayed,
     recovery_points: OffsetsByPartition,
     log_starts: OffsetsByPartition,
     high_watermarks: OffsetsByPartition,
@@ -259,6 +264,11 @@ impl DataDirectories {
             .iter()
             .filter(|directory| !directory.clean)
             .map(|directory| &directory.shared)
+    }
+
+    /// The directories whose journal was missing or damaged at startup.
+    pub(crate) fn with_lost_journal(&self) -> impl Iterator<Item = &Arc<LogDirectory>> {
+        self.directories.iter().filter(|it| it.journal.loss.is_some()).map(|it| &it.shared)
     }
 
     /// Returns the broker epoch of the previous run if all log directories were shut down cleanly
@@ -428,6 +438,7 @@ impl Directory {
             boot::renew_names(&*disk).map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
 
+        let journal = replay_journal(&*disk, path).map_err(failed)?;
         recover_replaced_logs(&*disk).map_err(failed)?;
         let folders = dir::scan(&*disk).map_err(failed)?;
         if !clean && was_used(&*disk, &folders).map_err(failed)? {
@@ -458,6 +469,7 @@ impl Directory {
             broker_epoch: mark.and_then(|mark| mark.broker_epoch),
             power_lost: !clean && since != BootStatus::Running,
             own,
+            journal,
             recovery_points,
             log_starts,
             high_watermarks,
@@ -513,12 +525,28 @@ impl Directory {
             clean: self.clean,
             power_lost: self.power_lost,
             own: self.own,
+            lost_journal_entries: has_folder
+                && (self.journal.loss.is_some()
+                    || self.journal.mismatched.contains(&partition.to_string())),
             recovery_point: of(&self.recovery_points),
             log_start_offset: of(&self.log_starts),
             has_log_start: self.log_starts.contains_key(partition),
             high_watermark: of(&self.high_watermarks),
         }
     }
+}
+
+fn replay_journal(disk: &dyn Disk, path: &str) -> Result<Replayed, LogError> {
+    // After a failed sync, the next start must not trust the page cache.
+    let replayed = journal::replay(disk).inspect_err(|_| boot::forget(disk))?;
+    if let Some(cause) = replayed.loss {
+        tracing::error!(
+            dir = %path, %cause, "cannot replay the journal; the directory's replicas count as lost"
+        );
+    } else if replayed.restored > 0 {
+        tracing::info!(dir = %path, logs = replayed.restored, "restored records from the journal");
+    }
+    Ok(replayed)
 }
 
 /// Whether a log directory has been used. A freshly formatted one holds no log, at most the

@@ -28,6 +28,7 @@ mod exact_starts;
 mod folders;
 pub mod housekeeping;
 mod incarnation_mark;
+mod journal;
 pub mod log_directory;
 pub mod machine;
 pub mod moves;
@@ -119,6 +120,12 @@ impl Storage {
                 self.runtime
                     .spawn_local("scrub", scrub::run(Arc::clone(self), Arc::clone(directory))),
             );
+        }
+        if let Some(bytes) = config.log_journal_bytes().filter(|_| config.roles.broker) {
+            for directory in self.data.all() {
+                let maintain = journal::maintain(Arc::clone(self), Arc::clone(directory), bytes);
+                tasks.push(self.runtime.spawn_local("journal", maintain));
+            }
         }
         if config.cleaner().enable {
             tasks.push(self.runtime.spawn_local("compaction", cleaner::run(Arc::clone(self))));

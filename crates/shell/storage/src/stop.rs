@@ -12,7 +12,7 @@ use headwater_log::{LogError, dir};
 use crate::checkpoints::Stopped;
 use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
-use crate::{Storage, moves};
+use crate::{Storage, journal, moves};
 
 /// Threads that close logs.
 const STOP_THREADS: usize = 16;
@@ -101,7 +101,10 @@ impl Storage {
         let mut outcome = Ok(());
         for directory in self.data.all().filter(|directory| directory.failure().is_none()) {
             let logs = logs.0.remove(&directory.path).unwrap_or_default();
-            if let Err(error) = mark(directory, &logs, broker_epoch) {
+            // Only a broker has reported the loss of a journal, and may remove the evidence.
+            let closed =
+                if self.config().roles.broker { journal::close(directory) } else { Ok(()) };
+            if let Err(error) = closed.and_then(|()| mark(directory, &logs, broker_epoch)) {
                 directory.fail(&format!("its clean shutdown failed: {error}"));
                 outcome = Err(error);
             }

@@ -7,6 +7,7 @@ use std::num::ParseIntError;
 use std::path::Path;
 
 use headwater_base::{Uuid, properties};
+use headwater_log::dir::JOURNAL_VERSION;
 use headwater_raft::format::FormattedFile;
 
 /// The file that marks a formatted log directory.
@@ -53,7 +54,11 @@ impl MetaProperties {
                 .parse::<i32>()
                 .map_err(|source| MetaPropertiesError::NotANumber { key, source }),
         };
-        let version = if entries.contains_key("version") { number("version")? } else { 0 };
+        let version = match entries.get("version") {
+            None => 0,
+            Some(text) if text.trim() == JOURNAL_VERSION => 1,
+            Some(_) => number("version")?,
+        };
         if !(0..=1).contains(&version) {
             return Err(MetaPropertiesError::UnknownVersion(version));
         }

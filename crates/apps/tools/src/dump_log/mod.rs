@@ -8,6 +8,7 @@
 mod batches;
 mod decoder;
 mod index;
+mod journal;
 mod other;
 mod sheet;
 mod time_index;
@@ -129,6 +130,12 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         let file_name = path.rsplit('/').next().unwrap_or_default();
         let suffix = file_name.rfind('.').map(|at| &file_name[at..]);
         let file = File::new(&path);
+        if suffix == Some(".log") && journal::awaits_replay(&file.path) == Some(true) {
+            console.error_line(format!(
+                "{path} lacks records that are in the journal. Start the node to restore them."
+            ));
+        }
+
         let mut sheet = RowWriter::new(format, &path);
         let dumped = match suffix {
             Some(".log" | ".checkpoint") => {

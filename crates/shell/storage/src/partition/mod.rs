@@ -19,6 +19,7 @@ mod follow_error;
 mod follower;
 mod handover;
 mod integrity;
+mod journal;
 mod leader;
 mod lifecycle;
 mod loss;
@@ -52,7 +53,7 @@ use headwater_log::producer::gaps::SequenceGaps;
 use headwater_replica::CatchUp;
 use headwater_runtime::sync::{Notify, lock};
 
-use crate::committer::SyncState;
+use crate::committer::{SyncLock, SyncState};
 use crate::log_directory::LogDirectory;
 
 pub use crate::checkpoints::Stopped;
@@ -108,7 +109,7 @@ pub struct Partition {
     /// Serializes syncs, because of two concurrent syncs of a file, the second would miss the first
     /// one's failure. Also held while the directory is renamed, because a sync writes files by
     /// path.
-    syncing: Mutex<()>,
+    syncing: Mutex<SyncLock>,
     /// Held while segments are removed or replaced: by retention, each compaction chunk, and the
     /// end of a move. Acquired before all other locks.
     reshaping: Mutex<()>,
@@ -291,12 +292,6 @@ impl Partition {
     /// wait for a few file renames, or for about a megabyte of compaction.
     pub fn reshaping(&self) -> MutexGuard<'_, ()> {
         lock(&self.reshaping)
-    }
-
-    /// Takes the partition's sync lock, which waits for a running disk sync and blocks new ones. If
-    /// the partition is closed, no sync starts after the lock is released.
-    pub(crate) fn syncing(&self) -> MutexGuard<'_, ()> {
-        lock(&self.syncing)
     }
 
     /// Monotonic time in milliseconds.

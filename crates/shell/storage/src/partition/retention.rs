@@ -52,6 +52,11 @@ impl Partition {
                 (deletable, removal, state.log.size_bytes()?)
             };
 
+            // Replay would count a deleted segment as lost, and the journal keeps its file open.
+            if !self.leave_journal() {
+                return Ok(retired);
+            }
+
             self.log_deletions(reason, &deletable, left);
             // Checkpoint the log start offset first, or the files would count as lost after a
             // crash. Continue after a failure, so that retention still frees a full disk; see

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
+use headwater_log::journal::Journal;
 use headwater_log::{LogError, SyncKind, SyncPlan};
-use headwater_runtime::sync::oneshot;
+use headwater_runtime::sync::{lock, oneshot};
 
 use super::leader::LeaderState;
 use super::{Committed, Partition, State, Wakes};
-use crate::committer::{Committer, SyncState, SyncedLog, Urgency};
+use crate::committer::{Committer, Journaled, SyncState, SyncedLog, Urgency};
 
 impl SyncedLog for Partition {
     /// Syncs without the partition's lock. A failed sync takes the directory offline and is not
@@ -22,7 +23,7 @@ impl SyncedLog for Partition {
             // partition, or is syncing it now.
             SyncState::Clean | SyncState::Syncing | SyncState::SyncingMore { .. } => return,
         }
-        let _syncing = self.syncing();
+        let _syncing = lock(&self.syncing);
         let Some(plan) = self.plan_sync() else { return };
         let synced = plan.and_then(|plan| {
             committer.timed(plan.bytes(), || self.run(&plan))?;
@@ -31,16 +32,33 @@ impl SyncedLog for Partition {
         let wakes = match synced {
             Ok(plan) => self.synced(&plan, committer),
             Err(error) if error.is_passing() => return self.postpone_sync(&error, committer),
-            Err(error) => {
-                self.directory().fail(&format!("a sync failed: {error}"));
-                self.close(ErrorCode::KafkaStorageError)
-            }
+            Err(error) => self.sync_failed(&error),
         };
         wakes.wake();
+    }
+
+    fn add_to_journal(&self, journal: &mut Journal, committer: &Arc<Committer>) -> Journaled<'_> {
+        self.add_unsynced_batches(journal, committer)
+    }
+
+    fn journal_synced(
+        self: Arc<Self>,
+        outcome: Result<&SyncPlan, &LogError>,
+        committer: &Arc<Committer>,
+    ) {
+        match outcome {
+            Ok(plan) => self.synced(plan, committer).wake(),
+            Err(error) => self.sync_failed(error).wake(),
+        }
     }
 }
 
 impl Partition {
+    fn sync_failed(&self, error: &LogError) -> Wakes {
+        self.directory().fail(&format!("a sync failed: {error}"));
+        self.close(ErrorCode::KafkaStorageError)
+    }
+
     /// Collects the unsynced log data for the next sync. `None` for a closed log, which has no
     /// waiting requests and whose directory may have been renamed.
     fn plan_sync(&self) -> Option<Result<SyncPlan, LogError>> {

@@ -8,6 +8,7 @@
 //! | a log that ends before its recovery point or, in disk mode, before its high watermark | yes |
 //! | after a crash, no file of the active segment | yes |
 //! | a log directory that was rolled back (`rollback.rs`) | yes |
+//! | a journal that is missing or damaged, or does not match the log's segment | yes |
 //! | a closed segment that is missing or too short | no: that range is damaged, and is repaired in place |
 //! | a first segment that starts after an exact checkpoint (`exact_starts.rs`) | no: likewise |
 //! | a replicated log that cannot be opened because it is corrupt | yes; its files stay until another replica leads |
@@ -21,6 +22,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_base::{Offset, TopicIdPartition, TopicPartition, Uuid, planted};
+use headwater_log::journal;
 use headwater_metadata::Image;
 use headwater_metadata::directory::is_reserved;
 use headwater_runtime::sync::lock;
@@ -154,9 +156,17 @@ impl Storage {
     }
 
     /// Stores the current broker start counter in the log directories that were restored from an
-    /// old copy. Call it once the controller has committed their replicas as lost.
+    /// old copy, and forgets lost journals. Call it once the controller has committed the replicas
+    /// of these directories as lost.
     pub async fn rollbacks_reported(&self) {
         self.store_run(|directory| self.is_rolled_back(directory)).await;
+
+        for directory in self.data.with_lost_journal().filter(|it| it.failure().is_none()) {
+            let disk = Arc::clone(&directory.disk);
+            if let Err(error) = directory.background.run(move || journal::remove(&*disk)).await {
+                directory.checkpoint_failed(&error, "a write of the journal");
+            }
+        }
     }
 
     async fn store_run(&self, is_chosen: impl Fn(Uuid) -> bool) {
@@ -236,6 +246,7 @@ impl Storage {
             Loss::Directory => "the partition's directory is missing".to_owned(),
             Loss::Rollback => "the log directory was restored from an old copy".to_owned(),
             Loss::ActiveSegment => "the file of the active segment is missing".to_owned(),
+            Loss::Journal => "its records in the journal could not be replayed".to_owned(),
             Loss::Corrupt => "the log is corrupt".to_owned(),
             Loss::End { found, expected } => {
                 format!("the log ends at offset {found}, before its checkpoint {expected}")
@@ -268,6 +279,8 @@ pub(super) enum Loss {
     Corrupt,
     /// The log directory was restored from a copy, so all writes after that copy are lost.
     Rollback,
+    /// Records that were durable only in the journal may be lost.
+    Journal,
     /// The last segment is lost, and its end offset is unknown.
     ActiveSegment,
     /// Records at the end of the log are lost.

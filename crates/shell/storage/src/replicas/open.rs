@@ -118,6 +118,9 @@ impl Replicas {
                 if is_checked && known.has_folder && self.storage.is_rolled_back(directory.id) {
                     self.storage.note_loss(&name, id, is_replicated, Loss::Rollback);
                 }
+                if is_checked && known.lost_journal_entries {
+                    self.storage.note_loss(&name, id, is_replicated, Loss::Journal);
+                }
 
                 if directory.id != assigned && !is_reported_lost && !is_reserved(directory.id) {
                     self.storage.data.place_differs(DirectoryAssignment {
@@ -232,6 +235,7 @@ fn open(
 
             let may_lack_end = end == log.log_start_offset()
                 || log.damage().last().is_some_and(|it| it.offsets.end == end)
+                || known.lost_journal_entries
                 || storage.is_rolled_back(directory.id);
             let partition = if is_replicated {
                 Partition::replicated(name, id, directory, log, settings, known.high_watermark)

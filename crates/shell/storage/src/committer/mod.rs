@@ -15,16 +15,26 @@
 //! Appends that arrive while their partition is queued or syncing share the next sync. A partition
 //! is in at most one queue, which its [`SyncState`] records under the partition's lock. The lock
 //! order is partition, then committer.
+//!
+//! If the log directory has a journal, small appends share its syncs instead (`journal.rs`).
+
+mod journal;
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use headwater_log::journal::{Journal, MAX_APPEND_BYTES};
+use headwater_log::{LogError, SyncPlan};
 use headwater_runtime::sync::Notify;
 use headwater_runtime::{IoPool, Runtime, Tick};
 
 use crate::machine::syncs::Syncs;
 use headwater_runtime::metrics::Histogram;
+use journal::SharedJournal;
+
+pub(crate) use journal::{JournalState, SyncLock};
+pub use journal::{Journaled, JournaledSync};
 
 /// How long an append may stay unsynced if no request waits for it.
 pub const LAZY_DELAY: Duration = Duration::from_millis(10);
@@ -38,6 +48,14 @@ pub trait SyncedLog: Send + Sync {
     /// disk wait in [`Committer::timed`]. Appends that arrive meanwhile are passed to
     /// [`Committer::appended`] again.
     fn sync(self: Arc<Self>, committer: &Arc<Committer>);
+
+    /// Starts a sync by adding all appends so far to the journal. Must not wait for another sync.
+    fn add_to_journal(&self, _: &mut Journal, _: &Arc<Committer>) -> Journaled<'_> {
+        Journaled::Refused
+    }
+
+    /// Completes the sync that [`SyncedLog::add_to_journal`] has started.
+    fn journal_synced(self: Arc<Self>, _: Result<&SyncPlan, &LogError>, _: &Arc<Committer>) {}
 }
 
 /// How soon an append is to be synced.
@@ -103,6 +121,7 @@ pub struct Committer {
     runtime: Runtime,
     /// How long syncs took (`kafka.log:type=LogFlushStats`).
     pub syncs: Histogram,
+    pub(crate) journal: SharedJournal,
 }
 
 impl Committer {
@@ -112,7 +131,7 @@ impl Committer {
         let queues = Mutex::default();
         let lazy_began = Notify::new();
         let syncs = Histogram::default();
-        Arc::new(Self { queues, io, lazy_began, runtime, syncs })
+        Arc::new(Self { queues, io, lazy_began, runtime, syncs, journal: SharedJournal::default() })
     }
 
     /// The runtime's monotonic time.
@@ -148,7 +167,7 @@ impl Committer {
     #[must_use]
     pub fn waiting(&self) -> (usize, usize) {
         let queues = self.queues();
-        (queues.waiting(), queues.lazy.len())
+        (queues.waiting() + self.journal.waiting(), queues.lazy.len())
     }
 
     fn queues(&self) -> std::sync::MutexGuard<'_, Queues> {
@@ -171,7 +190,11 @@ impl Committer {
                 SyncState::SyncingMore { urgency: already.max(urgency) }
             }
             SyncState::Clean | SyncState::Lazy if urgency > Urgency::Lazy => {
-                self.push(log.clone(), urgency);
+                if bytes <= MAX_APPEND_BYTES && self.journal.is_accepting() {
+                    self.push_to_journal([log.clone() as Arc<dyn SyncedLog>], urgency);
+                } else {
+                    self.push(log.clone(), urgency);
+                }
                 SyncState::Queued
             }
             SyncState::Clean => self.push_lazy(Some(log.clone()), bytes),
@@ -205,7 +228,11 @@ impl Committer {
     /// queue. Logs that were synced meanwhile cause no further I/O.
     fn promote(self: &Arc<Self>, queues: &mut Queues) {
         let Queues { lazy, bulk, .. } = queues;
-        bulk.extend(lazy.drain(..));
+        if self.journal.is_accepting() {
+            self.push_to_journal(lazy.drain(..), Urgency::Bulk);
+        } else {
+            bulk.extend(lazy.drain(..));
+        }
         queues.lazy_bytes = 0;
         self.start_worker(queues);
     }

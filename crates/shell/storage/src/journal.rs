@@ -1,0 +1,91 @@
+//! Creates a log directory's journal, empties it when it is full or old, and removes it at a clean
+//! shutdown. Without a journal, and while it is being emptied, each log syncs its own files.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_log::LogError;
+use headwater_log::journal::{self, Journal, JournalLimits};
+
+use crate::Storage;
+use crate::committer::JournalState;
+use crate::housekeeping::partitions_in;
+use crate::log_directory::LogDirectory;
+
+/// The longest time between two resets of a journal. A shorter checkpoint interval applies too.
+const MAX_AGE_MS: u64 = 30_000;
+/// The delay before another attempt to reset a journal.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+/// The most logs with entries in a journal, and so the most syncs of a reset or a replay.
+const MAX_LOGS: u64 = 4_096;
+/// The journals keep at most the open file limit divided by this number of files open.
+const OPEN_FILES_SHARE: u64 = 4;
+
+/// Maintains a journal of `bytes`. The loss of an earlier journal must have been reported.
+pub(crate) async fn maintain(storage: Arc<Storage>, directory: Arc<LogDirectory>, bytes: usize) {
+    let runtime = &storage.runtime;
+    let interval_ms = storage.config().log_flush_offset_checkpoint_interval_ms();
+    let max_age = Duration::from_millis(interval_ms.clamp(1, MAX_AGE_MS));
+    let files = runtime.open_files().1 / OPEN_FILES_SHARE / storage.data.all().count() as u64;
+    let limits = JournalLimits { bytes, logs: files.min(MAX_LOGS) as usize };
+
+    while directory.failure().is_none() {
+        let (of_job, shared) = (Arc::clone(&storage), Arc::clone(&directory));
+        let salt = runtime.random_u64();
+        let renew = move || {
+            create(&shared, limits, salt)
+                .and_then(|is_new| Ok(is_new || reset(&of_job, &shared, salt)?))
+                .inspect_err(|error| shared.checkpoint_failed(error, "a write of the journal"))
+        };
+
+        match directory.background.run(renew).await {
+            Ok(false) => runtime.sleep(RETRY_DELAY).await,
+            _ => _ = runtime.timeout(max_age, directory.committer.journal.filled.notified()).await,
+        }
+    }
+}
+
+/// Returns false if the journal was created earlier.
+fn create(directory: &LogDirectory, limits: JournalLimits, salt: u64) -> Result<bool, LogError> {
+    let shared = &directory.committer.journal;
+    let mut state = shared.state();
+    if !matches!(*state, JournalState::NotCreated) || directory.failure().is_some() {
+        return Ok(false);
+    }
+    if !directory.has_spare_room(limits.bytes as u64) {
+        let source = std::io::ErrorKind::StorageFull.into();
+        return Err(LogError::Io { path: journal::FILE.to_owned(), source });
+    }
+
+    *state = JournalState::Open(Journal::create(Arc::clone(&directory.disk), limits, salt)?);
+    shared.set_accepting(true);
+    Ok(true)
+}
+
+/// Syncs the segments that have entries, and empties the journal. Returns false if a partition
+/// with entries is not in the partition table, because it is just being added or removed.
+fn reset(storage: &Storage, directory: &Arc<LogDirectory>, salt: u64) -> Result<bool, LogError> {
+    let shared = &directory.committer.journal;
+    if shared.with(|it| it.is_erased()).unwrap_or(true) {
+        return Ok(true);
+    }
+
+    shared.with(|_| shared.set_accepting(false));
+    partitions_in(storage, directory).iter().for_each(|it| it.sync_for_journal_reset());
+    if directory.failure().is_some() {
+        return Ok(false);
+    }
+
+    let is_reset = shared.with(|it| it.reset(salt)).unwrap_or(Ok(false))?;
+    shared.set_accepting(is_reset);
+    Ok(is_reset)
+}
+
+/// Removes the journal after the logs were closed, so that other brokers can open the directory.
+pub(crate) fn close(directory: &LogDirectory) -> Result<(), LogError> {
+    let mut state = directory.committer.journal.state();
+    if let JournalState::Open(journal) = std::mem::replace(&mut *state, JournalState::Closed) {
+        journal.close()?;
+    }
+    journal::remove(&*directory.disk)
+}
