@@ -266,9 +266,9 @@ impl DataDirectories {
             .map(|directory| &directory.shared)
     }
 
-    /// The directories whose journal was missing or damaged at startup.
+    /// The directories whose journal could not be replayed completely.
     pub(crate) fn with_lost_journal(&self) -> impl Iterator<Item = &Arc<LogDirectory>> {
-        self.directories.iter().filter(|it| it.journal.loss.is_some()).map(|it| &it.shared)
+        self.directories.iter().filter(|it| it.journal.has_losses()).map(|it| &it.shared)
     }
 
     /// Returns the broker epoch of the previous run if all log directories were shut down cleanly

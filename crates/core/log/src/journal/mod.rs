@@ -30,6 +30,8 @@ pub use replay::{Replayed, replay};
 
 /// The journal's name in its log directory.
 pub const FILE: &str = ".headwater_journal";
+/// Lists [`Replayed::mismatched`], one name on each line, until their loss has been reported.
+const MISMATCHED_FILE: &str = ".headwater_journal.mismatched";
 /// A log with more unsynced bytes syncs its own file, so that they are written only once.
 pub const MAX_APPEND_BYTES: u64 = 16 << 10;
 
@@ -266,6 +268,10 @@ impl Journal {
 pub fn remove(disk: &dyn Disk) -> Result<(), LogError> {
     if !disk.exists(FILE).map_err(LogError::io(FILE))? && !requires_journal(disk)? {
         return Ok(());
+    }
+
+    if disk.exists(MISMATCHED_FILE).map_err(LogError::io(MISMATCHED_FILE))? {
+        remove_durably(disk, MISMATCHED_FILE)?;
     }
 
     // Write the version even if it looks right: an earlier process may have failed to sync it.

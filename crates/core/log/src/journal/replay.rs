@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use super::{FILE, JournalLoss, Tail, parse, remove, shrink};
+use super::{FILE, JournalLoss, MISMATCHED_FILE, Tail, parse, remove, shrink};
 use crate::dir::requires_journal;
-use crate::disk::{Disk, OpenMode, read_whole};
+use crate::disk::{Disk, OpenMode, read_whole, replace_whole};
 use crate::error::LogError;
 
 /// The name under which a damaged journal is kept.
@@ -21,9 +21,17 @@ pub struct Replayed {
     /// The partition directories whose segment is missing, too short or has other data. They were
     /// not changed, and may lack acknowledged records.
     pub mismatched: BTreeSet<String>,
-    /// Set if any log may lack acknowledged records. Every replay reports a loss again until the
-    /// journal is [removed](remove).
+    /// Set if any log may lack acknowledged records.
     pub loss: Option<JournalLoss>,
+}
+
+impl Replayed {
+    /// Whether records may be lost. Every replay then reports that again, and other brokers refuse
+    /// the directory, until the journal is [removed](remove).
+    #[must_use]
+    pub fn has_losses(&self) -> bool {
+        self.loss.is_some() || !self.mismatched.is_empty()
+    }
 }
 
 /// Makes the journal's batches durable in their segments, and removes the journal.
@@ -33,7 +41,7 @@ pub struct Replayed {
 pub fn replay(disk: &dyn Disk) -> Result<Replayed, LogError> {
     // Without the marker, another broker may have changed the logs since the journal was written.
     let replayed = if requires_journal(disk)? { restore_all(disk)? } else { Replayed::default() };
-    if replayed.loss.is_some() {
+    if replayed.has_losses() {
         return Ok(replayed);
     }
 
@@ -68,9 +76,22 @@ fn restore_all(disk: &dyn Disk) -> Result<Replayed, LogError> {
         }
     }
 
+    remember_mismatches(disk, &mut replayed.mismatched).map_err(LogError::io(MISMATCHED_FILE))?;
     let file = disk.open(FILE, OpenMode::Existing);
     file.and_then(|file| shrink(&*file)).map_err(LogError::io(FILE))?;
     Ok(replayed)
+}
+
+/// Adds the mismatches of earlier replays to `folders`, and stores them all.
+fn remember_mismatches(disk: &dyn Disk, folders: &mut BTreeSet<String>) -> io::Result<()> {
+    let stored = read_whole(disk, MISMATCHED_FILE, MAX_FILE_BYTES)?.unwrap_or_default();
+    folders.extend(String::from_utf8_lossy(&stored).lines().map(str::to_owned));
+    if folders.is_empty() {
+        return Ok(());
+    }
+
+    let text: String = folders.iter().flat_map(|folder| [folder.as_str(), "\n"]).collect();
+    replace_whole(disk, MISMATCHED_FILE, text.as_bytes())
 }
 
 /// How a segment compared with its batches in the journal.

@@ -186,8 +186,15 @@ fn a_replaced_segment_is_reported_and_not_overwritten() {
     for other in [vec![], vec![0xAB; 2000]] {
         let (disk, ..) = with_entries(2);
         replace_whole(&disk, SEGMENT, &other).unwrap();
-        assert_eq!(replay(&disk).unwrap().mismatched, [DIR.to_owned()].into());
-        assert_eq!(read(&disk, SEGMENT), other);
+        for seed in 0..3 {
+            assert_eq!(replay(&disk).unwrap().mismatched, [DIR.to_owned()].into());
+            assert!(read(&disk, SEGMENT) == other && read(&disk, "meta.properties") != META);
+            disk.power_loss(seed);
+        }
+        assert_eq!(read(&disk, ".headwater_journal.mismatched"), b"t-0\n");
+
+        Journal::create(Arc::new(disk.clone()), LIMITS, 8).unwrap();
+        assert_eq!(replay(&disk).unwrap(), Replayed::default());
     }
 }
 
