@@ -7,9 +7,10 @@ import sys
 import tempfile
 import time
 from collections import defaultdict
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 
 from brokers import LEAN, LIMIT_S, SERVER_JVM, lean, pairs
@@ -26,6 +27,7 @@ LOADS = {
     "paced": ("--connections 6 --rate 300", 600),
 }
 ROUNDS = 3
+SPREAD_PARTITIONS = 120
 # Kafka ignores a deleted topic's own delay, so the topics of the warm-up would fill the disk.
 PROMPT_DELETION = "log.segment.delete.delay.ms=100"
 
@@ -33,7 +35,7 @@ PROMPT_DELETION = "log.segment.delete.delay.ms=100"
 class Bench:
     """Three brokers that run."""
 
-    def __init__(self, cluster: Cluster, subject: "Subject") -> None:
+    def __init__(self, cluster: Cluster, subject: "Subject", settings: Sequence[str]) -> None:
         self.cluster, self.subject, self.figures = cluster, subject, subject.figures
         self.topics = (f"topic-{number}" for number in itertools.count())
         kind = "apache" if subject.name == "kafka" else "headwater"
@@ -44,7 +46,7 @@ class Bench:
             self.brokers = [cluster.add(node, kind, "broker") for node in (10, 11, 12)]
         else:
             options = ["headwater.failover.timeout.ms=2000"] if kind == "headwater" else [PROMPT_DELETION]
-            self.brokers = [cluster.add(node, kind, BOTH, options) for node in cluster.voters]
+            self.brokers = [cluster.add(node, kind, BOTH, [*options, *settings]) for node in cluster.voters]
         cluster.format(*self.brokers)
         with self.timed("fresh"):
             for broker in self.brokers:
@@ -74,15 +76,29 @@ class Bench:
             must(all(len(it.isr) == count for it in witness.metadata().partitions.values()), f"not {count} replicas in sync")
         eventually(all_have, LIMIT_S, every)
 
-    def load(self, topic: str, name: str) -> dict[str, float]:
+    def load(self, topic: str, name: str, partitions: int = 6) -> dict[str, float]:
         words, requests = LOADS[name]
         os.sync()
-        found = lean("produce", self.cluster.bootstrap, topic, "--partitions", 6, *words.split(),
+        found = lean("produce", self.cluster.bootstrap, topic, "--partitions", partitions, *words.split(),
                      "--requests", int(requests * self.subject.scale * (1 if self.subject.quick else 4)),
                      "--pid", ",".join(str(broker.pid) for broker in self.brokers))
         return found | {"cpu_gb": found["broker_cpu_s"] / max(found["payload_mb"], 0.1) * 1000,
                         "cpu_us": found["broker_cpu_s"] / found["requests"] * 1e6,
                         "others": (found["other_cpu_s"] + found["steal_s"]) / found["seconds"]}
+
+    def spread_load(self, topic: str) -> dict[str, float]:
+        """The disk's writes include those that the brokers have left to the page cache, and those of other programs."""
+        device = os.stat(self.cluster.work).st_dev
+        statistics = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+        must(statistics.exists(), "set TMPDIR to a directory on a block device")
+
+        def disk_writes() -> int:
+            os.sync()
+            return int(statistics.read_text().split()[4])
+
+        before = disk_writes()
+        found = self.load(topic, "single", SPREAD_PARTITIONS)
+        return found | {"disk_writes": (disk_writes() - before) / found["requests"]}
 
     @contextmanager
     def topic(self, leaders: int = 3) -> Iterator[str]:
@@ -200,11 +216,11 @@ class Subject:
     figures: Figures = field(default_factory=lambda: defaultdict(list))
 
     @contextmanager
-    def fresh(self) -> Iterator[Bench]:
+    def fresh(self, *settings: str) -> Iterator[Bench]:
         with tempfile.TemporaryDirectory(prefix="headwater-bench.") as work:
             cluster = Cluster(work, "dynamic", voters=1 if self.name == "under" else 3, jvm=["java", *SERVER_JVM.split()])
             try:
-                yield Bench(cluster, self)
+                yield Bench(cluster, self, settings)
             finally:
                 cluster.end()
 
@@ -228,6 +244,27 @@ class Subject:
         if self.name != "under":
             with self.fresh() as bench:
                 bench.partitions()
+
+
+def spread(subjects: list[Subject]) -> None:
+    """Single records over many partitions. All clusters run at once, and take the load in turn."""
+    setups: dict[str, list[tuple[list[str], list[str]]]] = {
+        "kafka": [(["synced", "journal"], [])],
+        "headwater": [(["synced"], ["headwater.log.journal.enable=false"]), (["journal"], ["headwater.log.journal.enable=true"])]}
+    with ExitStack() as clusters:
+        loads = []
+        for subject in subjects:
+            for modes, settings in setups.get(subject.name, []):
+                bench = clusters.enter_context(subject.fresh(*settings))
+                topic = bench.create(SPREAD_PARTITIONS)
+                bench.touch(topic, SPREAD_PARTITIONS)
+                load = partial(bench.spread_load, topic)
+                warm_up("the load `spread`", [broker.pid for broker in bench.brokers], load)
+                loads.append((subject, modes, load))
+
+        for subject, modes, load in loads * ROUNDS:
+            for (figure, value), mode in itertools.product(load().items(), modes):
+                subject.figures[f"spread {mode} {figure}"].append(value)
 
 
 PARTS = {"loads": Subject.loads, "failures": Subject.failures, "partitions": Subject.partitions}

@@ -57,6 +57,17 @@ LOADS = [
     Row("Transactions of one record, 100 producers, coordinators on all brokers, synced: commits/s", "transactions synced requests_s"),
     Row("The same in memory: commits/s", "transactions memory requests_s"),
 ]
+SPREAD = [
+    Row("One record of 100 B a request, 48 connections, synced: requests/s", "spread synced requests_s"),
+    Row("… disk writes per request", "spread synced disk_writes"),
+    Row("… CPU per request, µs", "spread synced cpu_us"),
+    Row("… p99, µs", "spread synced p99_us"),
+    Row("The same with the journal: requests/s", "spread journal requests_s", least_ratio=1.5),
+    Row("… disk writes per request", "spread journal disk_writes", most=1),
+    Row("… CPU per request, µs", "spread journal cpu_us"),
+    Row("… p99, µs", "spread journal p99_us"),
+    Row("… cores that other programs used meanwhile", "spread journal others"),
+]
 FAILURES = [
     Row("Three freshly formatted nodes: from their start until each lists all three, ms", "fresh", 500),
     *pauses("`kill -9` of a broker", "killed", 1000),
@@ -80,6 +91,8 @@ PARTS = {
     "loads": ("Writing", LOADS,
               ("Six partitions. Kafka acknowledges from its page cache in all rows; \"synced\" is Headwater's default, with the record on the "
                "disk three times. CPU is that of the three brokers together.")),
+    "spread": ("Single records over 120 partitions", SPREAD,
+               "Kafka acknowledges from its page cache in all rows. Disk writes and CPU are those of the three brokers together."),
     "failures": ("Failures", FAILURES,
                  ("A partition's pause is its longest time without an acknowledgement while a record is offered to every broker each 10 ms. "
                   "That of librdkafka includes its own back-off. To the other nodes a power loss or a network partition looks like a frozen broker. "
