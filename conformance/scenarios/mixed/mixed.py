@@ -11,6 +11,7 @@ from typing import Any
 import copiers
 import exchange
 import joining
+import journal
 import markers
 import moves
 import nemesis
@@ -38,6 +39,7 @@ PARTS: dict[str, tuple[Callable[[Checks, Cluster, str], None], dict[str, Any]]] 
     "markers-beside": (markers.beside_apache, {"quorum": "dynamic", "voters": 1, "network": Namespaces}),
     "one-voter": (quorums.one_of_ours, {"quorum": "static", "options": quorums.CONTROLLERS}),
     "two-voters": (quorums.two_of_ours, {"quorum": "static", "options": quorums.CONTROLLERS}),
+    "journal": (journal.guard, {"quorum": "dynamic", "voters": 1}),
     "exchange": (exchange.exchange, {"quorum": "dynamic"}),
     "exchange-static": (exchange.exchange, {"quorum": "static"}),
 }
