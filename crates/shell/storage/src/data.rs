@@ -463,6 +463,7 @@ impl Directory {
         let shared = shared(runtime, path, meta.directory_id.unwrap_or(Uuid::ZERO), disk, config)?;
         let cleaner_offsets = read_checkpoint(&*shared.disk, path, Checkpoint::CleanerOffset)?;
         shared.checkpoints.found(&recovery_points, &log_starts, &high_watermarks, cleaner_offsets);
+        shared.committer.journal.set_enabled(config.log_journal_bytes().is_some());
 
         Ok(Self {
             clean,

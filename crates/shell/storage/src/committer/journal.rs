@@ -54,6 +54,8 @@ pub(crate) enum JournalState {
 #[derive(Default)]
 pub(crate) struct SharedJournal {
     state: Mutex<JournalState>,
+    /// Whether this process may create a journal. It is set before any log is opened.
+    is_enabled: AtomicBool,
     /// False without a journal, and while it is being emptied.
     is_accepting: AtomicBool,
     /// Notified when the journal is full. Supports a single waiter.
@@ -80,6 +82,14 @@ impl SharedJournal {
             JournalState::Open(journal) => Some(work(journal)),
             _ => None,
         }
+    }
+
+    pub(crate) fn is_enabled(&self) -> bool {
+        self.is_enabled.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn set_enabled(&self, is_enabled: bool) {
+        self.is_enabled.store(is_enabled, Ordering::Release);
     }
 
     pub(super) fn is_accepting(&self) -> bool {

@@ -54,12 +54,6 @@ impl Partition {
         guard
     }
 
-    /// Releases the log's journal entries. Returns false if the log directory has failed instead.
-    pub(super) fn leave_journal(&self) -> bool {
-        let has_journal = self.directory().committer.journal.with(|_| ()).is_some();
-        !has_journal || !self.syncing().may_be_journaled
-    }
-
     /// Syncs the log's batches that are durable only in the journal, so that it can be reset.
     pub(crate) fn sync_for_journal_reset(&self) {
         let guard = lock(&self.syncing);

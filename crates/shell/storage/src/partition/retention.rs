@@ -23,6 +23,12 @@ pub struct Retired {
 }
 
 impl Partition {
+    fn is_breached(&self, reason: Reason, now_ms: i64) -> Result<bool, LogError> {
+        let state = self.state();
+        Ok(state.check_open(self).is_ok()
+            && !state.log.breached(reason, state.high_watermark, now_ms)?.is_empty())
+    }
+
     /// Removes the segments that breach the topic's retention settings. Runs on an I/O thread.
     ///
     /// # Errors
@@ -34,6 +40,13 @@ impl Partition {
 
         for reason in Reason::ALL {
             let (deletable, removal, left) = {
+                // No sync covers a segment that has left the log, so it leaves the journal first.
+                let _syncing = match directory.committer.journal.is_enabled() {
+                    true if !self.is_breached(reason, now_ms)? => continue,
+                    true => Some(self.syncing()),
+                    false => None,
+                };
+
                 let mut state = self.state();
                 if state.check_open(self).is_err() {
                     return Ok(retired);
@@ -51,11 +64,6 @@ impl Partition {
                 deletable.truncate(removal.segments);
                 (deletable, removal, state.log.size_bytes()?)
             };
-
-            // Replay would count a deleted segment as lost, and the journal keeps its file open.
-            if !self.leave_journal() {
-                return Ok(retired);
-            }
 
             self.log_deletions(reason, &deletable, left);
             // Checkpoint the log start offset first, or the files would count as lost after a
