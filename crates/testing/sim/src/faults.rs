@@ -72,6 +72,8 @@ pub struct Swarm {
     pub moves: bool,
     /// Producers run transactions.
     pub transactions: bool,
+    /// Small appends are synced through the journal.
+    pub journal: bool,
     /// A simulated I/O job pauses at one in this many disk modifications, so that other work
     /// interleaves with it; 0 means never.
     pub steps: u64,
@@ -100,6 +102,7 @@ impl Swarm {
             shrinks: false,
             moves: false,
             transactions: false,
+            journal: false,
             steps: 0,
         }
     }
@@ -125,6 +128,7 @@ impl Swarm {
             shrinks: false,
             moves: false,
             transactions: false,
+            journal: false,
             steps: 0,
         };
         if !(swarm.kills || swarm.power_losses || swarm.stops) {

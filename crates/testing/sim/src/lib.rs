@@ -24,6 +24,7 @@ pub mod damage;
 pub mod faults;
 pub mod history;
 pub mod invariants;
+pub mod journal;
 pub mod routes;
 pub mod scenario;
 pub mod seeds;

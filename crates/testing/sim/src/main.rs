@@ -1,12 +1,14 @@
-//! `cargo run -p headwater-sim -- [--clusters [--tiered [--hazards]] | --shares | --aged] --seeds N
-//! --from S`: runs seeds and reports the failures.
+//! `cargo run -p headwater-sim -- [--clusters [--tiered [--hazards]] | --shares | --aged]
+//! [--journal] --seeds N --from S`: runs seeds and reports the failures.
 
 use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::Parser;
+use headwater_sim::cluster::{self, Hazard, Plan};
+use headwater_sim::faults::Swarm;
 use headwater_sim::seeds::run_many;
-use headwater_sim::{Planted, Report, cluster, run};
+use headwater_sim::{Planted, journal, run_with};
 
 /// Plays seeds of the simulation, and tells of those that fail.
 #[derive(Parser)]
@@ -26,6 +28,9 @@ struct Arguments {
     /// Clusters in which weeks pass while a broker is away.
     #[arg(long, conflicts_with_all = ["clusters", "shares"])]
     aged: bool,
+    /// Turns the journal on.
+    #[arg(long)]
+    journal: bool,
     /// How many seeds.
     #[arg(long, default_value_t = 100)]
     seeds: u64,
@@ -35,15 +40,35 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    let Arguments { clusters, tiered, hazards, shares, aged, seeds, from } = Arguments::parse();
-    let (kind, play): (&str, fn(u64) -> Report) = match (clusters, shares) {
-        (true, _) if hazards => (" --clusters --tiered --hazards", cluster::run_hazardous),
-        (true, _) if tiered => (" --clusters --tiered", |seed| cluster::run_tiered(seed, |_| {})),
-        (true, _) => (" --clusters", cluster::run),
-        (_, true) => (" --shares", |seed| cluster::run_shares(seed, |_, _| {})),
-        _ if aged => (" --aged", |seed| cluster::run_aged(seed, |_| {})),
-        _ => ("", |seed| run(seed, Planted::Nothing)),
+    let Arguments { clusters, tiered, hazards, shares, aged, journal, seeds, from } =
+        Arguments::parse();
+    let flags = [
+        (clusters, " --clusters"),
+        (tiered, " --tiered"),
+        (hazards, " --hazards"),
+        (shares, " --shares"),
+        (aged, " --aged"),
+        (journal, " --journal"),
+    ];
+    let kind: String = flags.iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| *flag).collect();
+
+    let play = |seed| {
+        let change = |plan: &mut Plan| {
+            if journal {
+                journal::enable(seed, &mut plan.shape);
+            }
+        };
+        match (clusters, shares) {
+            (true, _) if tiered => {
+                cluster::run_with_hazard(seed, hazards.then(|| Hazard::of_seed(seed)), change)
+            }
+            (true, _) => cluster::run_with(seed, change),
+            (_, true) => cluster::run_shares(seed, |plan, _| change(plan)),
+            _ if aged => cluster::run_aged(seed, change),
+            _ => run_with(seed, Planted::Nothing, |swarm| Swarm { journal, ..swarm }),
+        }
     };
+
     let sums = run_many(from, seeds, play, |report| {
         for violation in &report.violations {
             say(&format!("FAIL seed {}: {violation}", report.seed));

@@ -543,6 +543,7 @@ pub(super) const AREAS: &[Area] = &[
     simulation::TIERED_CLUSTERS,
     simulation::TIERED_HAZARDS,
     simulation::AGED,
+    simulation::JOURNAL,
     simulation::SHARES,
     simulation::EXACT_MIRROR,
     Area {
@@ -568,6 +569,15 @@ pub(super) const AREAS: &[Area] = &[
                 "exchange-static",
             ],
             run: "conformance/scenarios/mixed/run headwater $part",
+        },
+    },
+    Area {
+        name: "journal-guard",
+        what: "Apache Kafka and release 0.3.0 refuse a log directory that needs its journal",
+        build: &[RELEASE, "conformance/scenarios/rolling/release b3ce84b"],
+        parts: Parts::Named {
+            names: &["4.3", "4.4"],
+            run: "KAFKA_RELEASE=$part conformance/scenarios/mixed/run headwater journal",
         },
     },
     Area {

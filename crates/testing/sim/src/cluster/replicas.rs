@@ -10,6 +10,7 @@
 //! | `leader_waits_for_isr` | a leader waits for each replica in the controller's ISR, even before it learns of that ISR |
 //! | `too_few_commit_nothing` | while the ISR is smaller than `min.insync.replicas`, the leader's high watermark does not advance |
 //! | `committed_is_on_disk` | in disk mode, each in-sync or eligible replica would keep the committed records after a power loss now (sampled) |
+//! | `journal_replays` | after a power loss now, the journal would be intact and match the segments (sampled) |
 //! | `producers_match_log` | a replica's producer state matches the producer ids and sequences in the log |
 //! | `watermark_never_falls` | a replica's high watermark never decreases while the replica is open |
 //!
@@ -397,6 +398,12 @@ pub(super) fn look_at_disks(
     let server = &servers[random.below(servers.len() as u64) as usize];
     let disks: Vec<MemDisk> = server.disks().iter().map(MemDisk::fork).collect();
     disks.iter().for_each(|disk| disk.power_loss(random.next_u64()));
+
+    // Injected damage can make a segment differ from the journal.
+    let is_damaged = damaged.values().any(|damage| damage.node == server.id());
+    for disk in &disks {
+        crate::journal::replay(disk).or_else(|it| if is_damaged { Ok(()) } else { Err(it) })?;
+    }
 
     for replicas in replicas(servers).values() {
         for (node, replica, committed) in

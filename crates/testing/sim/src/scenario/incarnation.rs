@@ -79,6 +79,14 @@ pub(super) async fn run(world: &mut World) {
         disk.heal();
         disk.set_capacity(u64::MAX);
     }
+    if world.swarm.journal {
+        let problems = world
+            .server
+            .disks()
+            .into_iter()
+            .filter_map(|disk| crate::journal::replay(&disk.fork()).err());
+        world.history.borrow_mut().unexplained.extend(problems.map(|it| it.to_string()));
+    }
     if world.swarm.damage && world.random.chance(2) {
         for disk in world.server.disks() {
             let harmed = crate::damage::damage(&disk, &mut world.random);
@@ -116,7 +124,10 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
         }
 
         if swarm.disk_errors && random.chance(20) {
-            let fault = faults::disk_error(random);
+            let mut fault = faults::disk_error(random);
+            if swarm.journal && random.chance(3) {
+                fault.path = headwater_log::journal::FILE.to_owned();
+            }
             world.tell(format_args!("{fault:?}"));
             let disks = world.server.disks();
             disks[world.random.below(disks.len() as u64) as usize].inject(fault);

@@ -185,6 +185,9 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     if let Some(plan) = &transactions {
         faults::transact(plan, &mut transacting, &mut shape);
     }
+    if swarm.journal {
+        crate::journal::enable(seed, &mut shape);
+    }
 
     let server = Server::new(&sim, &shape);
     plant_in_disks(planted, &server);

@@ -18,6 +18,7 @@ mod follower_moves;
 mod full_disks;
 mod gaps;
 mod isolation;
+mod journal;
 mod late_registration;
 mod late_requests;
 mod limits;

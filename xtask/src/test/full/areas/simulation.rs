@@ -76,6 +76,19 @@ pub(super) const AGED: Area = Area {
     },
 };
 
+pub(super) const JOURNAL: Area = Area {
+    name: "journal",
+    what: "seeds of simulated nodes and clusters with the journal",
+    build: &[SIMULATION],
+    parts: Parts::Counted {
+        total: 2_000,
+        count: 200,
+        run: "sim=${CARGO_TARGET_DIR:-target}/checked/headwater-sim; \
+              $sim --journal --from $from --seeds $count && \
+              $sim --clusters --journal --from $from --seeds $count",
+    },
+};
+
 pub(super) const SHARES: Area = Area {
     name: "shares",
     what: "seeds of a share group in a simulated cluster",

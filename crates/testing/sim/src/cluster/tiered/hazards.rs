@@ -45,6 +45,12 @@ pub enum Hazard {
 }
 
 impl Hazard {
+    /// Consecutive seeds take the hazards in turn.
+    #[must_use]
+    pub fn of_seed(seed: u64) -> Hazard {
+        Hazard::ALL[(seed % Hazard::ALL.len() as u64) as usize]
+    }
+
     pub const ALL: [Self; 4] =
         [Self::SmallDisks, Self::LostObjects, Self::Backfill, Self::Switches];
 

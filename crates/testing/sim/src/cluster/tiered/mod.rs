@@ -49,8 +49,7 @@ pub fn run_with_hazard(
 /// Runs a seed with tiered storage and a hazard. Consecutive seeds take the hazards in turn.
 #[must_use]
 pub fn run_hazardous(seed: u64) -> Report {
-    let hazard = Hazard::ALL[(seed % Hazard::ALL.len() as u64) as usize];
-    run_with_hazard(seed, Some(hazard), |_| {})
+    run_with_hazard(seed, Some(Hazard::of_seed(seed)), |_| {})
 }
 
 fn extend_plan(plan: &mut Plan, random: &mut Random) {
