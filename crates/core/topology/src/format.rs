@@ -13,6 +13,9 @@ use crate::error::{Error, Result};
 use crate::record::{Data, Header, Value};
 use crate::window::{Window, Windowed, millis, to_ms};
 
+/// The initial capacity for a serialized key or value, so that most need one allocation.
+pub(crate) const USUAL_FIELD_BYTES: usize = 96;
+
 /// Serializes and deserializes keys or values of the type `T` (Java's `Serde`). It is never called
 /// for null.
 ///
@@ -311,7 +314,7 @@ impl AnyFormat {
     }
 
     pub(crate) fn to_vec(&self, field: Field<'_>, value: &dyn Any) -> Result<Vec<u8>> {
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(USUAL_FIELD_BYTES);
         self.write(field, value, &mut bytes).map(|()| bytes)
     }
 

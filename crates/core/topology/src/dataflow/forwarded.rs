@@ -117,6 +117,14 @@ impl Context<'_> {
     /// Flushes a cache entry together with the entries of the same key that it is joined with.
     /// Flushing them in turn would make an outer join emit a row without the match that it has.
     pub(super) fn flush_joined_entry(&mut self, table: &Node, slot: usize) -> Result<()> {
+        // A table that is only joined by a foreign key has no row to track.
+        if table.joins.partners.is_empty() && table.joins.shared_readers.is_empty() {
+            let (state, output) = self.store_and_output(table.table_store());
+            let Some(mut update) = state.write_back(output, slot, true)? else { return Ok(()) };
+            update.old.take_if(|_| !table.send_old);
+            return self.forward(table, update);
+        }
+
         let key = self.store(table.table_store()).cached_key(slot)?;
         let mut entries = vec![(table, slot)];
         for partner in table.joins.partners.iter().map(|partner| self.plan.node(*partner)) {

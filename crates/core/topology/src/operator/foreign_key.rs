@@ -19,7 +19,7 @@ use std::sync::Arc;
 use super::{JoinKind, Joiner, LATEST, RowFn};
 use crate::dataflow::{Context, FORWARDED, Node, Operator};
 use crate::error::{Error, Result};
-use crate::format::{Field, Formats};
+use crate::format::{Field, Formats, USUAL_FIELD_BYTES};
 use crate::id::{NodeId, StoreId};
 use crate::output::Route;
 use crate::planted::KafkaStreamsBug;
@@ -123,6 +123,14 @@ fn version_byte(version: u8, hash: Hash) -> u8 {
     if hash.is_some() { version } else { version | NO_HASH }
 }
 
+/// The start of a subscription or a response, with room for the rest.
+fn message(header: &[u8], hash: Hash) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(USUAL_FIELD_BYTES);
+    bytes.extend_from_slice(header);
+    bytes.extend_from_slice(hash.as_slice().as_flattened());
+    bytes
+}
+
 fn masked(hash: Hash, mask: u8) -> Hash {
     hash.map(|bytes| bytes.map(|byte| byte ^ mask))
 }
@@ -158,8 +166,7 @@ impl ForeignKeyJoin {
         };
 
         let hash = self.hash(cx, record.value.as_ref())?;
-        let mut bytes = vec![version_byte(1, hash), 0];
-        bytes.extend(hash.iter().flatten());
+        let mut bytes = message(&[version_byte(1, hash), 0], hash);
         self.left_formats.key.write(
             Field::key(cx.plan.topic(self.subjects[0])),
             key.as_any(),
@@ -258,8 +265,7 @@ impl ForeignKeyJoin {
         row: Option<&Value>,
         like: &AnyRecord,
     ) -> Result<()> {
-        let mut bytes = vec![version_byte(0, to.hash)];
-        bytes.extend(to.hash.iter().flatten());
+        let mut bytes = message(&[version_byte(0, to.hash)], to.hash);
         if let Some(row) = row {
             let header_length = bytes.len();
             self.right_formats.value.write(

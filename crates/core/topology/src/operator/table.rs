@@ -3,7 +3,7 @@
 use super::{LATEST, RowFn};
 use crate::dataflow::{BOTH, Context, NEW, Node, OLD, Operator, Provenance};
 use crate::error::Result;
-use crate::format::{Field, Formats};
+use crate::format::{Field, Formats, USUAL_FIELD_BYTES};
 use crate::id::NodeId;
 use crate::output::Route;
 use crate::reader::put_varint_length;
@@ -104,7 +104,7 @@ impl Regroup {
     /// The bytes that precede a change. Their time never decreases within a task, so ordering the
     /// changes by it cannot subtract a row before it was added.
     fn prefix(&self, cx: &mut Context<'_>, record: &AnyRecord) -> Vec<u8> {
-        let mut prefix = Vec::new();
+        let mut prefix = Vec::with_capacity(USUAL_FIELD_BYTES);
         if !self.has_provenance {
             return prefix;
         }
@@ -137,9 +137,12 @@ impl Operator for Regroup {
             let key = self.formats.key.to_vec(Field::key(topic), key.as_any())?;
             Ok(Some((key, self.formats.value.to_vec(Field::value(topic), value.as_any())?)))
         };
-        let prefix = self.prefix(cx, &record);
+        let mut value = self.prefix(cx, &record);
+        let prefix_len = value.len();
         let mut send = |key: &[u8], rows: Vec<u8>, flag| {
-            let value = [&prefix[..], &rows, &[flag]].concat();
+            value.truncate(prefix_len);
+            value.extend_from_slice(&rows);
+            value.push(flag);
             cx.send(self.topic, Route::Key { suffix: 0 }, Some(key), &value, &record);
         };
 

@@ -159,6 +159,7 @@ impl StoreKey {
 
     pub fn of(layout: Layout, parts: &[&[u8]]) -> StoreKey {
         let mut key = StoreKey::default();
+        key.bytes.reserve(layout.prefix_len() + parts.iter().map(|it| it.len()).sum::<usize>());
         key.set(layout, parts);
         key
     }
