@@ -80,6 +80,8 @@ pub use store::{
     Entry, Materialized, MemoryStore, Order, Page, ReadStore, Restorer, Store, StoreKind,
     StoreSpec, WindowFilter,
 };
+#[doc(hidden)]
+pub use store::{FirstEntries, KeyFilter};
 pub use task::{
     CommitOffset, CommittedWarning, InputLoss, InputRecord, OffsetMetadata, Task, TaskConfig,
     TaskMetrics, Watermark,

@@ -1,6 +1,7 @@
 //! The Processor API: user-defined operators with their own state stores and punctuation.
 
 use std::marker::PhantomData;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::dataflow::{AnyProcessor, Clock, Context, Event, Node, Operator, Schedule};
@@ -9,7 +10,7 @@ use crate::id::StoreId;
 use crate::operator::Emitter;
 use crate::output::Output;
 use crate::record::{AnyRecord, Data, Origin, Record, Value};
-use crate::store::{State, StoreKey};
+use crate::store::{FirstEntries, State, StoreKey};
 use crate::window::{Window, to_ms};
 
 /// Processes records with keys `K` and values `V`. Each task has its own instance. An error fails
@@ -256,6 +257,19 @@ impl<K: Data, V: Data> KeyValueStore<K, V> {
             .iter()
             .map(|entry| Ok((spec.decode_key(&entry.key)?, spec.decode_value(&entry.value)?)))
             .collect()
+    }
+
+    /// At least the first `count` entries whose serialized keys start with `prefix`, or else all of
+    /// them. They are cached, and if two calls return the same `Arc`, they have not changed in
+    /// between. Not for versioned stores.
+    #[doc(hidden)]
+    pub fn first_entries<A, B>(
+        self,
+        cx: &mut ProcessorContext<'_, '_, A, B>,
+        prefix: &[u8],
+        count: usize,
+    ) -> Result<Arc<FirstEntries>> {
+        cx.connected(self.0)?.first_entries(prefix, count)
     }
 
     /// All entries, in the order of their serialized keys. Not for versioned stores.

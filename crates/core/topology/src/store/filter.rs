@@ -1,10 +1,10 @@
-//! Bloom filters over the keys in each segment of a window or session store.
+//! Bloom filters over the keys of a key-value store, or of each segment of a store with windows.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher};
 
 use super::layout::{DATA, Layout, bound};
-use super::{ReadStore, StoreSpec, query};
+use super::{Order, ReadStore, StoreSpec, query};
 use crate::error::Result;
 
 /// The number of keys per 64-bit word of a Bloom filter. Sixteen bits per key give about 0.5 %
@@ -75,6 +75,39 @@ impl WindowFilter {
         let window = rest.get(u32::from_be_bytes(*length) as usize..)?;
         let segment = i64::from_be_bytes(*segment);
         (segment >= self.first_covered).then(|| (segment, &key[..key.len() - window.len()]))
+    }
+}
+
+/// A Bloom filter over the keys of a key-value store that was empty when its task started.
+///
+/// While a table is first loaded, nearly every lookup is for a new key. An LSM tree would search its
+/// memtable and the filter of each sorted run for it.
+pub struct KeyFilter(Bloom);
+
+impl KeyFilter {
+    /// Creates the filter of an empty key-value store; `None` for any other store. Each key that is
+    /// put into `store` afterwards must be [inserted](Self::insert).
+    pub fn open(spec: &StoreSpec, store: &dyn ReadStore) -> Result<Option<KeyFilter>> {
+        if spec.layout != Layout::KeyValue || spec.internal {
+            return Ok(None);
+        }
+
+        let mut filter = Some(KeyFilter(Bloom::default()));
+        store.scan(&[], None, Order::Ascending, &mut |_, _| {
+            filter = None;
+            false
+        })?;
+        Ok(filter)
+    }
+
+    /// Adds a key. Returns false if the filter has outgrown 1 MiB, and should be dropped.
+    pub fn insert(&mut self, key: &[u8]) -> bool {
+        !self.0.insert(hash(key)) || self.0.words() <= MAX_WORDS
+    }
+
+    /// True only if the store does not have the key.
+    pub fn excludes(&self, key: &[u8]) -> bool {
+        !self.0.contains(hash(key))
     }
 }
 

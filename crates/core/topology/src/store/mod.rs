@@ -7,11 +7,12 @@
 //! | `layout` | the bytes of stored keys and values |
 //! | `writer`, `versioned` | writes with their index and retention, for tasks and for restoration |
 //! | `query` | reads without a task |
-//! | `state`, `cache`, `recent` | a store inside a task: changelog records, write-back cache of values, read cache of windows |
+//! | `state`, `cache`, `recent`, `prefixes` | a store inside a task: changelog records, write-back cache of values, read caches of windows and of key prefixes |
 
 mod cache;
 mod filter;
 mod layout;
+mod prefixes;
 mod query;
 mod recent;
 mod spec;
@@ -26,8 +27,9 @@ use std::ops::Bound;
 
 use crate::error::StoreError;
 
-pub use filter::WindowFilter;
+pub use filter::{KeyFilter, WindowFilter};
 pub(crate) use layout::{Layout, Segmented, Shape, StoreKey, prefix_end};
+pub use prefixes::FirstEntries;
 pub use query::{Entry, Page};
 pub use spec::{Materialized, StoreKind, StoreSpec};
 pub(crate) use state::{Eviction, Put, State};

@@ -164,7 +164,7 @@ impl StoreSpec {
         store.get(key.stored())?.map(|stored| self.read_value(split_value(&stored)?.1)).transpose()
     }
 
-    fn require(&self, query: &str, kinds: &[StoreKind]) -> Result<()> {
+    pub(super) fn require(&self, query: &str, kinds: &[StoreKind]) -> Result<()> {
         let what = match self.kind() {
             kind if kinds.contains(&kind) => return Ok(()),
             StoreKind::KeyValue => "a key-value",

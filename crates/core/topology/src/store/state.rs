@@ -10,12 +10,14 @@
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 use super::cache::Cache;
 use super::layout::{INDEX, Layout, StoreKey, bound, split_value, time_at};
+use super::prefixes::{FirstEntries, PrefixCache};
 use super::recent::{Item, RecentWindows};
 use super::writer::{WATERMARK_HEADER, Writer};
-use super::{CHANGELOG_MARGIN_MS, Order, Store, StoreSpec, query, versioned};
+use super::{CHANGELOG_MARGIN_MS, Order, Store, StoreKind, StoreSpec, query, versioned};
 use crate::error::Result;
 use crate::output::Output;
 use crate::record::{AnyRecord, Headers, Row, Value};
@@ -46,6 +48,7 @@ pub(crate) struct State {
     index: usize,
     cache: Option<Cache>,
     recent: Option<RecentWindows>,
+    prefixes: PrefixCache,
     keep_old: bool,
     writer: Writer,
     /// The largest window start that the cache has flushed.
@@ -71,9 +74,10 @@ impl State {
         spec: StoreSpec,
         store: Box<dyn Store>,
         index: usize,
-        cached: bool,
+        cache_bytes: usize,
         keep_old: bool,
     ) -> Result<State> {
+        let cached = cache_bytes > 0;
         let (segments, indexed) = match spec.layout {
             Layout::Segmented(layout) => (query::segments(&*store, 0..=i64::MAX)?, layout.indexed),
             _ => (Vec::new(), false),
@@ -85,6 +89,7 @@ impl State {
             cache: (cached && spec.cached).then(Cache::default),
             recent: (cached && matches!(spec.layout, Layout::Segmented(_)))
                 .then(RecentWindows::default),
+            prefixes: PrefixCache::new(cache_bytes),
             keep_old,
             writer: Writer::new(spec.layout),
             flushed_time: -1,
@@ -130,6 +135,7 @@ impl State {
     pub fn cache_bytes(&self) -> usize {
         self.cache.as_ref().map_or(0, Cache::bytes)
             + self.recent.as_ref().map_or(0, RecentWindows::bytes)
+            + self.prefixes.bytes()
     }
 
     pub fn is_dirty(&self) -> bool {
@@ -219,6 +225,12 @@ impl State {
         record: &mut AnyRecord,
     ) -> Result<Put> {
         self.observe(key.stored());
+        if self.prefixes.bytes() > 0 {
+            self.prefixes.update(key.serialized(), || {
+                encode(&self.spec, &mut self.scratch, record.value.as_ref(), record.timestamp)?;
+                Ok(record.value.is_some().then_some(&self.scratch[8..]))
+            })?;
+        }
         if self.is_cached() {
             return self.put_in_cache(key, record).map(|()| Put::Cached);
         }
@@ -289,6 +301,19 @@ impl State {
             result == Ok(true)
         })?;
         result.map(drop)
+    }
+
+    /// At least the first `count` entries whose serialized keys start with `prefix`, or else all.
+    pub fn first_entries(&mut self, prefix: &[u8], count: usize) -> Result<Arc<FirstEntries>> {
+        if let Some(first) = self.prefixes.get(prefix, count) {
+            self.hits += 1;
+            return Ok(first);
+        }
+
+        self.spec.require("ranges of keys", &[StoreKind::KeyValue])?;
+        self.misses += 1;
+        self.write_through()?;
+        self.prefixes.load(&*self.store, prefix, count)
     }
 
     /// Returns a key's windows that start in a time range, or its sessions that end in it, ordered
@@ -479,6 +504,10 @@ impl State {
         let values = self.cache.as_ref().map_or(0, Cache::bytes);
         if let Some(recent) = self.recent.as_mut().filter(|recent| recent.bytes() > values) {
             recent.evict();
+            return Eviction::Done;
+        }
+        if self.prefixes.bytes() > values {
+            self.prefixes.evict();
             return Eviction::Done;
         }
         if self.cache().evict() { Eviction::Done } else { Eviction::NeedsFlush }

@@ -134,7 +134,7 @@ impl Task {
             let spec = plan.stores[*id].clone();
             let table = spec.emitter.map(|table| plan.node(table));
             let keep_old = table.is_some_and(|table| table.send_old || table.joins.is_joined);
-            state.stores.push(State::open(spec, store, index, config.cache_bytes > 0, keep_old)?);
+            state.stores.push(State::open(spec, store, index, config.cache_bytes, keep_old)?);
             state.store_indexes[*id] = index;
         }
 
