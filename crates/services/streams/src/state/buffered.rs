@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use fjall::Slice;
-use headwater_topology::{Order, ReadStore, Store, StoreError, StoreSpec, WindowFilter};
+use headwater_topology::{KeyFilter, Order, ReadStore, Store, StoreError, StoreSpec, WindowFilter};
 
 use super::checkpoint::Checkpoint;
 use super::committed::key_range;
@@ -42,6 +42,8 @@ pub(crate) struct BufferedStore {
     /// A filter over the store's committed contents, used to skip disk reads that cannot find
     /// anything.
     filter: Option<WindowFilter>,
+    /// A filter over both the committed and the uncommitted keys.
+    key_filter: Option<KeyFilter>,
     /// The store's changelog position, including the uncommitted changes. The next commit persists
     /// it.
     pub(crate) checkpoint: Checkpoint,
@@ -55,18 +57,19 @@ impl BufferedStore {
             changes: Changes::default(),
             uncommitted_bytes: 0,
             filter: None,
+            key_filter: None,
             checkpoint,
         }
     }
 
-    /// Enables the [`WindowFilter`] of an on-disk window store, which avoids disk reads for windows
-    /// that cannot exist.
+    /// Enables the Bloom filter of a store on disk, which avoids reads of keys that cannot exist.
     pub(crate) fn enable_filter(
         &mut self,
         spec: &StoreSpec,
     ) -> Result<(), headwater_topology::Error> {
         if self.lease.store.is_on_disk() {
             self.filter = WindowFilter::open(spec, &*self.lease.store)?;
+            self.key_filter = KeyFilter::open(spec, &*self)?;
         }
         Ok(())
     }
@@ -113,6 +116,8 @@ impl BufferedStore {
                  {limit}"
             )));
         }
+
+        self.key_filter.take_if(|filter| !filter.insert(key));
         self.uncommitted_bytes += value.map_or(0, <[u8]>::len);
         match self.changes.writes.insert(key.into(), value.map(Slice::from)) {
             Some(old) => self.uncommitted_bytes -= old.map_or(0, |old| old.len()),
@@ -178,6 +183,10 @@ impl BufferedStore {
 
 impl ReadStore for BufferedStore {
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StoreError> {
+        if self.key_filter.as_ref().is_some_and(|filter| filter.excludes(key)) {
+            return Ok(None);
+        }
+
         match self.changes.writes.get(key) {
             Some(written) => Ok(written.as_deref().map(Cow::Borrowed)),
             None if self.changes.deleted_range_of(key).is_some()

@@ -1,5 +1,5 @@
 use headwater_testkit::TempDir;
-use headwater_topology::{MemoryStore, Order, ReadStore, Store};
+use headwater_topology::{Builder, Bytes, MemoryStore, Order, ReadStore, Store, Topic};
 
 use super::*;
 
@@ -64,7 +64,17 @@ fn stores_behave_like_a_map_with_commit_and_rollback() {
 fn compare_with_model(state: &State, seed: u64) {
     let name = format!("s{seed}");
     let mut random = headwater_runtime::Random::new(seed);
-    let mut store = acquire(state, &name);
+    let app = Builder::new("app");
+    let topic = |name| Topic::<Vec<u8>, Vec<u8>>::new(name, Bytes, Bytes);
+    app.table("s", &topic("in")).to(&topic("out"));
+    let topology = app.build().unwrap();
+    let open = || {
+        let mut store = acquire(state, &name);
+        store.enable_filter(&topology.stores()[0]).unwrap();
+        store
+    };
+
+    let mut store = open();
     let (mut model, mut committed) = (MemoryStore::default(), MemoryStore::default());
 
     for step in 0..400_u32 {
@@ -83,7 +93,7 @@ fn compare_with_model(state: &State, seed: u64) {
             16..19 => [store.commit().unwrap(), committed.clone_from(&model)],
             _ => {
                 drop(store);
-                store = acquire(state, &name);
+                store = open();
                 [(), model.clone_from(&committed)]
             }
         };

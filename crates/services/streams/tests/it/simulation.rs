@@ -14,7 +14,7 @@ use headwater_runtime::Random;
 use headwater_runtime::sim::{Node, Sim};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
 use headwater_streams::prelude::*;
-use headwater_streams::{Application, SimulatedState, Status};
+use headwater_streams::{Application, SimulatedState, Status, topology};
 
 use crate::support::{partition, text_topic};
 
@@ -38,11 +38,35 @@ const BROKER_SETTINGS: &[(&str, &str)] = &[
     ("group.streams.session.timeout.ms", "3000"),
 ];
 
+/// Counts records in a store, and checks that no aborted write stays in the cache of its first
+/// entries.
+struct CacheCheck(KeyValueStore<String, i64>);
+
+impl Processor<String, String> for CacheCheck {
+    type Key = String;
+    type Value = String;
+
+    fn process(
+        &mut self,
+        cx: &mut ProcessorContext<'_, '_, String, String>,
+        _: topology::Record<String, String>,
+    ) -> Result<(), topology::Error> {
+        let key = "count".to_owned();
+        let stored = self.0.get(cx, &key)?;
+        let first = self.0.first_entries(cx, b"", 1)?;
+        assert_eq!(first.get(0).map(|it| i64::from_be_bytes(it.1.try_into().unwrap())), stored);
+        self.0.put(cx, &key, stored.unwrap_or(0) + 1)
+    }
+}
+
 /// The test topology: counts the words in topic `left`, and joins `left` with `right`. Test event
 /// `n` has the key `n` in both topics, and a word as its value in `left`.
 fn topology() -> Topology {
     let app = Builder::new("app");
     let left = app.stream(&text_topic("left"));
+    let store = app.key_value_store(Materialized::new("checked").without_cache(), Text, Number);
+    _ = left.process_values(&[&store], move || CacheCheck(store));
+
     left.group_by("by-word", Text, |_, word| word.clone())
         .count("words")
         .to(&Topic::new("counts", Text, Number));
