@@ -15,9 +15,16 @@ const NULL_LAST: u8 = 2;
 
 pub(crate) const ASCENDING: Direction = Direction { descending: false, nulls_first: false };
 
+/// A copy of `prefix` with room for a few values, so that most keys take one allocation.
+pub(crate) fn key_buffer(prefix: &[u8]) -> Vec<u8> {
+    let mut key = Vec::with_capacity(prefix.len() + 48);
+    key.extend_from_slice(prefix);
+    key
+}
+
 /// The encoding of a key whose order does not matter.
 pub(crate) fn prefix(values: &[Value]) -> Vec<u8> {
-    let mut bytes = Vec::new();
+    let mut bytes = key_buffer(&[]);
     values.iter().for_each(|value| write(value, ASCENDING, &mut bytes));
     bytes
 }
@@ -48,6 +55,12 @@ pub(crate) fn write(value: &Value, direction: Direction, out: &mut Vec<u8>) {
     if direction.descending {
         invert(&mut out[start..]);
     }
+}
+
+/// Appends a STRING in ascending order.
+pub(crate) fn write_text(text: &str, out: &mut Vec<u8>) {
+    out.push(NOT_NULL);
+    write_bytes(text.as_bytes(), out);
 }
 
 fn invert(bytes: &mut [u8]) {

@@ -99,6 +99,10 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
     }
 }
 
+fn truncated() -> ValueError {
+    ValueError::malformed("The record ends too early.")
+}
+
 /// A cursor over serialized bytes.
 pub(crate) struct Input<'a>(pub &'a [u8]);
 
@@ -107,9 +111,7 @@ impl<'a> Input<'a> {
     pub const MAX_DEPTH: usize = 100;
 
     pub fn take(&mut self, length: usize) -> Result<&'a [u8], ValueError> {
-        self.0
-            .split_off(..length)
-            .ok_or_else(|| ValueError::malformed("The record ends too early."))
+        self.0.split_off(..length).ok_or_else(truncated)
     }
 
     pub fn array<const N: usize>(&mut self) -> Result<[u8; N], ValueError> {
@@ -117,6 +119,11 @@ impl<'a> Input<'a> {
     }
 
     pub fn long(&mut self) -> Result<i64, ValueError> {
+        // Most lengths and counts have one byte.
+        if let [byte @ ..0x80, rest @ ..] = self.0 {
+            self.0 = rest;
+            return Ok(from_zigzag(u64::from(*byte)));
+        }
         Ok(from_zigzag(read_varint(&mut self.0, Strictness::Lenient)?))
     }
 
@@ -141,8 +148,11 @@ impl<'a> Input<'a> {
         Ok(values)
     }
 
-    fn value(&mut self, depth: usize) -> Result<Value, ValueError> {
-        Ok(match self.array::<1>()?[0] {
+    pub fn value(&mut self, depth: usize) -> Result<Value, ValueError> {
+        let [tag, rest @ ..] = self.0 else { return Err(truncated()) };
+        self.0 = rest;
+
+        Ok(match *tag {
             0 => Value::Null,
             tag @ (1 | 2) => Value::Boolean(tag == 2),
             3 => Value::Integer(self.long()? as i32),

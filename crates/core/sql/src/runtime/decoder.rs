@@ -27,6 +27,8 @@ enum KeyFormat {
 pub(super) struct Decoder {
     pub topic: String,
     key: KeyFormat,
+    /// Whether a row or its timestamp can depend on the key.
+    row_needs_key: bool,
     value: TopicFormat,
     builder: RowBuilder,
     timestamp: Option<TimestampReader>,
@@ -43,7 +45,8 @@ impl Decoder {
         let source = &pipeline.source;
         let uses_key =
             pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
-        let needs_key = uses_key || source.kind == SourceKind::Table || source.timestamp.is_some();
+        let row_needs_key = uses_key || source.timestamp.is_some();
+        let needs_key = row_needs_key || source.kind == SourceKind::Table;
         Ok(Decoder {
             topic: source.topic.clone(),
             key: match source.window.map(KeyWindow::size_ms) {
@@ -55,10 +58,20 @@ impl Decoder {
                 }
                 Some(None) => KeyFormat::Windowed(Box::new(SessionWindowed(key))),
             },
+            row_needs_key,
             value: if is_strict { value.strict() } else { value },
             builder: RowBuilder::new(pipeline),
             timestamp: TimestampReader::new(source)?,
         })
+    }
+
+    /// The text of a table's STRING key, if the row can be decoded without that key.
+    #[inline(always)]
+    pub fn unused_text_key<'a>(&self, record: &InputRecord<'a>) -> Option<&'a str> {
+        let KeyFormat::Plain(format) = &self.key else { return None };
+        let bytes =
+            record.key.filter(|it| !self.row_needs_key && format.reader.is_plain_key(it))?;
+        std::str::from_utf8(bytes).ok()
     }
 
     #[inline(always)]

@@ -6,8 +6,8 @@ use std::vec::IntoIter;
 use headwater_topology::{BadRecord, Cause, FormatError, InputRecord, UnusableRecord};
 
 use super::Memory;
-use super::spill::Version;
 use super::table::Table;
+use super::version::{TableKey, Version, write_version};
 use crate::error::{Error, ErrorKind, Result};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
@@ -20,10 +20,12 @@ use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::report;
 use crate::runtime::source::{TopicFormat, is_null_key};
 use crate::source::SourceKind;
-use crate::value::{Row, Value, row_bytes};
+use crate::value::{Row, Value};
 
 /// [`InputDecoder::decode`] stops when its rows take this much memory.
 const MAX_DECODED_BYTES: usize = 2 << 20;
+/// The estimated memory of a row in a later stage, beside its values.
+const ROW_OVERHEAD_BYTES: usize = 192;
 
 /// The state that a query shares with its subqueries.
 pub(super) struct Shared<'a> {
@@ -41,7 +43,7 @@ pub(super) struct TopicInput {
     is_requested: bool,
     table: Option<Table>,
     pub decoder: Arc<InputDecoder>,
-    /// The row most recently read from a SQL stream. Columns that the query does not use stay NULL.
+    /// The row most recently read. Columns that the query does not use stay NULL.
     row: Row,
     host: Arc<dyn Host>,
 }
@@ -50,8 +52,8 @@ pub(super) struct TopicInput {
 pub(super) enum Progress {
     /// The caller must read the input with this index.
     Read(usize),
-    /// Some rows of a table, with their timestamps.
-    Rows(Vec<(Row, i64)>),
+    /// Some rows of a table, which the caller must feed like those of a stream.
+    Rows(Decoded),
     Ended,
 }
 
@@ -78,6 +80,8 @@ pub struct Decoded {
     /// allocation per row.
     values: IntoIter<Value>,
     events: IntoIter<Event>,
+    /// The encoded [`Version`]s of a table's rows.
+    versions: Vec<u8>,
 }
 
 impl Decoded {
@@ -93,6 +97,7 @@ struct DecodedBuilder {
     items: Vec<Item>,
     values: Vec<Value>,
     events: Vec<Event>,
+    versions: Vec<u8>,
     byte_size: usize,
     /// The row that is being read. It has only NULLs between two records.
     row: Row,
@@ -106,11 +111,32 @@ impl DecodedBuilder {
         self.events.push(event);
     }
 
+    /// Adds the version that was written to `versions` from `start` on.
+    fn push_update(&mut self, start: usize) {
+        self.byte_size += self.versions.len() - start;
+        let end = u32::try_from(self.versions.len()).expect("a record is far smaller than 4 GiB");
+        match self.items.last_mut() {
+            Some(Item::Updates { end: last, .. }) => *last = end,
+            _ => self.items.push(Item::Updates { start: start as u32, end }),
+        }
+    }
+
+    fn push_table_row(&mut self, version: Version<'_>) -> Result<()> {
+        if !version.is_deletion() {
+            let start = self.values.len();
+            let timestamp = version.read_row(&mut self.values)?;
+            self.items.push(Item::Row { timestamp, is_accepted: false });
+            self.byte_size += self.values[start..].iter().map(Value::byte_size).sum::<usize>();
+        }
+        Ok(())
+    }
+
     fn finish(self) -> Decoded {
         Decoded {
             items: self.items.into_iter(),
             values: self.values.into_iter(),
             events: self.events.into_iter(),
+            versions: self.versions,
         }
     }
 }
@@ -126,16 +152,17 @@ pub(super) struct StreamRow<'a> {
 /// The result of reading one input record.
 #[derive(Clone, Copy)]
 enum Item {
-    /// A row of a stream, which has the next values of [`Decoded::values`].
+    /// A row, which has the next values of [`Decoded::values`].
     Row { timestamp: i64, is_accepted: bool },
+    /// Consecutive updates of a table, which are this range of [`Decoded::versions`].
+    Updates { start: u32, end: u32 },
     /// The next of [`Decoded::events`]. They are kept apart because they are much larger than rows.
     Event,
 }
 
-/// A table update or an error. Errors stay in record order, so that one beyond the query's LIMIT
+/// Errors stay in record order, so that one beyond the query's LIMIT
 /// does not fail it.
 enum Event {
-    Update(Key, Version),
     Unreadable(Box<BadRecord>),
     Failure(Error),
 }
@@ -143,7 +170,6 @@ enum Event {
 impl Event {
     fn byte_size(&self) -> usize {
         match self {
-            Event::Update(key, version) => row_bytes(&key.0) + version.row.len(),
             Event::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
             // Count a failure as the whole memory limit, so that decoding stops: the query ends at
             // this record.
@@ -160,7 +186,6 @@ impl InputDecoder {
         let mut decoded = DecodedBuilder {
             items: Vec::with_capacity(records.len()),
             values: Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>())),
-            events: Vec::with_capacity(if self.is_table { records.len() } else { 0 }),
             dictionaries: Dictionaries::new(self.used_columns.last().map_or(0, |last| last + 1)),
             ..DecodedBuilder::default()
         };
@@ -199,7 +224,9 @@ impl InputDecoder {
         record: &InputRecord<'_>,
         decoded: &mut DecodedBuilder,
     ) -> Result<(), FormatError> {
-        let key = self.decoder.key(record)?;
+        let checks_key = self.migrations.is_some() || self.wanted_keys.is_some();
+        let text_key = if checks_key { None } else { self.decoder.unused_text_key(record) };
+        let key = if text_key.is_some() { Key::default() } else { self.decoder.key(record)? };
         if let Some(migrations) = &self.migrations {
             // Only the key is checked: a value that does not fit gets a warning.
             let mut value = record.value.map(|_| Row::new());
@@ -239,9 +266,12 @@ impl InputDecoder {
 
         // Emit a table update even if the filter rejected the row, because the record still
         // replaces the earlier row of its key.
-        if self.is_table && !is_null_key(&key.0) {
-            let version = row.map(|row| Version::new(row, timestamp)).unwrap_or_default();
-            decoded.push_event(Event::Update(key, version));
+        if self.is_table && (text_key.is_some() || !is_null_key(&key.0)) {
+            let key = text_key.map_or(TableKey::Columns(&key.0, key.1), TableKey::Text);
+            let row = row.map(|row| (&row[..], timestamp));
+            let start = decoded.versions.len();
+            write_version(key, row, &self.used_columns, &mut decoded.versions);
+            decoded.push_update(start);
         }
         for &index in &self.used_columns {
             if let Some(value) = decoded.row.get_mut(index) {
@@ -312,10 +342,19 @@ impl TopicInput {
         }
 
         let Some(table) = &mut self.table else { return Ok(Progress::Ended) };
-        Ok(match table.take_batch()? {
-            Some(rows) => Progress::Rows(rows),
-            None if table.start_second_pass() => Progress::Read(self.index),
-            None => Progress::Ended,
+        let max_bytes = table.begin_batch()?;
+
+        // A later stage can keep each row with all its columns.
+        let row_bytes = ROW_OVERHEAD_BYTES + size_of_val(&self.row[..]);
+        let mut batch = DecodedBuilder::default();
+        while batch.byte_size < max_bytes && table.pop_first(|it| batch.push_table_row(it))? {
+            batch.byte_size += row_bytes;
+        }
+
+        Ok(match batch.byte_size {
+            0 if table.start_second_pass() => Progress::Read(self.index),
+            0 => Progress::Ended,
+            _ => Progress::Rows(batch.finish()),
         })
     }
 
@@ -353,10 +392,12 @@ impl TopicInput {
             return Ok(Some(StreamRow { row: self.load_row(records), timestamp, is_accepted }));
         }
 
+        if let Item::Updates { start, end } = item {
+            let table = self.table.as_mut().expect("only a table has updates");
+            return table.update(&records.versions[start as usize..end as usize]).map(|()| None);
+        }
+
         match records.events.next().expect("each event has an item") {
-            Event::Update(key, version) => {
-                self.table.as_mut().expect("only a table has updates").update(key, version)?
-            }
             Event::Unreadable(_) if self.table.as_ref().is_some_and(Table::is_in_second_pass) => {}
             Event::Unreadable(record) => {
                 report(&*self.host, &UnusableRecord { cause: Cause::Unreadable, record: *record })?

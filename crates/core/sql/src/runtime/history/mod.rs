@@ -10,8 +10,10 @@ mod join;
 mod numbering;
 mod operators;
 mod output;
+mod sort_buffer;
 mod spill;
 mod table;
+mod version;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -333,9 +335,11 @@ impl History {
             },
             Some(Input::Topic(input)) => match input.advance()? {
                 Progress::Read(index) => return Ok(Next::Read(index)),
-                Progress::Rows(rows) => {
-                    rows.into_iter()
-                        .try_for_each(|(row, timestamp)| self.accept(row, timestamp))?;
+                Progress::Rows(mut rows) => {
+                    while !rows.is_empty() {
+                        self.aggregate_rows(&mut rows)?;
+                        self.feed_next(&mut rows)?;
+                    }
                     return Ok(Next::Continue);
                 }
                 Progress::Ended => {}

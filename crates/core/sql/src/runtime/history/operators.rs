@@ -304,7 +304,11 @@ impl Operators {
         let (state, mut next) = first_of(&mut self.nodes[*index..], output);
         match input.as_mut().map_or(Ok(Progress::Ended), TopicInput::advance)? {
             Progress::Read(input) => return Ok(Next::Read(input)),
-            Progress::Rows(rows) => rows.iter().try_for_each(|(row, _)| next.emit(row))?,
+            Progress::Rows(mut rows) => {
+                while !rows.is_empty() {
+                    self.feed(&mut rows, output)?;
+                }
+            }
             Progress::Ended => {
                 state.finish(&mut next)?;
                 self.remaining.pop_front();

@@ -4,44 +4,56 @@
 //! With a LIMIT, the first pass over the topic keeps only the rows with the smallest keys. If
 //! tombstones or a filter leave too few rows, a second pass reads the remaining keys.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::vec::IntoIter;
 
 use super::Memory;
-use super::spill::{Spill, Version};
+use super::sort_buffer::{Slot, SortBuffer, buffered_bytes};
+use super::spill::Spill;
+use super::version::Version;
 use crate::error::Result;
-use crate::format::internal::read_row;
 use crate::host::Host;
-use crate::runtime::decoder::Key;
-use crate::value::{Row, row_bytes};
 
 const MAX_BATCH_BYTES: usize = 1 << 20;
-/// The estimated B-tree memory overhead per entry, in bytes.
-const NODE_BYTES: usize = 128;
-/// The memory limit for the rows that a LIMIT query keeps in its first pass over a table. It is
-/// exceeded only if the LIMIT needs more rows.
-const MAX_FIRST_PASS_BYTES: usize = 16 << 20;
+/// The size at which replaced versions are first removed. It also limits the first pass of a query
+/// with a LIMIT, unless that needs more rows.
+const MIN_COMPACTION_BYTES: usize = 16 << 20;
+/// The factor by which the versions in memory may grow between two compactions.
+const COMPACTION_GROWTH: usize = 4;
 
 /// Which of a table's keys are kept in memory during one pass over its topic: all, only the
 /// smallest, or those from a given key on.
 enum Keys {
     All,
-    Smallest { min_count: usize, end: Option<Key> },
-    From(Key),
+    Smallest { min_count: usize, end: Option<Vec<u8>> },
+    From(Vec<u8>),
+}
+
+impl Keys {
+    #[inline(always)]
+    fn contains(&self, version: Version<'_>) -> bool {
+        match self {
+            Keys::Smallest { end: Some(end), .. } => version.key() < &end[..],
+            Keys::From(start) => version.key() >= &start[..],
+            _ => true,
+        }
+    }
 }
 
 pub(super) struct Table {
     keys: Keys,
-    rows: BTreeMap<Key, Version>,
-    /// The memory used by the table's in-memory rows, in bytes.
-    bytes: usize,
+    buffer: SortBuffer,
+    /// The size of the buffer at which it is compacted next.
+    compaction_bytes: usize,
+    /// After the last update, the versions in the buffer that have not been taken.
+    remaining: Option<IntoIter<Slot>>,
     spill: Option<Spill>,
     memory: Memory,
     host: Arc<dyn Host>,
 }
 
-fn key_bytes(key: &Key) -> usize {
-    NODE_BYTES + row_bytes(&key.0)
+fn min_compaction_bytes(memory: &Memory) -> usize {
+    MIN_COMPACTION_BYTES.min(memory.max / 4)
 }
 
 impl Table {
@@ -49,49 +61,84 @@ impl Table {
     /// of the input keeps only the rows with the smallest keys.
     pub fn new(limit: Option<usize>, memory: Memory, host: Arc<dyn Host>) -> Table {
         let keys = limit.map_or(Keys::All, |min_count| Keys::Smallest { min_count, end: None });
-        Table { keys, rows: BTreeMap::new(), bytes: 0, spill: None, memory, host }
+        Table {
+            keys,
+            buffer: SortBuffer::default(),
+            compaction_bytes: min_compaction_bytes(&memory),
+            remaining: None,
+            spill: None,
+            memory,
+            host,
+        }
     }
 
-    pub fn update(&mut self, key: Key, version: Version) -> Result<()> {
-        match &self.keys {
-            Keys::Smallest { end: Some(end), .. } if key >= *end => return Ok(()),
-            Keys::From(start) if key < *start => return Ok(()),
-            _ => {}
-        }
-        let key_bytes = key_bytes(&key);
-        // Keep a tombstone only if rows were spilled to disk, because the spill file may have an
-        // earlier row with the same key.
-        let replaced = if version.is_deletion() && self.spill.is_none() {
-            self.rows.remove(&key)
-        } else {
-            let bytes = key_bytes + version.row.len();
-            // Spill the table before memory is full, because later stages of the query need room
-            // for their results.
-            if self.memory.free() < bytes + self.bytes / 4 {
-                self.spill_rows()?;
+    /// Applies a sequence of encoded versions.
+    pub fn update(&mut self, mut versions: &[u8]) -> Result<()> {
+        while !versions.is_empty() {
+            let version = Version::first_of(versions);
+            versions = &versions[version.0.len()..];
+
+            let bytes = buffered_bytes(version);
+            if (self.lacks_room(bytes) || self.buffer.bytes() > self.compaction_bytes)
+                && self.keys.contains(version)
+            {
+                self.compact(bytes)?;
             }
-            self.bytes += bytes;
-            self.memory.add(bytes)?;
-            self.rows.insert(key, version)
-        };
-        if let Some(old) = replaced {
-            self.release(key_bytes + old.row.len());
+
+            // A compaction can have narrowed the keys.
+            if self.keys.contains(version) {
+                self.memory.add(bytes)?;
+                self.buffer.push(version);
+            }
         }
-        self.drop_largest_keys();
+        Ok(())
+    }
+
+    /// The table must not fill the memory, because later stages need room for their results.
+    fn lacks_room(&self, bytes: usize) -> bool {
+        self.memory.free() < bytes + self.buffer.bytes() / 4
+    }
+
+    /// A deletion is needed only if the spill file may have an earlier row with its key.
+    fn latest(&self) -> Vec<Slot> {
+        self.buffer.latest(self.spill.is_some())
+    }
+
+    /// Removes replaced versions, or spills the buffer if that would leave too little room.
+    fn compact(&mut self, needed_bytes: usize) -> Result<()> {
+        let mut slots = self.latest();
+        self.drop_largest_keys(&mut slots);
+
+        let before = self.buffer.bytes();
+        let after = self.buffer.bytes_of(&slots);
+        if self.lacks_room(needed_bytes) && after + needed_bytes > before / 4 * 3 {
+            return self.spill_rows(&slots);
+        }
+
+        self.buffer.retain(slots);
+        self.memory.release(before - after);
+        self.compaction_bytes = self.compaction_bytes.max(after * COMPACTION_GROWTH);
         Ok(())
     }
 
     /// Drops the largest keys to keep the first pass within its memory limit. Does nothing after a
     /// spill, because a spilled run may contain any key in the current range.
-    fn drop_largest_keys(&mut self) {
-        while let Keys::Smallest { min_count, .. } = self.keys
-            && self.spill.is_none()
-            && self.rows.len() > min_count
-            && self.bytes > MAX_FIRST_PASS_BYTES.min(self.memory.max / 4)
-            && let Some((key, version)) = self.rows.pop_last()
-        {
-            self.release(key_bytes(&key) + version.row.len());
-            self.keys = Keys::Smallest { min_count, end: Some(key) };
+    fn drop_largest_keys(&mut self, slots: &mut Vec<Slot>) {
+        let (Keys::Smallest { min_count, end }, None) = (&mut self.keys, &self.spill) else {
+            return;
+        };
+
+        let max_bytes = min_compaction_bytes(&self.memory) / COMPACTION_GROWTH;
+        let mut bytes = 0;
+        let fitting = slots.iter().take_while(|slot| {
+            bytes += buffered_bytes(self.buffer.get(**slot));
+            bytes <= max_bytes
+        });
+
+        let count = fitting.count().max(*min_count);
+        if let Some(dropped) = slots.get(count) {
+            *end = Some(self.buffer.get(*dropped).key().to_vec());
+            slots.truncate(count);
         }
     }
 
@@ -100,6 +147,7 @@ impl Table {
     pub fn start_second_pass(&mut self) -> bool {
         let Keys::Smallest { end: Some(end), .. } = &self.keys else { return false };
         self.keys = Keys::From(end.clone());
+        self.remaining = None;
         self.spill = None;
         true
     }
@@ -108,57 +156,54 @@ impl Table {
         matches!(self.keys, Keys::From(_))
     }
 
-    fn spill_rows(&mut self) -> Result<()> {
-        if self.rows.is_empty() {
+    /// Writes some versions as a sorted run, and empties the buffer.
+    fn spill_rows(&mut self, slots: &[Slot]) -> Result<()> {
+        let buffer = self.take_buffer();
+        if slots.is_empty() {
             return Ok(());
         }
-        self.release(self.bytes);
+
         let spill = match &mut self.spill {
             Some(spill) => spill,
             none => none.insert(Spill::new(&*self.host, self.memory.clone())?),
         };
-        spill.write_run(std::mem::take(&mut self.rows))
+        spill.write_run(slots.iter().map(|slot| buffer.get(*slot)))
     }
 
-    fn release(&mut self, bytes: usize) {
-        self.bytes -= bytes;
-        self.memory.release(bytes);
+    fn take_buffer(&mut self) -> SortBuffer {
+        self.memory.release(self.buffer.bytes());
+        std::mem::take(&mut self.buffer)
     }
 
-    fn pop_first(&mut self) -> Result<Option<Version>> {
+    /// Prepares for taking rows, after the last update. Returns the memory that they may take.
+    pub fn begin_batch(&mut self) -> Result<usize> {
+        let mut remaining = self.remaining.take().unwrap_or_else(|| self.latest().into_iter());
+
+        // The buffer can be freed only as a whole, so it is spilled if later stages need its memory.
+        if self.spill.is_some() || self.lacks_room(0) {
+            self.spill_rows(std::mem::take(&mut remaining).as_slice())?;
+        }
+        self.remaining = Some(remaining);
+        Ok((self.memory.free() / 16).clamp(1, MAX_BATCH_BYTES))
+    }
+
+    /// Visits the latest version of the next key, which may be a deletion. Returns false if no key
+    /// is left.
+    pub fn pop_first(&mut self, mut visit: impl FnMut(Version<'_>) -> Result<()>) -> Result<bool> {
         if let Some(spill) = &mut self.spill {
-            return spill.pop_first();
+            return spill.pop_first(visit);
         }
-        let Some((key, version)) = self.rows.pop_first() else { return Ok(None) };
-        self.release(key_bytes(&key) + version.row.len());
-        Ok(Some(version))
-    }
 
-    /// Removes and returns the next rows in key order, each with its timestamp; `None` at the end.
-    /// Call it only after all updates are applied.
-    pub fn take_batch(&mut self) -> Result<Option<Vec<(Row, i64)>>> {
-        if self.spill.is_some() {
-            self.spill_rows()?;
-        }
-        let max_bytes = (self.memory.free() / 16).clamp(1, MAX_BATCH_BYTES);
-        let mut bytes = 0;
-        let mut batch = Vec::new();
-        while bytes < max_bytes
-            && let Some(version) = self.pop_first()?
-        {
-            bytes += NODE_BYTES;
-            if !version.is_deletion() {
-                let row = read_row(&version.row)?;
-                bytes += row_bytes(&row);
-                batch.push((row, version.timestamp));
-            }
-        }
-        Ok((bytes > 0).then_some(batch))
+        let Some(slot) = self.remaining.as_mut().and_then(Iterator::next) else {
+            self.take_buffer();
+            return Ok(false);
+        };
+        visit(self.buffer.get(slot)).map(|()| true)
     }
 }
 
 impl Drop for Table {
     fn drop(&mut self) {
-        self.memory.release(self.bytes);
+        self.memory.release(self.buffer.bytes());
     }
 }
