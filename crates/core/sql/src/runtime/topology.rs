@@ -24,7 +24,7 @@ use crate::aggregation::Aggregation;
 use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::eval::{self, Program, eval_all};
-use crate::format::internal::Internal;
+use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::{ComparedColumns, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
 use crate::record::migration::{MigrationCheck, Verdict};
@@ -160,6 +160,12 @@ fn duration(ms: i64) -> Duration {
 
 fn row(record: &AnyRecord) -> Option<&[Value]> {
     record.value.as_ref().map(|value| &value.get::<Row>()[..])
+}
+
+fn stored_row(bytes: &[u8]) -> Result<Row, headwater_topology::Error> {
+    read_row(bytes).map_err(|error| {
+        headwater_topology::Error::Format(format!("A stored row cannot be deserialized: {error}"))
+    })
 }
 
 /// Evaluates a group or join key; `None` if any column is NULL, since such a row has no group and

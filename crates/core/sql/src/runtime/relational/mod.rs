@@ -11,7 +11,10 @@ use crate::value::{Row, Value};
 
 /// Bytes that sort as the values do. Those without a direction ascend.
 pub(super) fn sort_key(prefix: &[u8], values: &[Value], order: &[Direction]) -> Vec<u8> {
-    let mut key = prefix.to_vec();
+    const NUMBER_BYTES: usize = 9;
+
+    let mut key = Vec::with_capacity(prefix.len() + NUMBER_BYTES * values.len());
+    key.extend_from_slice(prefix);
     for (index, value) in values.iter().enumerate() {
         sortable::write(value, order.get(index).copied().unwrap_or(sortable::ASCENDING), &mut key);
     }

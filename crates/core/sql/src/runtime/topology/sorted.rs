@@ -7,9 +7,9 @@
 use std::sync::Arc;
 
 use headwater_topology::graph::{self, AnyFormat, Flow, Formats, Regrouped, RowChange};
-use headwater_topology::{Bytes, KeyValueStore, Processor, ProcessorContext, Record};
+use headwater_topology::{Bytes, FirstEntries, KeyValueStore, Processor, ProcessorContext, Record};
 
-use super::{Builder, Rows, with_formats};
+use super::{Builder, Rows, stored_row, with_formats};
 use crate::ast::Direction;
 use crate::error::Result;
 use crate::expr::Expr;
@@ -23,8 +23,6 @@ use crate::value::{Row, Value};
 use crate::warning::WarningCode;
 
 type Outcome<T = ()> = Result<T, headwater_topology::Error>;
-/// An entry of a [`SortedStore`].
-type Entry = (Vec<u8>, Row);
 
 /// A store whose keys are a group's key followed by a sort key.
 #[derive(Clone)]
@@ -34,16 +32,6 @@ struct SortedStore {
 }
 
 impl SortedStore {
-    /// The first entries whose keys continue `prefix`.
-    fn first<K, V>(
-        &self,
-        cx: &mut ProcessorContext<'_, '_, K, V>,
-        prefix: &Vec<u8>,
-        count: usize,
-    ) -> Outcome<Vec<Entry>> {
-        self.store.range(cx, Some(prefix), Some(&sortable::end_of(prefix)), count)
-    }
-
     /// Whether the store can have a key. Counts a warning if it cannot.
     fn accepts(&self, key: &[u8]) -> bool {
         if key.len() > MAX_KEY_BYTES {
@@ -74,41 +62,48 @@ struct TopRows {
 }
 
 impl TopRows {
-    /// Applies a change to the store, and to `entries`, which are the partition's first ones.
-    fn apply(
+    /// Applies a change of a table to the store.
+    fn replace(
         &self,
         cx: &mut ProcessorContext<'_, '_, Row, Row>,
         prefix: &[u8],
-        [old, new]: [Option<Row>; 2],
-        entries: &mut Vec<Entry>,
+        change: RowChange,
     ) -> Outcome {
-        let SortedStore { store, .. } = self.sorted;
-        let key_of = |row: &Row| self.rank.sort_key(prefix.to_vec(), row);
-        if let Some(key) = old.as_ref().map(key_of).filter(|key| key.len() <= MAX_KEY_BYTES) {
-            store.delete(cx, &key)?;
-            entries.retain(|(known, _)| *known != key);
-        }
+        let key_of = |row: &Row| self.rank.sort_key(sortable::key_buffer(prefix), row);
+        let old_key = change.old.map(|row| key_of(row.get()));
+        let new = row(change.new).map(|row| (key_of(&row), row));
 
-        let Some(row) = new else { return Ok(()) };
-        let mut key = key_of(&row);
-        if self.is_append_only {
-            // Several rows can come from one record. They are numbered in the order of their
-            // arrival.
-            let equal = entries.iter().filter(|(known, _)| known.starts_with(&key)).count();
-            key.extend((equal as u16).to_be_bytes());
-        }
-
-        let index = entries.partition_point(|(known, _)| *known < key);
-        if !(self.is_append_only && index >= self.limit) && self.sorted.accepts(&key) {
-            store.put(cx, &key, row.clone())?;
-            entries.insert(index, (key, row));
-        }
-        if self.is_append_only
-            && let Some((key, _)) = entries.get(self.limit)
+        if let Some(key) = old_key.filter(|key| key.len() <= MAX_KEY_BYTES)
+            && new.as_ref().is_none_or(|(new_key, _)| *new_key != key)
         {
-            store.delete(cx, key)?;
+            self.sorted.store.delete(cx, &key)?;
         }
-        Ok(())
+        match new {
+            Some((key, row)) if self.sorted.accepts(&key) => self.sorted.store.put(cx, &key, row),
+            _ => Ok(()),
+        }
+    }
+
+    /// Stores a row of a stream if it is among the first, and deletes the row that it displaces.
+    fn append(
+        &self,
+        cx: &mut ProcessorContext<'_, '_, Row, Row>,
+        prefix: &[u8],
+        row: Row,
+        first: &FirstEntries,
+    ) -> Outcome {
+        // Several rows can come from one record. They are numbered in the order of their arrival.
+        let mut key = self.rank.sort_key(sortable::key_buffer(prefix), &row);
+        let equal = first.iter().filter(|(known, _)| known.starts_with(&key)).count();
+        key.extend((equal as u16).to_be_bytes());
+
+        let Some(last_index) = self.limit.checked_sub(1) else { return Ok(()) };
+        let last = first.get(last_index).map(|(last, _)| last);
+        if last.is_some_and(|last| *last < *key) || !self.sorted.accepts(&key) {
+            return Ok(());
+        }
+        self.sorted.store.put(cx, &key, row)?;
+        last.map_or(Ok(()), |last| self.sorted.store.delete(cx, &last.to_vec()))
     }
 }
 
@@ -127,21 +122,33 @@ impl Processor<Row, RowChange> for TopRows {
             return Ok(());
         }
 
-        // One entry beyond the limit takes the place of a row that is removed.
-        let before = self.sorted.first(cx, &prefix, self.limit + 1)?;
-        let mut after = before.clone();
-        self.apply(cx, &prefix, [change.old, change.new].map(row), &mut after)?;
+        let before = self.sorted.store.first_entries(cx, &prefix, self.limit)?;
+        if !self.is_append_only {
+            self.replace(cx, &prefix, change)?;
+        } else if let Some(row) = row(change.new) {
+            self.append(cx, &prefix, row, &before)?;
+        }
 
-        for index in 0..self.limit.min(before.len().max(after.len())) {
-            let row = after.get(index).map(|(_, row)| row);
-            if row == before.get(index).map(|(_, row)| row) {
+        let after = self.sorted.store.first_entries(cx, &prefix, self.limit)?;
+        if Arc::ptr_eq(&before, &after) {
+            return Ok(());
+        }
+
+        for index in 0..self.limit {
+            let (old, new) = match [&before, &after].map(|it| it.get(index).map(|(_, row)| row)) {
+                [None, None] => break,
+                [old, new] if old == new => continue,
+                [old, new] => (old.map(stored_row).transpose()?, new.map(stored_row).transpose()?),
+            };
+            // Equal rows can have different bytes, such as those of 0 and -0.
+            if old == new {
                 continue;
             }
 
             let number = Value::BigInt(index as i64 + 1);
             let mut key = if self.rank.is_global { Row::new() } else { partition.clone() };
             key.extend(self.rank.has_number_in_key().then(|| number.clone()));
-            let value = row.map(|row| row.iter().cloned().chain([number]).collect());
+            let value = new.map(|row| row.into_iter().chain([number]).collect());
             cx.forward(Record {
                 key: Some(key),
                 value,
@@ -195,22 +202,23 @@ impl Processor<Row, RowChange> for Extremes {
             .map(|row| row.as_mut().map(graph::Value::get_mut::<Row>));
 
         for &(position, descending) in &self.arguments {
-            let prefix =
-                sortable::prefix(&[&group[..], &[Value::Integer(position as i32)]].concat());
+            let mut prefix = sortable::prefix(group);
+            sortable::write(&Value::Integer(position as i32), sortable::ASCENDING, &mut prefix);
             let values = rows.each_ref().map(|row| row.as_ref().map(|row| &row[position]));
             let has_changed = values[0] != values[1];
 
             for (value, by) in values.into_iter().zip([-1, 1]).filter(|_| has_changed) {
                 let Some(value) = value.filter(|value| !value.is_null()) else { continue };
-                let mut key = prefix.clone();
+                let mut key = sortable::key_buffer(&prefix);
                 sortable::write(value, Direction { descending, nulls_first: false }, &mut key);
                 if self.sorted.accepts(&key) {
                     self.count(cx, &key, value, by)?;
                 }
             }
 
-            let first = self.sorted.first(cx, &prefix, 1)?.pop();
-            let extreme = first.map_or(Value::Null, |(_, mut entry)| entry.swap_remove(0));
+            let first = self.sorted.store.first_entries(cx, &prefix, 1)?;
+            let first = first.get(0).map(|(_, entry)| stored_row(entry)).transpose()?;
+            let extreme = first.map_or(Value::Null, |mut entry| entry.swap_remove(0));
             rows.iter_mut().flatten().for_each(|row| row[position] = extreme.clone());
         }
         cx.forward(record)

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::changes::{Context, Failure, Outcome, Output, sum};
-use super::multiset::{self, Scan, Store, sorted_key};
+use super::multiset::{self, Bucket, Scan, Store, sorted_key};
 use super::operator::Operator;
 use crate::plan::view::Aggregate;
 use crate::value::{Row, Value};
@@ -26,6 +26,10 @@ fn arguments_prefix(key: &[u8], call: usize) -> Vec<u8> {
 
 fn count_of(slot: &Value) -> i64 {
     slot.as_i64().unwrap_or(0)
+}
+
+fn members(buckets: impl Iterator<Item = Bucket>) -> impl Iterator<Item = (Row, i64)> {
+    buckets.flat_map(|it| it.members).map(|it| (it.row, it.count))
 }
 
 impl Grouping {
@@ -73,16 +77,20 @@ impl Grouping {
     ) -> Outcome<Result<Row, Failure>> {
         let mut row: Vec<_> = group.iter().cloned().map(Ok).collect();
         for (index, (call, slots)) in self.plan.calls.iter().zip(state[1..].chunks(2)).enumerate() {
-            let expected = if call.needs_only_first() { 1 } else { usize::MAX };
-            let mut scan = Scan::new(self.store, &arguments_prefix(key, index), expected);
-            let mut scanned = Ok(());
-            let buckets =
-                std::iter::from_fn(|| scan.next(cx).map_err(|it| scanned = Err(it)).ok()?);
-            let mut members = buckets.flat_map(|it| it.members).map(|it| (it.row, it.count));
-
-            let result = call.result(count_of(&slots[0]), &slots[1], &mut members);
-            drop(members);
-            scanned?;
+            let count = count_of(&slots[0]);
+            let prefix = arguments_prefix(key, index);
+            let result = if call.needs_only_first() && count != 0 {
+                let first = self.store.first_entries(cx, &prefix, 1)?;
+                let bucket = first.get(0).map(Bucket::of_entry).transpose()?;
+                call.result(count, &slots[1], &mut members(bucket.into_iter()))
+            } else {
+                let mut scan = Scan::new(self.store, &prefix, usize::MAX);
+                let mut scanned = Ok(());
+                let buckets =
+                    std::iter::from_fn(|| scan.next(cx).map_err(|it| scanned = Err(it)).ok()?);
+                let result = call.result(count, &slots[1], &mut members(buckets));
+                scanned.map(|()| result)?
+            };
             row.push(result.map_err(|error| Failure::new(&call.to_string(), error, group)));
         }
         Ok(row.into_iter().collect())

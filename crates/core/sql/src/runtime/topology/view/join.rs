@@ -72,7 +72,7 @@ impl JoinSide {
         changes: &mut [Member],
         out: &mut Output,
     ) -> Outcome {
-        let mut scan = Scan::new(self.store, &prefix(1 - self.side, key), usize::MAX);
+        let mut scan = Scan::cached(cx, self.store, &prefix(1 - self.side, key))?;
         while let Some(mut bucket) = scan.next(cx)? {
             let mut changed_bytes = 0;
             for other in &mut bucket.members {

@@ -4,13 +4,16 @@
 //! multiset can exceed memory, and a row the size of a key. The store value lists the rows with
 //! that key, so a collision of digests does no harm.
 
-use headwater_topology::{Error, KeyValueStore, ProcessorContext};
+use std::sync::Arc;
+
+use headwater_topology::{Error, FirstEntries, KeyValueStore, ProcessorContext};
 use md5::{Digest as _, Md5};
 
 use super::changes::{Failure, Outcome, sum};
 use crate::ast::Direction;
 use crate::limits::MAX_VIEW_KEY_BYTES;
 use crate::runtime::relational::sort_key;
+use crate::runtime::topology::stored_row;
 use crate::sortable;
 use crate::value::{Row, Value};
 
@@ -52,14 +55,19 @@ pub(super) fn sorted_key(
 }
 
 impl Bucket {
-    fn decode(key: Vec<u8>, stored: &[Value]) -> Outcome<Bucket> {
-        let members = stored.chunks(3).map(|member| match *member {
-            [Value::Struct(ref row), Value::BigInt(count), Value::BigInt(matches)] => {
-                Ok(Member { row: row.to_vec(), count, matches })
+    fn decode(key: Vec<u8>, mut stored: Row) -> Outcome<Bucket> {
+        let members = stored.chunks_mut(3).map(|member| match *member {
+            [Value::Struct(ref mut row), Value::BigInt(count), Value::BigInt(matches)] => {
+                let row = Arc::get_mut(row).map(std::mem::take).unwrap_or_else(|| row.to_vec());
+                Ok(Member { row, count, matches })
             }
             _ => Err(Error::Format("A view's store has an entry in an unknown format.".to_owned())),
         });
         Ok(Bucket { key, members: members.collect::<Outcome<_>>()? })
+    }
+
+    pub fn of_entry((key, value): (&[u8], &[u8])) -> Outcome<Bucket> {
+        Bucket::decode(key.to_vec(), stored_row(value)?)
     }
 
     pub fn read<K, V>(
@@ -68,7 +76,7 @@ impl Bucket {
         key: Vec<u8>,
     ) -> Outcome<Bucket> {
         let stored = store.get(cx, &key)?.unwrap_or_default();
-        Bucket::decode(key, &stored)
+        Bucket::decode(key, stored)
     }
 
     /// The entry that has `row`, or would have it.
@@ -120,9 +128,15 @@ pub(super) fn add<K, V>(
     Ok(i64::from(total > 0) - i64::from(total > count))
 }
 
+fn last_key(prefix: &[u8]) -> Vec<u8> {
+    [prefix, &[u8::MAX; DIGEST_BYTES + 1]].concat()
+}
+
 /// Reads the entries with a prefix in the order of their keys.
 pub(super) struct Scan {
     store: Store,
+    /// The cached entries that precede the pages, and the index of the next one.
+    cached: Option<(Arc<FirstEntries>, usize)>,
     /// The first key of the next page; `None` after the last page.
     from: Option<Vec<u8>>,
     to: Vec<u8>,
@@ -135,11 +149,29 @@ impl Scan {
     pub fn new(store: Store, prefix: &[u8], expected: usize) -> Scan {
         Scan {
             store,
+            cached: None,
             from: Some(prefix.to_vec()),
-            to: [prefix, &[u8::MAX; DIGEST_BYTES + 1]].concat(),
+            to: last_key(prefix),
             page_entries: expected.clamp(1, PAGE_ENTRIES),
             page: Vec::new().into_iter(),
         }
+    }
+
+    /// A scan that takes its first entries from the store's cache.
+    pub fn cached<K, V>(
+        cx: &mut ProcessorContext<'_, '_, K, V>,
+        store: Store,
+        prefix: &[u8],
+    ) -> Outcome<Scan> {
+        let first = store.first_entries(cx, prefix, 1)?;
+        Ok(Scan {
+            store,
+            from: first.end().map(<[u8]>::to_vec),
+            to: first.end().map(|_| last_key(prefix)).unwrap_or_default(),
+            cached: Some((first, 0)),
+            page_entries: PAGE_ENTRIES,
+            page: Vec::new().into_iter(),
+        })
     }
 
     /// Skips the entries before `key`.
@@ -151,12 +183,19 @@ impl Scan {
         &mut self,
         cx: &mut ProcessorContext<'_, '_, K, V>,
     ) -> Outcome<Option<Bucket>> {
+        if let Some((first, index)) = &mut self.cached
+            && let Some(entry) = first.get(*index)
+        {
+            *index += 1;
+            return Bucket::of_entry(entry).map(Some);
+        }
+
         if let Some(from) = self.from.take_if(|_| self.page.as_slice().is_empty()) {
             let page = self.store.range(cx, Some(&from), Some(&self.to), self.page_entries)?;
             self.from = page.get(self.page_entries - 1).map(|(key, _)| [key, &[0][..]].concat());
             self.page = page.into_iter();
         }
-        self.page.next().map(|(key, stored)| Bucket::decode(key, &stored)).transpose()
+        self.page.next().map(|(key, stored)| Bucket::decode(key, stored)).transpose()
     }
 }
 

@@ -84,7 +84,9 @@ impl Processor<Vec<u8>, Changes> for Runner {
 
     fn process(&mut self, cx: &mut Context<'_, '_>, record: Record<Vec<u8>, Changes>) -> Outcome {
         let Changes { rows, failures } = record.value.unwrap_or_default();
-        Changes { failures, ..Changes::default() }.forward(cx, Vec::new())?;
+        if !failures.is_empty() {
+            Changes { failures, ..Changes::default() }.forward(cx, Vec::new())?;
+        }
         if rows.is_empty() { Ok(()) } else { self.apply(cx, &record.key.unwrap_or_default(), rows) }
     }
 }
@@ -158,6 +160,18 @@ pub(super) enum Exchange {
     Digest(Option<Vec<usize>>),
 }
 
+impl Exchange {
+    fn key(&self, row: &[Value]) -> Result<Vec<u8>, Failure> {
+        match self {
+            Exchange::Prefix(width) => sorted_key(&[], &row[..*width], &[]),
+            Exchange::Digest(None) => Ok(digest(row).into()),
+            Exchange::Digest(Some(columns)) => {
+                Ok(digest(&Row::from_iter(columns.iter().map(|it| row[*it].clone()))).into())
+            }
+        }
+    }
+}
+
 impl Operator for Exchange {
     fn apply(
         &self,
@@ -166,16 +180,15 @@ impl Operator for Exchange {
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome {
+        if rows.len() == 1
+            && let Some(Ok(key)) = rows.keys().next().map(|row| self.key(row))
+        {
+            return Changes { rows, failures: BTreeMap::new() }.forward(cx, key);
+        }
+
         let mut batches: BTreeMap<Vec<u8>, Changes> = BTreeMap::new();
         for (row, count) in rows {
-            let key = match self {
-                Exchange::Prefix(width) => sorted_key(&[], &row[..*width], &[]),
-                Exchange::Digest(None) => Ok(digest(&row).into()),
-                Exchange::Digest(Some(columns)) => {
-                    Ok(digest(&Row::from_iter(columns.iter().map(|it| row[*it].clone()))).into())
-                }
-            };
-            match key {
+            match self.key(&row) {
                 Ok(key) => _ = batches.entry(key).or_default().rows.insert(row, count),
                 Err(failure) => out.add(cx, Err(failure), count)?,
             }

@@ -4,9 +4,12 @@
 //! digests of rows that sort equally decide between them, so the order of arrival does not.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use headwater_topology::FirstEntries;
 
 use super::changes::{Changes, Context, Outcome, Output};
-use super::multiset::{self, Store, sorted_key};
+use super::multiset::{self, Bucket, Store, sorted_key};
 use super::operator::Operator;
 use crate::plan::view::Top;
 use crate::value::{Row, Value};
@@ -18,16 +21,13 @@ pub(super) struct FirstRows {
 
 impl FirstRows {
     /// Adds the result for a partition to `changes`, with the count `sign`.
-    fn add_result(
-        &self,
-        cx: &mut Context<'_, '_>,
-        key: &[u8],
-        sign: i64,
-        changes: &mut Changes,
-    ) -> Outcome {
+    fn add_result(&self, first: &FirstEntries, sign: i64, changes: &mut Changes) -> Outcome {
         let Top { offset, limit, is_numbered, .. } = self.plan;
-        let rows = multiset::first_rows(cx, self.store, key, (offset + limit) as usize)?;
-        for (mut row, number) in rows.into_iter().zip(1..).skip(offset as usize) {
+        let buckets = first.iter().map(Bucket::of_entry).collect::<Outcome<Vec<_>>>()?;
+        let members = buckets.into_iter().flat_map(|bucket| bucket.members);
+        let rows = members.flat_map(|it| std::iter::repeat_n(it.row, it.count.max(0) as usize));
+
+        for (mut row, number) in rows.zip(1..).skip(offset as usize).take(limit as usize) {
             row.extend(is_numbered.then_some(Value::BigInt(number)));
             *changes.rows.entry(row).or_default() += sign;
         }
@@ -43,9 +43,10 @@ impl Operator for FirstRows {
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome {
-        let Top { key_count, order, .. } = &self.plan;
-        let mut changes = Changes::default();
-        self.add_result(cx, key, -1, &mut changes)?;
+        // A retraction follows its row, so each entry has at least one row.
+        let Top { key_count, order, offset, limit, .. } = &self.plan;
+        let entry_count = (offset + limit) as usize;
+        let before = self.store.first_entries(cx, key, entry_count)?;
 
         for (row, count) in rows {
             let (sort_values, passed) = row[*key_count..].split_at(order.len());
@@ -55,7 +56,14 @@ impl Operator for FirstRows {
             }
         }
 
-        self.add_result(cx, key, 1, &mut changes)?;
+        let after = self.store.first_entries(cx, key, entry_count)?;
+        if Arc::ptr_eq(&before, &after) {
+            return Ok(());
+        }
+
+        let mut changes = Changes::default();
+        self.add_result(&before, -1, &mut changes)?;
+        self.add_result(&after, 1, &mut changes)?;
         changes.rows.into_iter().try_for_each(|(row, count)| out.add(cx, Ok(row), count))
     }
 }
