@@ -176,7 +176,7 @@ fn a_limit_keeps_the_smallest_keys_and_reads_again_if_they_are_deleted() {
     assert_eq!(world.registry.spill_files.load(Ordering::Relaxed), 0);
     // Delete the smallest keys one by one, so that the rows kept for LIMIT run out and the query
     // must read the table a second time.
-    for deleted in 0..40 {
+    for deleted in 0..80 {
         records.push((key(deleted), None));
         let (expected, _) = rows(&world, query, &records, usize::MAX);
         assert_eq!(expected.len(), 5);
