@@ -24,6 +24,17 @@ pub(crate) struct Query {
     pub offset: u64,
 }
 
+impl Query {
+    /// See [`Select::spells_names`].
+    pub fn spells_names(&self) -> bool {
+        match &self.body {
+            Body::Select(select) => select.spells_names,
+            Body::SetOperation { branches, .. } => branches[0].spells_names(),
+            Body::Values(_) => true,
+        }
+    }
+}
+
 pub(crate) type SortKey = (Expr, Direction);
 
 #[derive(Clone, Debug, PartialEq)]
@@ -45,6 +56,9 @@ pub(crate) struct Select {
     pub is_distinct: bool,
     pub distinct_on: Vec<Expr>,
     pub items: Vec<SelectItem>,
+    /// Whether each column's name that is in upper case here is in lower case in PostgreSQL. That
+    /// is unknown for `*`, and wrong for `"ID"`.
+    pub spells_names: bool,
     pub from: Vec<FromItem>,
     pub filter: Option<Expr>,
     pub group_by: GroupBy,
@@ -119,10 +133,14 @@ pub(crate) enum SelectItem {
 pub(crate) enum FromItem {
     Input(Box<InputName>, Alias),
     /// A subquery, or the query of WITH that a name refers to.
-    Subquery(Arc<Query>, Alias),
+    Subquery {
+        query: Arc<Query>,
+        alias: Alias,
+        /// The number of enclosing queries that it cannot see, because its WITH is outside them.
+        levels_up: usize,
+    },
     Lateral(Box<Query>, Alias),
-    /// A function that returns rows.
-    Function(Box<Expr>, Alias),
+    Function(Box<TableFunction>),
     Join {
         sides: Box<[FromItem; 2]>,
         kind: JoinKind,
@@ -130,6 +148,13 @@ pub(crate) enum FromItem {
         /// `None` for a NATURAL JOIN.
         using: Option<Vec<Name>>,
     },
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct TableFunction {
+    pub call: Expr,
+    pub has_ordinality: bool,
+    pub alias: Alias,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -157,6 +182,8 @@ pub(crate) enum ExprKind {
         relation: Option<String>,
         name: String,
     },
+    /// `relation.*` as a value.
+    WholeRow(String),
     /// `struct->name`.
     Field(String),
     /// An operator, such as `+`, `AND` or `IS NULL`.
@@ -202,6 +229,7 @@ pub(crate) enum CastTarget {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SubqueryKind {
     Scalar,
+    Array,
     Exists,
     /// ANY with this comparison, which is `=` for IN. The expression's only argument is the left
     /// operand.

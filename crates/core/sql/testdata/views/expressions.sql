@@ -189,6 +189,7 @@ to_timestamp(to_char(t1, 'DD/MM/YYYY"T"HH24MISS'), 'dd/mm/yyyy"T"HH24MISS')
 
 -- Arrays and JSON
 (ARRAY[$1, NULL])[i2]
+(ARRAY[1, 2, 3])[$1]
 array_to_string(ARRAY[$1, NULL, $1], ',')
 string_to_array(s1, s2)
 concat_ws('|', cardinality(string_to_array(s1, ' ')), array_length(string_to_array(s1, ' '), 1))
@@ -205,3 +206,23 @@ concat_ws('|', array_position(ARRAY[$1, NULL], NULL), cardinality(array_remove(A
 concat_ws('|', array_position(ARRAY['a', '1'], s1), to_jsonb(array_remove(ARRAY[i1, 1, NULL], n2)), array_remove(string_to_array(s1, ' '), '') IS NULL)
 concat_ws('|', jsonb_typeof(to_jsonb($1)), json_typeof('[{},[],null]'::json -> (i2)))
 concat(jsonb_build_object('a', m1) = '{"a":1.0}', to_jsonb(i1) IN ('250.00', '0.0'), to_jsonb(s1) <> '"1"'::jsonb)
+concat_ws('|', to_jsonb(ARRAY[$1] || $1), to_jsonb($1 || ARRAY[$1, NULL]))
+concat_ws('|', array_to_json(ARRAY[i1] || ARRAY[n2] || '{5}')::jsonb, to_jsonb(array_append(string_to_array(s1, ' '), 'x')), to_jsonb(array_prepend(i1, ARRAY[1])), array_upper(array_cat(string_to_array(s1, ' '), NULL), 1))
+concat_ws('|', to_jsonb((ARRAY[1, 2, 3])[i1:i2]), to_jsonb((ARRAY[1, 2, 3])[:i1]), to_jsonb((string_to_array(s1, ' '))[2:]))
+concat_ws('|', '{"a":1,"bb":2}' || jsonb_build_object('a', s1, 'c', i1), to_jsonb(i1) || '[1]', to_jsonb(s1) || '{}', '{"a":1,"1":2}'::jsonb - s1, '["a",1,"a"]'::jsonb - s1)
+to_jsonb(ARRAY[s1]) - $1
+concat(jsonb_strip_nulls(jsonb_build_object('a', b1, 'b', '[null,{"c":null}]'::jsonb)), jsonb_extract_path('{"a":["x"]}', s1, '0'))
+
+-- The trailing zeros of decimals
+concat_ws('|', coalesce(m1, 0), CASE WHEN b1 THEN 3.0 WHEN b2 THEN m1 END, jsonb_build_array(coalesce(m1, i2, 3.0), m1::numeric(50, 30), ARRAY[m1::numeric(50, 30)]))
+(jsonb_build_object('half', m1 / 2) ->> 'half')::numeric
+
+-- Rows, periods and bits
+ARRAY[(b1, $1) < (b2, $1), ($1, i1) <= ($1, i2), ROW(b1, s1) > ROW(b2, s2), (b1, i1) >= (b2, i2)]
+($1, $2) OVERLAPS (t2, d2)
+(c1, c2) OVERLAPS (TIME '12:30', INTERVAL '1 hour')
+$1 & $2 | 8
+10 * num_nulls($1, b2) + num_nonnulls($1, NULL, s2)
+make_time(i1, 7, $1)
+make_timestamp(2024, 2, 29, 23, i1, m1)
+to_char(c1, 'HH24:MI:SS.US FMHH12 AM')

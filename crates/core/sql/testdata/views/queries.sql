@@ -110,3 +110,48 @@ SELECT '$' || total AS total, mean || '%' AS mean FROM (SELECT sum(m * k) AS tot
 SELECT id, n NOT IN (SELECT count(*) FROM b WHERE b.k = a.k) AS differs FROM a WHERE m IN (SELECT max(m) FROM a x WHERE x.s = a.s)
 SELECT ids[i] AS id, texts[i] AS s, split_part(keys, ',', i) AS k FROM (SELECT array_agg(s) AS texts, array_agg(id) AS ids, string_agg(concat(k), ',') AS keys FROM a) x, generate_series(1, cardinality(ids)) i
 SELECT id, (SELECT count(e.id) FROM b JOIN c ON c.k = b.k AND c.b = a.b LEFT JOIN e ON e.n = b.n) FROM a WHERE NOT EXISTS (SELECT 1 FROM b JOIN c ON c.id = b.k AND b.m > a.m WHERE b.k = a.k)
+
+-- Outer columns elsewhere than in a subquery's own WHERE
+SELECT id FROM a WHERE EXISTS (SELECT FROM b WHERE b.k = a.k HAVING count(*) < 2) AND EXISTS (SELECT max(n) FROM c WHERE c.k = a.k)
+SELECT id FROM a WHERE EXISTS (SELECT 1 FROM e WHERE e.k = a.k GROUP BY e.b, a.k HAVING sum(e.n) > a.n)
+SELECT id FROM a WHERE EXISTS (SELECT FROM b WHERE b.k = a.k AND NOT EXISTS (SELECT FROM c WHERE c.k = b.n AND c.b = a.b))
+SELECT id, (SELECT count(*) FROM b WHERE b.k = a.k AND b.n >= (SELECT avg(n) FROM e WHERE e.b = b.b AND e.t <= a.t)) FROM a
+SELECT id, (SELECT sum(n) FROM (SELECT n FROM e WHERE e.k = a.k ORDER BY n LIMIT 2) x), (SELECT c + 1 FROM (SELECT count(*) AS c FROM b WHERE b.k = a.k) x) AS next FROM a
+SELECT id, (SELECT sum(e.m * a.n) FROM e WHERE e.k = a.k), (SELECT count(*) FILTER (WHERE e.t > a.t) FROM e WHERE e.b = a.b), (SELECT b.n - a.n FROM b WHERE b.id = a.k) AS gap FROM a
+SELECT id, (SELECT b.id FROM b WHERE b.b = a.b ORDER BY abs(b.m - a.m), b.id LIMIT 1) AS nearest, (SELECT DISTINCT a.k FROM c WHERE c.k = a.k), (SELECT count(*) FROM e WHERE e.k = a.k LIMIT 1) FROM a
+SELECT id, n IN (SELECT n FROM b WHERE b.k = a.k UNION SELECT count(*) FROM c WHERE c.k = a.k EXCEPT SELECT a.id) AS found FROM a
+SELECT id, (SELECT 1 WHERE k > 1) AS one, (SELECT 2 FROM (SELECT min(k) FROM b) x WHERE x.min = a.k) AS two, (SELECT max(v) FROM (VALUES (k), (n)) x (v)) FROM a
+SELECT id, (WITH w AS (SELECT n FROM b WHERE b.k = a.k) SELECT (SELECT max(n) FROM w) FROM c a WHERE a.id = 1) FROM a
+SELECT k, (SELECT count(*) FROM e WHERE coalesce(a.k, 0) = e.k AND (e.n > a.k OR a.k IS NULL)), (SELECT count(*) FROM b WHERE b.k = a.k GROUP BY ROLLUP (b.s) ORDER BY 1 DESC LIMIT 1) AS most FROM a GROUP BY ROLLUP (k)
+SELECT a.id, count(*), (SELECT sum(e.n + a.n) FROM e WHERE e.id = a.id) FROM a JOIN b USING (k) GROUP BY a.id
+SELECT a.id, x.*, y.* FROM a LEFT JOIN LATERAL (SELECT count(*), a.s FROM e WHERE e.k = a.k) x ON x.count < 2 LEFT JOIN LATERAL (SELECT a.n, b.m + a.m AS m FROM b WHERE b.k = a.k) y ON true
+SELECT a.id, b.n FROM a JOIN b ON a.b = b.b AND EXISTS (SELECT FROM e WHERE e.k = a.k AND e.n = b.n)
+SELECT id, (SELECT sum(x.n + i) FROM (SELECT k, n * a.n AS n FROM b) x JOIN c USING (k), generate_series(c.k, a.id) i WHERE c.b = a.b) FROM a
+SELECT id, (SELECT sum(m) FROM b WHERE b.id IN (SELECT n FROM e WHERE e.k = a.k)), (SELECT s FROM b WHERE b.id = (SELECT n FROM c WHERE c.id = a.k)) FROM a
+SELECT id FROM a WHERE NOT EXISTS (SELECT FROM b WHERE b.m >= a.m AND EXISTS (SELECT FROM e WHERE e.k = a.k AND e.n = b.id))
+
+-- Joins without a plain equality
+SELECT a.id, b.n FROM a LEFT JOIN b ON a.k IS NOT DISTINCT FROM b.k
+SELECT x.id, b.n, (SELECT count(*) FROM e WHERE e.k = ANY (x.ids)) FROM (SELECT id, ARRAY[k, n, k] AS ids FROM a) x LEFT JOIN b ON b.id = ANY (x.ids)
+SELECT id FROM a WHERE NOT EXISTS (SELECT FROM (SELECT array_agg(k) AS keys FROM b GROUP BY s) x WHERE a.k = ANY (keys))
+SELECT a.id, b.n, x.m FROM a, b, (SELECT m FROM c ORDER BY m LIMIT 2) x WHERE b.id = 1
+
+-- The order of lists
+SELECT ids[i] AS id, texts[i] AS s FROM (SELECT array_agg(s ORDER BY b) AS texts, array_agg(id ORDER BY b) AS ids FROM a) x, generate_series(1, cardinality(ids)) i
+SELECT id, texts[array_position(ids, id)], ids[place] FROM (SELECT id, array_agg(s) OVER w AS texts, array_agg(id) OVER w AS ids, row_number() OVER w AS place FROM a WINDOW w AS (ORDER BY k RANGE BETWEEN UNBOUNDED PRECEDING AND 1 FOLLOWING)) x
+SELECT id, texts[array_position(ids, id)] FROM (SELECT id, array_agg(s) OVER w AS texts, array_agg(id) OVER w AS ids FROM a WINDOW w AS (PARTITION BY b)) x
+SELECT string_agg(s, ','), array_agg(k) FROM (SELECT * FROM (SELECT s, k FROM a ORDER BY id DESC) x LIMIT 3) y
+SELECT id, ARRAY(SELECT s FROM b WHERE b.k = a.k ORDER BY id DESC), ARRAY(SELECT unnest(ARRAY[n, k, id])) AS same, (SELECT string_agg(x, '-') FROM unnest(ARRAY['z', s, 'a']) x), (SELECT array_agg(v) FROM (VALUES (n), (k)) x (v)) FROM a
+
+-- Whole rows, and functions with several columns
+SELECT id, (SELECT jsonb_agg(x) FROM (SELECT s, m AS "unitPrice" FROM b WHERE b.k = a.k ORDER BY id DESC LIMIT 2) x) FROM a
+SELECT a.id, row_to_json(x.*)::jsonb FROM a LEFT JOIN (SELECT k, count(*) FROM b GROUP BY k) x USING (k)
+SELECT a.id, count(e.*), count(e) AS same FROM a LEFT JOIN e USING (k) GROUP BY a.id
+SELECT id, x.*, y, z FROM a LEFT JOIN generate_series(k, 1, -1) WITH ORDINALITY x ON true LEFT JOIN unnest(ARRAY[k, n]) y ON y > 1, upper(s) z
+SELECT id, x.*, y.value AS json FROM a, jsonb_each_text(jsonb_build_object('aa', s, 'b', m)) WITH ORDINALITY x, jsonb_each(jsonb_build_object('s', s)) y
+SELECT id, jsonb_object_keys(jsonb_build_object(id, 1, 'x', 2)), x[1], y FROM a, regexp_matches(m::text, '\d+', 'g') x, regexp_matches(m::text, '(9)(.)') y
+
+-- Computed keys
+SELECT (SELECT s FROM b WHERE b.id = a.k), EXISTS (SELECT FROM c WHERE c.k = a.n), count(*) FROM a GROUP BY 1, 2
+SELECT to_jsonb(coalesce(m, 0)) = '0' AS zero, count(*) FROM a GROUP BY coalesce(m, 0)
+SELECT t - d AS gap, count(DISTINCT k), array_agg(id ORDER BY id), stddev(n) FROM a GROUP BY GROUPING SETS (t - d, (), ())

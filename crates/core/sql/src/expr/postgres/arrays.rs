@@ -36,6 +36,25 @@ pub(super) fn element(args: &[Value], _: &Type) -> Outcome {
     Ok(index.and_then(|index| items(&args[0]).get(index)).cloned().into())
 }
 
+pub(super) fn slice(args: &[Value], _: &Type) -> Outcome {
+    let [start, end] = [integer(&args[1]) - 1, integer(&args[2])].map(|it| it.max(0) as usize);
+    Ok(Value::array(items(&args[0]).iter().take(end).skip(start).cloned()))
+}
+
+/// NULL counts as an empty array, unless both are NULL.
+pub(super) fn concatenate(args: &[Value], _: &Type) -> Outcome {
+    if args.iter().all(Value::is_null) {
+        return Ok(Value::Null);
+    }
+    bounded(super::not_null(args).flat_map(items).cloned().map(Ok))
+}
+
+/// Pairs each element with its position.
+pub(super) fn numbered(args: &[Value], _: &Type) -> Outcome {
+    let pair = |(item, number): (&Value, i64)| Value::structure([item.clone(), number.into()]);
+    Ok(Value::array(items(&args[0]).iter().zip(1..).map(pair)))
+}
+
 pub(super) fn cardinality(args: &[Value], _: &Type) -> Outcome {
     Ok(Value::Integer(items(&args[0]).len() as i32))
 }

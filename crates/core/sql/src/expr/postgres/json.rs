@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use bigdecimal::BigDecimal;
 use serde_json::value::RawValue;
 
+use super::arrays::bounded;
 use super::text::check_size;
 use super::{JSONB, cast, integer, numbers, string};
 use crate::cast::{invalid, parse_decimal};
@@ -166,6 +167,69 @@ pub(super) fn to_texts(args: &[Value], ty: &Type) -> Outcome {
     let elements = to_array(args, ty)?;
     let texts = elements.as_slice().unwrap_or_default().chunks(1).map(|it| unquoted(it, ty));
     texts.collect::<Result<Vec<_>, _>>().map(Value::from)
+}
+
+/// An array with one item for each key and value of an object, in the order of JSONB.
+pub(super) fn each(args: &[Value], item: impl Fn(Value, Value) -> Outcome) -> Outcome {
+    let members = members(string(&args[0]));
+    let members = members.ok_or_else(|| ValueError::argument("The JSON is no object."))?;
+
+    let mut members = Vec::from_iter(members);
+    members.sort_by_key(|(key, _)| key.len());
+    bounded(members.into_iter().map(|(key, value)| item(key.into(), value.get().into())))
+}
+
+fn from_members(members: &BTreeMap<String, &RawValue>) -> Outcome {
+    let members = members.iter().map(|(key, value)| (key.as_str(), value.get()));
+    object(members, |json| Some(json.to_owned())).map(Value::from).ok_or_else(too_long)
+}
+
+fn from_elements<'a>(elements: impl Iterator<Item = &'a str>) -> Outcome {
+    let elements = elements.map(|json| Some(json.to_owned()));
+    enclosed(['[', ']'], elements).map(Value::from).ok_or_else(too_long)
+}
+
+/// Merges two objects. Otherwise a value that is no array counts as one with one element.
+pub(super) fn concatenate(args: &[Value], _: &Type) -> Outcome {
+    if let Some((mut merged, later)) = members(string(&args[0])).zip(members(string(&args[1]))) {
+        merged.extend(later);
+        return from_members(&merged);
+    }
+
+    from_elements(args.iter().map(string).flat_map(|json| {
+        elements(json).map_or(vec![json], |all| all.into_iter().map(RawValue::get).collect())
+    }))
+}
+
+/// Removes a key from an object, or a string from an array.
+pub(super) fn without_key(args: &[Value], _: &Type) -> Outcome {
+    let (json, key) = (string(&args[0]), string(&args[1]));
+    if let Some(mut members) = members(json) {
+        members.remove(key);
+        return from_members(&members);
+    }
+
+    let elements = elements(json).ok_or_else(|| ValueError::argument("The JSON is a scalar."))?;
+    let removed = quoted(key);
+    from_elements(elements.into_iter().map(RawValue::get).filter(|it| *it != removed))
+}
+
+fn without_nulls(json: &str, depth: usize) -> Option<String> {
+    let inner = |json: &str| without_nulls(json, depth + 1);
+    match json.bytes().next().filter(|_| depth < MAX_DEPTH)? {
+        b'{' => {
+            let members = members(json)?;
+            let members = members.iter().map(|(key, value)| (key.as_str(), value.get()));
+            object(members.filter(|(_, value)| *value != "null"), inner)
+        }
+        b'[' => enclosed(['[', ']'], elements(json)?.iter().map(|it| inner(it.get()))),
+        _ => Some(json.to_owned()),
+    }
+}
+
+pub(super) fn strip_nulls(args: &[Value], _: &Type) -> Outcome {
+    let json = string(&args[0]);
+    without_nulls(json, 0).map(Value::from).ok_or_else(|| invalid(json, &JSONB))
 }
 
 fn includes(whole: &str, part: &str, depth: usize) -> bool {

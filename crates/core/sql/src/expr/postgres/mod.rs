@@ -42,6 +42,8 @@ pub(crate) const TEXTUAL: [Type; 5] = [CHAR, CITEXT, ENUM, OPAQUE, UUID];
 /// The decimal places that a quotient or another inexact result has beyond those of its operands.
 /// They hold all of PostgreSQL's digits unless the result is tiny.
 pub(crate) const QUOTIENT_PLACES: u32 = 32;
+/// The least scale of a quotient, or of a captured NUMERIC that has none in its database.
+pub(crate) const MIN_PADDED_PLACES: i64 = 30;
 
 /// The aggregate functions, which the planner translates.
 #[rustfmt::skip]
@@ -104,6 +106,7 @@ const fn taking_nulls(name: &'static str, body: Compute) -> Function {
 
 const SIGNED: &[&str] =
     &["int -> int", "bigint -> bigint", "real -> real", "double -> double", "numeric -> same"];
+const BITWISE: &[&str] = &["int int -> int", "bigint bigint -> bigint"];
 const DOUBLE: &[&str] = &["double -> double"];
 const INEXACT: &[&str] = &["double -> double", "numeric -> inexact"];
 const SERIES: &[&str] = &[
@@ -129,6 +132,8 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     taking_nulls("IN", is_in),
     taking_nulls("GREATEST", |args, _| Ok(not_null(args).max().cloned().into())),
     taking_nulls("LEAST", |args, _| Ok(not_null(args).min().cloned().into())),
+    taking_nulls("NUM_NONNULLS", |args, _| Ok((not_null(args).count() as i32).into())),
+    taking_nulls("NUM_NULLS", |args, _| Ok(((args.len() - not_null(args).count()) as i32).into())),
     taking_nulls("ONLY ROW", only_row),
     prepared("CAST", &[], |call| {
         let (from, to) = (call.args[0].ty.clone(), call.ty.clone());
@@ -142,6 +147,8 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("*", &[], |args, ty| numbers::arithmetic(Arithmetic::Multiply, args, ty)),
     strict("/", &[], |args, ty| numbers::arithmetic(Arithmetic::Divide, args, ty)),
     strict("%", &[], |args, ty| numbers::arithmetic(Arithmetic::Remainder, args, ty)),
+    strict("&", BITWISE, |args, _| numbers::bitwise(args, |a, b| a & b)),
+    strict("|", BITWISE, |args, _| numbers::bitwise(args, |a, b| a | b)),
     strict("UNARY MINUS", SIGNED, numbers::negate),
     strict("ABS", SIGNED, numbers::abs),
     strict("SIGN", WHOLE, numbers::sign),
@@ -210,6 +217,9 @@ pub(crate) static FUNCTIONS: &[Function] = &[
         &["text text text -> text", "text text text text -> text"],
         |call| regexp::prepare(call, 3, regexp::replace),
     ),
+    prepared("REGEXP_MATCHES", &["text text -> text[][]", "text text text -> text[][]"], |call| {
+        regexp::prepare(call, 2, regexp::all_groups)
+    }),
     prepared("REGEXP_SPLIT_TO_ARRAY", &["text text -> text[]"], |call| {
         regexp::prepare(call, 2, regexp::split)
     }),
@@ -228,6 +238,8 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     }),
     strict("TIMEZONE", &["text timestamp -> timestamp"], time::at_time_zone),
     strict("MAKE_DATE", &["int int int -> date"], time::make_date),
+    strict("MAKE_TIME", &["int int double -> time"], time::make_time),
+    taking_nulls("OVERLAPS", time::overlaps),
     strict("FROM EPOCH", &["double -> timestamptz"], time::from_epoch),
     strict("TO_CHAR", &["timestamp text -> text"], formatting::to_char),
     strict(
@@ -253,6 +265,9 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("INTERVAL PART", &[], interval::part),
     strict("INTERVAL OF PARTS", &[], interval::from_parts),
     strict("ARRAY ELEMENT", &["array int -> element"], arrays::element),
+    strict("ARRAY SLICE", &["array int int -> same"], arrays::slice),
+    taking_nulls("ARRAY_CAT", arrays::concatenate),
+    strict("WITH ORDINALITY", &[], arrays::numbered),
     strict("CARDINALITY", &["array -> int"], arrays::cardinality),
     strict("ARRAY_LENGTH", &["array int -> int"], arrays::length),
     strict("ARRAY_TO_STRING", &["text[] text -> text"], arrays::to_string),
@@ -280,6 +295,16 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("JSONB TEXT", &["jsonb -> text"], json::unquoted),
     strict("JSONB TEXTS", &["jsonb -> text[]"], json::to_texts),
     strict("JSONB ELEMENTS", &["jsonb -> jsonb[]"], json::to_array),
+    strict("JSONB KEYS", &["jsonb -> text[]"], |args, _| json::each(args, |key, _| Ok(key))),
+    strict("JSONB MEMBERS", &["jsonb -> key:jsonb[]"], |args, _| {
+        json::each(args, |key, value| Ok(Value::structure([key, value])))
+    }),
+    strict("JSONB MEMBER TEXTS", &["jsonb -> key:text[]"], |args, ty| {
+        json::each(args, |key, value| Ok(Value::structure([key, json::unquoted(&[value], ty)?])))
+    }),
+    strict("JSONB_CONCAT", &["jsonb jsonb -> jsonb"], json::concatenate),
+    strict("JSONB WITHOUT KEY", &["jsonb text -> jsonb"], json::without_key),
+    strict("JSONB_STRIP_NULLS", &["jsonb -> jsonb"], json::strip_nulls),
 ];
 
 pub(crate) fn find(name: &str) -> Option<&'static Function> {

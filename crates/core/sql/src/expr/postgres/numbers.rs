@@ -3,7 +3,7 @@
 use bigdecimal::{BigDecimal, RoundingMode, Signed, Zero};
 
 use super::cast::from_decimal;
-use super::{integer, out_of_range};
+use super::{MIN_PADDED_PLACES, integer, out_of_range};
 use crate::ast::Arithmetic;
 use crate::builtins::aggregate::exact::decimal;
 use crate::error::ValueError;
@@ -54,7 +54,6 @@ pub(super) fn fit_inexact(number: &BigDecimal, scale: i64, ty: &Type) -> Outcome
 /// Removes the zeros that a quotient or a captured NUMERIC has only because its column has one
 /// scale.
 pub(super) fn without_padding(number: &BigDecimal) -> BigDecimal {
-    const MIN_PADDED_PLACES: i64 = 30;
     if number.fractional_digit_count() < MIN_PADDED_PLACES {
         return number.clone();
     }
@@ -139,4 +138,9 @@ pub(super) fn width_bucket(args: &[Value], ty: &Type) -> Outcome {
         return Ok(Value::Integer(0));
     }
     from_decimal(operators::divide(&(distance * &count), &width, 0).min(count) + 1, ty)
+}
+
+pub(super) fn bitwise(args: &[Value], operator: fn(i64, i64) -> i64) -> Outcome {
+    let bits = operator(integer(&args[0]), integer(&args[1]));
+    Ok(if matches!(args[0], Value::Integer(_)) { (bits as i32).into() } else { bits.into() })
 }

@@ -179,13 +179,12 @@ impl Pattern {
             Some((captures, range))
         })
     }
+}
 
-    /// The groups of the first match, or else the match itself.
-    fn groups(&self, text: &str) -> Option<Vec<Value>> {
-        let captures = self.find(text, 0)?;
-        let groups = captures.iter().skip(usize::from(captures.group_len() > 1));
-        Some(groups.map(|span| span.map(|span| &text[span.range()]).into()).collect())
-    }
+/// The groups of a match, or else the match itself.
+fn groups_of(captures: &Captures, text: &str) -> Value {
+    let groups = captures.iter().skip(usize::from(captures.group_len() > 1));
+    Value::array(groups.map(|span| span.map(|span| &text[span.range()]).into()))
 }
 
 /// Binds a function whose second argument is a pattern, which is compiled once if it is a constant.
@@ -212,7 +211,14 @@ pub(super) fn is_match(pattern: &Pattern, args: &[Value]) -> Outcome {
 }
 
 pub(super) fn groups(pattern: &Pattern, args: &[Value]) -> Outcome {
-    Ok(pattern.groups(string(&args[0])).into())
+    let text = string(&args[0]);
+    Ok(pattern.find(text, 0).map(|captures| groups_of(&captures, text)).into())
+}
+
+pub(super) fn all_groups(pattern: &Pattern, args: &[Value]) -> Outcome {
+    let text = string(&args[0]);
+    let matches = pattern.matches(text).take(if pattern.is_global { usize::MAX } else { 1 });
+    bounded(matches.map(|(captures, _)| Ok(groups_of(&captures, text))))
 }
 
 /// An empty match splits neither at an end of the text nor directly after another match.

@@ -125,6 +125,31 @@ pub(super) fn make_date(args: &[Value], ty: &Type) -> Outcome {
     convert(&Value::Date(days.ok_or_else(|| out_of_range(ty))?), ty)
 }
 
+pub(super) fn make_time(args: &[Value], ty: &Type) -> Outcome {
+    let (hour, minute) = (integer(&args[0]), integer(&args[1]));
+    let micros = (double(&args[2]) * 1e6).round_ties_even().to_i64();
+    let micros =
+        micros.filter(|it| hour >= 0 && (0..60).contains(&minute) && (0..=MINUTE).contains(it));
+
+    let time = micros.map(|micros| hour * HOUR + minute * MINUTE + micros);
+    time.filter(|time| *time < DAY).map(Value::from).ok_or_else(|| out_of_range(ty))
+}
+
+/// A period includes its start but not its end, and its two times can come in either order.
+pub(super) fn overlaps(args: &[Value], _: &Type) -> Outcome {
+    let mut periods = [0, 2].map(|index| {
+        let (a, b) = (args[index].as_i64(), args[index + 1].as_i64());
+        a.zip(b).map_or((a.or(b), None), |_| (a.min(b), a.max(b)))
+    });
+    periods.sort_unstable();
+
+    Ok(match periods {
+        [(Some(start), Some(end)), (Some(next), _)] if start < next && next < end => true.into(),
+        [(start, Some(_)), (next, Some(_))] => (start == next).into(),
+        _ => Value::Null,
+    })
+}
+
 pub(super) fn from_epoch(args: &[Value], _: &Type) -> Outcome {
     // PostgreSQL rounds the time since its own epoch.
     const YEAR_2000: i64 = 946_684_800;

@@ -28,7 +28,8 @@ pub(super) enum Precedence {
     Sign,
 }
 
-const WORD_OPERATORS: [(&str, Precedence); 16] = [
+const WORD_OPERATORS: [(&str, Precedence); 17] = [
+    ("OVERLAPS", Precedence::Other),
     ("AT TIME ZONE", Precedence::TimeZone),
     ("ISNULL", Precedence::Is),
     ("NOTNULL", Precedence::Is),
@@ -154,11 +155,10 @@ impl ViewParser<'_, '_, '_> {
             Token::ArrowAt => ("<@", Precedence::Other),
             Token::Question => ("?", Precedence::Other),
             Token::Placeholder(text) if text == "?" => ("?", Precedence::Other),
-            token @ (Token::Ampersand | Token::Pipe) => {
-                return Err(self.refusal(&format!("the operator {token}")));
-            }
+            Token::Ampersand => ("&", Precedence::Other),
+            Token::Pipe => ("|", Precedence::Other),
             _ => {
-                self.refuse_any(&["ESCAPE", "OVERLAPS"])?;
+                self.refuse_any(&["ESCAPE"])?;
                 return Ok(WORD_OPERATORS.into_iter().find(|(words, _)| self.is(words)));
             }
         }))
@@ -181,7 +181,7 @@ impl ViewParser<'_, '_, '_> {
         match name {
             "IN" if self.is_subquery() => {
                 subquery =
-                    Some(ExprKind::Subquery(SubqueryKind::Any("="), self.subquery()?.into()));
+                    Some(ExprKind::Subquery(SubqueryKind::Any("="), self.correlated_subquery()?));
             }
             "ISNULL" | "NOTNULL" => (name, is_negated) = ("IS NULL", name == "NOTNULL"),
             "IN" => args.extend(self.enclosed(|it| it.separated(Self::expr))?),
@@ -239,7 +239,8 @@ impl ViewParser<'_, '_, '_> {
 
         let mut args = vec![left];
         if let Some(comparison) = comparison.filter(|_| self.is_subquery()) {
-            let kind = ExprKind::Subquery(SubqueryKind::Any(comparison), self.subquery()?.into());
+            let kind =
+                ExprKind::Subquery(SubqueryKind::Any(comparison), self.correlated_subquery()?);
             return negated_if(is_all, node(kind, args, position)?);
         }
 

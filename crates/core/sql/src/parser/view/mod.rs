@@ -15,7 +15,7 @@ use super::cursor::Cursor;
 use super::query::JOINS;
 use crate::ast::view::{
     Alias, Body, FromItem, InputName, Query, Select, SelectItem, SetOperator, SortKey,
-    ViewDefinition,
+    TableFunction, ViewDefinition,
 };
 use crate::ast::{Create, JoinKind, Name, Statement};
 use crate::error::{Error, Result};
@@ -31,8 +31,10 @@ const RESERVED: &str = "ALL AND ANY ARRAY AS ASC CASE CAST COLLATE CROSS DESC DI
 
 struct ViewParser<'c, 'p, 'd> {
     cursor: &'c mut Cursor<'p, 'd>,
-    /// The queries of the enclosing WITH clauses.
-    named: Vec<(Alias, Arc<Query>)>,
+    /// The queries of the enclosing WITH clauses, each with its `level`.
+    named: Vec<(Alias, Arc<Query>, usize)>,
+    /// The number of enclosing queries whose columns are visible.
+    level: usize,
     inputs: Vec<Name>,
     relation_count: usize,
     nesting: usize,
@@ -62,6 +64,8 @@ impl Cursor<'_, '_> {
         let mut parser = ViewParser::new(self);
         let columns = parser.column_names()?;
         let properties = parser.properties()?;
+        // pgAdmin and DBeaver write the default tablespace.
+        parser.take("TABLESPACE PG_DEFAULT");
         parser.expect("AS")?;
         let query = parser.query()?;
         parser.refuse_any(&["EMIT"])?;
@@ -141,7 +145,14 @@ impl Cursor<'_, '_> {
 
 impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     fn new(cursor: &'c mut Cursor<'p, 'd>) -> Self {
-        ViewParser { cursor, named: Vec::new(), inputs: Vec::new(), relation_count: 0, nesting: 0 }
+        ViewParser {
+            cursor,
+            named: Vec::new(),
+            level: 0,
+            inputs: Vec::new(),
+            relation_count: 0,
+            nesting: 0,
+        }
     }
 
     fn refusal(&self, what: &str) -> Error {
@@ -249,6 +260,14 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         self.enclosed(|it| it.nested(Self::query))
     }
 
+    /// Parses a subquery that can use the columns of the current query.
+    fn correlated_subquery(&mut self) -> Result<Box<Query>> {
+        self.level += 1;
+        let query = self.subquery();
+        self.level -= 1;
+        query.map(Box::new)
+    }
+
     fn query(&mut self) -> Result<Query> {
         let outer_names = self.named.len();
         self.refuse_any(&["WITH RECURSIVE"])?;
@@ -286,7 +305,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         let _ = self.take("MATERIALIZED") || self.take("NOT MATERIALIZED");
 
         let query = self.subquery()?;
-        self.named.push((alias, Arc::new(query)));
+        self.named.push((alias, Arc::new(query), self.level));
         Ok(())
     }
 
@@ -331,7 +350,13 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             false => Vec::new(),
         };
         let is_distinct = distinct_on.is_empty() && !self.take("ALL") && self.take("DISTINCT");
-        let items = self.separated(Self::select_item)?;
+
+        // Only EXISTS and an enclosing COUNT can use a query without columns.
+        let start = self.parser.index();
+        let is_empty = self.is("FROM") && !is_distinct && self.nesting > 0;
+        let items = if is_empty { Vec::new() } else { self.separated(Self::select_item)? };
+        let spells_names = items.iter().all(|item| matches!(item, SelectItem::Expr(..)))
+            && !self.has_quoted_upper_case(start);
         if !self.is("FROM") {
             self.count_relation()?;
         }
@@ -340,12 +365,21 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             is_distinct,
             distinct_on,
             items,
+            spells_names,
             from: self.listed("FROM", Self::joins)?,
             filter: self.take("WHERE").then(|| self.expr()).transpose()?,
             group_by: if self.take("GROUP BY") { self.group_by()? } else { Default::default() },
             having: self.take("HAVING").then(|| self.expr()).transpose()?,
             windows: self.listed("WINDOW", Self::named_window)?,
         }))))
+    }
+
+    /// Whether the tokens since `start` have a name such as `"ID"`.
+    fn has_quoted_upper_case(&self, start: usize) -> bool {
+        (start..self.parser.index()).any(|index| match &self.parser.token_at(index).token {
+            Token::Word(it) => it.quote_style.is_some() && !it.value.contains(char::is_lowercase),
+            _ => false,
+        })
     }
 
     fn select_item(&mut self) -> Result<SelectItem> {
@@ -389,11 +423,15 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
 
     fn relation(&mut self) -> Result<FromItem> {
         if self.take("LATERAL") && self.is_subquery() {
-            let query = Box::new(self.subquery()?);
+            let query = self.correlated_subquery()?;
             return Ok(FromItem::Lateral(query, self.relation_alias("", &[])?));
         } else if self.is_subquery() {
             let query = Arc::new(self.subquery()?);
-            return Ok(FromItem::Subquery(query, self.relation_alias("", &[])?));
+            return Ok(FromItem::Subquery {
+                query,
+                alias: self.relation_alias("", &[])?,
+                levels_up: 0,
+            });
         } else if *self.peek(0) == Token::LParen {
             return self.enclosed(|it| it.nested(Self::joins));
         }
@@ -401,16 +439,18 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         self.count_relation()?;
         if let Some(name) = self.word(0).filter(|_| *self.peek(1) == Token::LParen) {
             let name = name.to_uppercase();
-            let call = Box::new(self.operand()?);
-            self.refuse_any(&["WITH ORDINALITY"])?;
-            return Ok(FromItem::Function(call, self.relation_alias(&name, &[])?));
+            let call = self.operand()?;
+            let has_ordinality = self.take("WITH ORDINALITY");
+            let alias = self.relation_alias(&name, &[])?;
+            return Ok(FromItem::Function(Box::new(TableFunction { call, has_ordinality, alias })));
         }
 
         let input = self.input_name()?;
         let Name { text, position } = input.name.clone();
-        let named = self.named.iter().rfind(|(it, _)| input.schema.is_none() && it.name == text);
-        if let Some((Alias { name, columns }, query)) = named.cloned() {
-            return Ok(FromItem::Subquery(query, self.relation_alias(&name, &columns)?));
+        let named = self.named.iter().rfind(|(it, ..)| input.schema.is_none() && it.name == text);
+        if let Some((Alias { name, columns }, query, level)) = named.cloned() {
+            let alias = self.relation_alias(&name, &columns)?;
+            return Ok(FromItem::Subquery { query, alias, levels_up: self.level - level });
         }
 
         self.inputs.extend(input.candidates().into_iter().map(|text| Name { text, position }));

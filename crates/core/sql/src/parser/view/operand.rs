@@ -56,14 +56,32 @@ impl ViewParser<'_, '_, '_> {
                     return Err(Error::at(position, "The only collation is \"C\"."));
                 }
             } else if self.take_token(&Token::LBracket) {
-                expr = node(ExprKind::Operator("[]"), vec![expr, self.expr()?], position)?;
-                self.expect_token(&Token::RBracket)?;
+                expr = self.subscript(expr, position)?;
             } else if matches!(self.peek(1), Token::Word(_)) && self.take_token(&Token::Arrow) {
                 expr = node(ExprKind::Field(self.label()?.text), vec![expr], position)?;
             } else {
                 return Ok(expr);
             }
         }
+    }
+
+    /// Parses what follows the `[` of an index or a slice.
+    fn subscript(&mut self, array: Expr, position: Position) -> Result<Expr> {
+        let bound = |parser: &mut Self, end: Token, default| match *parser.peek(0) == end {
+            true => Ok(literal(Literal::Integer(default), position)),
+            false => parser.expr(),
+        };
+
+        let mut args = vec![array, bound(self, Token::Colon, 1)?];
+        let is_slice = self.take_token(&Token::Colon);
+        if is_slice {
+            args.push(bound(self, Token::RBracket, i32::MAX)?);
+        }
+        self.expect_token(&Token::RBracket)?;
+        if is_slice && *self.peek(0) == Token::LBracket {
+            return Err(self.refusal("a slice of several dimensions"));
+        }
+        node(ExprKind::Operator(if is_slice { "[:]" } else { "[]" }), args, position)
     }
 
     fn primary(&mut self) -> Result<Expr> {
@@ -85,7 +103,7 @@ impl ViewParser<'_, '_, '_> {
             [Token::Number(..), _] => return self.number_literal(""),
             [Token::SingleQuotedString(_), _] => ExprKind::Literal(Literal::String(self.string()?)),
             _ if self.is_subquery() => {
-                ExprKind::Subquery(SubqueryKind::Scalar, self.subquery()?.into())
+                ExprKind::Subquery(SubqueryKind::Scalar, self.correlated_subquery()?)
             }
             [Token::LParen, _] => return self.parentheses(),
             _ if self.is("ARRAY") => return self.array(),
@@ -151,8 +169,8 @@ impl ViewParser<'_, '_, '_> {
         let position = self.position();
         self.expect("ARRAY")?;
         if !self.take_token(&Token::LBracket) {
-            self.subquery()?;
-            return Err(self.refusal("ARRAY of a subquery; use ARRAY_AGG"));
+            let kind = ExprKind::Subquery(SubqueryKind::Array, self.correlated_subquery()?);
+            return node(kind, Vec::new(), position);
         }
 
         let is_empty = *self.peek(0) == Token::RBracket;
@@ -176,6 +194,7 @@ impl ViewParser<'_, '_, '_> {
         }
         let first = self.label()?.text;
         Ok(match self.take_token(&Token::Period) {
+            true if self.take_token(&Token::Mul) => ExprKind::WholeRow(first),
             true => ExprKind::Column { relation: Some(first), name: self.label()?.text },
             false => ExprKind::Column { relation: None, name: first },
         })
@@ -321,14 +340,14 @@ impl ViewParser<'_, '_, '_> {
 
         let call = match name.as_str() {
             "EXISTS" => {
-                let kind = ExprKind::Subquery(SubqueryKind::Exists, self.subquery()?.into());
+                let kind = ExprKind::Subquery(SubqueryKind::Exists, self.correlated_subquery()?);
                 node(kind, Vec::new(), position)
             }
             "CAST" => self.enclosed(|it| {
                 let value = it.expr()?;
                 it.expect("AS").and_then(|()| it.cast(value))
             }),
-
+            "ROW" => node(ExprKind::Row, self.enclosed(|it| it.separated(Self::expr))?, position),
             "TRIM" => self.enclosed(|it| it.trim(position)),
             known if AGGREGATES.contains(&known) => self.aggregate(name, position),
             _ => {

@@ -1,16 +1,16 @@
 //! Binds aggregate functions. Most are expressions over the few that the operators compute: AVG
 //! divides a SUM by a COUNT, and JSONB_AGG converts an ARRAY_AGG.
 
-use super::binder::{Binder, Context, Prerequisites};
+use super::binder::{Binder, Context, Prerequisites, SubqueryJoin};
 use super::calls::{json_member, to_jsonb};
 use super::operators::operator;
 use super::overloads::no_overload;
-use super::relation::BoundCall;
-use super::types::{self, boolean, call, case, cast, numeric, typed};
+use super::relation::{BoundCall, ColumnId, Relation, columns_of};
+use super::types::{self, boolean, call, case, cast, numeric, typed, unsupported};
 use crate::ast::Direction;
 use crate::ast::view as ast;
 use crate::error::{Error, Result};
-use crate::expr::postgres::{CHAR, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number};
+use crate::expr::postgres::{CHAR, CITEXT, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number};
 use crate::expr::{Expr, joined};
 use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::sortable::ASCENDING;
@@ -19,30 +19,48 @@ use crate::types::{Field, Type};
 const GROUP_CONCAT_WARNING: &str = "PostgreSQL has no GROUP_CONCAT, so it is computed as \
     STRING_AGG(text, ', '). If your database defines it otherwise, write STRING_AGG.";
 
-/// Gives the calls without ORDER BY one order, that of all their arguments. PostgreSQL leaves the
-/// order open, but the elements of parallel lists belong together. Here it must not depend on arrival.
-pub(super) fn share_order(binder: &mut Binder<'_>, calls: &mut [BoundCall]) -> Result<()> {
-    let unordered =
-        calls.iter_mut().filter_map(|BoundCall { call, args, .. }| match &mut call.function {
-            AggregateFunction::StringAgg(order) | AggregateFunction::ArrayAgg(order)
-                if order.is_empty() && !call.is_distinct =>
-            {
-                Some((order, args))
-            }
-            _ => None,
-        });
-    let unordered = Vec::from_iter(unordered);
+/// Gives the lists of one aggregation the same order where their ORDER BY leaves it open, that of
+/// all their arguments. The elements of parallel lists belong together, as in PostgreSQL, and here
+/// their order must not depend on arrival.
+pub(super) fn share_order(
+    binder: &mut Binder<'_>,
+    calls: &mut [BoundCall],
+    cx: &Context<'_>,
+) -> Result<()> {
+    let lists = calls.iter_mut().filter_map(|it| Some((list_order(&mut it.call)?, &mut it.args)));
+    let lists = Vec::from_iter(lists);
+    // Sort keys have a lower size limit than elements, so a single sorted list gets no more.
+    if matches!(&lists[..], [(order, _)] if !order.is_empty() && cx.scope.order.is_empty()) {
+        return Ok(());
+    }
 
-    let all_args = unordered.iter().flat_map(|(_, args)| args.iter());
+    let all_args = lists.iter().flat_map(|(_, args)| &args[..2]);
     let values = all_args.map(|arg| types::args_of("TO_JSONB", arg).map_or(arg, |args| &args[0]));
     let keys = Vec::from_iter(values.filter(|it| !it.columns().is_empty()).cloned());
-    for (order, args) in unordered {
-        order.resize(keys.len(), ASCENDING);
+    for (order, args) in lists {
         for key in &keys {
-            args.push(binder.counted(key.clone())?);
+            if !args[2..].contains(key) {
+                order.push(ASCENDING);
+                args.push(binder.counted(key.clone())?);
+            }
         }
     }
     Ok(())
+}
+
+/// The sort directions of a call that lists every row.
+pub(super) fn list_order(call: &mut AggregateCall) -> Option<&mut Vec<Direction>> {
+    match &mut call.function {
+        AggregateFunction::StringAgg(order) | AggregateFunction::ArrayAgg(order) => {
+            (!call.is_distinct).then_some(order)
+        }
+        _ => None,
+    }
+}
+
+/// Whether the result of an aggregate function depends on the order of its rows.
+fn depends_on_order(name: &str) -> bool {
+    name.ends_with("_AGG") || name == "GROUP_CONCAT"
 }
 
 impl Binder<'_> {
@@ -69,27 +87,54 @@ impl Binder<'_> {
         needs: &mut Prerequisites,
         calls: &mut Vec<BoundCall>,
     ) -> Result<Expr> {
-        let args: Vec<Expr> = self.exprs(args, cx, needs)?.into_iter().map(typed).collect();
+        let name =
+            if call.is_distinct && call.name == "COUNT" { "COUNT DISTINCT" } else { &call.name };
+        let args: Vec<Expr> =
+            self.arguments(name, args, cx, needs)?.into_iter().map(typed).collect();
         let mut order = self.sort_keys(&call.order_by, cx, needs)?;
         let filter = call.filter.as_ref().map(|it| self.expr(it, cx, needs)).transpose()?;
         let filter = filter.map(types::condition).transpose()?;
+
+        // In PostgreSQL, such a call aggregates the rows of the enclosing query.
+        let mut used = columns_of(args.iter().chain(&filter).chain(order.iter().map(|it| &it.0)));
+        used.extend(needs.subqueries.iter().flat_map(SubqueryJoin::outer_columns));
+        if !used.is_disjoint(&cx.outer_columns()) && used.is_disjoint(&cx.scope.columns()) {
+            return Err(unsupported("an aggregate function of only an enclosing query's columns"));
+        }
 
         let is_distinct = call.is_distinct;
         if is_distinct && order.iter().any(|(key, _)| !args.contains(key)) {
             return Err(Error::new("With DISTINCT, a function can sort only by its arguments."));
         }
-        order.iter().try_for_each(|(key, _)| types::ordered(key.clone()).map(drop))?;
-
-        let has_order = ["STRING_AGG", "GROUP_CONCAT", "ARRAY_AGG", "JSON_AGG", "JSONB_AGG"];
-        if order.is_empty() && !is_distinct && has_order.contains(&call.name.as_str()) {
-            cx.scope.check_unordered(&call.name)?;
+        if order.is_empty() && !is_distinct && depends_on_order(&call.name) {
+            order.clone_from(&cx.scope.order);
         }
+        order.iter().try_for_each(|(key, _)| types::ordered(key.clone()).map(drop))?;
 
         if is_distinct {
             let sorted = args.iter().filter(|arg| !arg.columns().is_empty());
             order.extend(sorted.map(|arg| (arg.clone(), ASCENDING)));
         }
         Translation { binder: self, calls, is_distinct, filter, order }.function(&call.name, &args)
+    }
+
+    /// Groups rows by PostgreSQL's equality. Of a key's equal values, a group shows the least.
+    pub fn grouped(
+        &mut self,
+        rows: Relation,
+        mut keys: Vec<(ColumnId, Expr)>,
+        mut calls: Vec<BoundCall>,
+    ) -> Relation {
+        for (id, value) in &mut keys {
+            let key = types::group_key(value.clone());
+            if key != *value {
+                let function = AggregateFunction::Min;
+                let call = AggregateCall { function, is_distinct: false, ty: value.ty.clone() };
+                calls.push(BoundCall { id: *id, call, args: vec![value.clone()] });
+                (*id, *value) = (self.new_column(&key.to_string(), &key.ty), key);
+            }
+        }
+        rows.aggregate(keys, calls)
     }
 
     /// The column for the result of an aggregate function, which is added to `calls` if it is new.
@@ -141,7 +186,14 @@ impl Translation<'_, '_> {
         let is_covariance = ["CORR", "COVAR_", "REGR_"].iter().any(|it| name.starts_with(it));
 
         match (name, &types[..]) {
-            ("COUNT", [_]) => self.column(AggregateFunction::Count, Type::BigInt, args),
+            ("COUNT", [_]) => self.column(
+                AggregateFunction::Count,
+                Type::BigInt,
+                &[types::group_key(args[0].clone())],
+            ),
+            (_, [CITEXT | INTERVAL, ..]) if self.is_distinct && depends_on_order(name) => Err(
+                unsupported(format_args!("{name} with DISTINCT for {}; append ::text", types[0])),
+            ),
             ("SUM", [Type::Integer]) => cast(self.sum(args)?, &Type::BigInt),
             ("SUM", [REAL]) => cast(self.sum(args)?, &REAL),
             ("SUM", [ty]) if has_sum(ty) => self.sum(args),

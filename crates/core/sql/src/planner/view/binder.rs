@@ -1,8 +1,11 @@
 //! The state that the binding of one view shares, and the limits on its size.
 
 use std::collections::BTreeMap;
+use std::mem::{replace, take};
 
-use super::relation::{BoundCall, BoundWindowCall, ColumnId, ColumnSet, Relation};
+use super::relation::{
+    BoundCall, BoundWindowCall, ColumnId, ColumnSet, LEFT, Relation, columns_of, position_of,
+};
 use super::scope::Scope;
 use crate::ast::Direction;
 use crate::ast::view::Window;
@@ -12,6 +15,7 @@ use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 use crate::plan::Pipeline;
 use crate::plan::view::Matching;
 use crate::planner::Planner;
+use crate::sortable::ASCENDING;
 use crate::types::Type;
 
 /// The limit on the sizes of all bound expressions and their parts together. COALESCE, BETWEEN and
@@ -37,7 +41,7 @@ pub(super) struct Bound {
     pub relation: Relation,
     pub names: Vec<String>,
     pub exprs: Vec<Expr>,
-    /// The ORDER BY of a query without a limit.
+    /// The ORDER BY of the query, or else the order in which FROM gives it its rows.
     pub order: Vec<(Expr, Direction)>,
     /// The conditions that choose the rows for one row of the enclosing query.
     pub correlation: Vec<Expr>,
@@ -46,19 +50,59 @@ pub(super) struct Bound {
     pub lacks_empty_group: bool,
 }
 
+impl Bound {
+    /// Whether the query has exactly one row for each row of the enclosing query.
+    pub fn has_one_row(&self) -> bool {
+        let mut relation = &self.relation;
+        while let Relation::Extend(input, _) = relation {
+            relation = input;
+        }
+
+        let is_one_group = matches!(relation, Relation::Aggregate(it) if it.keys.is_empty());
+        self.lacks_empty_group || is_one_group && self.correlation.is_empty()
+    }
+
+    /// Moves the correlation into the relation, for a query that is not joined by it.
+    pub fn apply_correlation(&mut self) {
+        let rows = replace(&mut self.relation, Relation::Empty);
+        let correlation = take(&mut self.correlation);
+        self.relation = match take(&mut self.lacks_empty_group) {
+            true => with_empty_group(rows, correlation),
+            false => rows.filtered(correlation),
+        };
+    }
+}
+
+/// The group that a correlation chooses, or else a row of NULLs.
+pub(super) fn with_empty_group(groups: Relation, correlation: Vec<Expr>) -> Relation {
+    Relation::join([Relation::unit(), groups], LEFT, correlation, None)
+}
+
 /// The names that an expression can use.
 #[derive(Clone, Copy)]
 pub(super) struct Context<'a> {
     pub scope: &'a Scope,
-    /// The rows of FROM; `None` in a clause that allows no subquery.
-    pub rows: Option<&'a Relation>,
+    pub allows_subqueries: bool,
     pub outer: Option<&'a Context<'a>>,
     pub windows: &'a [(String, Window)],
 }
 
 impl<'a> Context<'a> {
-    pub fn new(scope: &'a Scope, rows: Option<&'a Relation>) -> Context<'a> {
-        Context { scope, rows, outer: None, windows: &[] }
+    pub fn new(scope: &'a Scope, outer: Option<&'a Context<'a>>) -> Context<'a> {
+        Context { scope, allows_subqueries: true, outer, windows: &[] }
+    }
+
+    /// This context, and then those of the enclosing queries.
+    pub fn levels(&self) -> impl Iterator<Item = &Context<'a>> {
+        std::iter::successors(Some(self), |level| level.outer)
+    }
+
+    pub fn has_column(&self, name: &str) -> bool {
+        self.levels().any(|level| !matches!(level.scope.find(None, name), Ok(None)))
+    }
+
+    pub fn outer_columns(&self) -> ColumnSet {
+        self.levels().skip(1).flat_map(|level| level.scope.columns()).collect()
     }
 }
 
@@ -82,6 +126,13 @@ pub(super) struct SubqueryJoin {
     pub kind: Matching,
     pub conditions: Vec<Expr>,
     pub mark: Option<ColumnId>,
+}
+
+impl SubqueryJoin {
+    pub fn outer_columns(&self) -> ColumnSet {
+        let compared = &columns_of(&self.conditions) - &self.relation.columns();
+        &compared | &self.relation.outer_columns()
+    }
 }
 
 pub(super) struct BoundWindow {
@@ -153,22 +204,35 @@ impl<'a> Binder<'a> {
         self.columns.len() - 1
     }
 
-    /// A new column for the elements of an array.
+    /// A new column for the elements of an array. That for their positions follows it.
     pub fn element_column(&mut self, name: &str, array: &Expr) -> ColumnId {
         let Type::Array(item) = &array.ty else { unreachable!("only an array is unnested") };
-        self.new_column(name, item)
+        let element = self.new_column(name, item);
+        self.new_column("ORDINALITY", &Type::BigInt);
+        element
+    }
+
+    /// The order of the array's elements, if `rows` are those.
+    pub fn element_order(&self, rows: &Relation) -> Vec<(Expr, Direction)> {
+        let Relation::Unnest(_, element, _) = rows else { return Vec::new() };
+        vec![(self.column(position_of(*element)), ASCENDING)]
     }
 
     pub fn column(&self, id: ColumnId) -> Expr {
         self.columns[id].clone()
     }
 
-    /// Gives each distinct expression a column, to group by it.
-    pub fn keys(&mut self, exprs: impl IntoIterator<Item = Expr>) -> Vec<(ColumnId, Expr)> {
+    /// Gives each distinct expression a column, to group `rows` by it.
+    pub fn keys(
+        &mut self,
+        exprs: impl IntoIterator<Item = Expr>,
+        rows: &Relation,
+    ) -> Vec<(ColumnId, Expr)> {
+        let columns = rows.columns();
         let mut keys: Vec<(ColumnId, Expr)> = Vec::new();
         for expr in exprs {
             if keys.iter().all(|(_, known)| *known != expr) {
-                let own = expr.as_column();
+                let own = expr.as_column().filter(|id| columns.contains(id));
                 keys.push((
                     own.unwrap_or_else(|| self.new_column(&expr.to_string(), &expr.ty)),
                     expr,

@@ -8,15 +8,17 @@ use super::types::{
 use crate::error::Result;
 use crate::expr::postgres::cast::{convert, is_supported};
 use crate::expr::postgres::{
-    self, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, TEXTUAL, TIMESTAMPTZ, is_number,
-    is_timestamp,
+    self, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, MIN_PADDED_PLACES, TEXTUAL, TIMESTAMPTZ,
+    is_number, is_timestamp,
 };
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 use crate::value::Value;
 
 /// Other names of functions.
-const SYNONYMS: [(&str, &str); 8] = [
+const SYNONYMS: [(&str, &str); 10] = [
+    ("ARRAY_UPPER", "ARRAY_LENGTH"),
+    ("JSON_STRIP_NULLS", "JSONB_STRIP_NULLS"),
     ("JSON_TYPEOF", "JSONB_TYPEOF"),
     ("LOG10", "LOG"),
     ("POW", "POWER"),
@@ -65,6 +67,10 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("TO_CHAR", [number, _]) if number.ty.is_numeric() => {
             with_valid_pattern(overload("NUMBER TO_CHAR", args)?)
         }
+        ("TO_CHAR", [time @ Expr { ty: Type::Time, .. }, format]) if has_no_date(format) => {
+            let timestamp = operator("+", vec![cast(text("epoch"), &Type::Date)?, time.clone()])?;
+            function(name, vec![timestamp, format.clone()])
+        }
         ("DATE_TRUNC" | "TO_CHAR", _) => with_valid_pattern(overload(name, args)?),
         ("TO_TIMESTAMP", [_]) => overload("FROM EPOCH", args),
         ("TO_DATE" | "TO_TIMESTAMP", [_, format]) => {
@@ -79,6 +85,29 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             operator("[]", vec![overload("REGEXP_MATCH", args)?, types::integer(1)])
         }
         ("SUBSTRING", [_, start, ..]) if is_untyped(start) => Err(no_overload(name, &args)),
+        ("MAKE_TIMESTAMP", [_, _, _, time @ ..]) => {
+            let date = overload("MAKE_DATE", args[..3].to_vec())?;
+            operator("+", vec![date, overload("MAKE_TIME", time.to_vec())?])
+        }
+        ("NUM_NULLS" | "NUM_NONNULLS", [_, ..]) => Ok(call(name, Type::Integer, args)),
+        _ => collection_function(name, args),
+    }
+}
+
+/// Resolves the functions of arrays and JSON, and then those that need only an overload.
+fn collection_function(name: &str, args: Vec<Expr>) -> Result<Expr> {
+    match (name, &args[..]) {
+        ("ARRAY_CAT", [_, _]) if let ty @ Type::Array(_) = types::common_type(&args)? => {
+            Ok(call(name, ty, types::unify(args)?))
+        }
+        ("ARRAY_APPEND", [array, value]) | ("ARRAY_PREPEND", [value, array])
+            if let Type::Array(item) = &array.ty =>
+        {
+            let item = types::common_type(&[types::null(item), value.clone()])?;
+            let mut parts = vec![array.clone(), types::array(vec![cast(value.clone(), &item)?])];
+            parts.rotate_left(usize::from(name == "ARRAY_PREPEND"));
+            function("ARRAY_CAT", parts)
+        }
         ("ARRAY", _) if args.iter().all(|arg| !arg.ty.is_nested()) => {
             Ok(types::array(types::unify(args)?))
         }
@@ -103,7 +132,9 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
                 args,
             ))
         }
-        ("TO_JSON" | "TO_JSONB", [value]) => to_jsonb(value.clone()),
+        ("TO_JSON" | "TO_JSONB", [value])
+        | ("ROW_TO_JSON", [value @ Expr { ty: JSONB, .. }])
+        | ("ARRAY_TO_JSON", [value @ Expr { ty: Type::Array(_), .. }]) => to_jsonb(value.clone()),
         ("JSON_BUILD_ARRAY" | "JSONB_BUILD_ARRAY", _) => {
             Ok(call("TO_JSONB", JSONB, vec![types::array(each(args, to_jsonb)?)]))
         }
@@ -117,6 +148,9 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("JSON_EXTRACT_PATH_TEXT" | "JSONB_EXTRACT_PATH_TEXT", [json, path @ ..]) => {
             operator("#>>", vec![json.clone(), function("ARRAY", path.to_vec())?])
         }
+        ("JSON_EXTRACT_PATH" | "JSONB_EXTRACT_PATH", [json, path @ ..]) => {
+            operator("#>", vec![json.clone(), function("ARRAY", path.to_vec())?])
+        }
         _ => overload(SYNONYMS.iter().find(|it| it.0 == name).map_or(name, |it| it.1), args),
     }
 }
@@ -126,11 +160,14 @@ pub(super) fn returned_rows(name: &str, args: &[Expr]) -> Result<Option<Expr>> {
     let function = match (name, args) {
         ("UNNEST", [array @ Expr { ty: Type::Array(_), .. }]) => return Ok(Some(array.clone())),
         ("UNNEST", _) => return Err(no_overload(name, args)),
-        ("GENERATE_SERIES", _) => name,
+        ("GENERATE_SERIES" | "REGEXP_MATCHES", _) => name,
         ("REGEXP_SPLIT_TO_TABLE", _) => "REGEXP_SPLIT_TO_ARRAY",
         ("STRING_TO_TABLE", _) => "STRING_TO_ARRAY",
         ("JSON_ARRAY_ELEMENTS" | "JSONB_ARRAY_ELEMENTS", _) => "JSONB ELEMENTS",
         ("JSON_ARRAY_ELEMENTS_TEXT" | "JSONB_ARRAY_ELEMENTS_TEXT", _) => "JSONB TEXTS",
+        ("JSON_EACH" | "JSONB_EACH", _) => "JSONB MEMBERS",
+        ("JSON_EACH_TEXT" | "JSONB_EACH_TEXT", _) => "JSONB MEMBER TEXTS",
+        ("JSON_OBJECT_KEYS" | "JSONB_OBJECT_KEYS", _) => "JSONB KEYS",
         _ => return Ok(None),
     };
     overload(function, args.to_vec()).map(Some)
@@ -165,6 +202,13 @@ fn format(template: &Expr, values: &[Expr]) -> Result<Expr> {
 pub(super) fn to_jsonb(value: Expr) -> Result<Expr> {
     match if let Type::Array(item) = &value.ty { &**item } else { &value.ty } {
         Type::Timestamp => Err(types::unknown_zone(&value)),
+        _ if types::mixes_scales(&value) => types::convert_branches(value, to_jsonb),
+        // TO_JSONB would take the zeros of such a scale for padding.
+        ty if i64::from(types::scale(ty)) >= MIN_PADDED_PLACES && !types::has_varying_scale(ty) => {
+            let [text, json] = [Type::String, JSONB]
+                .map(|item| if value.ty.is_nested() { Type::array(item) } else { item });
+            to_jsonb(cast(cast(value, &text)?, &json)?)
+        }
         ty if is_supported(ty, &Type::String) => Ok(call("TO_JSONB", JSONB, vec![value])),
         _ => Err(no_overload("TO_JSONB", &[value])),
     }
@@ -220,6 +264,11 @@ fn extract(field: &Expr, time: Expr) -> Result<Expr> {
         _ => 0,
     };
     with_valid_pattern(call("EXTRACT", types::fixed(scale), vec![text(field), time]))
+}
+
+fn has_no_date(format: &Expr) -> bool {
+    let format = constant_text(format).unwrap_or_default().to_uppercase();
+    !["Y", "Q", "MM", "MON", "W", "D"].iter().any(|pattern| format.contains(pattern))
 }
 
 fn constant_pattern(pattern: &Expr) -> Result<Value> {

@@ -22,18 +22,50 @@ pub(super) fn implied_conditions(condition: &Expr) -> Vec<Expr> {
             let is_shared = |it: &&Expr| others.iter().all(|other| other.conjuncts().contains(it));
             conditions.extend(first.conjuncts().into_iter().filter(is_shared).cloned());
         }
-        conditions.push(conjunct.clone());
+        conditions.push(match (&conjunct.op, &conjunct.args[..]) {
+            (Op::Not, [test]) if let Some([a, b]) = types::args_of("IS DISTINCT FROM", test) => {
+                types::null_safe_equality(a.clone(), b.clone())
+            }
+            _ => conjunct.clone(),
+        });
     }
     conditions
 }
 
 fn resolve(cx: &Context<'_>, relation: Option<&str>, name: &str) -> Result<Expr> {
-    for level in std::iter::successors(Some(cx), |level| level.outer) {
+    for level in cx.levels() {
         if let Some(entry) = level.scope.find(relation, name)? {
             return checked_column(&entry.expr);
         }
     }
     Err(cx.scope.unknown(relation, name))
+}
+
+/// The argument of a function that takes a relation's whole row; `None` if `arg` is no such row.
+fn whole_row(function: &str, arg: &ast::Expr, cx: &Context<'_>) -> Result<Option<Expr>> {
+    let alias = match &arg.kind {
+        ExprKind::WholeRow(alias) => alias,
+        ExprKind::Column { relation: None, name } if !cx.has_column(name) => name,
+        _ => return Ok(None),
+    };
+    let scope = cx.levels().find(|level| level.scope.has_relation(alias)).unwrap_or(cx).scope;
+    let Some(row) = scope.whole_rows.iter().find(|row| row.relation == *alias) else {
+        return Ok(None);
+    };
+
+    match function {
+        "COUNT" => Ok(Some(row.is_present.clone())),
+        "ROW_TO_JSON" | "TO_JSON" | "TO_JSONB" | "JSON_AGG" | "JSONB_AGG" if row.spells_names => {
+            let members = scope.visible(Some(alias)).into_iter().flat_map(|entry| {
+                let was_quoted = entry.name.contains(char::is_lowercase);
+                let key = if was_quoted { entry.name.clone() } else { entry.name.to_lowercase() };
+                [types::text(&key), entry.expr.clone()]
+            });
+            let object = calls::function("JSONB_BUILD_OBJECT", members.collect())?;
+            Ok(Some(case(vec![row.is_present.clone(), object])))
+        }
+        _ => Ok(None),
+    }
 }
 
 /// Refuses a column with an array or map of declared TIME or TIMESTAMP values, because inputs have
@@ -72,7 +104,7 @@ impl Binder<'_> {
     /// Binds an expression of a clause that can only compute with the columns of one row.
     pub fn row_expr(&mut self, expr: &ast::Expr, cx: &Context<'_>, clause: &str) -> Result<Expr> {
         let mut needs = Prerequisites::default();
-        let bound = self.expr(expr, &Context { rows: None, ..*cx }, &mut needs)?;
+        let bound = self.expr(expr, &Context { allows_subqueries: false, ..*cx }, &mut needs)?;
         needs.only_subqueries(clause).map(|_| bound).map_err(|error| error.or_at(expr.position))
     }
 
@@ -87,6 +119,21 @@ impl Binder<'_> {
             bound.push(self.expr(expr, cx, needs)?);
         }
         Ok(bound)
+    }
+
+    pub fn arguments(
+        &mut self,
+        function: &str,
+        args: &[ast::Expr],
+        cx: &Context<'_>,
+        needs: &mut Prerequisites,
+    ) -> Result<Vec<Expr>> {
+        if let [only] = args
+            && let Some(row) = whole_row(function, only, cx)?
+        {
+            return Ok(vec![self.counted(row)?]);
+        }
+        self.exprs(args, cx, needs)
     }
 
     pub fn sort_keys(
@@ -111,9 +158,13 @@ impl Binder<'_> {
                 let value = self.exprs(&expr.args, cx, needs)?.pop();
                 self.subquery(*kind, query, value, cx, needs)
             }
+            ExprKind::Call(name) => {
+                let args = self.arguments(name, &expr.args, cx, needs)?;
+                self.call(name, args, needs)
+            }
             kind => {
                 let args = self.exprs(&expr.args, cx, needs)?;
-                self.operation(kind, args, cx, needs)
+                self.operation(kind, args, cx)
             }
         }
     }
@@ -123,7 +174,6 @@ impl Binder<'_> {
         kind: &ExprKind,
         mut args: Vec<Expr>,
         cx: &Context<'_>,
-        needs: &mut Prerequisites,
     ) -> Result<Expr> {
         match kind {
             ExprKind::Literal(literal) => types::constant(literal),
@@ -133,7 +183,7 @@ impl Binder<'_> {
             ExprKind::Operator("IN") if args[0].op == Op::Struct => self.any("=", args),
             ExprKind::Operator(name @ ("LIKE" | "ILIKE")) if args.len() > 2 => self.any(name, args),
             ExprKind::Operator(name) => operator(name, args),
-            ExprKind::Call(name) => self.call(name, args, needs),
+            ExprKind::WholeRow(alias) => Err(cx.scope.unknown(None, alias)),
             ExprKind::Cast(CastTarget::Custom(_), _)
                 if self.columns.iter().any(|it| it.ty == ENUM) =>
             {

@@ -51,8 +51,10 @@ impl Planner<'_> {
         // The output stage sorts and limits, so that the query can end early.
         let mut binder = Binder::new(self, Some(self.host.now_ms()));
         let Bound { relation, names, exprs, order, .. } =
-            binder.query(&Query { limit: None, offset: 0, ..query.clone() }, None)?;
-        let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
+            binder.statement(&Query { limit: None, offset: 0, ..query.clone() })?;
+        // The rows arrive in the order of FROM, so only the query's own order needs a sort.
+        let (sort_keys, order): (Vec<_>, Vec<_>) =
+            order.into_iter().take(query.order_by.len()).unzip();
 
         let (columns, exprs) = stored_columns(&names, exprs.into_iter().map(typed).collect())?;
         let exprs = exprs.into_iter().zip(&columns).map(returned).chain(sort_keys).collect();

@@ -1,8 +1,7 @@
 //! Binds the streams, tables, views and topics that a query names.
 
 use super::binder::Binder;
-use super::from::aliased;
-use super::relation::{ColumnSet, Relation, columns_of};
+use super::relation::{ColumnSet, Relation};
 use super::scope::{Entry, Scope};
 use super::types::{cast, unsupported};
 use crate::ast::view::{Alias, InputName};
@@ -64,11 +63,11 @@ impl Binder<'_> {
             }
             None => source.keeps_rows().then_some(key),
         };
-        let (names, mut exprs): (Vec<_>, Vec<_>) = shown.into_iter().unzip();
-        let relation = self.compute(Relation::Read { input, columns, primary_key }, &mut exprs);
-        dependency.1.extend(columns_of(&exprs));
+        let (names, exprs) = shown.into_iter().unzip();
+        let rows = (Relation::Read { input, columns, primary_key }, names, exprs);
+        let (relation, mut scope) = self.named_rows(rows, alias, false)?;
 
-        let mut scope = aliased(alias, names, exprs)?;
+        dependency.1.extend(scope.columns());
         scope.dependencies.extend(source.keeps_rows().then_some(dependency));
         for (name, expr) in hidden.into_iter().filter(|_| self.is_history()) {
             let relation = alias.name.clone();

@@ -2,13 +2,14 @@
 //! positions, and passes on only the columns that a later operator needs.
 
 use super::binder::Binder;
-use super::relation::{self, ColumnId, ColumnSet, Relation, columns_of};
-use super::types::all_of;
+use super::relation::{self, ColumnId, ColumnSet, Relation, columns_of, position_of};
+use super::types::{self, all_of, unsupported};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::limits::{MAX_ROW_NUMBER, MAX_VIEW_OPERATORS};
 use crate::plan::Pipeline;
 use crate::plan::view::{Aggregate, Join, Operator, Top, Window};
+use crate::types::Type;
 
 /// The index of an operator, and the columns of its rows.
 type Lowered = (usize, Vec<ColumnId>);
@@ -40,12 +41,9 @@ impl Binder<'_> {
     }
 }
 
-pub(super) fn misplaced_correlation() -> Error {
-    Error::new("A subquery can use columns only of the query directly around it, in its WHERE.")
-}
-
 fn positioned(expr: &Expr, layout: &[ColumnId]) -> Result<Expr> {
-    expr.moved(|id| layout.iter().position(|it| *it == id)).ok_or_else(misplaced_correlation)
+    expr.moved(|id| layout.iter().position(|it| *it == id))
+        .ok_or_else(|| unsupported(format_args!("{expr} in this part of a query")))
 }
 
 impl Lowering<'_> {
@@ -89,6 +87,9 @@ impl Lowering<'_> {
                 let condition = all_of(conditions.clone()).expect("a filter has a condition");
                 Ok((self.add(Operator::Filter(input, positioned(&condition, &layout)?))?, layout))
             }
+            Relation::Extend(input, added) if added.iter().all(|it| !needed.contains(&it.0)) => {
+                self.lower(input, needed)
+            }
             Relation::Extend(input, added) => {
                 let added = added.iter().filter(|(id, _)| needed.contains(id));
                 let (mut layout, exprs): (Vec<_>, Vec<_>) = added.cloned().unzip();
@@ -107,19 +108,43 @@ impl Lowering<'_> {
             Relation::Join(join) => self.join(join, needed),
             Relation::Aggregate(aggregate) => self.aggregate(aggregate, needed),
             Relation::Top(top) => self.top(top, needed),
-            Relation::Unnest(input, id, array) => {
-                let passed = needed & &input.columns();
-                let input = self.project(input, vec![array.clone()], &passed)?;
-                Ok((self.add(Operator::Unnest(input))?, [*id].into_iter().chain(passed).collect()))
-            }
+            Relation::Unnest(input, id, array) => self.unnest(input, *id, array, needed),
             Relation::Empty => Ok((self.add(Operator::Empty)?, Vec::new())),
         }
+    }
+
+    fn unnest(
+        &mut self,
+        input: &Relation,
+        element: ColumnId,
+        array: &Expr,
+        needed: &ColumnSet,
+    ) -> Result<Lowered> {
+        let passed = needed & &input.columns();
+        let mut layout = Vec::from_iter([element].into_iter().chain(passed.clone()));
+        let position = position_of(element);
+        if !needed.contains(&position) {
+            let input = self.project(input, vec![array.clone()], &passed)?;
+            return Ok((self.add(Operator::Unnest(input))?, layout));
+        }
+
+        let pair = types::structure(self.columns[element..=position].to_vec()).ty;
+        let pairs = types::call("WITH ORDINALITY", Type::array(pair.clone()), vec![array.clone()]);
+        let input = self.project(input, vec![pairs], &passed)?;
+        let input = self.add(Operator::Unnest(input))?;
+
+        let mut exprs = types::fields(&Expr::column(0, "ELEMENT", pair));
+        for id in passed {
+            exprs.push(positioned(&self.columns[id], &layout)?);
+        }
+        layout.insert(1, position);
+        Ok((self.add(Operator::Project(input, exprs))?, layout))
     }
 
     fn join(&mut self, join: &relation::Join, needed: &ColumnSet) -> Result<Lowered> {
         let ([left_keys, right_keys], others) = join.split_conditions();
         let key_count = left_keys.len();
-        let is_cheap = || self.is_history || join.sides.iter().any(Relation::is_generated);
+        let is_cheap = || self.is_history || join.sides.iter().any(Relation::is_small);
         if key_count == 0 && join.mark.is_none() && !is_cheap() {
             return Err(Error::new(
                 "A join or correlated subquery of a materialized view needs an equality between \

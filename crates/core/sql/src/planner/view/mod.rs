@@ -7,10 +7,13 @@
 mod aggregates;
 mod binder;
 mod calls;
+mod decorrelate;
 mod expr;
 mod from;
 mod history;
 mod input;
+mod json_numbers;
+mod lateral;
 mod lower;
 mod operators;
 mod output;
@@ -20,6 +23,7 @@ mod scope;
 mod select;
 mod sets;
 mod subquery;
+mod traversal;
 mod types;
 mod windows;
 mod zones;
@@ -103,7 +107,7 @@ impl Planner<'_> {
         allows_incomplete_input: bool,
     ) -> Result<(Pipeline, Vec<Field>)> {
         let mut binder = Binder::new(self, None);
-        let Bound { relation, mut names, exprs, .. } = binder.query(&definition.query, None)?;
+        let Bound { relation, mut names, exprs, .. } = binder.statement(&definition.query)?;
         from::rename(&mut names, &definition.columns)?;
         let exprs: Vec<_> = exprs.into_iter().map(types::typed).collect();
         let column_types = exprs.iter().map(|expr| expr.ty.clone()).collect();

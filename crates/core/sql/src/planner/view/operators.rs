@@ -1,6 +1,6 @@
 //! Resolves operators for the types of their operands.
 
-use super::calls::{at_time_zone, json_text};
+use super::calls::{at_time_zone, function, json_text};
 use super::overloads::{no_overload, overload};
 use super::types::{
     self, args_of, boolean, call, cast, comparable, constant_text, is_untyped, numeric, predicate,
@@ -66,18 +66,17 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
             )
         }
         ("<@", [part, whole]) => operator("@>", vec![whole.clone(), part.clone()])?,
-        ("->" | "#>" | "@>" | "?" | "&&", _) => overload(name, args)?,
+        ("->" | "#>" | "@>" | "?" | "&&" | "&" | "|", _) => overload(name, args)?,
         ("->>" | "#>>", _) => json_text(overload(&name[..2], args)?),
+        ("[]", [array, index]) if is_number(&index.ty) => {
+            overload("ARRAY ELEMENT", vec![array.clone(), cast(index.clone(), &Type::Integer)?])?
+        }
         ("[]", _) => overload("ARRAY ELEMENT", args)?,
+        ("[:]", _) => overload("ARRAY SLICE", args)?,
+        ("OVERLAPS", _) => return Err(no_overload(name, &args)),
         ("IN ARRAY", [value, array]) => is_in_array(value, array)?,
-        // With a JSONB or an HSTORE, PostgreSQL would merge two objects.
-        ("||", _) if args.iter().any(|arg| matches!(arg.ty, JSONB | OPAQUE)) => {
-            return Err(no_overload(name, &args));
-        }
-        ("||", _) if args.iter().any(|arg| matches!(arg.ty, Type::String | Type::Null | CHAR)) => {
-            call(name, Type::String, each(args, |arg| cast(arg, &Type::String))?)
-        }
-        ("||", _) => return Err(no_overload(name, &args)),
+        ("||", _) => concatenation(args)?,
+        ("-", [Expr { ty: JSONB, .. }, _]) => overload("JSONB WITHOUT KEY", args)?,
         ("+", [value]) if is_number(&value.ty) => value.clone(),
         ("+", [_]) => return Err(no_overload(name, &args)),
         ("-", [Expr { ty: INTERVAL, .. }]) => overload("NEGATE INTERVAL", args)?,
@@ -93,11 +92,63 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
     })
 }
 
-/// Compares rows for equality, field by field.
+fn concatenation(args: Vec<Expr>) -> Result<Expr> {
+    let has = |types: &[Type]| args.iter().any(|arg| types.contains(&arg.ty));
+    let is_array = |arg: &Expr| matches!(arg.ty, Type::Array(_));
+
+    if args.iter().any(is_array) {
+        let name = match [0, 1].map(|index| is_array(&args[index]) || is_untyped(&args[index])) {
+            [true, true] => "ARRAY_CAT",
+            [true, false] => "ARRAY_APPEND",
+            [false, _] => "ARRAY_PREPEND",
+        };
+        function(name, args)
+    } else if has(&[JSONB]) && args.iter().all(|arg| arg.ty == JSONB || is_untyped(arg)) {
+        overload("JSONB_CONCAT", args)
+    } else if has(&[JSONB, OPAQUE]) || !has(&[Type::String, Type::Null, CHAR]) {
+        // Text beside a JSONB or an HSTORE may have that type in the database, which merges them.
+        Err(no_overload("||", &args))
+    } else {
+        Ok(call("||", Type::String, each(args, |arg| cast(arg, &Type::String))?))
+    }
+}
+
+/// OVERLAPS of two periods, each with a start and either an end or a length.
+fn overlaps(periods: [&Expr; 2]) -> Result<Expr> {
+    let mut times = Vec::new();
+    for Expr { args, .. } in periods {
+        let has_length = args[1].ty == INTERVAL;
+        times.push(args[0].clone());
+        times.push(if has_length { operator("+", args.clone())? } else { args[1].clone() });
+    }
+
+    match types::common_type(&times)? {
+        ty if is_time(&ty) && ty != INTERVAL => {
+            Ok(call("OVERLAPS", Type::Boolean, types::unify(times)?))
+        }
+        _ => Err(no_overload("OVERLAPS", &times)),
+    }
+}
+
+/// Compares rows by their first fields that differ.
+fn order_rows(name: &str, left: &Expr, right: &Expr) -> Result<Expr> {
+    let mut branches = Vec::new();
+    for (a, b) in left.args.iter().zip(&right.args) {
+        let fields = vec![a.clone(), b.clone()];
+        let is_equal = operator("IS TRUE", vec![operator("=", fields.clone())?])?;
+        branches.extend([predicate(Op::Not, vec![is_equal]), operator(name, fields)?]);
+    }
+    branches.push(boolean(name.ends_with('=')));
+    Ok(types::case(branches))
+}
+
+/// Compares rows field by field.
 fn compare_rows(name: &str, left: &Expr, right: &Expr) -> Result<Expr> {
     let junction = match name {
         "=" => Op::And,
         "<>" | "IS DISTINCT FROM" => Op::Or,
+        "<" | "<=" | ">" | ">=" => return order_rows(name, left, right),
+        "OVERLAPS" if left.args.len() == 2 => return overlaps([left, right]),
         _ => return Err(unsupported(format_args!("{name} for rows"))),
     };
     let pairs =

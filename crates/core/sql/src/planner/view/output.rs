@@ -23,8 +23,9 @@ fn inherited_name(expr: &ast::Expr) -> Option<&str> {
     match &expr.kind {
         ExprKind::Column { name, .. } | ExprKind::Field(name) | ExprKind::Call(name) => Some(name),
         ExprKind::Aggregate(call) => Some(&call.name),
-        ExprKind::Window(_) | ExprKind::Operator("[]") => inherited_name(&expr.args[0]),
+        ExprKind::Window(_) | ExprKind::Operator("[]" | "[:]") => inherited_name(&expr.args[0]),
         ExprKind::Operator("AT TIME ZONE") => Some("TIMEZONE"),
+        ExprKind::Subquery(SubqueryKind::Array, _) => Some("ARRAY"),
         ExprKind::Subquery(SubqueryKind::Exists, _) => Some("EXISTS"),
         ExprKind::Subquery(SubqueryKind::Scalar, query) => first_name(query),
         ExprKind::Cast(..) | ExprKind::Case { .. } => inherited_name(expr.args.last()?),
@@ -36,7 +37,7 @@ fn first_name(query: &Query) -> Option<&str> {
     match &query.body {
         Body::Values(_) => Some("COLUMN1"),
         Body::SetOperation { branches, .. } => first_name(&branches[0]),
-        Body::Select(select) => match &select.items[0] {
+        Body::Select(select) => match select.items.first()? {
             SelectItem::Expr(_, Some(alias)) => Some(&alias.text),
             SelectItem::Expr(expr, None) => Some(default_name(expr)),
             SelectItem::All(_) => None,
@@ -72,6 +73,10 @@ pub(super) fn stored_columns(
     names: &[String],
     exprs: Vec<Expr>,
 ) -> Result<(Vec<Field>, Vec<Expr>)> {
+    if exprs.is_empty() {
+        return Err(unsupported("a result without columns"));
+    }
+
     let needs_conversion =
         |ty: &Type| matches!(ty, Type::Null | Type::Time | Type::Timestamp | Type::Postgres(_));
     let column = |(name, expr): (&String, Expr)| {

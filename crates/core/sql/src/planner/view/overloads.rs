@@ -7,7 +7,7 @@ use crate::expr::postgres::{
     self, CHAR, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, TIMESTAMPTZ, is_number, is_timestamp,
 };
 use crate::expr::{Expr, Op};
-use crate::types::Type;
+use crate::types::{Field, Type};
 
 pub(super) fn no_overload(name: &str, args: &[Expr]) -> Error {
     let types: Vec<_> = args.iter().map(|arg| arg.ty.base_name()).collect();
@@ -31,6 +31,10 @@ fn named_type(name: &str) -> Type {
         "jsonb" => JSONB,
         "array" => Type::array(Type::Null),
         _ if let Some(item) = name.strip_suffix("[]") => Type::array(named_type(item)),
+        _ if let Some(value) = name.strip_prefix("key:") => Type::Struct(vec![
+            Field::new("KEY", Type::String),
+            Field::new("VALUE", named_type(value)),
+        ]),
         _ => unreachable!("{name} is no type of a signature"),
     }
 }

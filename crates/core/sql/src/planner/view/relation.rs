@@ -5,15 +5,16 @@
 
 use std::collections::BTreeSet;
 
-use super::types::args_of;
+use super::types::{args_of, group_key};
 use crate::ast::{Direction, JoinKind, Literal};
 use crate::expr::{Expr, Op};
-use crate::plan::view::{AggregateCall, Matching, WindowCall, WindowFunction};
+use crate::plan::view::{AggregateCall, AggregateFunction, Matching, WindowCall, WindowFunction};
 
 pub(super) type ColumnId = usize;
 pub(super) type ColumnSet = BTreeSet<ColumnId>;
 
 pub(super) const INNER: Matching = Matching::Pairs(JoinKind::Inner);
+pub(super) const LEFT: Matching = Matching::Pairs(JoinKind::Left);
 
 /// The number of unique keys that are tracked for one relation.
 const MAX_UNIQUE_KEYS: usize = 16;
@@ -34,7 +35,8 @@ pub(super) enum Relation {
     Join(Box<Join>),
     Aggregate(Box<Aggregate>),
     Top(Box<Top>),
-    /// Repeats each row for the elements of an array, which are a new column.
+    /// Repeats each row for the elements of an array, which are a new column. Their
+    /// [positions](position_of) are another.
     Unnest(Box<Relation>, ColumnId, Expr),
     Empty,
 }
@@ -93,6 +95,10 @@ impl Top {
     }
 }
 
+pub(super) fn position_of(element: ColumnId) -> ColumnId {
+    element + 1
+}
+
 pub(super) fn columns_of<'a>(exprs: impl IntoIterator<Item = &'a Expr>) -> ColumnSet {
     exprs.into_iter().flat_map(Expr::columns).collect()
 }
@@ -103,9 +109,25 @@ pub(super) fn reads_only(expr: &Expr, columns: &ColumnSet) -> bool {
 
 /// The operands of an equality between two sets of columns, in the order of the sets.
 pub(super) fn equated<'a>(condition: &'a Expr, sides: [&ColumnSet; 2]) -> Option<[&'a Expr; 2]> {
-    let [a, b] = args_of("=", condition)? else { return None };
+    one_of_each(args_of("=", condition)?, sides)
+}
+
+/// The operands of `value = ANY (array)`, if each is of another set of columns.
+pub(super) fn membership<'a>(condition: &'a Expr, sides: [&ColumnSet; 2]) -> Option<[&'a Expr; 2]> {
+    let operands = args_of("IN ARRAY", condition)?;
+    one_of_each(operands, sides).map(|_| [&operands[0], &operands[1]])
+}
+
+fn one_of_each<'a>(operands: &'a [Expr], sides: [&ColumnSet; 2]) -> Option<[&'a Expr; 2]> {
+    let [a, b] = operands else { return None };
     let is_of = |expr: &Expr, side| !expr.columns().is_empty() && reads_only(expr, side);
     [[a, b], [b, a]].into_iter().find(|[a, b]| is_of(a, sides[0]) && is_of(b, sides[1]))
+}
+
+/// The column that a condition equates with a constant.
+fn fixed_column(condition: &Expr) -> Option<ColumnId> {
+    let [a, b] = args_of("=", condition)? else { return None };
+    [[a, b], [b, a]].into_iter().find(|[_, other]| other.columns().is_empty())?[0].as_column()
 }
 
 impl Relation {
@@ -126,6 +148,10 @@ impl Relation {
     /// One row without columns.
     pub fn unit() -> Relation {
         Relation::Empty.aggregate(Vec::new(), Vec::new())
+    }
+
+    pub fn is_unit(&self) -> bool {
+        matches!(self, Relation::Aggregate(it) if it.keys.is_empty() && it.calls.is_empty())
     }
 
     pub fn aggregate(self, keys: Vec<(ColumnId, Expr)>, calls: Vec<BoundCall>) -> Relation {
@@ -151,35 +177,30 @@ impl Relation {
             Relation::Top(top) => {
                 top.columns.iter().copied().chain(top.calls.iter().map(|it| it.id)).collect()
             }
-            Relation::Unnest(input, id, _) => input.columns().into_iter().chain([*id]).collect(),
+            Relation::Unnest(input, id, _) => {
+                input.columns().into_iter().chain([*id, position_of(*id)]).collect()
+            }
             Relation::Empty => ColumnSet::new(),
         }
     }
 
-    /// How often the tree reads an input.
-    pub fn read_count(&self) -> usize {
-        match self {
-            Relation::Read { .. } | Relation::Empty => 1,
-            Relation::Filter(input, _)
-            | Relation::Extend(input, _)
-            | Relation::Unnest(input, ..) => input.read_count(),
-            Relation::Union(branches, _) => branches.iter().map(|it| it.0.read_count()).sum(),
-            Relation::Join(join) => join.sides.iter().map(Relation::read_count).sum(),
-            Relation::Aggregate(aggregate) => aggregate.input.read_count(),
-            Relation::Top(top) => top.input.read_count(),
-        }
+    /// Whether the statement bounds the number of rows, or they are generated from such rows.
+    pub fn is_small(&self) -> bool {
+        let is_bounded = match self {
+            Relation::Read { .. } => return self.has_at_most_one_row(),
+            Relation::Top(top) if top.partition.is_empty() && top.limit.is_some() => true,
+            Relation::Filter(input, conditions) => {
+                let fixed = conditions.iter().filter_map(fixed_column).collect();
+                input.unique_keys().iter().any(|key| key.is_subset(&fixed))
+            }
+            _ => self.has_at_most_one_row(),
+        };
+        is_bounded || self.inputs().into_iter().all(Relation::is_small)
     }
 
-    /// Whether the rows are written in the statement, or generated from one row.
-    pub fn is_generated(&self) -> bool {
-        match self {
-            Relation::Filter(input, _)
-            | Relation::Extend(input, _)
-            | Relation::Unnest(input, ..) => input.is_generated(),
-            Relation::Union(branches, _) => branches.iter().all(|it| it.0.is_generated()),
-            Relation::Aggregate(it) if it.input.is_generated() => true,
-            _ => self.has_at_most_one_row(),
-        }
+    pub fn filtered(mut self, conditions: impl IntoIterator<Item = Expr>) -> Relation {
+        conditions.into_iter().for_each(|condition| self.filter(condition));
+        self
     }
 
     /// Keeps the rows that satisfy a condition, which it applies as early as possible.
@@ -225,7 +246,7 @@ impl Relation {
             Relation::Filter(input, _) | Relation::Extend(input, _) => input.unique_keys(),
             Relation::Union(..) | Relation::Unnest(..) | Relation::Empty => Vec::new(),
             Relation::Join(join) => join.unique_keys(),
-            Relation::Aggregate(it) => vec![it.keys.iter().map(|key| key.0).collect()],
+            Relation::Aggregate(aggregate) => aggregate.unique_keys(),
             Relation::Top(top) => {
                 let partition: Option<ColumnSet> =
                     top.partition.iter().map(Expr::as_column).collect();
@@ -239,6 +260,24 @@ impl Relation {
 
     pub fn has_at_most_one_row(&self) -> bool {
         self.unique_keys().iter().any(ColumnSet::is_empty)
+    }
+}
+
+impl Aggregate {
+    /// The least of the values that have one key is as unique as that key.
+    fn unique_keys(&self) -> Vec<ColumnSet> {
+        let shown = |(id, key): &(ColumnId, Expr)| {
+            let mut minimums =
+                self.calls.iter().filter(|it| it.call.function == AggregateFunction::Min);
+            minimums.find(|it| group_key(it.args[0].clone()) == *key).map_or(*id, |it| it.id)
+        };
+
+        let mut keys: Vec<ColumnSet> = vec![
+            self.keys.iter().map(|(id, _)| *id).collect(),
+            self.keys.iter().map(shown).collect(),
+        ];
+        keys.dedup();
+        keys
     }
 }
 
@@ -278,7 +317,12 @@ impl Join {
         // A side keeps its keys if each of its rows has at most one match.
         let mut keys = Vec::new();
         for (side, other) in [(0, 1), (1, 0)] {
-            let joined: ColumnSet = join_keys[other].iter().filter_map(Expr::as_column).collect();
+            // A null-safe key is a struct.
+            let column = |key: &Expr| match &key.args[..] {
+                [field] if key.op == Op::Struct => field.as_column(),
+                _ => key.as_column(),
+            };
+            let joined: ColumnSet = join_keys[other].iter().filter_map(column).collect();
             if !self.kind.preserves(other) && unique[other].iter().any(|it| it.is_subset(&joined)) {
                 keys.extend(unique[side].iter().cloned());
             }

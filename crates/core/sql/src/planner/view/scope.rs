@@ -1,6 +1,7 @@
 //! The names that the expressions of one SELECT of a view can use.
 
-use super::relation::ColumnSet;
+use super::relation::{ColumnSet, columns_of};
+use crate::ast::Direction;
 use crate::error::{Error, Result, suggestion};
 use crate::expr::Expr;
 
@@ -23,8 +24,19 @@ pub(super) struct Scope {
     pub dependencies: Vec<(ColumnSet, ColumnSet)>,
     /// Whether a subquery of FROM has ORDER BY.
     pub is_sorted: bool,
-    /// The conditions of ON that use columns of an enclosing query.
-    pub correlation: Vec<Expr>,
+    /// The order that the subqueries and functions of FROM give their rows.
+    pub order: Vec<(Expr, Direction)>,
+    pub whole_rows: Vec<WholeRow>,
+}
+
+/// What a relation's alias stands for as a value.
+#[derive(Clone)]
+pub(super) struct WholeRow {
+    pub relation: String,
+    /// TRUE, or NULL where an outer join has found no row.
+    pub is_present: Expr,
+    /// Whether the case that the columns' names have in PostgreSQL is known.
+    pub spells_names: bool,
 }
 
 impl Scope {
@@ -37,7 +49,8 @@ impl Scope {
 
         self.entries.extend(other.entries);
         self.dependencies.extend(other.dependencies);
-        self.correlation.extend(other.correlation);
+        self.order.extend(other.order);
+        self.whole_rows.extend(other.whole_rows);
         self.is_sorted |= other.is_sorted;
         Ok(())
     }
@@ -52,7 +65,12 @@ impl Scope {
         Ok(())
     }
 
-    fn has_relation(&self, alias: &str) -> bool {
+    pub fn columns(&self) -> ColumnSet {
+        let markers = self.whole_rows.iter().map(|row| &row.is_present);
+        columns_of(self.entries.iter().map(|entry| &entry.expr).chain(markers))
+    }
+
+    pub fn has_relation(&self, alias: &str) -> bool {
         self.entries.iter().any(|entry| entry.relation == alias)
     }
 

@@ -5,20 +5,26 @@ use std::mem::take;
 
 use super::aggregates::share_order;
 use super::binder::{
-    Binder, Bound, BoundWindow, Context, Prerequisites, join_subqueries, substitute,
+    Binder, Bound, BoundWindow, Context, Prerequisites, SubqueryJoin, join_subqueries, substitute,
+    with_empty_group,
 };
+use super::calls::to_jsonb;
 use super::from::Rows;
-use super::lower::misplaced_correlation;
+use super::json_numbers;
 use super::output::selected;
-use super::relation::{Aggregate, ColumnId, ColumnSet, Relation, Top, columns_of, reads_only};
+use super::relation::{Aggregate, ColumnId, ColumnSet, Relation, Top, columns_of};
 use super::scope::Scope;
 use super::sets::NamedRows;
+use super::subquery::partition;
 use super::types::{self, unsupported};
+use super::windows::order_lists;
 use crate::ast::Direction;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, Select};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::plan::view::AggregateFunction;
+use crate::sortable::ASCENDING;
+use crate::types::Type;
 
 /// The bound clauses of a query that follow WHERE. Each is removed when it has been applied.
 #[derive(Default)]
@@ -57,23 +63,37 @@ impl Clauses {
     }
 
     fn result_columns(&mut self) -> ColumnSet {
-        columns_of(self.results().into_iter().map(|expr| &*expr))
+        let mut columns = columns_of(self.results().into_iter().map(|expr| &*expr));
+        columns.extend(self.needs.subqueries.iter().flat_map(|it| it.relation.outer_columns()));
+        columns
     }
 
     fn substitute(&mut self, keys: &[(ColumnId, Expr)], columns: &[Expr]) {
-        let replace = |expr: &mut Expr| *expr = substitute(expr, keys, columns);
-        self.results().into_iter().for_each(replace);
-        self.correlation.iter_mut().chain(&mut self.partition).for_each(replace);
+        self.results().into_iter().for_each(|it| *it = substitute(it, keys, columns));
+
+        // Another key can be an outer column, which the correlation must keep.
+        let keys = Vec::from_iter(keys.iter().filter(|it| self.partition.contains(&it.1)).cloned());
+        for expr in self.correlation.iter_mut().chain(&mut self.partition) {
+            *expr = substitute(expr, &keys, columns);
+        }
     }
 
     fn top(&mut self, input: Relation, partition: Vec<Expr>, order: Vec<(Expr, Direction)>) -> Top {
         let columns = &(&self.result_columns() | &columns_of(&self.partition)) & &input.columns();
-        let partition = [self.partition.clone(), partition].concat();
+        let partition =
+            self.partition.iter().cloned().chain(partition).map(types::group_key).collect();
         Top { input, partition, order, columns, offset: 0, limit: None, calls: Vec::new() }
     }
 }
 
 impl Binder<'_> {
+    /// Binds the outermost query.
+    pub fn statement(&mut self, query: &Query) -> Result<Bound> {
+        let mut bound = self.query(query, None)?;
+        self.decorrelate(&mut bound.relation)?;
+        json_numbers::check(&bound.relation, &bound.exprs).map(|()| bound)
+    }
+
     /// Binds a query. `outer` is the query whose expression contains it.
     pub fn query(&mut self, query: &Query, outer: Option<&Context<'_>>) -> Result<Bound> {
         self.nested(|binder| match &query.body {
@@ -83,7 +103,7 @@ impl Binder<'_> {
                 binder.sorted(rows, query)
             }
             Body::Values(rows) => binder
-                .values(rows, Relation::unit(), &Scope::default())
+                .values(rows, Relation::unit(), &Context::new(&Scope::default(), outer))
                 .and_then(|rows| binder.sorted(rows, query)),
         })
     }
@@ -97,6 +117,9 @@ impl Binder<'_> {
             })?;
             clauses.order.push((column, *direction));
         }
+        if matches!(query.body, Body::Values(_)) {
+            clauses.order.extend(self.element_order(&relation));
+        }
 
         self.distinct_and_limit(relation, clauses, query)
     }
@@ -108,7 +131,7 @@ impl Binder<'_> {
         outer: Option<&Context<'_>>,
     ) -> Result<Bound> {
         let Rows { mut relation, scope, correlation } = self.rows(select, outer)?;
-        let cx = Context { scope: &scope, rows: Some(&relation), outer, windows: &select.windows };
+        let cx = Context { windows: &select.windows, ..Context::new(&scope, outer) };
         let mut clauses = Clauses { correlation, ..self.clauses(select, query, &cx)? };
 
         let is_grouped = !clauses.sets.is_empty()
@@ -121,36 +144,49 @@ impl Binder<'_> {
             || clauses.needs.unnested.is_some()
             || query.offset > 0
             || query.limit.is_some();
-        if let Some(outer) = outer.filter(|_| is_grouped || picks_rows) {
-            (relation, clauses.partition) =
-                self.partition(relation, &mut clauses.correlation, outer)?;
+        if clauses.sets.len() > 1 || !clauses.needs.groupings.is_empty() {
+            relation = relation.filtered(take(&mut clauses.correlation));
+        } else if is_grouped || picks_rows {
+            clauses.partition = partition(&mut relation, &mut clauses.correlation);
         }
 
-        let lacks_empty_group =
+        let keeps_order = !is_grouped && !clauses.is_distinct && clauses.needs.windows.is_empty();
+        if keeps_order && clauses.order.is_empty() && !scope.order.is_empty() {
+            clauses.order.extend(clauses.distinct_on.iter().map(|key| (key.clone(), ASCENDING)));
+            clauses.order.extend(scope.order.iter().cloned());
+        }
+
+        let mut lacks_empty_group =
             is_grouped && clauses.group_by.is_empty() && !clauses.correlation.is_empty();
         if lacks_empty_group {
-            if picks_rows || clauses.having.is_some() || !clauses.needs.subqueries.is_empty() {
-                return Err(unsupported(
-                    "HAVING, DISTINCT, LIMIT or a subquery after a correlated aggregation without \
-                     GROUP BY",
-                ));
-            }
             count_missing_group_as_zero(&mut clauses)?;
         }
         if is_grouped {
-            relation = self.group(relation, &scope, &mut clauses)?;
+            relation = self.group(relation, &cx, &mut clauses)?;
+        }
+
+        // The later operators must also see the group that has no rows.
+        let continues =
+            picks_rows || clauses.having.is_some() || !clauses.needs.subqueries.is_empty();
+        if continues && take(&mut lacks_empty_group) {
+            relation = with_empty_group(relation, take(&mut clauses.correlation));
+            clauses.partition.clear();
         }
 
         relation = join_subqueries(relation, take(&mut clauses.needs.subqueries));
         if let Some(having) = clauses.having.take() {
             relation.filter(having);
         }
-        while let Some(BoundWindow { calls, partition, order }) = clauses.needs.windows.pop() {
+        while let Some(BoundWindow { mut calls, partition, order }) = clauses.needs.windows.pop() {
+            order_lists(self, &mut calls)?;
             relation =
                 Relation::Top(Box::new(Top { calls, ..clauses.top(relation, partition, order) }));
         }
         if let Some((id, array)) = clauses.needs.unnested.take() {
             relation = Relation::Unnest(Box::new(relation), id, array);
+            if !clauses.is_distinct && clauses.distinct_on.is_empty() {
+                clauses.order.extend(self.element_order(&relation));
+            }
         }
         Ok(Bound { lacks_empty_group, ..self.distinct_and_limit(relation, clauses, query)? })
     }
@@ -196,27 +232,38 @@ impl Binder<'_> {
     fn group(
         &mut self,
         mut rows: Relation,
-        scope: &Scope,
+        cx: &Context<'_>,
         clauses: &mut Clauses,
     ) -> Result<Relation> {
         let key_columns = columns_of(&clauses.group_by);
+        let is_key = |subquery: &mut SubqueryJoin| {
+            subquery
+                .relation
+                .columns()
+                .iter()
+                .chain(&subquery.mark)
+                .any(|id| key_columns.contains(id))
+        };
+        rows = join_subqueries(rows, clauses.needs.subqueries.extract_if(.., is_key).collect());
         if let Some((id, array)) = clauses.needs.unnested.take_if(|it| key_columns.contains(&it.0))
         {
             rows = Relation::Unnest(Box::new(rows), id, array);
         }
 
         let ungrouped = rows.columns();
-        if !clauses.group_by.iter().all(|key| reads_only(key, &ungrouped)) {
+        if !(&key_columns - &ungrouped).is_subset(&cx.outer_columns()) {
             return Err(Error::new("GROUP BY can compute only with the columns of FROM."));
         }
 
+        convert_whole_keys(clauses)?;
         let grouped: ColumnSet = clauses.group_by.iter().filter_map(Expr::as_column).collect();
-        let mut keys = self.keys([clauses.partition.clone(), clauses.group_by.clone()].concat());
+        let mut keys =
+            self.keys([clauses.partition.clone(), clauses.group_by.clone()].concat(), &rows);
         clauses.substitute(&keys, &self.columns);
 
         // A table's primary key in GROUP BY stands for all its columns.
         for id in &(&clauses.result_columns() & &ungrouped) - &grouped {
-            let mut tables = scope.dependencies.iter().filter(|_| clauses.sets.len() == 1);
+            let mut tables = cx.scope.dependencies.iter().filter(|_| clauses.sets.len() == 1);
             if !tables.any(|(key, columns)| key.is_subset(&grouped) && columns.contains(&id)) {
                 return Err(Error::new(format!(
                     "The column {} must be in GROUP BY or inside an aggregate function.",
@@ -228,18 +275,12 @@ impl Binder<'_> {
 
         let rows = join_subqueries(rows, take(&mut clauses.needs.aggregated_subqueries));
         let mut calls = take(&mut clauses.needs.aggregates);
-        share_order(self, &mut calls)?;
-        if !columns_of(calls.iter().flat_map(|call| &call.args)).is_subset(&rows.columns()) {
-            return Err(misplaced_correlation());
-        }
+        share_order(self, &mut calls, cx)?;
         if clauses.sets.len() <= 1 && clauses.needs.groupings.is_empty() {
-            return Ok(rows.aggregate(keys, calls));
+            return Ok(self.grouped(rows, keys, calls));
         }
 
-        let has_correlated = clauses.needs.subqueries.iter().any(|it| !it.conditions.is_empty());
-        if has_correlated || !clauses.correlation.is_empty() {
-            return Err(unsupported("grouping sets together with a correlated subquery"));
-        } else if keys.iter().any(|(_, key)| key.columns().is_empty()) {
+        if keys.iter().any(|(_, key)| columns_of([key]).is_disjoint(&ungrouped)) {
             return Err(unsupported("a constant in a grouping set"));
         }
 
@@ -251,7 +292,7 @@ impl Binder<'_> {
         });
         let left_out: Vec<ColumnSet> = left_out.collect();
         self.grouping_sets(
-            &Aggregate { input: rows, keys, calls },
+            Aggregate { input: rows, keys, calls },
             &left_out,
             &take(&mut clauses.needs.groupings),
         )
@@ -267,9 +308,9 @@ impl Binder<'_> {
             if clauses.order.iter().any(|(key, _)| !clauses.exprs.contains(key)) {
                 return Err(Error::new("With DISTINCT, ORDER BY can use only selected columns."));
             }
-            let keys = self.keys([&clauses.partition[..], &clauses.exprs].concat());
+            let keys = self.keys([&clauses.partition[..], &clauses.exprs].concat(), &relation);
             clauses.substitute(&keys, &self.columns);
-            relation = relation.aggregate(keys, Vec::new());
+            relation = self.grouped(relation, keys, Vec::new());
         }
 
         if !clauses.distinct_on.is_empty() {
@@ -284,7 +325,7 @@ impl Binder<'_> {
             relation = Relation::Top(Box::new(top));
         }
 
-        // Without a limit, ORDER BY matters only for the result of a history query.
+        // Without a limit, ORDER BY matters only for a history query or an enclosing query.
         let Query { limit, offset, .. } = *query;
         let is_limited = limit.is_some() || offset > 0;
         if is_limited || self.is_history() {
@@ -294,7 +335,7 @@ impl Binder<'_> {
         }
 
         if is_limited {
-            let order = take(&mut clauses.order);
+            let order = clauses.order.clone();
             let top = Top { limit, offset, ..clauses.top(relation, Vec::new(), order) };
             relation = Relation::Top(Box::new(top));
         }
@@ -304,13 +345,30 @@ impl Binder<'_> {
     }
 }
 
+/// Undoes [`types::convert_branches`] for the keys of GROUP BY, because a group has no branch.
+fn convert_whole_keys(clauses: &mut Clauses) -> Result<()> {
+    for key in clauses.group_by.clone().into_iter().filter(types::mixes_scales) {
+        let json = to_jsonb(key.clone())?;
+        let text = types::cast(key.clone(), &Type::String).ok();
+        let whole = types::call("TO_JSONB", json.ty.clone(), vec![key]);
+
+        for expr in clauses.results() {
+            *expr = expr.rewrite(&mut |part| match text.as_ref() == Some(part) {
+                true => Err(types::varying_scale()),
+                false => Ok((*part == json).then(|| whole.clone())),
+            })?;
+        }
+    }
+    Ok(())
+}
+
 /// COUNT is the only aggregate function that is not NULL for an empty group.
 fn count_missing_group_as_zero(clauses: &mut Clauses) -> Result<()> {
     let calls = clauses.needs.aggregates.iter();
     let counts = calls.filter(|it| it.call.function == AggregateFunction::Count);
     let counts: ColumnSet = counts.map(|it| it.id).collect();
 
-    for expr in &mut clauses.exprs {
+    for expr in clauses.results() {
         *expr = expr.rewrite(&mut |part| {
             let is_count = part.as_column().is_some_and(|id| counts.contains(&id));
             is_count.then(|| types::coalesce(vec![part.clone(), types::bigint(0)])).transpose()

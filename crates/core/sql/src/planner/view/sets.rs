@@ -5,11 +5,10 @@ use super::calls::function;
 use super::operators::operator;
 use super::overloads::overload;
 use super::relation::{Aggregate, ColumnId, ColumnSet, Relation};
-use super::scope::Scope;
-use super::types::{self, bigint, boolean, null, unsupported};
+use super::types::{self, bigint, boolean, integer, null};
 use crate::ast::view::{self as ast, Query, SetOperator};
 use crate::error::{Error, Result};
-use crate::expr::Expr;
+use crate::expr::{Expr, Op};
 use crate::limits::MAX_VALUES_COLUMNS;
 use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::types::Type;
@@ -37,9 +36,9 @@ impl Binder<'_> {
     ) -> Result<NamedRows> {
         if left.exprs.len() != right.exprs.len() {
             return Err(Error::new("The combined queries need the same number of columns."));
-        } else if !left.correlation.is_empty() || !right.correlation.is_empty() {
-            return Err(unsupported("UNION, INTERSECT or EXCEPT in a correlated subquery"));
         }
+        left.apply_correlation();
+        right.apply_correlation();
 
         let mut ids = Vec::new();
         for ((a, b), name) in left.exprs.iter_mut().zip(&mut right.exprs).zip(&left.names) {
@@ -69,7 +68,8 @@ impl Binder<'_> {
             ids,
         );
         if kind != SetOperator::Union || !is_all {
-            rows = rows.aggregate(self.keys(exprs.clone()), calls);
+            let keys = self.keys(exprs.clone(), &rows);
+            rows = self.grouped(rows, keys, calls);
         }
 
         let common = function("LEAST", counts.to_vec())?;
@@ -97,7 +97,7 @@ impl Binder<'_> {
         &mut self,
         rows: &[Vec<ast::Expr>],
         input: Relation,
-        scope: &Scope,
+        cx: &Context<'_>,
     ) -> Result<NamedRows> {
         let width = rows[0].len();
         if width > MAX_VALUES_COLUMNS || rows.iter().any(|row| row.len() != width) {
@@ -109,9 +109,7 @@ impl Binder<'_> {
 
         let mut bound = vec![Vec::new(); rows.len()];
         for index in 0..width {
-            let column = rows
-                .iter()
-                .map(|row| self.row_expr(&row[index], &Context::new(scope, None), "VALUES"));
+            let column = rows.iter().map(|row| self.row_expr(&row[index], cx, "VALUES"));
             let column = types::unify(column.collect::<Result<_>>()?)?;
             bound.iter_mut().zip(column).for_each(|(row, value)| row.push(value));
         }
@@ -122,42 +120,62 @@ impl Binder<'_> {
         Ok((Relation::Unnest(Box::new(input), id, array), names, types::fields(&self.column(id))))
     }
 
-    /// Unites one aggregation for each grouping set. `left_out` has the keys that each set lacks.
+    /// Repeats each row for each grouping set, with that set's number and with NULL for the keys
+    /// that it lacks, and groups the copies. `left_out` has those keys.
     pub fn grouping_sets(
         &mut self,
-        all: &Aggregate,
+        Aggregate { input, mut keys, mut calls }: Aggregate,
         left_out: &[ColumnSet],
         groupings: &[(ColumnId, Vec<Expr>)],
     ) -> Result<Relation> {
-        let misuse = || Error::new("GROUPING takes only expressions of GROUP BY.");
-        let key_ids: ColumnSet = all.keys.iter().map(|(id, _)| *id).collect();
-        let mut united = None;
-        for absent in left_out {
-            let keys = all.keys.iter().filter(|(id, _)| !absent.contains(id)).cloned().collect();
-            let mut added =
-                Vec::from_iter(absent.iter().map(|id| (*id, null(&self.columns[*id].ty))));
-            for (id, args) in groupings {
-                let bits = args.iter().try_fold(0, |bits, arg| {
-                    let key = arg.as_column().filter(|id| key_ids.contains(id))?;
-                    Some(2 * bits + i32::from(absent.contains(&key)))
-                });
-                added.push((*id, types::integer(bits.ok_or_else(misuse)?)));
+        let key_ids: ColumnSet = keys.iter().map(|(id, _)| *id).collect();
+        let numbers = |test: &dyn Fn(&ColumnSet) -> bool| {
+            let sets = left_out.iter().zip(0..).filter(|(absent, _)| test(absent));
+            let numbers = sets.map(|(_, number)| integer(number)).collect();
+            Expr::new(Op::Array, Type::array(Type::Integer), numbers)
+        };
+
+        let all = numbers(&|_| true);
+        let set_id = self.element_column("GROUPING SET", &all);
+        let set = self.column(set_id);
+        let lacks = |id| operator("IN ARRAY", vec![set.clone(), numbers(&|it| it.contains(&id))]);
+        for (id, key) in &mut keys {
+            *key = types::case(vec![lacks(*id)?, null(&key.ty), key.clone()]);
+        }
+        let mut rows = Relation::Unnest(Box::new(input), set_id, all);
+
+        // A set without keys has a group even without rows. Every function ignores a row of NULLs.
+        if left_out.contains(&key_ids) {
+            let (mut ids, mut values, mut nulls) =
+                (vec![set_id], vec![set.clone()], vec![set.clone()]);
+            let args = calls.iter_mut().flat_map(|call| &mut call.args);
+            for value in keys.iter_mut().map(|(_, key)| key).chain(args) {
+                let id = self.new_column(&value.to_string(), &value.ty);
+                ids.push(id);
+                nulls.push(null(&value.ty));
+                values.push(std::mem::replace(value, self.column(id)));
             }
 
-            self.count_relations(all.input.read_count())?;
-            let rows = Relation::Extend(
-                Box::new(all.input.clone().aggregate(keys, all.calls.clone())),
-                added,
-            );
-            united = Some(match united {
-                None => rows,
-                Some(earlier) => {
-                    let ids = rows.columns();
-                    let branches = [earlier, rows].map(|branch| (branch, self.references(&ids)));
-                    Relation::Union(Box::new(branches), ids.into_iter().collect())
-                }
-            });
+            self.count_relations(1)?;
+            let totals = numbers(&|absent| *absent == key_ids);
+            let totals = Relation::Unnest(Box::new(Relation::unit()), set_id, totals);
+            rows = Relation::Union(Box::new([(rows, values), (totals, nulls)]), ids);
         }
-        united.ok_or_else(misuse)
+
+        let mut added = Vec::new();
+        for (id, args) in groupings {
+            let mut bits = integer(0);
+            for arg in args {
+                let key = arg.as_column().filter(|id| key_ids.contains(id));
+                let key =
+                    key.ok_or_else(|| Error::new("GROUPING takes only expressions of GROUP BY."))?;
+                let bit = types::cast(lacks(key)?, &Type::Integer)?;
+                bits = operator("+", vec![operator("*", vec![bits, integer(2)])?, bit])?;
+            }
+            added.push((*id, self.counted(bits)?));
+        }
+
+        keys.push((set_id, set));
+        Ok(Relation::Extend(Box::new(self.grouped(rows, keys, calls)), added))
     }
 }

@@ -1,26 +1,39 @@
 //! Rewrites the subqueries in a view's expressions as joins.
 
 use super::binder::{Binder, Bound, Context, Prerequisites, SubqueryJoin, substitute};
-use super::lower::misplaced_correlation;
 use super::operators::operator;
-use super::relation::{BoundCall, INNER, Relation, columns_of, equated};
-use super::types::{self, boolean, equality, is_null, typed, unsupported};
-use crate::ast::JoinKind;
+use super::relation::{BoundCall, INNER, LEFT, Relation, columns_of, equated, membership};
+use super::types::{self, boolean, is_null, typed, unsupported};
 use crate::ast::view::{self as ast, ExprKind, Query, SubqueryKind};
 use crate::error::{Error, Result};
 use crate::expr::{Expr, Op};
 use crate::plan::view::{AggregateCall, AggregateFunction, Matching};
+use crate::sortable::ASCENDING;
 use crate::types::Type;
 
-/// A join key that is never NULL, so that a NULL inside it has a match.
-fn null_safe(value: Expr) -> Expr {
-    types::structure(vec![value])
+/// Reduces a subquery's correlation to equalities, so that its rows can be grouped for each outer
+/// row, and returns their side of those. The other conditions filter the rows.
+pub(super) fn partition(rows: &mut Relation, correlation: &mut Vec<Expr>) -> Vec<Expr> {
+    let inner = rows.columns();
+    let outer = &columns_of(&*correlation) - &inner;
+
+    let mut keys = Vec::new();
+    for condition in std::mem::take(correlation) {
+        match equated(&condition, [&inner, &outer]) {
+            Some([key, _]) => {
+                keys.push(key.clone());
+                correlation.push(condition);
+            }
+            None => rows.filter(condition),
+        }
+    }
+    keys
 }
 
 /// The join with a subquery that has at most one row for each outer row.
 pub(super) fn single_row_join(relation: Relation, correlation: Vec<Expr>) -> SubqueryJoin {
     // An uncorrelated subquery has its one row, so an outer row waits for that.
-    let kind = if correlation.is_empty() { INNER } else { Matching::Pairs(JoinKind::Left) };
+    let kind = if correlation.is_empty() { INNER } else { LEFT };
     SubqueryJoin { relation, kind, conditions: correlation, mark: None }
 }
 
@@ -36,7 +49,8 @@ impl Binder<'_> {
     ) -> Result<Expr> {
         let bound = self.checked_subquery(kind, query, cx)?;
         match (kind, value) {
-            (SubqueryKind::Scalar, _) => self.scalar(bound, cx, needs),
+            (SubqueryKind::Scalar, _) => Ok(self.scalar(bound, needs)),
+            (SubqueryKind::Array, _) => self.array(bound, needs),
             (SubqueryKind::Exists, _) | (_, None) => {
                 self.mark(bound.relation, bound.correlation, needs)
             }
@@ -44,12 +58,12 @@ impl Binder<'_> {
                 Err(unsupported("IN of a row and a subquery, except as a condition of WHERE"))
             }
             (SubqueryKind::Any(comparison), Some(value)) if bound.lacks_empty_group => {
-                operator(comparison, vec![value, self.scalar(bound, cx, needs)?])
+                operator(comparison, vec![value, self.scalar(bound, needs)])
             }
             (SubqueryKind::Any(comparison), Some(value)) => {
                 let is_found = match comparison {
                     "=" => self.is_found(value.clone(), &bound, needs)?,
-                    _ => self.holds_for_extreme(comparison, &value, &bound, cx, needs)?,
+                    _ => self.holds_for_extreme(comparison, &value, &bound, needs)?,
                 };
                 let is_unknown = self.compares_with_null(value, bound, needs)?;
                 let unknown = types::null(&Type::Boolean);
@@ -72,7 +86,7 @@ impl Binder<'_> {
         let value = self.expr(&condition.args[0], cx, needs)?;
         self.checked_subquery(SubqueryKind::Any("="), query, cx)
             .and_then(|bound| match bound.lacks_empty_group {
-                true => operator("=", vec![value, self.scalar(bound, cx, needs)?]),
+                true => operator("=", vec![value, self.scalar(bound, needs)]),
                 false => self.is_found(value, &bound, needs),
             })
             .map_err(|error| error.or_at(condition.position))
@@ -84,18 +98,18 @@ impl Binder<'_> {
         query: &Query,
         cx: &Context<'_>,
     ) -> Result<Bound> {
-        if cx.rows.is_none() {
+        if !cx.allows_subqueries {
             return Err(unsupported("a subquery in this clause"));
         }
 
-        let bound = self.query(query, Some(cx))?;
+        let mut bound = self.query(query, Some(cx))?;
         // An aggregation without GROUP BY has one row, so IN and ANY take it as a scalar.
         let allows_several = kind == SubqueryKind::Exists
             || kind == SubqueryKind::Any("=") && !bound.lacks_empty_group;
         if !allows_several && bound.exprs.len() != 1 {
             return Err(Error::new("The subquery must have one column."));
         } else if kind == SubqueryKind::Exists && bound.lacks_empty_group {
-            return Err(unsupported("EXISTS over a correlated aggregation without GROUP BY"));
+            bound.apply_correlation();
         }
         Ok(bound)
     }
@@ -119,7 +133,6 @@ impl Binder<'_> {
         comparison: &str,
         value: &Expr,
         bound: &Bound,
-        cx: &Context<'_>,
         needs: &mut Prerequisites,
     ) -> Result<Expr> {
         let column = types::ordered(typed(bound.exprs[0].clone()))?;
@@ -131,8 +144,7 @@ impl Binder<'_> {
         });
 
         let mut correlation = bound.correlation.clone();
-        let groups =
-            self.for_each_outer_row(bound.relation.clone(), &mut correlation, calls, cx)?;
+        let groups = self.for_each_outer_row(bound.relation.clone(), &mut correlation, calls);
         needs.subqueries.push(single_row_join(groups, correlation));
         operator("OR", tests.into_iter().collect::<Result<_>>()?)
     }
@@ -140,15 +152,13 @@ impl Binder<'_> {
     /// Aggregates the rows of a subquery that belong to each outer row.
     fn for_each_outer_row(
         &mut self,
-        rows: Relation,
+        mut rows: Relation,
         correlation: &mut Vec<Expr>,
         calls: Vec<BoundCall>,
-        cx: &Context<'_>,
-    ) -> Result<Relation> {
-        let (rows, partition) = self.partition(rows, correlation, cx)?;
-        let keys = self.keys(partition);
+    ) -> Relation {
+        let keys = self.keys(partition(&mut rows, correlation), &rows);
         correlation.iter_mut().for_each(|it| *it = substitute(it, &keys, &self.columns));
-        Ok(rows.aggregate(keys, calls))
+        rows.aggregate(keys, calls)
     }
 
     /// Whether IN has a NULL on either side of one of its comparisons.
@@ -163,7 +173,7 @@ impl Binder<'_> {
 
         // Grouping leaves at most two rows for each outer row, which rarely change.
         let correlated = self.references(&(&columns_of(&correlation) & &relation.columns()));
-        let keys = self.keys([is_null(exprs.remove(0))].into_iter().chain(correlated));
+        let keys = self.keys([is_null(exprs.remove(0))].into_iter().chain(correlated), &relation);
         correlation.push(types::predicate(Op::Or, vec![is_null(value), self.column(keys[0].0)]));
         Ok(self.mark_join(relation.aggregate(keys, Vec::new()), correlation, needs))
     }
@@ -177,12 +187,18 @@ impl Binder<'_> {
     ) -> Result<Expr> {
         let inner = relation.columns();
         let outer = &columns_of(&conditions) - &inner;
+        let sides = [&outer, &inner];
+        let is_key = |it: &Expr| equated(it, sides).or(membership(it, sides)).is_some();
+
         if outer.is_empty() {
             // Otherwise each change of the subquery would visit every outer row.
             conditions.drain(..).for_each(|condition| relation.filter(condition));
-            relation = relation.aggregate(self.keys([boolean(true)]), Vec::new());
+            let keys = self.keys([boolean(true)], &relation);
+            relation = relation.aggregate(keys, Vec::new());
         } else if !self.is_history()
-            && conditions.iter().all(|it| equated(it, [&outer, &inner]).is_none())
+            && !conditions.iter().any(is_key)
+            && !relation.is_small()
+            && relation.outer_columns().is_empty()
         {
             return Err(unsupported(
                 "a correlated subquery without an equality with the outer query",
@@ -203,17 +219,12 @@ impl Binder<'_> {
         self.column(id)
     }
 
-    fn scalar(
-        &mut self,
-        bound: Bound,
-        cx: &Context<'_>,
-        needs: &mut Prerequisites,
-    ) -> Result<Expr> {
-        let Bound { mut relation, mut exprs, mut correlation, lacks_empty_group, .. } = bound;
+    fn scalar(&mut self, bound: Bound, needs: &mut Prerequisites) -> Expr {
+        let has_one_row = bound.has_one_row();
+        let Bound { mut relation, mut exprs, mut correlation, .. } = bound;
         let mut value = typed(exprs.remove(0));
 
-        let is_one_group = matches!(&relation, Relation::Aggregate(it) if it.keys.is_empty());
-        if !lacks_empty_group && !is_one_group {
+        if !has_one_row {
             // The rows are counted, because several are an error for an outer row that needs them.
             let mut calls = Vec::new();
             let ty = value.ty.clone();
@@ -226,45 +237,37 @@ impl Binder<'_> {
                 self.aggregate_column(call, vec![arg], &mut calls)
             });
             value = types::call("ONLY ROW", ty, results.into());
-            relation = self.for_each_outer_row(relation, &mut correlation, calls, cx)?;
+            relation = self.for_each_outer_row(relation, &mut correlation, calls);
         }
 
         needs.subqueries.push(single_row_join(relation, correlation));
-        Ok(value)
+        value
     }
 
-    /// Reduces a subquery's correlation to equalities, so that its rows can be grouped for each
-    /// outer row. Returns the new rows, and their side of the equalities.
-    pub fn partition(
-        &mut self,
-        rows: Relation,
-        correlation: &mut Vec<Expr>,
-        outer: &Context<'_>,
-    ) -> Result<(Relation, Vec<Expr>)> {
-        let inner = rows.columns();
-        let parameters = &columns_of(&*correlation) - &inner;
-        let operands =
-            correlation.iter().map(|it| Some(equated(it, [&inner, &parameters])?[0].clone()));
-        if let Some(partition) = operands.collect() {
-            return Ok((rows, partition));
+    /// ARRAY of a subquery, which is empty if that has no rows.
+    fn array(&mut self, mut bound: Bound, needs: &mut Prerequisites) -> Result<Expr> {
+        let element = typed(bound.exprs.remove(0));
+        if element.ty.is_nested() {
+            return Err(unsupported(format_args!("an array of {}", element.ty)));
+        } else if bound.lacks_empty_group {
+            bound.apply_correlation();
         }
 
-        // With other conditions, the rows are joined with each combination of the outer values.
-        let outer_rows = outer.rows.ok_or_else(misplaced_correlation)?;
-        self.count_relations(outer_rows.read_count())?;
-        let copies = self.references(&parameters).into_iter();
-        let copies: Vec<_> =
-            copies.map(|it| (self.new_column(&it.to_string(), &it.ty), it)).collect();
-        let conditions = correlation.drain(..).map(|it| substitute(&it, &copies, &self.columns));
-        let conditions = conditions.collect();
-
-        let mut partition = Vec::new();
-        for (id, parameter) in &copies {
-            let copy = null_safe(self.column(*id));
-            correlation.push(equality(copy.clone(), null_safe(parameter.clone())));
-            partition.push(copy);
+        let ty = Type::array(element.ty.clone());
+        let (mut args, mut directions) = (vec![boolean(true), element.clone()], Vec::new());
+        for (key, direction) in bound.order {
+            args.push(types::sort_key(key)?);
+            directions.push(direction);
         }
-        let values = outer_rows.clone().aggregate(copies, Vec::new());
-        Ok((Relation::join([rows, values], INNER, conditions, None), partition))
+        args.push(element);
+        directions.push(ASCENDING);
+
+        let function = AggregateFunction::ArrayAgg(directions);
+        let call = AggregateCall { function, is_distinct: false, ty: ty.clone() };
+        let mut calls = Vec::new();
+        let array = self.aggregate_column(call, args, &mut calls);
+        let groups = self.for_each_outer_row(bound.relation, &mut bound.correlation, calls);
+        needs.subqueries.push(single_row_join(groups, bound.correlation));
+        types::coalesce(vec![array, Expr::new(Op::Array, ty, Vec::new())])
     }
 }

@@ -60,6 +60,11 @@ pub(super) fn equality(left: Expr, right: Expr) -> Expr {
     call("=", Type::Boolean, vec![left, right])
 }
 
+/// IS NOT DISTINCT FROM as a join's key. A struct is never NULL, so a NULL inside it has a match.
+pub(super) fn null_safe_equality(left: Expr, right: Expr) -> Expr {
+    equality(structure(vec![left]), structure(vec![right]))
+}
+
 pub(super) fn is_null(value: Expr) -> Expr {
     predicate(Op::IsNull, vec![value])
 }
@@ -149,8 +154,30 @@ fn is_unconstrained(ty: &Type) -> bool {
 }
 
 /// Whether PostgreSQL may show another number of trailing zeros for each value.
-fn has_varying_scale(ty: &Type) -> bool {
+pub(super) fn has_varying_scale(ty: &Type) -> bool {
     is_unconstrained(ty) && scale(ty) > 0
+}
+
+pub(super) fn varying_scale() -> Error {
+    Error::new("This decimal has no fixed scale in PostgreSQL. ROUND it before it becomes text.")
+}
+
+/// Whether a value is a CASE or COALESCE of numbers with different scales.
+pub(super) fn mixes_scales(value: &Expr) -> bool {
+    matches!(value.op, Op::Case { .. }) && has_varying_scale(&value.ty)
+}
+
+/// Converts each result of a value that [`mixes_scales`] from the scale that it has in PostgreSQL.
+pub(super) fn convert_branches(mut value: Expr, convert: fn(Expr) -> Result<Expr>) -> Result<Expr> {
+    for result in value.args.chunks_mut(2).filter_map(<[_]>::last_mut) {
+        let own = match args_of("CAST", result) {
+            Some([number]) if number.ty.digits().is_some() => number.clone(),
+            _ if result.op == Op::Literal(Literal::Null) => null(&Type::Integer),
+            _ => result.clone(),
+        };
+        *result = convert(own)?;
+    }
+    Ok(case(value.args))
 }
 
 pub(super) fn is_untyped(expr: &Expr) -> bool {
@@ -172,13 +199,14 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
             return Ok(Expr::new(Op::Array, to.clone(), items.collect::<Result<_>>()?));
         }
         &CHAR if *to != Type::String => return cast(cast(value, &Type::String)?, to),
+        _ if *to == Type::String && mixes_scales(&value) => {
+            return convert_branches(value, |number| cast(number, &Type::String));
+        }
         from if !is_supported(from, to) => {
             return Err(unsupported(format_args!("a cast from {from} to {to}")));
         }
         from if to.contains(&|it| *it == Type::String) && from.contains(&has_varying_scale) => {
-            return Err(Error::new(
-                "This decimal has no fixed scale in PostgreSQL. ROUND it before it becomes text.",
-            ));
+            return Err(varying_scale());
         }
         _ => {}
     }
@@ -329,7 +357,7 @@ pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
     let convert = |value: Expr| {
         let value = cast(value, &ty)?;
         Ok(match ty {
-            INTERVAL => call("INTERVAL PART", numeric(0), vec![value, integer(0)]),
+            INTERVAL | CITEXT => group_key(value),
             JSONB => call("JSONB WITHOUT ZEROS", Type::String, vec![value]),
             Type::Array(ref item)
                 if matches!(**item, Type::Integer | Type::BigInt | Type::String) =>
@@ -337,7 +365,6 @@ pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
                 value
             }
             _ if ty.is_nested() => return Err(unsupported(format_args!("comparing {ty}"))),
-            CITEXT => call("LOWER", Type::String, vec![value]),
             _ if ignores_padding => cast(cast(value, &CHAR)?, &Type::String)?,
             _ => value,
         })
@@ -348,4 +375,13 @@ pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
 /// The value by which a row is sorted.
 pub(super) fn sort_key(value: Expr) -> Result<Expr> {
     Ok(comparable(vec![ordered(value)?])?.remove(0))
+}
+
+/// The value by which rows are grouped. Equal CITEXT or INTERVAL values can have different texts.
+pub(super) fn group_key(value: Expr) -> Expr {
+    match value.ty {
+        INTERVAL => call("INTERVAL PART", numeric(0), vec![value, integer(0)]),
+        CITEXT => call("LOWER", Type::String, vec![value]),
+        _ => value,
+    }
 }

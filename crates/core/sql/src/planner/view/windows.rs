@@ -1,6 +1,6 @@
 //! Binds window functions and their frames.
 
-use super::aggregates::share_order;
+use super::aggregates::list_order;
 use super::binder::{Binder, BoundWindow, Context, Prerequisites};
 use super::operators::operator;
 use super::overloads::no_overload;
@@ -11,7 +11,7 @@ use crate::ast::view::{self as ast, ExprKind, Frame, Window};
 use crate::error::{Error, Result};
 use crate::expr::postgres::{INTERVAL, LOCAL_TIMESTAMP, is_timestamp};
 use crate::expr::{Expr, eval};
-use crate::plan::view::{AggregateFunction, FrameBound, WindowCall, WindowFunction};
+use crate::plan::view::{FrameBound, WindowCall, WindowFunction};
 use crate::types::Type;
 
 /// A window with the clauses of the named windows that it extends.
@@ -47,9 +47,31 @@ fn range_key(key: Expr) -> Result<Expr> {
     }
 }
 
-fn builds_list(bound: &BoundWindowCall) -> bool {
-    let WindowFunction::Aggregate(call) = &bound.call.function else { return false };
-    matches!(call.function, AggregateFunction::StringAgg(_) | AggregateFunction::ArrayAgg(_))
+/// Makes the lists over one window break ties as the window does: by the arguments of all its calls.
+pub(super) fn order_lists(binder: &mut Binder<'_>, calls: &mut [BoundWindowCall]) -> Result<()> {
+    let all_args = calls.iter().flat_map(|call| &call.args);
+    let keys = Vec::from_iter(all_args.filter(|arg| !arg.columns().is_empty()).cloned());
+
+    for BoundWindowCall { call, args, .. } in calls {
+        let WindowFunction::Aggregate(aggregate) = &mut call.function else { continue };
+        let Some(order) = list_order(aggregate) else { continue };
+        let bounds = args.split_off(2 + order.len());
+        for key in &keys {
+            if !args[2..].contains(key) {
+                order.push(Direction { descending: false, nulls_first: true });
+                args.push(binder.counted(key.clone())?);
+            }
+        }
+        args.extend(bounds);
+
+        for bound in &mut call.frame {
+            if let FrameBound::Value(position) = bound {
+                *position += args.len() - call.argument_count;
+            }
+        }
+        call.argument_count = args.len();
+    }
+    Ok(())
 }
 
 impl Binder<'_> {
@@ -99,7 +121,6 @@ impl Binder<'_> {
                     ast::AggregateCall { order_by: window.order, ..(**aggregate).clone() };
                 let mut parts = Vec::new();
                 let result = self.aggregate(&aggregate, &call.args, cx, needs, &mut parts)?;
-                share_order(self, &mut parts)?;
                 parts
                     .into_iter()
                     .for_each(|it| add(it.id, WindowFunction::Aggregate(it.call), it.args));
@@ -118,12 +139,7 @@ impl Binder<'_> {
             return Err(Error::new("A window function cannot contain another one."));
         }
 
-        // Each list would sort its own values, so their elements would not belong together.
-        let has_unordered_list = order.is_empty() && calls.iter().any(builds_list);
         match windows.iter_mut().find(|it| it.partition == partition && it.order == order) {
-            Some(known) if has_unordered_list && known.calls.iter().any(builds_list) => {
-                return Err(unsupported("two list aggregates over a window without ORDER BY"));
-            }
             Some(known) => known.calls.extend(calls),
             None => {
                 self.count_relations(1)?;

@@ -24,7 +24,7 @@ const ROWS: [&str; 3] = [
     r#"{"id":2,"z":"2024-01-01T00:00:00Z","u":"a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11","a":"10.0.0.1"}"#,
 ];
 
-const QUERIES: [&str; 9] = [
+const QUERIES: [&str; 12] = [
     "SELECT u::text FROM t WHERE u = 'A0EEBC999C0B4EF8BB6D6BB9BD380A11' AND a = '10.0.0.1'",
     "SELECT r, i, j, c, r * r AS square, r::numeric AS exact FROM t GROUP BY id",
     "SELECT max(i), sum(i), min(c), string_agg(c, ',' ORDER BY id) FROM t WHERE i > '1 hour'",
@@ -34,6 +34,9 @@ const QUERIES: [&str; 9] = [
     "SELECT e::text AS label, count(*) FROM t WHERE e IN ('low'::level, 'high') GROUP BY e ORDER BY 1",
     "SELECT a.id, coalesce(b.e, 'low') || '!' AS label FROM t a LEFT JOIN t b ON a.e = b.e",
     "SELECT jsonb_object_agg(e, r) FROM t WHERE e <> 'low' OR e = ANY ('{low}')",
+    "SELECT lower(y), count(*), count(DISTINCT y) AS once FROM t, unnest(ARRAY[x, 'ANN']) y GROUP BY y",
+    "SELECT y::text, count(*) OVER (PARTITION BY y) FROM t, unnest(ARRAY[x, 'ANN']) y",
+    "SELECT count(*) FROM (SELECT i + '15 hours' FROM t UNION SELECT '1 day') x",
 ];
 
 fn with_captured_table() -> World {

@@ -109,13 +109,13 @@ fn a_damaged_query_is_refused_or_runs() {
 }
 
 #[test]
-fn parallel_lists_over_a_window_need_its_order() {
+fn a_query_that_would_differ_from_postgresql_is_refused() {
     let world = world(lines(TABLES), 1);
-    let lists = "SELECT array_agg(id) OVER w, string_agg(s, ',') OVER w FROM a WINDOW w AS";
-    assert!(View::create(&world, &format!("{lists} (ORDER BY id)")).is_ok());
-
-    let unordered = View::create(&world, &format!("{lists} (PARTITION BY k)"));
-    assert!(unordered.is_err_and(|error| error.message.contains("two list aggregates")));
+    for line in lines(include_str!("../../../testdata/views/refused.sql")) {
+        let (query, reason) = line.split_once(" -- ").expect("a query and a comment");
+        let error = View::create(&world, query).err().expect(query);
+        assert!(error.message.contains(reason), "{query}: {error}");
+    }
 }
 
 #[test]

@@ -1,0 +1,170 @@
+//! Binds the items of FROM that can use the columns of those before them: LATERAL and functions.
+
+use super::binder::{Binder, Bound, Context, Prerequisites, join_subqueries};
+use super::from::aliased;
+use super::operators::operator;
+use super::overloads::overload;
+use super::relation::{INNER, Relation, position_of};
+use super::scope::{Entry, Scope};
+use super::subquery::single_row_join;
+use super::types::{self, typed};
+use crate::ast::view::{self as ast, Alias, Body, ExprKind, FromItem, Query, TableFunction};
+use crate::ast::{JoinKind, Literal};
+use crate::error::{Error, Result};
+
+pub(super) fn is_lateral(item: &FromItem) -> bool {
+    fn has_column(expr: &ast::Expr) -> bool {
+        matches!(expr.kind, ExprKind::Column { .. }) || expr.args.iter().any(has_column)
+    }
+
+    match item {
+        FromItem::Function(function) => has_column(&function.call),
+        _ => matches!(item, FromItem::Lateral(..)),
+    }
+}
+
+/// Whether an item is or contains one that may use the items before it.
+pub(super) fn may_be_lateral(item: &FromItem) -> bool {
+    match item {
+        FromItem::Join { sides, .. } => sides.iter().any(may_be_lateral),
+        _ => matches!(item, FromItem::Lateral(..) | FromItem::Function(_)),
+    }
+}
+
+impl Binder<'_> {
+    /// Joins `left` with an item that uses its columns, and adds the item's names to `scope`.
+    pub fn lateral(
+        &mut self,
+        left: Relation,
+        scope: &mut Scope,
+        item: &FromItem,
+        (kind, on): (JoinKind, Option<&ast::Expr>),
+        outer: Option<&Context<'_>>,
+    ) -> Result<Relation> {
+        if matches!(kind, JoinKind::Right | JoinKind::Full) {
+            return Err(Error::new("LATERAL needs an inner or a LEFT JOIN."));
+        }
+
+        let on = on.filter(|on| on.kind != ExprKind::Literal(Literal::Boolean(true)));
+        let cx = Context::new(scope, outer);
+        let (joined, names) = match item {
+            FromItem::Function(function)
+                if kind == JoinKind::Inner || on.is_none() && !function.has_ordinality =>
+            {
+                self.function(left, function, kind, &cx)?
+            }
+            FromItem::Function(function) => {
+                let (right, names) =
+                    self.function(Relation::unit(), function, JoinKind::Inner, &cx)?;
+                scope.append(names)?;
+                let cx = Context::new(scope, outer);
+                return self.join_on([left, right], kind, Vec::new(), on, &cx);
+            }
+            FromItem::Lateral(query, alias)
+                if let Query { body: Body::Values(rows), limit: None, offset: 0, order_by } =
+                    &**query
+                    && order_by.is_empty()
+                    && (kind == JoinKind::Inner || on.is_none()) =>
+            {
+                let rows = self.values(rows, left, &cx)?;
+                scope.order.extend(self.element_order(&rows.0));
+                self.named_rows(rows, alias, false)?
+            }
+            FromItem::Lateral(query, alias) => {
+                return self.lateral_query(left, scope, (query, alias), (kind, on), outer);
+            }
+            _ => unreachable!("no other item is lateral"),
+        };
+
+        scope.append(names)?;
+        let on = on.map(|on| self.row_expr(on, &Context::new(scope, outer), "ON")).transpose()?;
+        Ok(joined.filtered(on.map(types::condition).transpose()?))
+    }
+
+    fn lateral_query(
+        &mut self,
+        left: Relation,
+        scope: &mut Scope,
+        (query, alias): (&Query, &Alias),
+        (kind, on): (JoinKind, Option<&ast::Expr>),
+        outer: Option<&Context<'_>>,
+    ) -> Result<Relation> {
+        let mut bound = self.query(query, Some(&Context::new(scope, outer)))?;
+        if on.is_some() && bound.lacks_empty_group {
+            bound.apply_correlation();
+        }
+
+        let has_one_row = bound.has_one_row();
+        let Bound { relation, names, exprs, order, correlation, .. } = bound;
+        scope.order.extend(order);
+
+        let joined = match (on, kind) {
+            (None, _) if has_one_row => {
+                join_subqueries(left, vec![single_row_join(relation, correlation)])
+            }
+            (None, JoinKind::Inner) => Relation::join([left, relation], INNER, correlation, None),
+            _ => {
+                let (right, names) =
+                    self.named_rows((relation, names, exprs), alias, query.spells_names())?;
+                scope.append(names)?;
+                let cx = Context::new(scope, outer);
+                return self.join_on([left, right], kind, correlation, on, &cx);
+            }
+        };
+
+        let (joined, names) =
+            self.named_rows((joined, names, exprs), alias, query.spells_names())?;
+        scope.append(names).map(|()| joined)
+    }
+
+    fn function(
+        &mut self,
+        left: Relation,
+        TableFunction { call, has_ordinality, alias }: &TableFunction,
+        kind: JoinKind,
+        cx: &Context<'_>,
+    ) -> Result<(Relation, Scope)> {
+        let mut needs = Prerequisites::default();
+        let value = typed(self.expr(call, cx, &mut needs)?);
+        let rows = needs.unnested.take_if(|it| Some(it.0) == value.as_column());
+        let mut array = rows.map_or_else(|| types::array(vec![value]), |it| it.1);
+
+        let id = self.element_column(&alias.name, &array);
+        let element = self.column(id);
+        if kind == JoinKind::Left {
+            let length = overload("CARDINALITY", vec![array.clone()])?;
+            let is_filled = operator(">", vec![length, types::integer(0)])?;
+            let padding = types::array(vec![types::null(&element.ty)]);
+            array = types::case(vec![is_filled, array, padding]);
+        }
+
+        let mut exprs = vec![element];
+        let mut names = match &call.kind {
+            ExprKind::Call(name) if name.contains("_EACH") => {
+                exprs = types::fields(&exprs[0]);
+                vec!["KEY", "VALUE"]
+            }
+            ExprKind::Call(name) if name.contains("_ARRAY_ELEMENTS") => vec!["VALUE"],
+            _ => vec![alias.name.as_str()],
+        };
+        if *has_ordinality {
+            names.push("ORDINALITY");
+            exprs.push(self.column(position_of(id)));
+        }
+
+        let rows = join_subqueries(left, needs.only_subqueries("A function in FROM")?);
+        let rows = Relation::Unnest(Box::new(rows), id, array);
+        let order = self.element_order(&rows);
+        let rows = self.compute(rows, &mut exprs);
+        let mut scope = aliased(alias, names.into_iter().map(str::to_owned).collect(), exprs)?;
+
+        // The alias stands for the only column, also where that has a name of its own.
+        if let [only] = &scope.entries[..]
+            && only.name != alias.name
+            && !cx.has_column(&alias.name)
+        {
+            scope.entries.push(Entry { name: alias.name.clone(), is_hidden: true, ..only.clone() });
+        }
+        Ok((rows, Scope { order, ..scope }))
+    }
+}
