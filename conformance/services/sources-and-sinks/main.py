@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 
 import binlog_source
+import domains
 import life_cycle
 import recovery
 
@@ -14,6 +15,7 @@ from harness.results import Checks, Failed
 
 PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "postgresql": life_cycle.run,
+    "domains": domains.run,
     "mysql": partial(binlog_source.run, "mysql"),
     "mariadb": partial(binlog_source.run, "mariadb"),
     "kills": recovery.kills,

@@ -11,13 +11,14 @@ use headwater_connect_data::{
     Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
+use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::catalog::{ColumnDefinition, TableDefinition, TableId};
 use crate::origins::{holds_whole_rows, warn_of_relatives};
 use crate::settings::Settings;
 use crate::source::SOURCE;
-use crate::types::{Kind, default_value, length_and_scale};
+use crate::types::{Kind, PgType, default_value, length_and_scale};
 use crate::wire::{Cell, identifier};
 
 /// Some of a row's values, as pairs of column index and text; `None` is NULL.
@@ -282,6 +283,13 @@ impl Builder<'_> {
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
         let mut column = self.columns[index].clone();
         column.comment = column.comment.filter(|_| self.settings.common.events.has_comments);
+
+        // SQL compares a source's column by the base type of its domain, such as char(n) or citext.
+        let PgType { declared_name, name, array_delimiter, .. } = &mut column.pg_type;
+        let is_owned = self.settings.config.properties.contains_key(OWNER);
+        if is_owned && array_delimiter.is_none() && !name.is_empty() {
+            declared_name.clone_from(name);
+        }
 
         let (length, scale) = length_and_scale(&column.pg_type);
         let description = ColumnDescription {
