@@ -155,3 +155,4 @@ SELECT id, jsonb_object_keys(jsonb_build_object(id, 1, 'x', 2)), x[1], y FROM a,
 SELECT (SELECT s FROM b WHERE b.id = a.k), EXISTS (SELECT FROM c WHERE c.k = a.n), count(*) FROM a GROUP BY 1, 2
 SELECT to_jsonb(coalesce(m, 0)) = '0' AS zero, count(*) FROM a GROUP BY coalesce(m, 0)
 SELECT t - d AS gap, count(DISTINCT k), array_agg(id ORDER BY id), stddev(n) FROM a GROUP BY GROUPING SETS (t - d, (), ())
+SELECT id, EXISTS (SELECT FROM b WHERE b.k = a.k UNION SELECT FROM c WHERE c.k = a.k), EXISTS (SELECT FROM b WHERE b.k = a.k EXCEPT SELECT FROM c WHERE c.k = a.k) AS alone FROM a

@@ -29,7 +29,7 @@ pub(super) fn share_order(
 ) -> Result<()> {
     let lists = calls.iter_mut().filter_map(|it| Some((list_order(&mut it.call)?, &mut it.args)));
     let lists = Vec::from_iter(lists);
-    // Sort keys have a lower size limit than elements, so a single sorted list gets no more.
+    // A single list with its own ORDER BY has no other to agree with.
     if matches!(&lists[..], [(order, _)] if !order.is_empty() && cx.scope.order.is_empty()) {
         return Ok(());
     }
@@ -38,14 +38,27 @@ pub(super) fn share_order(
     let values = all_args.map(|arg| types::args_of("TO_JSONB", arg).map_or(arg, |args| &args[0]));
     let keys = Vec::from_iter(values.filter(|it| !it.columns().is_empty()).cloned());
     for (order, args) in lists {
+        let is_sorted = !order.is_empty();
         for key in &keys {
             if !args[2..].contains(key) {
                 order.push(ASCENDING);
-                args.push(binder.counted(key.clone())?);
+                args.push(binder.counted(if is_sorted {
+                    tie_breaker(key)
+                } else {
+                    key.clone()
+                })?);
             }
         }
     }
     Ok(())
+}
+
+/// Orders ties by a value. Text becomes a digest, because a sort key has a lower size limit.
+pub(super) fn tie_breaker(value: &Expr) -> Expr {
+    match value.ty {
+        Type::String | CITEXT | JSONB => call("MD5", Type::String, vec![value.clone()]),
+        _ => value.clone(),
+    }
 }
 
 /// The sort directions of a call that lists every row.

@@ -68,7 +68,9 @@ impl Binder<'_> {
             ids,
         );
         if kind != SetOperator::Union || !is_all {
-            let keys = self.keys(exprs.clone(), &rows);
+            // An aggregation without keys would have a row even if both sides are empty.
+            let keys = if exprs.is_empty() { vec![boolean(true)] } else { exprs.clone() };
+            let keys = self.keys(keys, &rows);
             rows = self.grouped(rows, keys, calls);
         }
 

@@ -1,5 +1,6 @@
 //! Rewrites the subqueries in a view's expressions as joins.
 
+use super::aggregates::tie_breaker;
 use super::binder::{Binder, Bound, Context, Prerequisites, SubqueryJoin, substitute};
 use super::operators::operator;
 use super::relation::{BoundCall, INNER, LEFT, Relation, columns_of, equated, membership};
@@ -259,7 +260,7 @@ impl Binder<'_> {
             args.push(types::sort_key(key)?);
             directions.push(direction);
         }
-        args.push(element);
+        args.push(if directions.is_empty() { element } else { tie_breaker(&element) });
         directions.push(ASCENDING);
 
         let function = AggregateFunction::ArrayAgg(directions);

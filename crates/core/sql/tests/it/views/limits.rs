@@ -57,6 +57,18 @@ fn a_row_that_is_too_large_is_reported_until_it_changes() {
 }
 
 #[test]
+fn sorted_lists_take_elements_that_are_too_large_for_a_key() {
+    let mut view = view(
+        "SELECT length(string_agg(s, '' ORDER BY k)), array_agg(id ORDER BY k), \
+         cardinality(ARRAY(SELECT s FROM a ORDER BY k)) FROM a",
+    );
+    view.send("a", 1, Some(&with_text(70_000)));
+
+    let row = r#"{"LENGTH":70000,"ARRAY_AGG":[1],"CARDINALITY":1}"#;
+    assert_eq!(view.read(), (vec![row.to_owned()], 0));
+}
+
+#[test]
 fn a_window_leaves_a_large_backlog_to_later_punctuations() {
     let mut view = view("SELECT count(s) FROM (SELECT max(s) OVER (PARTITION BY k) AS s FROM a) x");
     for id in 0..400 {
