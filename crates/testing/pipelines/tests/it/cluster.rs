@@ -378,6 +378,15 @@ impl Cluster {
         })
     }
 
+    /// Whether a query has all partitions of its store. After a kill it runs without tasks until its
+    /// former member has expired, and has no lag meanwhile if no record has arrived.
+    pub fn serves_store(&self, index: usize) -> bool {
+        let QueryNode { table, running, .. } = &self.queries[index];
+        let name = table.as_ref().unwrap().name();
+        let store = running.borrow().as_ref().unwrap().store(name).unwrap();
+        (0..self.partitions).all(|partition| store.page(partition, &[], 1).is_ok())
+    }
+
     /// The rows that pull queries get from a query's store, as records; `None` if it has none.
     pub fn pull(&self, index: usize) -> Option<Vec<RawRecord>> {
         let QueryNode { table, running, .. } = &self.queries[index];

@@ -163,6 +163,9 @@ impl Trial<'_> {
             self.cluster.sim.run_for(POLL_INTERVAL);
             assert_eq!(self.cluster.failure(), None, "seed {}", self.case.seed);
             let Some(offsets) = self.cluster.offsets_without_lag() else { continue };
+            if !self.cluster.serves_store(0) {
+                continue;
+            }
 
             let both =
                 found.insert([self.cluster.pull(0).unwrap(), self.cluster.read(VIEW)].map(rows));
@@ -216,8 +219,13 @@ impl Trial<'_> {
 
 fn with_trial(seed: u64, test: impl FnOnce(&mut Trial<'_>)) {
     let mut random = Random::new(seed);
-    let (case, query) = case(seed, &mut random);
-    let planning = Planning::of(&case, PlanFormat::Current).expect(&query);
+    let (case, query, planning) = loop {
+        let (case, query) = case(seed, &mut random);
+        match Planning::of(&case, PlanFormat::Current) {
+            Err(error) if generator::is_too_large(&error) => {}
+            planning => break (case, query.clone(), planning.expect(&query)),
+        }
+    };
     let inputs = planning.query(STREAM + 1).plan.sources();
     let sent = inputs.iter().map(|it| (it.topic.clone(), Vec::new())).collect();
 

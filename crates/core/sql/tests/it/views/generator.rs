@@ -42,6 +42,11 @@ pub fn query(random: &mut Random, depth: usize) -> String {
     format!("WITH {} {}", inputs.join(", "), subquery(random, depth))
 }
 
+/// Whether a query is refused for the limits on a view's size, which nested subqueries can exceed.
+pub fn is_too_large(error: &headwater_sql::Error) -> bool {
+    error.message.contains("Split it into")
+}
+
 fn subquery(random: &mut Random, depth: usize) -> String {
     let template = *random.pick(choices("query"));
     expand(template, random, depth)

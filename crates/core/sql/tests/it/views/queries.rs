@@ -75,9 +75,13 @@ fn listed_queries_equal_postgresql() {
 #[test]
 fn generated_queries_equal_postgresql() {
     let mut oracle = oracle();
+    let world = world(lines(TABLES), 1);
     for seed in rounds(40) {
         let mut random = Random::new(seed);
-        let query = generator::query(&mut random, 2);
+        let mut query = generator::query(&mut random, 2);
+        while View::create(&world, &query).is_err_and(|error| generator::is_too_large(&error)) {
+            query = generator::query(&mut random, 2);
+        }
         compare(&mut oracle, &format!("seed {seed}"), &query, &mut random);
     }
     oracle.check("generated.digests");
