@@ -171,6 +171,13 @@ impl Context {
         self.gaps.finish(id, revision, outcome);
     }
 
+    /// Whether the worker repairs a captured table's gap without a request, and writes its changed
+    /// rows as updates. A snapshot would then only repeat rows.
+    #[must_use]
+    pub fn repairs_with_updates(&self) -> bool {
+        self.gaps.repairs_with_updates()
+    }
+
     /// The worker's side of the gaps; for the worker and for tests.
     #[must_use]
     pub fn gap_ledger(&self) -> &GapLedger {

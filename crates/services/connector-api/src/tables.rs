@@ -21,6 +21,11 @@ const UNAVAILABLE: &str = "headwater.UnavailableValue";
 /// The field of a [`RENAMED`] gap's [details](crate::gaps::Gap::details) that names the new topic.
 pub const NEW_TOPIC: &str = "new_topic";
 
+/// The field of a gap's details which says that the task has left out a snapshot of the table,
+/// because the worker [repairs with updates](crate::Context::repairs_with_updates). The worker
+/// requests that snapshot if it cannot write the rows.
+pub const DEFERRED_SNAPSHOT: &str = "deferred_snapshot";
+
 /// Lists and scans the database tables of a source connector that writes Debezium change events,
 /// for verification. The connector's task must implement
 /// [`SourceTask::has_reached`](crate::SourceTask::has_reached).
@@ -38,6 +43,19 @@ pub trait SourceTables: Sync {
         _task_position: &Fields,
     ) -> Result<Listing> {
         Ok(Listing { tables: self.list(properties, context).await?, omissions: Vec::new() })
+    }
+
+    /// The tables of [`Self::list_at`] that have one of these names.
+    async fn list_named(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        names: &[String],
+        task_position: &Fields,
+    ) -> Result<Vec<CapturedTable>> {
+        let mut tables = self.list_at(properties, context, task_position).await?.tables;
+        tables.retain(|table| names.contains(&table.name));
+        Ok(tables)
     }
 
     /// Fails if a table scan could miss a change that the task has already written to Kafka,

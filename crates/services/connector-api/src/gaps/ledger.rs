@@ -43,6 +43,7 @@ struct Entries {
     /// The revision of each repair request that the task has received since it started.
     delivered: BTreeMap<String, i64>,
     scrubber: Option<Scrubber>,
+    repairs_with_updates: bool,
 }
 
 struct Scrubber(Box<dyn Fn(&str) -> String + Send>);
@@ -57,6 +58,15 @@ impl GapLedger {
     /// Sets the function that removes the connector's secrets from the text of each report.
     pub fn scrub_with(&self, scrub: impl Fn(&str) -> String + Send + 'static) {
         self.lock().scrubber = Some(Scrubber(Box::new(scrub)));
+    }
+
+    /// Sets the result of [`Context::repairs_with_updates`](crate::Context::repairs_with_updates).
+    pub fn set_repairs_with_updates(&self, is_enabled: bool) {
+        self.lock().repairs_with_updates = is_enabled;
+    }
+
+    pub(crate) fn repairs_with_updates(&self) -> bool {
+        self.lock().repairs_with_updates
     }
 
     /// Replaces the gaps with the stored ones, and keeps the changes that are not stored yet. A
