@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::mem;
 
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::gaps::{RepairOutcome, StoredGap};
-use headwater_connector_api::tables::UNREAD_ROWS;
 use headwater_connector_api::{Context, Fields, now_us};
 use serde::{Deserialize, Serialize};
 use tracing::info;
@@ -55,7 +55,7 @@ impl SnapshotRequest {
     fn finish(&self, outcome: RepairOutcome, context: &Context) {
         let Some((id, revision)) = self.gap() else { return };
         let may_need_deletes =
-            context.gaps().iter().any(|it| it.id == id && it.gap.kind == UNREAD_ROWS);
+            context.gaps().iter().any(|it| it.id == id && Losses::of(&it.gap).deletes);
         let outcome = match outcome {
             RepairOutcome::Repaired if may_need_deletes => RepairOutcome::NeedsVerification,
             other => other,

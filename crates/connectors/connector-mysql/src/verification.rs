@@ -44,54 +44,17 @@ impl SourceTables for BinlogConnector {
         context: &Context,
         task_position: &Fields,
     ) -> Result<Listing> {
-        let (mut connection, session) =
-            connect(Settings::parse(*self, properties, context)?, context).await?;
-        let Session { settings, server, events, .. } = &session;
-        require_stream(settings.streams())?;
+        list_tables(*self, properties, context, task_position, None).await
+    }
 
-        let end = connection.position(server).await?;
-        let source = Source {
-            time_us: now_us(),
-            file: end.file.into(),
-            offset: end.offset,
-            ..Source::default()
-        };
-
-        let streamed = StreamedDefinitions::parse(task_position)?;
-        let entries = connection.tables(server).await?;
-        let names = Vec::from_iter(entries.iter().map(|(id, _)| id.to_string()));
-        let mut listing = Listing::default();
-        listing.omissions = absent_tables(properties, &names)?;
-
-        for (id, _) in entries {
-            if !settings.captures(&id) {
-                continue;
-            }
-
-            let definition = streamed.or_catalog(&id, connection.definition(&id).await?.1);
-            let table = Table::new(id.clone(), definition, &session)?;
-            let nulls = table
-                .convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
-
-            let block = events.source(&source, &id.database, id.name.clone().into());
-            let event = |change| {
-                events.envelopes.change(
-                    &table.topic,
-                    &table.envelope,
-                    change,
-                    block.clone(),
-                    Value::Null,
-                )
-            };
-            let captured =
-                captured_table(id.to_string(), nulls, &settings.common, &events.envelopes, event);
-
-            let columns = table.definition.columns.iter().map(|column| column.name.as_str());
-            listing.omissions.extend(absent_columns(&captured, columns, &settings.common));
-            listing.tables.push(captured);
-        }
-
-        Ok(listing)
+    async fn list_named(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        names: &[String],
+        task_position: &Fields,
+    ) -> Result<Vec<CapturedTable>> {
+        Ok(list_tables(*self, properties, context, task_position, Some(names)).await?.tables)
     }
 
     async fn check_repair(
@@ -194,6 +157,64 @@ impl SourceTables for BinlogConnector {
     fn captures_existing_rows(&self, properties: &Properties, context: &Context) -> bool {
         Settings::parse(*self, properties, context).is_ok_and(|settings| settings.reads_rows())
     }
+}
+
+/// Describes the `wanted` tables, or all captured ones.
+async fn list_tables(
+    connector: BinlogConnector,
+    properties: &Properties,
+    context: &Context,
+    task_position: &Fields,
+    wanted: Option<&[String]>,
+) -> Result<Listing> {
+    let (mut connection, session) =
+        connect(Settings::parse(connector, properties, context)?, context).await?;
+    let Session { settings, server, events, .. } = &session;
+    require_stream(settings.streams())?;
+
+    let end = connection.position(server).await?;
+    let source = Source {
+        time_us: now_us(),
+        file: end.file.into(),
+        offset: end.offset,
+        ..Source::default()
+    };
+
+    let streamed = StreamedDefinitions::parse(task_position)?;
+    let entries = connection.tables(server).await?;
+    let names = Vec::from_iter(entries.iter().map(|(id, _)| id.to_string()));
+    let mut listing = Listing::default();
+    listing.omissions = absent_tables(properties, &names)?;
+
+    for (id, _) in entries {
+        if wanted.is_some_and(|names| !names.contains(&id.to_string())) || !settings.captures(&id) {
+            continue;
+        }
+
+        let definition = streamed.or_catalog(&id, connection.definition(&id).await?.1);
+        let table = Table::new(id.clone(), definition, &session)?;
+        let nulls =
+            table.convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
+
+        let block = events.source(&source, &id.database, id.name.clone().into());
+        let event = |change| {
+            events.envelopes.change(
+                &table.topic,
+                &table.envelope,
+                change,
+                block.clone(),
+                Value::Null,
+            )
+        };
+        let captured =
+            captured_table(id.to_string(), nulls, &settings.common, &events.envelopes, event);
+
+        let columns = table.definition.columns.iter().map(|column| column.name.as_str());
+        listing.omissions.extend(absent_columns(&captured, columns, &settings.common));
+        listing.tables.push(captured);
+    }
+
+    Ok(listing)
 }
 
 /// Sends the read events of a table, after the task has reached `start`.

@@ -38,66 +38,17 @@ impl SourceTables for PostgresConnector {
         context: &Context,
         _: &Fields,
     ) -> Result<Listing> {
-        let settings = Settings::parse(properties, context)?;
-        require_stream(settings.streams())?;
+        list_tables(properties, context, None).await
+    }
 
-        let mut catalog = Catalog::new(settings.connect(false).await?);
-        let publication = Publication::find(&mut catalog, &settings).await?.unwrap_or_default();
-        let source = Source {
-            time_us: now_us(),
-            lsn: Some(catalog.end_of_log().await?),
-            ..Source::default()
-        };
-        let envelopes = Envelopes::new("postgresql", &settings.common, context);
-        let events = Events::new(&settings, context);
-
-        let entries = catalog.tables().await?;
-        let names = Vec::from_iter(entries.iter().map(|entry| entry.id.to_string()));
-        let mut listing = Listing::default();
-        listing.omissions = absent_tables(properties, &names)?;
-
-        for entry in entries {
-            if !settings.captures(&entry.id) || publication.is_part_of_captured(&entry, &settings) {
-                continue;
-            }
-
-            let (definition, _) = published_part(&mut catalog, &settings, &entry.id).await?;
-            let table = Table::new(definition, Columns::Needed, &settings, context)?;
-            let source = events.source(Some(&table.id), &source);
-            let mut event = |change| events.change(&table, change, source.clone(), Value::Null);
-            let [nulls, unchanged] =
-                [Cell::Null, Cell::Unchanged].map(|cell| vec![cell; table.columns.len()]);
-            let nulls = (table.key(&nulls)?, table.value(&nulls)?);
-            let mut captured = captured_table(
-                entry.id.to_string(),
-                nulls,
-                &settings.common,
-                &envelopes,
-                &mut event,
-            );
-
-            let mut unchanged = table.value(&unchanged)?;
-            fill_required(&mut unchanged);
-            captured.placeholders = Some(event(Change::new(
-                Operation::Read,
-                captured.blank.key.clone(),
-                Value::Null,
-                unchanged,
-            )));
-
-            if publication.delivery(&entry).is_none() {
-                captured.obstacle = Some("it is not published");
-            } else if entry.is_partitioned && !publication.is_via_root {
-                captured.obstacle = Some("its changes go to the topics of its partitions");
-            }
-
-            let columns = table.columns.iter().map(|column| column.name.as_str());
-            listing.omissions.extend(absent_columns(&captured, columns, &settings.common));
-            listing.tables.push(captured);
-        }
-
-        catalog.connection.close().await;
-        Ok(listing)
+    async fn list_named(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        names: &[String],
+        _: &Fields,
+    ) -> Result<Vec<CapturedTable>> {
+        Ok(list_tables(properties, context, Some(names)).await?.tables)
     }
 
     async fn scan(
@@ -154,6 +105,69 @@ impl SourceTables for PostgresConnector {
         Settings::parse(properties, context)
             .is_ok_and(|settings| settings.config.snapshot_mode != SnapshotMode::NoData)
     }
+}
+
+/// Describes the `wanted` tables, or all captured ones.
+async fn list_tables(
+    properties: &Properties,
+    context: &Context,
+    wanted: Option<&[String]>,
+) -> Result<Listing> {
+    let settings = Settings::parse(properties, context)?;
+    require_stream(settings.streams())?;
+
+    let mut catalog = Catalog::new(settings.connect(false).await?);
+    let publication = Publication::find(&mut catalog, &settings).await?.unwrap_or_default();
+    let source =
+        Source { time_us: now_us(), lsn: Some(catalog.end_of_log().await?), ..Source::default() };
+    let envelopes = Envelopes::new("postgresql", &settings.common, context);
+    let events = Events::new(&settings, context);
+
+    let entries = catalog.tables().await?;
+    let names = Vec::from_iter(entries.iter().map(|entry| entry.id.to_string()));
+    let mut listing = Listing::default();
+    listing.omissions = absent_tables(properties, &names)?;
+
+    for entry in entries {
+        if wanted.is_some_and(|names| !names.contains(&entry.id.to_string()))
+            || !settings.captures(&entry.id)
+            || publication.is_part_of_captured(&entry, &settings)
+        {
+            continue;
+        }
+
+        let (definition, _) = published_part(&mut catalog, &settings, &entry.id).await?;
+        let table = Table::new(definition, Columns::Needed, &settings, context)?;
+        let source = events.source(Some(&table.id), &source);
+        let mut event = |change| events.change(&table, change, source.clone(), Value::Null);
+        let [nulls, unchanged] =
+            [Cell::Null, Cell::Unchanged].map(|cell| vec![cell; table.columns.len()]);
+        let nulls = (table.key(&nulls)?, table.value(&nulls)?);
+        let mut captured =
+            captured_table(entry.id.to_string(), nulls, &settings.common, &envelopes, &mut event);
+
+        let mut unchanged = table.value(&unchanged)?;
+        fill_required(&mut unchanged);
+        captured.placeholders = Some(event(Change::new(
+            Operation::Read,
+            captured.blank.key.clone(),
+            Value::Null,
+            unchanged,
+        )));
+
+        if publication.delivery(&entry).is_none() {
+            captured.obstacle = Some("it is not published");
+        } else if entry.is_partitioned && !publication.is_via_root {
+            captured.obstacle = Some("its changes go to the topics of its partitions");
+        }
+
+        let columns = table.columns.iter().map(|column| column.name.as_str());
+        listing.omissions.extend(absent_columns(&captured, columns, &settings.common));
+        listing.tables.push(captured);
+    }
+
+    catalog.connection.close().await;
+    Ok(listing)
 }
 
 async fn connect_for_scan(settings: &Settings) -> Result<Catalog> {

@@ -4,6 +4,7 @@
 use headwater_change_events::{SnapshotRequest, Timer, gaps, list};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::RepairOutcome;
+use headwater_connector_api::tables::DEFERRED_SNAPSHOT;
 use headwater_connector_api::{Context, Fields};
 
 use super::history::{Gap, History, MAX_STORED_TABLES};
@@ -268,12 +269,19 @@ async fn plan_gap_snapshots(
         if kind == Gap::Created && !is_open && has_missed_nothing(&id, session).await? {
             continue;
         }
-        session.context.report_gap(gap.at(position));
 
         let is_wanted = kind == Gap::Created
             || (kind != Gap::Added
                 && session.settings.config.snapshot_mode != SnapshotMode::NoData);
-        if !is_wanted || !may_read(&id, session).await? {
+        let is_readable = is_wanted && may_read(&id, session).await?;
+        if is_readable && kind != Gap::Created && session.context.repairs_with_updates() {
+            let details = Fields::new().with(DEFERRED_SNAPSHOT, true);
+            session.context.report_gap(gap.at(position).with_details(details));
+            continue;
+        }
+
+        session.context.report_gap(gap.at(position));
+        if !is_readable {
             lost.extend((kind == Gap::Interrupted).then_some(name));
             continue;
         }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use headwater_base::backoff::Backoff;
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
-use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED};
+use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
 use headwater_connector_api::{Plugin, now_us};
 use headwater_host::HttpError;
 use headwater_host::platform::verification::{Counts, Report, State};
@@ -183,6 +183,9 @@ impl Job {
             if matches!(connector.plugin, Plugin::Sink(_)) {
                 return self.verify_sink(&gaps).await;
             }
+
+            // A new table's snapshot comes first, or it would repeat the rows of another gap's pass.
+            gaps.sort_by_key(|it| it.gap.kind != UNREAD_ROWS);
             for gap in &gaps {
                 self.repair_source(gap, &connector).await?;
             }
@@ -245,7 +248,9 @@ impl Job {
                 match &outcome {
                     // An operator has requested another kind of repair meanwhile.
                     RepairOutcome::Failed(_) if details.is_forced != is_forced => {}
-                    RepairOutcome::Failed(reason) if details.may_snapshot => {
+                    RepairOutcome::Failed(reason)
+                        if details.may_snapshot && !written.has_all_rows =>
+                    {
                         tracing::info!(gap = gap.id, reason, "a snapshot continues the repair");
                         (gap.gap.repair, details.may_snapshot) = (Repair::Task, false);
                     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_connect_data::Result;
 use headwater_connector_api::gaps::{GapState, MAX_GAPS, Repair, RepairOutcome, StoredGap};
-use headwater_connector_api::tables::{ALTERED, UNREAD_ROWS};
+use headwater_connector_api::tables::{ALTERED, DEFERRED_SNAPSHOT, UNREAD_ROWS};
 
 use super::gap_records::{RepairDetails, deletions, occurrence_entry, resolution_entry};
 use super::offsets::OffsetStore;
@@ -107,8 +107,8 @@ impl GapStore {
         self.0.write_entries(entries).await
     }
 
-    /// Marks a gap as requested, and chooses what repairs it. The worker takes an altered table over
-    /// from the task if a snapshot would repeat rows needlessly, or would publish omitted ones.
+    /// Marks a gap as requested, and chooses what repairs it. The worker takes a table over from the
+    /// task if a snapshot would repeat rows needlessly, or would publish omitted ones.
     fn begin_repair(
         &self,
         connector: &str,
@@ -122,6 +122,13 @@ impl GapStore {
         if gap.gap.kind == ALTERED && (capture.has_update_events || capture.omits_existing_rows) {
             gap.gap.repair = Repair::Verification;
             details.may_snapshot = !capture.omits_existing_rows;
+        }
+
+        let is_unread = gap.gap.kind == UNREAD_ROWS && gap.gap.repair == Repair::Task;
+        if (is_unread && capture.has_update_events)
+            || gap.gap.details.get(DEFERRED_SNAPSHOT).is_some()
+        {
+            (gap.gap.repair, details.may_snapshot) = (Repair::Verification, true);
         }
         details
     }

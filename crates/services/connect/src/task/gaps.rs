@@ -48,6 +48,11 @@ impl Attempt<'_> {
 
     /// Gives the task the stored gaps and repair requests, before its connector starts.
     pub(super) async fn load_gaps(&self) -> Result<()> {
+        self.ledger().set_repairs_with_updates(
+            self.connector.common.repairs_gaps
+                && Capture::of(&self.task.worker.config, self.connector).has_update_events,
+        );
+
         self.task.worker.gaps.refresh().await?;
         self.request_automatic_repairs().await?;
         self.task.worker.load_gaps(&self.task.id, self.ledger());

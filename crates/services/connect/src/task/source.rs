@@ -16,10 +16,12 @@ use super::recreated_topics::TopicWatch;
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
 use super::truncation::LiveKeys;
+use super::verification::{Offsets, TruncateDeletes, Truncation};
 use super::writer::{Batch, Event, Writer};
 use super::{Attempt, Command, stop_in_time, stop_requested, table_topics};
 use crate::capture::run_id;
 use crate::clients::connect_error;
+use crate::config::common::TransactionBoundary;
 use crate::encoded::{EncodedRecord, EncodedRecords};
 use crate::pipeline::{Pipeline, StageError};
 use crate::status::barrier::BarrierRequest;
@@ -97,6 +99,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         record_bytes: 0,
         signals: None,
         barrier: None,
+        truncated_offsets: Offsets::new(),
     };
 
     let outcome = running.poll_until_stopped().await;
@@ -178,6 +181,8 @@ struct Running<'a, 'b> {
     /// A pending request to pause the task for table verification, with the source position that
     /// the task must reach first.
     barrier: Option<(BarrierRequest, Fields)>,
+    /// See [`Truncation::read_offsets`].
+    truncated_offsets: Offsets,
 }
 
 impl Running<'_, '_> {
@@ -261,8 +266,6 @@ impl Running<'_, '_> {
             return Ok(());
         }
 
-        let confirmed =
-            |encoded| Batch { encoded, is_boundary: Some(true), confirm: true, ..Batch::default() };
         self.write(confirmed(EncodedRecords::default())).await?;
         if let Some((repairs, outcome)) =
             self.source.wait(task.unless_stopped(request.grant(position))).await?.flatten()
@@ -291,7 +294,7 @@ impl Running<'_, '_> {
     }
 
     async fn process(&mut self, batch: SourceBatch) -> Result<()> {
-        let SourceBatch { records, offsets, boundary, confirm } = batch;
+        let SourceBatch { mut records, offsets, boundary, confirm } = batch;
         // Take the repairs first, so that the gaps of all of them are stored.
         let repairs = self.attempt.take_finished_repairs();
 
@@ -305,6 +308,10 @@ impl Running<'_, '_> {
 
         let is_idle = records.is_empty() && offsets.is_empty() && !confirm;
         let has_tables = self.attempt.has_tables();
+        if has_tables && !confirm && records.iter().any(|it| it.key.value.is_null()) {
+            records = self.replace_truncates(records).await?;
+        }
+
         for (index, record) in records.into_iter().enumerate() {
             let topic = Arc::clone(&record.topic);
             let may_truncate = has_tables && record.key.value.is_null();
@@ -381,14 +388,87 @@ impl Running<'_, '_> {
         let event = encoded.records.last().filter(|it| it.index == index && it.key.is_none());
         let Some(EncodedRecord { topic, .. }) = event else { return Ok(()) };
 
-        let stored = self.source.wait(table_topics::cleanup_policy(self.attempt, topic)).await??;
-        let policy = stored.or_else(|| self.topics.setting(topic, table_topics::CLEANUP_POLICY));
-        if policy.is_some_and(|policy| policy.contains("compact")) {
-            let gap = table_topics::unsent_truncate(table, topic);
+        if self.is_compacted(topic).await? {
+            let gap = table_topics::unsent_truncate(table, topic, 0);
             self.attempt.task.status.context.report_gap(gap);
             encoded.records.pop();
         }
         Ok(())
+    }
+
+    async fn is_compacted(&mut self, topic: &str) -> Result<bool> {
+        let stored = self.source.wait(table_topics::cleanup_policy(self.attempt, topic)).await??;
+        let policy = stored.or_else(|| self.topics.setting(topic, table_topics::CLEANUP_POLICY));
+        Ok(policy.is_some_and(|policy| policy.contains("compact")))
+    }
+
+    /// Replaces the truncate events of compacted topics with deletes, if repairs are automatic.
+    async fn replace_truncates(&mut self, records: Vec<Record>) -> Result<Vec<Record>> {
+        let (task, config) = (self.attempt.task, &self.attempt.connector.source);
+        // The deletes need commits of their own, which would split the source's transaction.
+        let keeps_transactions = task.worker.config.is_exactly_once()
+            && config.transaction_boundary == TransactionBoundary::Connector;
+        if keeps_transactions
+            || config.expands_truncates
+            || !task.status.context.repairs_with_updates()
+        {
+            return Ok(records);
+        }
+
+        let mut replaced = Vec::with_capacity(records.len());
+        for record in records {
+            if let Some(table) = truncated_table(&record)
+                && self.is_compacted(&record.topic).await?
+            {
+                let deletes = self.delete_rows(&table, &record, &mut replaced).await?;
+                let gap = table_topics::unsent_truncate(table, &record.topic, deletes);
+                task.status.context.report_gap(gap);
+            } else {
+                replaced.push(record);
+            }
+        }
+        Ok(replaced)
+    }
+
+    /// Deletes a truncated table's rows in its topic and in the `unwritten` records of its batch,
+    /// and returns their number. The gap's repair deletes those that remain.
+    async fn delete_rows(
+        &mut self,
+        table: &str,
+        event: &Record,
+        unwritten: &mut Vec<Record>,
+    ) -> Result<u64> {
+        let task = self.attempt.task;
+        self.write(confirmed(EncodedRecords::default())).await?;
+        let position = self.source.task.end_position().await;
+        let position = self.source.note(position)?.unwrap_or_default();
+
+        let read_offsets = &mut self.truncated_offsets;
+        let truncation = Truncation { table, event, unwritten, position, read_offsets };
+        let outcome = self.source.wait(Box::pin(TruncateDeletes::plan(task, truncation))).await?;
+        let mut deletes = match outcome {
+            Ok(deletes) => deletes,
+            Err(error) => {
+                let reason = self.attempt.connector.secrets.scrub(error.message());
+                tracing::info!(table, reason, "leaving the deletes of a TRUNCATE to its repair");
+                return Ok(0);
+            }
+        };
+
+        let mut written = 0;
+        while let Some(batch) = self.source.wait(deletes.next_batch()).await?? {
+            if !self.write(confirmed(batch)).await?.is_empty() {
+                return Ok(written);
+            }
+            written = deletes.count;
+            self.source.keep_alive().await?;
+        }
+        unwritten.extend(deletes.of_unwritten_rows().await?);
+
+        if let Some(warning) = deletes.warning() {
+            task.status.context.warn(warning);
+        }
+        Ok(deletes.count)
     }
 
     /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the
@@ -463,6 +543,11 @@ impl Running<'_, '_> {
             Event::Failed(error) => Err(connect_error(error).context("Cannot write to Kafka")),
         }
     }
+}
+
+/// A batch that is committed alone, after all earlier ones.
+fn confirmed(encoded: EncodedRecords) -> Batch {
+    Batch { encoded, is_boundary: Some(true), confirm: true, ..Batch::default() }
 }
 
 fn writer_ended() -> ConnectError {

@@ -92,12 +92,15 @@ pub(crate) async fn topic_settings(admin: &SharedAdmin, topic: &str) -> Result<P
     Ok(settings.into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
-pub(super) fn unsent_truncate(table: String, topic: &str) -> Gap {
-    let cause = format!(
+pub(super) fn unsent_truncate(table: String, topic: &str, deletes: u64) -> Gap {
+    let mut cause = format!(
         "The table {table} was truncated, and the compacted topic {topic} cannot hold that event."
     );
+    if deletes > 0 {
+        cause = format!("{cause} The task wrote {deletes} deletes in its place.");
+    }
     repairable_gap(GapSubject::Table(table), UNSENT_TRUNCATE, cause)
-        .with_remedy("Its repair writes a delete for each row.")
+        .with_remedy("Its repair writes a delete for each remaining row.")
 }
 
 /// Only the time distinguishes such a gap from an acknowledged one.

@@ -265,7 +265,7 @@ impl Events {
 
     /// Passes a connector's change event through the transforms and converters, and returns its
     /// effect on the database table's row.
-    async fn of_event(&mut self, event: Record) -> Result<Effect> {
+    pub(super) async fn of_event(&mut self, event: Record) -> Result<Effect> {
         let read = self.pipeline.read_back(event).await?;
         read.map_or(Ok(Effect::None), |it| self.effect(&it.received))
     }

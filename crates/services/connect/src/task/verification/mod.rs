@@ -51,9 +51,9 @@ use crate::config::ConnectorConfig;
 use crate::status::LiveStatus;
 use crate::status::barrier::Barrier;
 use crate::worker::Worker;
-pub(crate) use gap_pass::{Pass, PassRequest, Written, run_pass};
+pub(crate) use gap_pass::{Pass, PassRequest, TruncateDeletes, Truncation, Written, run_pass};
 pub(crate) use old_records::OldRecords;
-pub(crate) use topics::{list_offsets, partitions_of};
+pub(crate) use topics::{Offsets, list_offsets, partitions_of};
 pub(crate) use writers::shares_prefix;
 
 /// Limits the number of concurrent verifications in the process, to bound their memory.

@@ -21,7 +21,7 @@ const POLL_TIMEOUT: Duration = Duration::from_millis(100);
 /// key's records in other partitions.
 pub(super) const SUPERSEDES: &str = "__headwater.repair.supersedes";
 
-pub(super) type Offsets = BTreeMap<TopicPartition, i64>;
+pub(crate) type Offsets = BTreeMap<TopicPartition, i64>;
 
 pub(super) struct TopicReader<'a> {
     job: &'a Job,
@@ -34,6 +34,8 @@ pub(super) struct TopicReader<'a> {
     pub expired_topics: BTreeSet<String>,
     /// Maps each assigned topic partition to an index, counted from 0 in the order of assignment.
     numbers: BTreeMap<TopicPartition, usize>,
+    /// The offsets before which records are skipped. Set them before the first [`Self::extend`].
+    pub starts: Offsets,
     /// The offset up to which each partition is read. It is the high watermark instead of the last
     /// stable offset, because a committed transaction may not have its markers yet.
     pub ends: Offsets,
@@ -73,6 +75,7 @@ impl<'a> TopicReader<'a> {
             topics: topics.into_iter().collect(),
             expired_topics: BTreeSet::new(),
             numbers: BTreeMap::new(),
+            starts: Offsets::new(),
             ends: Offsets::new(),
             recent: Offsets::new(),
         })
@@ -98,6 +101,12 @@ impl<'a> TopicReader<'a> {
                 "{partition} starts at offset {start}, so rows whose records were deleted are only \
                  in the table."
             ));
+        }
+        for (partition, position) in &mut positions {
+            // A recreated topic can be shorter.
+            let start =
+                self.starts.get(partition).filter(|it| Some(*it) <= self.ends.get(partition));
+            *position = start.copied().unwrap_or_default().max(*position);
         }
         for partition in self.numbers.keys() {
             positions.insert(
@@ -157,6 +166,15 @@ impl<'a> TopicReader<'a> {
         let (found, _) = self.numbers.iter().find(|(_, it)| **it == number).expect("it was read");
         (found.partition.0, self.ends.keys().filter(|it| it.topic == found.topic).count() as i32)
     }
+}
+
+/// Whether the first record of any of the topic's partitions is older than this time.
+pub(super) async fn has_record_before(job: &Job, topic: &str, time_ms: i64) -> Result<bool> {
+    let admin = job.worker.connector_admin(&job.connector)?;
+    let partitions = partitions_of(&admin, topic).await?;
+    let first = list_offsets(&admin, &partitions, OffsetSpec::Timestamp(0)).await?;
+    let newer = list_offsets(&admin, &partitions, OffsetSpec::Timestamp(time_ms)).await?;
+    Ok(first.iter().any(|(it, offset)| *offset >= 0 && newer.get(it) != Some(offset)))
 }
 
 /// The partitions of a topic; none if it does not exist.

@@ -8,7 +8,7 @@ use crate::task::verification::repair::is_masked;
 
 pub(super) struct Before {
     pub row: Struct,
-    /// Whether each value of the last row that the present schema has a field for fits that field.
+    /// Whether each value of the last row that the present schema has a field for is kept.
     pub is_exact: bool,
 }
 
@@ -18,7 +18,11 @@ pub(super) fn before(last: &Value, blank: &Struct, masked: &Struct) -> Before {
     let mut is_exact = true;
     let values = blank.iter().map(|(field, blank)| {
         if is_masked(&field.schema) {
-            return masked.get(&field.name).unwrap_or(blank).clone();
+            let last = last.get(&field.name);
+            let value = last.filter(|it| is_within_length(it, &field.schema));
+            let value = value.or(masked.get(&field.name)).unwrap_or(blank);
+            is_exact &= last.is_none_or(|last| last == value);
+            return value.clone();
         }
         let Some(value) = last.get(&field.name) else { return blank.clone() };
 
@@ -30,6 +34,13 @@ pub(super) fn before(last: &Value, blank: &Struct, masked: &Struct) -> Before {
 
     let row = Struct::from_values(blank.schema().clone(), values.collect());
     Before { row, is_exact }
+}
+
+/// Whether the settings only truncate the column, and would leave this value as it is.
+fn is_within_length(value: &Value, schema: &Schema) -> bool {
+    let limit = schema.parameter("truncateLength").and_then(|it| it.parse::<usize>().ok());
+    let length = value.as_str().map(|text| text.encode_utf16().count());
+    schema.parameter("masked").is_none() && length.is_some() && length <= limit
 }
 
 /// A migration or a converter can have given the value another type than its column has now.
@@ -63,7 +74,9 @@ mod tests {
     #[test]
     fn the_last_row_gets_the_present_types_masks_and_columns() {
         let masked = Schema::string().to_builder().optional().parameter("masked", "true");
+        let truncated = Schema::string().to_builder().optional().parameter("truncateLength", "2");
         let schema = SchemaBuilder::structure()
+            .field("zip", truncated.build())
             .field("n", SchemaBuilder::decimal(1).optional().build())
             .field("card", masked.build())
             .field("added", Schema::optional(SchemaType::Int32))
@@ -73,7 +86,10 @@ mod tests {
         let blank = Struct::new(schema.clone());
 
         for (last, expected, is_exact) in [
-            (r#"{"n":7,"card":"4111","excluded":2}"#, r#"{"n":7.0,"card":"***"}"#, true),
+            (r#"{"n":7,"card":"***","excluded":2}"#, r#"{"n":7.0,"card":"***"}"#, true),
+            (r#"{"card":"4111"}"#, r#"{"card":"***"}"#, false),
+            (r#"{"zip":"10"}"#, r#"{"zip":"10","card":"***"}"#, true),
+            (r#"{"zip":"10115"}"#, r#"{"card":"***"}"#, false),
             (r#"{"n":7.25}"#, r#"{"card":"***"}"#, false),
         ] {
             let found = before(&read(last, None), &blank, after.as_struct().expect("a row"));

@@ -8,6 +8,7 @@
 //! | `plan.rs` | the changes that follow from the comparison |
 //! | `writing.rs`, `before.rs` | their events, which the task writes |
 //! | `outcome.rs` | what was written, and why the gap stays open |
+//! | `truncate.rs` | the deletes of a TRUNCATE, which cannot wait for a pass |
 //!
 //! A key without a record after the first barrier has had the same row during the whole scan, so the
 //! chunks need no common snapshot. Nothing is written before the scan is complete. DDL or a restart
@@ -18,15 +19,17 @@ mod outcome;
 mod plan;
 mod reading;
 mod scope;
+mod truncate;
 mod writing;
 
+use std::collections::HashSet;
 use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{ConnectError, Record, Result};
-use headwater_connector_api::Plugin;
-use headwater_connector_api::gaps::kinds::{FORMER_KEYS, Losses, UNSENT_TRUNCATE};
+use headwater_connector_api::gaps::kinds::{FORMER_KEYS, Losses, UNREAD_ROWS, UNSENT_TRUNCATE};
 use headwater_connector_api::gaps::{GapSubject, StoredGap};
 use headwater_connector_api::tables::KEYS_MOVED;
+use headwater_connector_api::{Fields, Plugin};
 use headwater_host::platform::verification::Report;
 use tokio::sync::{Semaphore, watch};
 
@@ -35,13 +38,13 @@ use super::digest::bytes_digest;
 use super::events::{Events, Topics, unless_invalid};
 use super::sorter::on_disk;
 use super::source::{describe_columns, require_one_cluster};
-use super::topics::TopicReader;
+use super::topics::{TopicReader, has_record_before};
 use super::verdict::{Destination, Writer};
 use super::writers::suspect_topics;
 use super::{Job, unsupported};
 use crate::capture::{Capture, may_be_summed};
 use crate::config::ConnectorConfig;
-use crate::consumers::are_all_pruned;
+use crate::consumers::{are_all_pruned, do_tombstones_suffice};
 use crate::encoded::EncodedRecords;
 use crate::status::LiveStatus;
 use crate::store::notes::NoteType;
@@ -50,6 +53,7 @@ pub(crate) use outcome::{Pass, Written};
 use plan::{Plan, Tally};
 use reading::{Rows, Source, starts};
 pub(super) use scope::leaves_archive;
+pub(crate) use truncate::{TruncateDeletes, Truncation};
 use writing::{ChangedKeys, Writing};
 
 const UNCOMPARED: &str = "The verification could not compare the data.";
@@ -75,7 +79,7 @@ pub(crate) async fn run_pass(
     task: Weak<LiveStatus>,
     request: PassRequest<'_>,
 ) -> Result<Pass> {
-    let PassRequest { gap, is_forced, skips_unreadable, report, written } = request;
+    let PassRequest { gap, is_forced, skips_unreadable, report, mut written } = request;
     let Plugin::Source(plugin) = connector.plugin else { return Err(unsupported()) };
     let tables = plugin.tables().ok_or_else(unsupported)?;
     require_one_cluster(connector.properties())?;
@@ -87,19 +91,45 @@ pub(crate) async fn run_pass(
 
     // A task that does not stream reaches no barrier, and listing its tables says so. The first
     // barrier waits for its snapshots, and brings its table definitions up to date.
-    let listed = tables.list(job.connector.properties(), &context).await?;
-    if scope::tables_of(&job, gap, listed)?.is_empty() {
+    let properties = job.connector.properties();
+    let listed = match &gap.gap.subject {
+        GapSubject::Table(name) => {
+            tables
+                .list_named(properties, &context, std::slice::from_ref(name), &Fields::new())
+                .await?
+        }
+        _ => tables.list(properties, &context).await?,
+    };
+    let Some(table) = scope::tables_of(&job, gap, listed)?.pop() else {
         if written.is_none() {
             return Ok(Pass::default());
         }
         return Err(ConnectError::data(format!("{UNCOMPARED} The gap has no captured table.")));
+    };
+
+    // A snapshot survives restarts, so it suits a table that is captured for the first time.
+    let replaces_snapshot = job.worker.gaps.details(job.connector.name(), &gap.id).may_snapshot;
+    if replaces_snapshot
+        && gap.gap.kind == UNREAD_ROWS
+        && !has_record_before(&job, &table.blank.topic, gap.opened_ms).await?
+    {
+        let obstacles = ["The topic has no earlier rows.".to_owned()].into();
+        return Ok(Pass { obstacles, ..Pass::default() });
     }
     drop(job.reach_barrier().await?);
 
     let _permit = CONCURRENT.acquire().await;
-    let source =
-        Source { job: &job, gap, capture, tables, context, starts: starts(&job), skips_unreadable };
-    let mut pass = compare_and_write(&source, written).await?;
+    let source = Source {
+        job: &job,
+        gap,
+        capture,
+        tables,
+        context,
+        starts: starts(&job),
+        skips_unreadable,
+        replaces_snapshot,
+    };
+    let mut pass = compare_and_write(&source, written.as_deref_mut()).await?;
 
     // The scan reports the values that no event can hold.
     if let Some(task) = job.task.upgrade() {
@@ -108,10 +138,16 @@ pub(crate) async fn run_pass(
 
     let report = job.report.borrow();
     if report.destinations.values().any(|counts| counts.not_compared > counts.changing) {
+        pass.has_unwritten_rows = true;
         pass.obstacles
             .insert(format!("{UNCOMPARED} If the copies are right, acknowledge this gap."));
     }
     pass.notes.clone_from(&report.notes);
+
+    if let Some(written) = written {
+        written.has_all_rows =
+            !pass.has_unwritten_rows && pass.unsettled_keys == 0 && pass.unread_topics.is_empty();
+    }
     Ok(pass)
 }
 
@@ -156,6 +192,9 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
     for (topic, limits) in &mut limits {
         limits.is_pruned = limits.has_lost_records
             && are_all_pruned(&job.worker, &job.connector, topic, gap.revision).await?;
+        limits.repeats_only_tombstones = gap.gap.kind == KEYS_MOVED
+            && capture.has_update_events
+            && do_tombstones_suffice(&job.worker, &job.connector, topic).await?;
         pass.add(&gap.gap, topic, limits, plan.tallies.get(&**topic).unwrap_or(&Tally::default()));
     }
 
@@ -165,7 +204,7 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
     };
 
     for (topic, tally) in plan.tallies.iter().filter(|(_, it)| it.added_twice > 0) {
-        written.0.entry(topic.clone()).or_default().added_twice = tally.added_twice;
+        written.topics.entry(topic.clone()).or_default().added_twice = tally.added_twice;
     }
 
     // The settings have asked for the truncate event, which would have deleted all rows.
@@ -174,13 +213,11 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
     };
     let suspects = suspect_topics(job, &events.topics, limits_deletes).await?;
 
-    let (store, name) = (&job.worker.offsets, job.connector.name());
     if let Some(id) = rows.run_id() {
-        store.add_run_id(name, id).await?;
+        job.worker.offsets.add_run_id(job.connector.name(), id).await?;
     }
-    let run_ids = store.notes(name, NoteType::Run).await?;
     let mut own_writers = findings.writers_of_rows;
-    own_writers.extend(run_ids.keys().map(|id| Writer::Run(bytes_digest(Some(id.as_bytes())))));
+    own_writers.extend(stored_runs(job).await?);
 
     let writing = Writing {
         source,
@@ -195,6 +232,11 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         written,
     };
     writing.run(on_disk(move || plan.into_changes()).await?, rows).await
+}
+
+async fn stored_runs(job: &Job) -> Result<HashSet<Writer>> {
+    let run_ids = job.worker.offsets.notes(job.connector.name(), NoteType::Run).await?;
+    Ok(run_ids.keys().map(|id| Writer::Run(bytes_digest(Some(id.as_bytes())))).collect())
 }
 
 /// A topic that has the loss which a check suspects, or that cannot prove that it has not.
@@ -232,6 +274,7 @@ async fn describe_tables(source: &Source<'_>, pass: &mut Pass) -> Result<Events>
 
     let mut events = Events::new(job, tables.clone()).await?;
     let compared: usize = events.topics.values().map(|topic| topic.tables.len()).sum();
+    pass.has_unwritten_rows = compared == 0 || compared < tables.len();
     if compared == 0 {
         pass.obstacles.insert(UNCOMPARED.to_owned());
     } else if compared < tables.len() {

@@ -19,6 +19,8 @@ pub(crate) struct Pass {
     pub obstacles: BTreeSet<String>,
     /// The number of keys that changed during the pass and may still differ.
     pub unsettled_keys: u64,
+    /// Whether an obstacle has kept rows from being written, and not only deletes.
+    pub has_unwritten_rows: bool,
     /// The comparison's notes, which explain some obstacles.
     pub notes: Vec<String>,
     /// The topics that were compared, and those with a table that could not be read.
@@ -59,6 +61,7 @@ impl Pass {
             ));
         }
         if *unwritable > 0 {
+            self.has_unwritten_rows = true;
             self.obstacles.insert(format!("{unwritable} rows of {topic} still differ."));
         }
         if losses.deletes && limits.has_lost_records && !limits.is_pruned && gap.kind != FORMER_KEYS
@@ -84,33 +87,43 @@ pub(super) struct EventCounts {
     pub added_twice: u64,
 }
 
-/// The events that Kafka has acknowledged, by topic.
 #[derive(Default)]
-pub(crate) struct Written(pub(super) BTreeMap<String, EventCounts>);
+pub(crate) struct Written {
+    /// The events that Kafka has acknowledged, by topic.
+    pub(super) topics: BTreeMap<String, EventCounts>,
+    /// Whether a pass has left no row for a snapshot to write.
+    pub has_all_rows: bool,
+}
 
 impl Written {
     pub(crate) fn summary(&self) -> String {
-        if self.0.is_empty() {
+        if self.topics.is_empty() {
             return "The repair wrote no event.".to_owned();
         }
 
-        let mut parts = Vec::from_iter(self.0.iter().take(MAX_TOPICS).map(|(topic, counts)| {
-            let EventCounts { reads, updates, deletes, .. } = counts;
-            format!("{reads} reads, {updates} updates and {deletes} deletes to {topic}")
-        }));
-        if self.0.len() > MAX_TOPICS {
-            parts.push(format!("events to {} other topics", self.0.len() - MAX_TOPICS));
+        let mut parts =
+            Vec::from_iter(self.topics.iter().take(MAX_TOPICS).map(|(topic, counts)| {
+                let EventCounts { reads, updates, deletes, .. } = counts;
+                format!("{reads} reads, {updates} updates and {deletes} deletes to {topic}")
+            }));
+        if self.topics.len() > MAX_TOPICS {
+            parts.push(format!("events to {} other topics", self.topics.len() - MAX_TOPICS));
         }
         format!("The repair wrote {}.", parts.join("; "))
     }
 
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
-        self.0.iter().filter(|(_, counts)| counts.inexact + counts.added_twice > 0).map(|(topic, counts)| {
-            format!(
-                "Events have repeated or deleted {} rows of {topic} without their last values as \
-                 before, so a consumer that adds and subtracts may have wrong results.",
-                counts.inexact + counts.added_twice
-            )
-        })
+        self.topics
+            .iter()
+            .filter_map(|(topic, it)| inexact_warning(topic, it.inexact + it.added_twice))
     }
+}
+
+pub(super) fn inexact_warning(topic: &str, rows: u64) -> Option<String> {
+    (rows > 0).then(|| {
+        format!(
+            "Events have repeated or deleted {rows} rows of {topic} without their last values as \
+             before, so a consumer that adds and subtracts may have wrong results."
+        )
+    })
 }

@@ -32,6 +32,8 @@ pub(super) struct Source<'a> {
     pub starts: Option<u64>,
     /// Whether a table that cannot be read leaves out only its own topic.
     pub skips_unreadable: bool,
+    /// Whether a snapshot follows if the pass leaves rows unwritten.
+    pub replaces_snapshot: bool,
 }
 
 pub(super) fn starts(job: &Job) -> Option<u64> {
@@ -52,14 +54,18 @@ impl Source<'_> {
         Ok(self.tables.list_at(properties, &self.context, position).await?.tables)
     }
 
-    /// Lists the tables again, and fails if one of those of `topics` has another definition.
+    /// Lists the tables of `topics` again, and fails if one has another definition.
     pub(super) async fn list_unchanged(
         &self,
         topics: &Topics,
         position: &Fields,
     ) -> Result<Vec<CapturedTable>> {
-        let present = self.list(position).await?;
-        for table in topics.values().flat_map(|topic| &topic.tables) {
+        let tables = Vec::from_iter(topics.values().flat_map(|topic| &topic.tables));
+        let names = Vec::from_iter(tables.iter().map(|it| it.name.clone()));
+        let properties = self.job.connector.properties();
+        let present = self.tables.list_named(properties, &self.context, &names, position).await?;
+
+        for table in tables {
             let is_same = |it: &CapturedTable| {
                 it.name == table.name
                     && it.blank.key.schema == table.blank.key.schema

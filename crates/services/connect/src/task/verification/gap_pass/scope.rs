@@ -49,6 +49,8 @@ pub(super) struct Limits {
     pub has_lost_records: bool,
     /// Whether all consumers have been pruned since the gap occurred.
     pub is_pruned: bool,
+    /// Whether a moved key's delete is repeated without its event, which would be subtracted twice.
+    pub repeats_only_tombstones: bool,
 }
 
 pub(super) type LimitsByTopic = BTreeMap<Arc<str>, Limits>;
@@ -96,7 +98,7 @@ pub(super) fn limits(
                 .map(|it| it.id.clone()),
             omits_rows: (capture.omits_existing_rows || is_unread) && !wants_all_rows,
             has_lost_records: expired_topics.contains(name) || is_recreated,
-            is_pruned: false,
+            ..Limits::default()
         }
     };
     events.topics.iter().map(|(name, it)| (Arc::clone(name), limits_of(name, &it.tables))).collect()

@@ -27,7 +27,7 @@ use crate::task::verification::repair::{
 use crate::task::verification::sorter::on_disk;
 use crate::task::verification::topics::{SUPERSEDES, TopicReader};
 use crate::task::verification::verdict::{RecordPosition, Writer};
-use crate::task::verification::writers::{Suspects, is_own_key};
+use crate::task::verification::writers::{Suspects, Suspicion, is_own_key};
 
 /// The size of the records that the task writes at one barrier.
 const BATCH_BYTES: usize = 16 << 20;
@@ -59,6 +59,8 @@ pub(super) struct ChangedKeys {
     hasher: RandomState,
     /// Whether a record of the key has had all its values.
     exact: HashMap<u64, bool>,
+    /// The keys whose first such record is a create or a read event.
+    added: HashSet<u64>,
     /// The [`folded`] keys of the records with a row.
     similar: HashSet<u64>,
     /// The keys of the last batch, whose next records are the repair's own. A key has only one
@@ -128,7 +130,14 @@ impl Writing<'_> {
         }
         if let Some(suspicion) = self.suspects.get(&change.topic) {
             self.pass.obstacles.insert(suspicion.note(&change.topic));
-            return Ok(());
+
+            // The snapshot would write the rows of a table that has shrunk, too.
+            let allows_rows =
+                self.source.replaces_snapshot && matches!(suspicion, Suspicion::MostlyExtra);
+            self.pass.has_unwritten_rows |= !allows_rows;
+            if !allows_rows || change.row.is_none() {
+                return Ok(());
+            }
         }
 
         // The topic has the row's delete, which a consumer must not subtract twice.
@@ -146,11 +155,18 @@ impl Writing<'_> {
             Some(event) => vec![event],
             None => self.deletion(&change, table).await?,
         };
+        if !change.is_in_topic
+            && self.limits[change.topic.as_str()].repeats_only_tombstones
+            && events.iter().any(Record::is_tombstone)
+        {
+            events.retain(Record::is_tombstone);
+        }
         let Some(first) = events.first_mut() else { return Ok(()) };
 
         let blank = table.and_then(|table| table.blank.value.value.get("after")?.as_struct());
         let is_exact = match last_row.zip(blank) {
             Some((last_row, blank)) => set_before(first, &last_row, blank),
+            None if first.is_tombstone() => true,
             // With such settings, no consumer can subtract rows.
             None if change.row.is_none() => !self.source.capture.has_update_events,
             None => !change.is_in_topic && !self.limits[change.topic.as_str()].has_lost_records,
@@ -252,15 +268,15 @@ impl Writing<'_> {
 
         self.changed.own.clear();
         for ((change, is_exact), is_due) in changes.into_iter().zip(is_due) {
+            let key = self.changed.hash(&change.topic, &change.key);
             if !is_due {
                 // An insert has overtaken the delete of its key's earlier row.
-                if change.row.is_none() && change.last_row.is_some() {
-                    self.written.0.entry(change.topic).or_default().added_twice += 1;
+                if change.last_row.is_some() && self.changed.added.contains(&key) {
+                    self.written.topics.entry(change.topic).or_default().added_twice += 1;
                 }
                 continue;
             }
 
-            let key = self.changed.hash(&change.topic, &change.key);
             self.changed.own.insert(key);
 
             self.source.job.report.send_modify(|report| {
@@ -268,7 +284,7 @@ impl Writing<'_> {
                 counts.repaired += u64::from(change.equal_record.is_none());
             });
 
-            let counts = self.written.0.entry(change.topic).or_default();
+            let counts = self.written.topics.entry(change.topic).or_default();
             counts.inexact += u64::from(!is_exact);
             match (change.row, change.last_row) {
                 (None, _) => counts.deletes += 1,
@@ -299,7 +315,8 @@ impl Writing<'_> {
         self.reader.extend().await?;
         while let Some(batch) = self.reader.next().await? {
             for record in Vec::from_iter(batch.records()) {
-                let Consumed { effect, key_form, .. } = self.events.of_consumed(&record).await?;
+                let Consumed { effect, key_form, adds_row, .. } =
+                    self.events.of_consumed(&record).await?;
                 let (row, exists) = match effect {
                     _ if !matches!(key_form, KeyForm::Present) => {
                         return Err(rekeyed(record.topic));
@@ -315,6 +332,10 @@ impl Writing<'_> {
                 let key = changed.hash(&row.table, &row.key);
                 if changed.own.contains(&key) {
                     continue;
+                }
+
+                if adds_row && !changed.exact.contains_key(&key) {
+                    changed.added.insert(key);
                 }
 
                 let is_whole = !row.columns.iter().any(|(_, value)| is_unavailable(value));
