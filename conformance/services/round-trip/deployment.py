@@ -51,8 +51,13 @@ class Deployment:
             replica.others[table.name] = Selection(table.name, {name: name for name in ("n", "c", "d")})
             replica.eventually(self.must_be_repaired)
 
+        is_summed = not replica.plan.features & {Feature.UNWRAP_SOURCE, Feature.ROUTERS}
+        if is_summed and replica.plan.follows_guide:
+            reloaded = ", ".join(f"({key}, {key % 3}, {key})" for key in range(8, ROWS))
+            replica.sql(table.named(f"BEGIN; UPDATE $ SET n = n + 1 WHERE id < 12; TRUNCATE $; INSERT INTO $ (id, part, n) VALUES {reloaded}; COMMIT"))
+
         replica.await_equal()
-        if not replica.plan.features & {Feature.UNWRAP_SOURCE, Feature.ROUTERS}:
+        if is_summed:
             must_add_up([*rows, *self.events()[earlier_events:]], replica.sql("SELECT id, n FROM origin.deployed"))
 
     def must_be_repaired(self) -> None:

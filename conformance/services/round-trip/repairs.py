@@ -4,6 +4,7 @@ import dataclasses
 import json
 import random
 import threading
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from captured_schema import CapturedSchema
@@ -39,6 +40,13 @@ def lose_log(schema: CapturedSchema, *statements: str) -> None:
 def reset_offsets(schema: CapturedSchema) -> None:
     schema.worker.stop_connector(schema.name)
     schema.worker.request("DELETE", f"/connectors/{schema.name}/offsets")
+    schema.worker.request("PUT", f"/connectors/{schema.name}/resume")
+
+
+def reconfigure(schema: CapturedSchema, settings: dict[str, str]) -> None:
+    """No later change is read with the former settings."""
+    schema.worker.stop_connector(schema.name)
+    schema.worker.request("PATCH", f"/connectors/{schema.name}/config", settings)
     schema.worker.request("PUT", f"/connectors/{schema.name}/resume")
 
 
@@ -202,21 +210,113 @@ def sums(schema: CapturedSchema) -> None:
 
 
 def reloaded(schema: CapturedSchema) -> None:
-    """Rows that return before their deletes are written count twice for a consumer that adds and subtracts, and the gap says so."""
+    """The deletes of a TRUNCATE precede the rows that are loaded again. Without automatic repairs they cannot, and the gap says so."""
+    def reload(*rows: str) -> None:
+        schema.sql("BEGIN", *(f"TRUNCATE $.items; INSERT INTO $.items (id, n) VALUES {it}" for it in rows), "COMMIT")
+
+    def must_be_exact() -> None:
+        schema.await_equal("items")
+        schema.await_gap("unsent-truncate", "REPAIRED")
+        schema.must_add_up("items")
+        must("adds and subtracts" not in schema.command("status"), "an exact repair has a warning")
+
+    schema.create("items", 5)
+    schema.capture({"topic.creation.default.partitions": "3"})
+    schema.copy("items")
+    reload("(0, 0), (1, 11), (9, 9)")
+    must_be_exact()
+    must("wrote 5 deletes" in str(schema.gaps()), str(schema.gaps()))
+
+    # One batch has rows and their truncation, and the table has another definition by then.
+    schema.worker.request("PUT", f"/connectors/{schema.name}/pause")
+    schema.eventually(lambda: must(schema.worker.task(schema.name)["state"] == "PAUSED", "the source is not paused"))
+    reload("(0, 1), (2, 2)", "(0, 2), (1, 3)")
+    schema.sql("ALTER TABLE $.items ADD note int", "INSERT INTO $.items VALUES (7, 7, 7)")
+    schema.worker.request("PUT", f"/connectors/{schema.name}/resume")
+    must_be_exact()
+
+    reconfigure(schema, {"gaps.auto.repair": "false"})
+    reload("(0, 5), (1, 5)")
+    schema.command("repair", schema.await_gap("unsent-truncate", "OPEN")["id"], "--no-wait")
+    summary = schema.await_gap("unsent-truncate", "REPAIRED")["repair_summary"]
+    must("repeated or deleted 2 rows" in summary, summary)
+    schema.await_equal("items")
+
+
+def swapped(schema: CapturedSchema) -> None:
+    """A table that replaces another gets updates and deletes. On PostgreSQL its rows arrive even if a guard stops the repair."""
+    def swap(rows: int) -> None:
+        fill = f"INSERT INTO $.t_new SELECT id, 2 * n FROM $.items WHERE id < {rows}"
+        if schema.is_postgres:
+            schema.sql("BEGIN; CREATE TABLE $.t_new (LIKE $.items INCLUDING ALL)", fill, "DROP TABLE $.items; ALTER TABLE $.t_new RENAME TO items; COMMIT")
+        else:
+            schema.sql("CREATE TABLE $.t_new LIKE $.items", fill, "RENAME TABLE $.items TO $.t_old, $.t_new TO $.items", "DROP TABLE $.t_old")
+
+    schema.create("items", 9)
+    schema.capture()
+    schema.copy("items")
+    swap(7)
+    summary = schema.await_gap("missed-changes", "REPAIRED")["repair_summary"]
+    must(summary == f"The repair wrote 0 reads, 7 updates and 2 deletes to {schema.topic('items')}.", summary)
+    schema.must_add_up("items")
+
+    swap(2)
+    gap = schema.await_gap("missed-changes", "OPEN", "more keys would be deleted")
+    written = [event["op"] for event in schema.events("items")[18:]]
+    must(written == ["u", "u"] * schema.is_postgres, f"the guarded repair wrote {written}")
+    schema.command("repair", gap["id"], "--force", "--no-wait")
+    schema.await_equal("items")
+    schema.must_add_up("items")
     if not schema.is_postgres:
         return
-    schema.create("items", 5)
-    schema.create("swapped", 4)
-    schema.capture()
-    schema.copy("items", "swapped")
 
-    schema.sql("BEGIN; TRUNCATE $.items; INSERT INTO $.items VALUES (0, 0), (1, 11), (9, 9); COMMIT",
-               "BEGIN; CREATE TABLE $.t_new (LIKE $.swapped INCLUDING ALL); INSERT INTO $.t_new SELECT id, 2 * n FROM $.swapped",
-               "DROP TABLE $.swapped; ALTER TABLE $.t_new RENAME TO swapped; COMMIT")
-    for kind, count in ("unsent-truncate", 2), ("missed-changes", 4):
-        summary = schema.await_gap(kind, "REPAIRED")["repair_summary"]
-        must(f"repeated or deleted {count} rows" in summary, summary)
-    schema.await_equal("items", "swapped")
+    twin = schema.worker.request("GET", f"/connectors/{schema.name}/config") | {"name": "twin", "slot.name": "twin"}
+    schema.worker.request("POST", "/connectors", {"name": "twin", "config": twin, "initial_state": "STOPPED"})
+    swap(2)
+    schema.await_gap("missed-changes", "OPEN", "same topic.prefix")
+    schema.await_equal("items")
+    schema.worker.request("DELETE", "/connectors/twin")
+
+
+def recaptured(schema: CapturedSchema) -> None:
+    """A table that returns to the list gets only its differences, and a new one a snapshot."""
+    for table in "items", "others", "news":
+        schema.create(table, 9)
+    schema.capture({"table.include.list": rf"{schema.name}\.(items|others)"})
+    schema.copy("items", "others")
+
+    reconfigure(schema, {"table.include.list": rf"{schema.name}\.others"})
+    schema.sql("UPDATE $.items SET n = 0 WHERE id < 2", "DELETE FROM $.items WHERE id = 8", "INSERT INTO $.others VALUES (99, 0)")
+    schema.await_equal("others")
+
+    reconfigure(schema, {"table.include.list": rf"{schema.name}\.[a-z]+"})
+    schema.await_equal("items")
+    schema.eventually(lambda: must({gap["state"] for gap in schema.gaps()} == {"REPAIRED"}, f"gaps are open: {schema.gaps()}"))
+    for table in "items", "news":
+        schema.must_add_up(table)
+
+
+def overtaken(schema: CapturedSchema) -> None:
+    """The repeated delete of a moved key reaches a sink that has restored the row, and is subtracted only once."""
+    schema.create("items", 20)
+    if schema.is_postgres:
+        schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
+    schema.capture({"topic.creation.default.partitions": "3"}, without=("gaps.",))
+    schema.copy("items")
+    schema.sql("ALTER TABLE $.items ALTER id SET DEFAULT 7", "DELETE FROM $.items WHERE id < 9")
+    schema.await_equal("items")
+
+    # A sink with a backlog can apply a key's former partition last.
+    places = {(partition, json.loads(key)["payload"]["id"]) for partition, key in (it.split(" ", 1) for it in schema.servers.read(schema.topic("items"), "%p %k"))}
+    moved_keys = [key for key, count in Counter(key for _, key in places).items() if count > 1]
+    must(moved_keys, "no deleted key has moved")
+    schema.sql(*(f"INSERT INTO $_copy.items VALUES ({key}, 0)" for key in moved_keys))
+
+    schema.command("repair", schema.await_gap("keys-moved", "OPEN")["id"], "--no-wait")
+    summary = schema.await_gap("keys-moved", "REPAIRED")["repair_summary"]
+    schema.await_equal("items")
+    schema.must_add_up("items")
+    must("adds and subtracts" not in summary, summary)
 
 
 def batches(schema: CapturedSchema) -> None:
@@ -339,7 +439,7 @@ def rekeyed(schema: CapturedSchema) -> None:
 
 
 CASES = {case.__name__: case for case in (locks, archive, unpublished, moved, expired, resets, sums, batches, unordered, cancelled, kept, relocated, rekeyed,
-                                          reloaded, *DESTINATION_CASES)}
+                                          reloaded, swapped, recaptured, overtaken, *DESTINATION_CASES)}
 
 
 def run(checks: Checks, servers: Servers, names: list[str], patience_s: float) -> None:
