@@ -206,6 +206,10 @@ class Replay:
                     open_gaps.append(gap)
                 if gap["state"] == "OPEN" and (gap["repair_error"] or not gap["is_repairable"]):
                     self.attend(migration, connector, gap)
+
+        # On an idle server, each barrier of a repair waits two seconds for WAL that only a commit flushes.
+        if open_gaps:
+            self.session.sql("SELECT txid_current()")
         must(not open_gaps, f"these gaps are open after {migration}: {open_gaps}")
 
     def attend(self, migration: str, connector: str, gap: Gap) -> None:

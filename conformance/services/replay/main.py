@@ -16,7 +16,7 @@ UNATTENDED_SHARE = 0.98
 
 class UnsyncedPostgreSQL(PostgreSQL):
     def command(self) -> list[str]:
-        return [*super().command(), "-c", "fsync=off"]
+        return [*super().command(), "-c", "fsync=off", "-c", "wal_writer_delay=20ms"]
 
 
 def prepare(pipeline: str, name: str, work: Path, servers: contextlib.ExitStack) -> Replay:
