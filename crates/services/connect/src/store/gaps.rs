@@ -116,7 +116,7 @@ impl GapStore {
         capture: Capture,
     ) -> RepairDetails {
         (gap.state, gap.repair_error) = (GapState::Repairing, None);
-        let was_acknowledged = self.details(connector, &gap.id).was_acknowledged;
+        let RepairDetails { was_acknowledged, may_snapshot, .. } = self.details(connector, &gap.id);
         let mut details = RepairDetails { was_acknowledged, ..RepairDetails::default() };
 
         if gap.gap.kind == ALTERED && (capture.has_update_events || capture.omits_existing_rows) {
@@ -124,7 +124,8 @@ impl GapStore {
             details.may_snapshot = !capture.omits_existing_rows;
         }
 
-        let is_unread = gap.gap.kind == UNREAD_ROWS && gap.gap.repair == Repair::Task;
+        let is_unread =
+            gap.gap.kind == UNREAD_ROWS && (gap.gap.repair == Repair::Task || may_snapshot);
         if (is_unread && capture.has_update_events)
             || gap.gap.details.get(DEFERRED_SNAPSHOT).is_some()
         {

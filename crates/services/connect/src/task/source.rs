@@ -458,6 +458,7 @@ impl Running<'_, '_> {
         let mut written = 0;
         while let Some(batch) = self.source.wait(deletes.next_batch()).await?? {
             if !self.write(confirmed(batch)).await?.is_empty() {
+                self.truncated_offsets.clear();
                 return Ok(written);
             }
             written = deletes.count;

@@ -95,12 +95,21 @@ impl TruncateDeletes {
             }
         }
 
-        let read = read_rows(&job, &event.topic, &mut events, read_offsets);
-        let written_rows = timeout(READ_TIMEOUT, read).await.map_err(|_| too_slow("topic"))??;
+        let mut ends = read_offsets.clone();
+        let read = read_rows(&job, &event.topic, &mut events, &mut ends);
+        let Ok(outcome) = timeout(READ_TIMEOUT, read).await else {
+            // The next truncation would stall the stream for the same records.
+            *read_offsets = ends;
+            return Err(too_slow("topic"));
+        };
+        let written_rows = outcome?;
+
         let suspects = suspect_topics(&job, &events.topics, |_| false).await?;
         if let Some(suspicion) = suspects.get(&*event.topic) {
             return Err(ConnectError::data(suspicion.note(&event.topic)));
         }
+
+        *read_offsets = ends;
         Ok(Self { events, table, blank, written_rows, unwritten_rows, count: 0, inexact: 0 })
     }
 
