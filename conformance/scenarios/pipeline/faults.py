@@ -14,6 +14,7 @@ from clients import EVENTS, JOBS
 from expiry import expired_deletes
 from nodes import WAIT_S, Node, send_signal
 from pipeline import CONNECTORS, COPY, ORDERS, SOURCE
+from sums import summed_migrations
 from world import World
 
 from harness.network import CLIENTS
@@ -227,7 +228,8 @@ def deploy(world: World, _: Node) -> Iterator[None]:
     world.shop.execute("ALTER TABLE customers ALTER id SET DEFAULT 0; UPDATE customers SET region = region")
     world.shop.migrate_slowly()
     world.shop.execute("ALTER TABLE orders ALTER cents TYPE BIGINT USING cents + 1")
-    yield
+    with summed_migrations(world):
+        yield
 
 
 @contextmanager
