@@ -3,14 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::ErrorCode;
-use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConnectError, Result, java};
-use headwater_connector_api::{Fields, Plugin};
+use headwater_connector_api::Fields;
 
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
 use crate::store::notes::NoteType;
-use crate::task::table_topics::{tombstone_retention_ms, topic_settings};
 use crate::worker::Worker;
 
 /// Fails if a sink of this Connect cluster, or another consumer group that `source` may describe,
@@ -73,25 +71,6 @@ pub(crate) async fn are_all_pruned(
         }
     }
     Ok(has_sink && other_groups(worker, source).await?.values().all(|it| !it.contains(topic)))
-}
-
-/// Whether the consumers of `topic` delete a row for a tombstone without a delete event. Those of a
-/// compacted topic must, but of this cluster's sinks only a JDBC sink without transforms is known to.
-pub(crate) async fn do_tombstones_suffice(
-    worker: &Worker,
-    source: &ConnectorConfig,
-    topic: &str,
-) -> Result<bool> {
-    for sink in worker.sinks() {
-        let applies_tombstones = matches!(sink.plugin, Plugin::Sink(it) if it.destination().is_some())
-            && TransformChain::new(sink.properties()).is_ok_and(|chain| chain.is_empty());
-        if !applies_tombstones && subscribes(&sink, topic)? {
-            return Ok(false);
-        }
-    }
-
-    let settings = topic_settings(&worker.connector_admin(source)?, topic).await?;
-    Ok(tombstone_retention_ms(&settings).is_some())
 }
 
 /// The topics of each group that `source` may describe, and that is not a native sink's.

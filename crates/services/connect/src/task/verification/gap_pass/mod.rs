@@ -44,7 +44,7 @@ use super::writers::suspect_topics;
 use super::{Job, unsupported};
 use crate::capture::{Capture, may_be_summed};
 use crate::config::ConnectorConfig;
-use crate::consumers::{are_all_pruned, do_tombstones_suffice};
+use crate::consumers::are_all_pruned;
 use crate::encoded::EncodedRecords;
 use crate::status::LiveStatus;
 use crate::store::notes::NoteType;
@@ -194,7 +194,7 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
             && are_all_pruned(&job.worker, &job.connector, topic, gap.revision).await?;
         limits.repeats_only_tombstones = gap.gap.kind == KEYS_MOVED
             && capture.has_update_events
-            && do_tombstones_suffice(&job.worker, &job.connector, topic).await?;
+            && scope::do_tombstones_suffice(&job.worker, &job.connector, topic).await?;
         pass.add(&gap.gap, topic, limits, plan.tallies.get(&**topic).unwrap_or(&Tally::default()));
     }
 

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_connect_data::Result;
+use headwater_connect_data::transforms::TransformChain;
+use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::kinds::{
     FORMER_KEYS, Losses, TOPIC_RECREATED, TRUNCATED, UNSENT_TRUNCATE,
 };
@@ -13,9 +15,13 @@ use headwater_connector_api::tables::{
 };
 
 use crate::capture::Capture;
+use crate::config::ConnectorConfig;
+use crate::consumers::subscribes;
 use crate::pipeline::Pipeline;
+use crate::task::table_topics::{tombstone_retention_ms, topic_settings};
 use crate::task::verification::Job;
 use crate::task::verification::events::Events;
+use crate::worker::Worker;
 
 /// Keeps the tables of the gap's subject, and those that share a topic with them.
 pub(super) fn tables_of(
@@ -102,6 +108,25 @@ pub(super) fn limits(
         }
     };
     events.topics.iter().map(|(name, it)| (Arc::clone(name), limits_of(name, &it.tables))).collect()
+}
+
+/// Whether the consumers of `topic` delete a row for a tombstone without a delete event. Those of a
+/// compacted topic must, but of this cluster's sinks only a JDBC sink without transforms is known to.
+pub(super) async fn do_tombstones_suffice(
+    worker: &Worker,
+    source: &ConnectorConfig,
+    topic: &str,
+) -> Result<bool> {
+    for sink in worker.sinks() {
+        let applies_tombstones = matches!(sink.plugin, Plugin::Sink(it) if it.destination().is_some())
+            && TransformChain::new(sink.properties()).is_ok_and(|chain| chain.is_empty());
+        if !applies_tombstones && subscribes(&sink, topic)? {
+            return Ok(false);
+        }
+    }
+
+    let settings = topic_settings(&worker.connector_admin(source)?, topic).await?;
+    Ok(tombstone_retention_ms(&settings).is_some())
 }
 
 /// Whether an operator who acknowledges this gap decides to keep the rows that the source has lost.
