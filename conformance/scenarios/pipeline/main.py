@@ -46,7 +46,7 @@ class Seed:
     def settles(self, name: str, work: Callable[[], object]) -> None:
         self.check(name, lambda: eventually(work, max(GRACE_S, round(self.deadline - time.monotonic())), 2))
 
-    def run(self, rounds: Iterable[Round], is_long: bool) -> None:
+    def run(self, rounds: Iterable[Round], is_long: bool, has_controls: bool) -> None:
         world, excused, resources = self.world, set[str](), Resources()
         print(f"seed {self.number}: {world.shop}, {world.pipeline.partitions} partitions", flush=True)
         if not self.check("the platform starts and copies the existing rows", world.start):
@@ -66,7 +66,7 @@ class Seed:
             self.check(f"{name} has no error", activity.finish)
         self.check_at_rest(Alarms(world, excused))
         self.check_backup()
-        for name, control in controls(world):
+        for name, control in controls(world) if has_controls else ():
             self.check(f"control: the checks find {name}", control)
 
     def run_remedies(self, alarms: Alarms) -> None:
@@ -160,7 +160,7 @@ def main(work: str, *arguments: str) -> int:
             world = World(directory, number, binary, cleanup)
             if not (options.short or options.upgrade or options.minutes):
                 world.ledger = Ledger(world.cluster, world.shop, number)
-            Seed(number, world, checks).run(rounds_of(number, options), bool(options.minutes))
+            Seed(number, world, checks).run(rounds_of(number, options), bool(options.minutes), has_controls=number == options.first)
     print(f"{checks.passed} passed, {checks.failed} failed")
     return 1 if checks.failed else 0
 

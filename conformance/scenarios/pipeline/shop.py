@@ -8,6 +8,7 @@ from harness.databases import PostgreSQL
 from harness.guides import saved_file
 from harness.network import CLIENTS, Namespaces
 from harness.results import eventually
+from harness.session import Session
 
 REGIONS = ["north", "south", "east", "west", "süd-ost"]
 STATUSES = ["new", "paid", "shipped", "cancelled"]
@@ -59,7 +60,7 @@ class Shop:
     def __init__(self, database: Database, seed: int) -> None:
         self.database, self.random = database, random.Random(f"shop {seed}")
         self.customers, self.orders = self.random.choice([8, 30, 100]), self.random.choice([100, 300, 600])
-        self.turn = threading.Lock()
+        self.turn, self.session = threading.Lock(), Session(database)
         self.largest_transaction = self.random.choice([3, 8, 20])
 
     def __str__(self) -> str:
@@ -104,4 +105,4 @@ class Shop:
     def execute(self, statements: str) -> None:
         """Waits for the end of an outage, and repeats the victim of a deadlock."""
         with self.turn:
-            eventually(lambda: self.database.sql(statements), 180, 1)
+            eventually(lambda: self.session.run(statements), 180, 1)

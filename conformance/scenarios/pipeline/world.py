@@ -45,6 +45,7 @@ class World:
         self.cleanup, self.cluster = cleanup, Cluster(work, binary, cleanup)
         self.database = cleanup.enter_context(Database(self.cluster.network))
         self.shop = Shop(self.database, seed)
+        cleanup.callback(self.shop.session.close)
         partitions = random.Random(f"partitions {seed}").randint(1, 3)
         self.pipeline = Pipeline(self.cluster, self.database, partitions, awaits_upgrade=binary != HEADWATER)
         self.clients, self.mirror, self.backups = Clients(self.cluster), Mirror(self.cluster, cleanup), Backups(self.cluster, cleanup)

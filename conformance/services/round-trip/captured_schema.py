@@ -9,9 +9,9 @@ from harness import binlog
 from harness.connect import Worker
 from harness.databases import PostgreSQL
 from harness.results import eventually, must
+from harness.session import Session
 from pipeline import Config, Gap, sink_advice, source_advice
 from servers import Servers
-from session import Session
 from source import source_config
 from verification import headwater, sink_config
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from harness.results import must
-from session import Session, StatementError
+from harness.session import Session, StatementError
 
 # The cells of each row, by its key.
 Rows = dict[str, list[str]]

@@ -6,10 +6,10 @@ from typing import Any
 
 from comparison import Selection, must_add_up
 from harness.results import must
+from harness.session import Session
 from migrations import ROWS, MigratedTable, dropped_partition
 from plan import Feature
 from replica import Replica
-from session import Session
 from verification import headwater
 
 # A chunk is cancelled after 5 s, so only a lock that outlasts its chunk reaches this limit.

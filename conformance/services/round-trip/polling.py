@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from comparison import Selection
 from harness.databases import PostgreSQL, Standby
 from harness.results import must
+from harness.session import Session, StatementError
 from replica import Replica
-from session import Session, StatementError
 
 POLL_INTERVAL_S = 0.1
 

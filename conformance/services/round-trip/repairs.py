@@ -11,8 +11,8 @@ from destinations import CASES as DESTINATION_CASES
 from destinations import prune, remove
 from harness.connect import JSON_CONVERTER, Worker
 from harness.results import Checks, Failed, must
+from harness.session import Session
 from servers import Postgres, Servers
-from session import Session
 from verification import verify
 
 SCHEMALESS = {"value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false"}

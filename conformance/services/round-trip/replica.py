@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 from comparison import Difference, Selection, differences, summary
 from harness.results import eventually, must
+from harness.session import Session, StatementError
 from pipeline import Pipeline
 from plan import Plan
 from servers import Servers
-from session import Session, StatementError
 from workload import RESPELLED, Workload
 
 # The errors of a transaction that has lost against a concurrent writer.

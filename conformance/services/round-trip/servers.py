@@ -12,8 +12,8 @@ from harness.broker import Broker
 from harness.databases import PostgreSQL
 from harness.results import eventually, must
 from harness.services import Services
+from harness.session import Server
 from promotion import promote, shut_down
-from session import Server
 from verification import PATIENCE_S, headwater
 
 BROKER_SETTINGS = ["group.initial.rebalance.delay.ms=0", "group.min.session.timeout.ms=500", "log.cleaner.backoff.ms=300"]

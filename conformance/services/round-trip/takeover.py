@@ -7,9 +7,9 @@ from comparison import summary
 from harness.databases import PostgreSQL
 from harness.freezes import stopped_backend
 from harness.results import eventually, must
+from harness.session import Session
 from migrations import MigratedTable
 from replica import Replica
-from session import Session
 
 
 @contextlib.contextmanager

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.results import must
+from harness.session import Session, StatementError
 from migrations import MigratedTable
 from plan import Feature
 from replica import Replica
-from session import Session, StatementError
 from workload import Workload
 
 WRITERS = 3
