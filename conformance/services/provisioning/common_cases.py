@@ -61,6 +61,45 @@ def owned_tables_follow_types_and_keys(it: Provisioner) -> None:
     it.must_equal("code, größe", copy="late")
 
 
+def owned_tables_drop_only_the_columns_of_their_source(it: Provisioner) -> None:
+    def migrate(statements: str, columns: str) -> None:
+        it.sql(f"{statements}; UPDATE t SET n = n + 1 WHERE id = 1")
+        expected = [[name] for name in ["id", "n", *columns.split()]]
+        it.must_both_equal("id, n")
+        it.must_become(lambda: it.sqlite("SELECT name FROM pragma_table_info('copy') WHERE name <> 'used'"), expected)
+        it.must_become(lambda: it.sql(f"""SELECT column_name FROM information_schema.columns
+                                          WHERE table_schema = '{it.name}' AND table_name = 'copy' AND column_name <> 'used'"""), [*expected, ["own"]])
+
+    it.sql("CREATE TABLE t (a int, id int PRIMARY KEY, n int, unset int, used int, k int NOT NULL); INSERT INTO t VALUES (1, 1, 1, NULL, 1, 1), (2, 2, 2, NULL, 2, 2)")
+    it.copy("t")
+    it.must_both_equal("*")
+    it.sql("ALTER TABLE copy ADD own int; UPDATE copy SET own = id")
+    it.sql("CREATE VIEW reader AS SELECT used FROM copy" if it.is_postgresql else "ALTER TABLE copy ADD CHECK (used < n + 9)")
+    it.sqlite("CREATE INDEX reader ON copy (used)")
+
+    migrate(f"ALTER TABLE t {'ALTER a TYPE' if it.is_postgresql else 'MODIFY a'} varchar(9), DROP unset, DROP used", "a k")
+    must(it.sql("SELECT count(used), sum(own) FROM copy") == it.sqlite("SELECT count(used), 3 FROM copy") == [["0", "3"]], "a dropped column has values")
+    migrate("ALTER TABLE t RENAME COLUMN a TO b", "b k")
+    it.must_both_equal("id, b")
+
+    # The tasks have seen no record with the column.
+    it.must_have_no_gap()
+    for sink in "copy", "copy-file":
+        it.restart(f"{it.name}-{sink}")
+    migrate("ALTER TABLE t DROP b", "k")
+
+    # The tombstones of a former key need its columns.
+    drop_key = "DROP CONSTRAINT t_pkey" if it.is_postgresql else "DROP PRIMARY KEY"
+    migrate(f"ALTER TABLE t {drop_key}, ADD PRIMARY KEY (id, k)", "k")
+    migrate(f"ALTER TABLE t {drop_key}, ADD PRIMARY KEY (id), DROP k", "k")
+
+    # A new sink keeps a column that is newer than all records.
+    it.must_have_no_gap()
+    it.sql("ALTER TABLE t ADD newest int")
+    it.create(it.sink_request("t", "late"))
+    it.must_equal("id, n, newest", copy="late")
+
+
 def the_guides_sink_follows_a_text_key_and_names_the_remedy_for_another(it: Provisioner) -> None:
     it.sql("CREATE TABLE t (id int PRIMARY KEY, n int NOT NULL); INSERT INTO t VALUES (1, 1), (7, 7)")
     it.create(it.source_request("t"))
@@ -176,5 +215,6 @@ def an_added_table_gets_its_rows(it: Provisioner) -> None:
     it.must_have_no_gap()
 
 
-CASES = [truncate_precedes_later_changes, owned_tables_follow_types_and_keys, the_guides_sink_follows_a_text_key_and_names_the_remedy_for_another,
+CASES = [truncate_precedes_later_changes, owned_tables_follow_types_and_keys, owned_tables_drop_only_the_columns_of_their_source,
+         the_guides_sink_follows_a_text_key_and_names_the_remedy_for_another,
          declared_columns_keep_exact_values_and_bytewise_keys, a_sink_writes_and_drops_only_its_own_table, an_added_table_gets_its_rows]

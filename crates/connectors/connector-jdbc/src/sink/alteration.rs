@@ -7,6 +7,8 @@ use headwater_database::{Cell, Connection, Dialect, TableName};
 pub(super) enum Alteration<'a> {
     DropNotNull,
     SetType(&'a str),
+    /// Removes this text from the column's definition on MySQL.
+    DropAttribute(&'a str),
 }
 
 impl Alteration<'_> {
@@ -22,6 +24,7 @@ impl Alteration<'_> {
         let clause = match self {
             Self::DropNotNull => "DROP NOT NULL".to_owned(),
             Self::SetType(sql_type) => format!("TYPE {sql_type}"),
+            Self::DropAttribute(text) => format!("DROP{text}"),
         };
         if dialect != Dialect::MySql {
             return Ok(format!("ALTER TABLE {name} ALTER COLUMN {quoted} {clause}"));
@@ -52,6 +55,7 @@ impl Alteration<'_> {
 
         match self {
             Self::DropNotNull => without_not_null(definition),
+            Self::DropAttribute(text) => Some(definition.replace(text, "")),
             Self::SetType(sql_type) => {
                 // Only numbers and times get another type, and theirs have no spaces.
                 let attributes = &definition[definition.find(' ').unwrap_or(definition.len())..];

@@ -543,6 +543,10 @@ impl Mapping {
             && self.key_schema.as_ref() == key_schema(record, settings)
     }
 
+    pub(super) fn is_for_deletes(&self) -> bool {
+        self.row_schema.is_none()
+    }
+
     /// Converts a sink record to a table row change. The record must [fit](Self::fits) this
     /// mapping.
     pub(super) fn change(

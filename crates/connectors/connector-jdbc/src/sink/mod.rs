@@ -4,6 +4,7 @@
 mod alteration;
 mod catalog;
 mod coercion;
+mod column_marks;
 mod deferral;
 mod event;
 mod gaps;

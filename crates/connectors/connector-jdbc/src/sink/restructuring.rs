@@ -1,4 +1,4 @@
-//! Changes the types and the primary key of a table. The task first writes the earlier records,
+//! Changes the columns and the primary key of a table. The task first writes the earlier records,
 //! because their values and keys may not fit afterwards.
 
 use headwater_connect_data::{ConnectError, Result, Schema};
@@ -7,6 +7,7 @@ use tracing::info;
 
 use super::alteration::Alteration;
 use super::catalog::{Definition, cascade_warning, key_collation};
+use super::column_marks;
 use super::types::{MYSQL_TEXT_KEY, sql_type};
 
 /// The longest key of an InnoDB index, and more than any column needs in it that is not a string.
@@ -17,7 +18,12 @@ pub(super) enum Step {
     AddColumn {
         column: String,
         sql_type: String,
+        is_marked: bool,
     },
+    /// Drops a column, or sets it to NULL if something in the database depends on it.
+    DropColumn(String),
+    /// Removes the [mark](column_marks) of a column.
+    Unmark(String),
     /// Gives a column the first of the `types` that holds all its values, if one does.
     SetType {
         column: String,
@@ -36,11 +42,14 @@ pub(super) struct Shape<'a> {
     dialect: Dialect,
     /// A collation that compares bytes.
     collation: String,
+    /// Whether new columns outside the key get a [mark](column_marks).
+    marks_columns: bool,
 }
 
 impl<'a> Shape<'a> {
     pub(super) async fn new(
         columns: Vec<(&'a str, &'a Schema, bool)>,
+        marks_columns: bool,
         connection: &mut Connection,
     ) -> Result<Self> {
         let dialect = connection.dialect();
@@ -49,7 +58,7 @@ impl<'a> Shape<'a> {
             Dialect::MySql => key_collation(connection).await?,
             Dialect::Sqlite => "BINARY".to_owned(),
         };
-        Ok(Self { columns, dialect, collation })
+        Ok(Self { columns, dialect, collation, marks_columns })
     }
 
     fn key(&self) -> Vec<String> {
@@ -82,15 +91,21 @@ impl<'a> Shape<'a> {
     /// The statement that creates the table and its `comment` atomically.
     pub(super) fn create_table(&self, table: &TableName, comment: &str) -> String {
         let Self { dialect, collation, .. } = self;
-        let columns = self.columns.iter().map(|(name, schema, is_key)| {
-            format!("{} {}, ", dialect.quote(name), self.sql_type(schema, *is_key))
-        });
-        let body = String::from_iter(columns) + &primary_key(&self.key(), *dialect);
+        let (mut body, mut marks) = (String::new(), String::new());
+        for &(name, schema, is_key) in &self.columns {
+            body += &format!("{} {}", dialect.quote(name), self.sql_type(schema, is_key));
+            if self.marks_columns && !is_key {
+                body += &column_marks::attribute(*dialect);
+                marks += &column_marks::next_statement(table, name, *dialect);
+            }
+            body += ", ";
+        }
+        body += &primary_key(&self.key(), *dialect);
 
         let (name, literal) = (dialect.quote_table(table), dialect.literal(&comment.into()));
         match dialect {
             Dialect::Postgres => {
-                format!("CREATE TABLE {name} ({body}); COMMENT ON TABLE {name} IS {literal}")
+                format!("CREATE TABLE {name} ({body}); COMMENT ON TABLE {name} IS {literal}{marks}")
             }
             Dialect::MySql => format!(
                 "CREATE TABLE {name} ({body}) CHARACTER SET utf8mb4 COLLATE {collation} COMMENT {literal}"
@@ -107,6 +122,7 @@ impl<'a> Shape<'a> {
     ) -> Result<Vec<Step>> {
         let Some(table) = connection.table(name).await? else { return Ok(Vec::new()) };
         let definition = Definition::read(connection, name).await?;
+        let marked = column_marks::read(connection, name).await?;
         let is_same = |left: &str, right: &str| self.dialect.is_same_column(left, right);
         let was_key = |name: &str| table.primary_key.iter().any(|it| is_same(it, name));
         let key = self.key();
@@ -117,9 +133,13 @@ impl<'a> Shape<'a> {
         for &(name, schema, is_key) in &self.columns {
             let (column, sql_type) = (name.to_owned(), self.sql_type(schema, is_key));
             let Some(present) = table.columns.iter().find(|it| is_same(&it.name, name)) else {
-                steps.push(Step::AddColumn { column, sql_type });
+                let is_marked = self.marks_columns && !is_key;
+                steps.push(Step::AddColumn { column, sql_type, is_marked });
                 continue;
             };
+
+            let is_marked = marked.contains(&present.name);
+            steps.extend((is_marked && is_key).then(|| Step::Unmark(present.name.clone())));
 
             let type_name =
                 definition.columns.get(&present.name).map_or("", |it| it.declared_type());
@@ -133,12 +153,43 @@ impl<'a> Shape<'a> {
             let are_numbers = [type_name, &sql_type].into_iter().all(is_number);
             let mut types = vec![sql_type];
             types.extend((!are_numbers).then(|| self.sql_type(&Schema::string(), is_key)));
+            if is_marked && !is_key && self.dialect == Dialect::MySql {
+                // MySQL replaces the column's whole definition.
+                types.iter_mut().for_each(|it| *it += &column_marks::attribute(self.dialect));
+            }
+
             let list = if was_key(name) && !is_key { &mut of_former_key } else { &mut steps };
             list.push(Step::SetType { column, types });
         }
 
         steps.extend((!has_key).then_some(Step::SetKey(key)));
         steps.extend(of_former_key);
+        Ok(steps)
+    }
+
+    /// The steps that drop the marked columns which this shape lacks. A column stays if it has no
+    /// value and the `previous` row lacked it too, because a new table has the source's present
+    /// columns, and its first records can be older than some of them.
+    pub(super) async fn drops_from(
+        &self,
+        connection: &mut Connection,
+        table: &TableName,
+        previous: &[String],
+    ) -> Result<Vec<Step>> {
+        let dialect = self.dialect;
+        let mut steps = Vec::new();
+
+        for column in column_marks::read(connection, table).await? {
+            if self.columns.iter().any(|(name, ..)| dialect.is_same_column(name, &column)) {
+                continue;
+            }
+
+            let (name, quoted) = (dialect.quote_table(table), dialect.quote(&column));
+            let any_value = format!("SELECT 1 FROM {name} WHERE {quoted} IS NOT NULL LIMIT 1");
+            if previous.contains(&column) || !connection.query(&any_value).await?.is_empty() {
+                steps.push(Step::DropColumn(column));
+            }
+        }
         Ok(steps)
     }
 }
@@ -226,11 +277,17 @@ pub(super) async fn apply(
     let dialect = connection.dialect();
     for step in steps {
         match step {
-            Step::AddColumn { column, sql_type } => {
-                let (name, column) = (dialect.quote_table(table), dialect.quote(column));
-                run(connection, &format!("ALTER TABLE {name} ADD COLUMN {column} {sql_type}"))
-                    .await?;
+            Step::AddColumn { column, sql_type, is_marked } => {
+                let (name, quoted) = (dialect.quote_table(table), dialect.quote(column));
+                let mut sql = format!("ALTER TABLE {name} ADD COLUMN {quoted} {sql_type}");
+                if *is_marked {
+                    sql += &column_marks::attribute(dialect);
+                    sql += &column_marks::next_statement(table, column, dialect);
+                }
+                run(connection, &sql).await?;
             }
+            Step::DropColumn(column) => drop_column(connection, table, column).await?,
+            Step::Unmark(column) => unmark(connection, table, column).await?,
             Step::SetType { column, types } => {
                 set_first_type(connection, table, column, types).await?
             }
@@ -239,6 +296,42 @@ pub(super) async fn apply(
         }
     }
     Ok(())
+}
+
+async fn drop_column(connection: &mut Connection, table: &TableName, column: &str) -> Result<()> {
+    let dialect = connection.dialect();
+    let (name, column) = (dialect.quote_table(table), dialect.quote(column));
+
+    match run(connection, &format!("ALTER TABLE {name} DROP COLUMN {column}")).await {
+        Err(error) if !error.is_retriable() => {
+            info!(%error, "a column that the source has dropped stays, without its values");
+            let sql = format!("UPDATE {name} SET {column} = NULL WHERE {column} IS NOT NULL");
+            run(connection, &sql).await
+        }
+        outcome => outcome,
+    }
+}
+
+async fn unmark(connection: &mut Connection, table: &TableName, column: &str) -> Result<()> {
+    let dialect = connection.dialect();
+    let (name, quoted) = (dialect.quote_table(table), dialect.quote(column));
+    let mark = column_marks::attribute(dialect);
+
+    let sql = match dialect {
+        Dialect::Postgres => format!("COMMENT ON COLUMN {name}.{quoted} IS NULL"),
+        Dialect::MySql => {
+            Alteration::DropAttribute(&mark).statement(connection, table, column).await?
+        }
+        Dialect::Sqlite => {
+            let edit = |create: &str| {
+                let start = create.find('(')?;
+                let (before, after) = create.split_at(start + create[start..].find(&quoted)?);
+                Some(before.to_owned() + &after.replacen(&mark, "", 1))
+            };
+            return rebuild(connection, table, edit).await;
+        }
+    };
+    run(connection, &sql).await
 }
 
 async fn set_first_type(

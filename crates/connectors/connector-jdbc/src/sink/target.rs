@@ -32,6 +32,10 @@ pub(super) struct Target {
     pub typed_key_fields: BTreeSet<String>,
     /// Whether the database has refused to turn a key column into text.
     pub has_fixed_key: bool,
+    /// Whether the topic is known to have one partition, so that its schemas arrive in order.
+    pub is_ordered: bool,
+    /// The columns of the latest row, if the sink owns the table.
+    row_columns: Vec<String>,
 }
 
 /// A column that the task has added, with the record whose default the existing rows got.
@@ -77,6 +81,8 @@ impl Target {
             additions: Vec::new(),
             typed_key_fields: BTreeSet::new(),
             has_fixed_key: false,
+            is_ordered: false,
+            row_columns: Vec::new(),
         })
     }
 
@@ -110,10 +116,13 @@ impl Target {
         }
 
         let fields = fields(record, row, settings)?;
-        if settings.owned.is_some() {
+        if let Some(owned) = &settings.owned {
             let columns = fields.iter().map(|it| (it.name.as_str(), &it.schema, it.is_key));
-            let shape = Shape::new(columns.collect(), connection).await?;
-            let steps = shape.steps_from(connection, &self.table).await?;
+            let shape = Shape::new(columns.collect(), owned.follows_migrations, connection).await?;
+            let mut steps = shape.steps_from(connection, &self.table).await?;
+            if row.is_some() && self.is_ordered {
+                steps.extend(shape.drops_from(connection, &self.table, &self.row_columns).await?);
+            }
 
             // The tombstones of a TRUNCATE can have any earlier key, whose columns the table still has.
             let is_due = |step: &Step| row.is_some() || matches!(step, Step::AddColumn { .. });
@@ -171,6 +180,12 @@ impl Target {
         let table = tables.provide(connection, &self.table, &fields, settings).await?;
         if table.columns.iter().any(|column| !self.definition.columns.contains_key(&column.name)) {
             self.refresh(connection, settings).await?;
+        }
+
+        if settings.owned.is_some() && row.is_some() {
+            // A reverted migration brings an earlier schema back, which needs its steps again.
+            self.mappings.retain(Mapping::is_for_deletes);
+            self.row_columns = fields.iter().map(|it| it.name.clone()).collect();
         }
 
         let mapping = Mapping::new(record, row, fields, &table, &self.definition, settings)?;

@@ -58,7 +58,8 @@ pub(super) struct Task {
     conformer: Option<Conformer>,
     tombstones: Tombstones,
     deferral: Deferral,
-    /// The partition count of each consumed topic. It is known only with `truncate.enabled`.
+    /// The partition count of each consumed topic. It is known only with `truncate.enabled`, or
+    /// for an owned table.
     partition_counts: HashMap<String, i32>,
     /// The number of `put` calls so far, used to detect the first use of a table within each call.
     batch: u64,
@@ -150,6 +151,11 @@ impl Task {
                 Ok(Some(Action::Restructure(table, steps))) => {
                     self.apply(&std::mem::take(&mut changes), put).await?;
                     put.acknowledge(if self.deferral.is_empty() { index } else { 0 });
+
+                    // A frozen task must not give the table of its successor an earlier shape.
+                    if !steps.is_empty() {
+                        put.confirm_assignment().await?;
+                    }
                     self.restructure(&table, &steps).await?;
 
                     batch.tables = Tables::new(self.context.clone());
@@ -238,6 +244,9 @@ impl Task {
             }
         }
 
+        let partitions = self.partition_counts.get(&*source.partition.topic).copied();
+        target.is_ordered = partitions == Some(1);
+
         let row = event.row();
         let is_truncate = matches!(event, Event::Truncate);
         let known = target.mapping(record, row, settings).filter(|_| !is_truncate);
@@ -250,7 +259,7 @@ impl Task {
             return Ok(None);
         }
         if is_truncate {
-            if self.partition_counts.get(&*source.partition.topic).is_some_and(|count| *count > 1) {
+            if partitions > Some(1) {
                 context.report_gap(unordered_truncate(source, &target.table, context));
             }
             return Ok(Some(Action::Write(Change::truncate(index, source, target.table.clone()))));
@@ -439,7 +448,7 @@ async fn warn_if_slow<T>(work: impl Future<Output = T>, context: &Context) -> T 
 #[async_trait]
 impl SinkTask for Task {
     fn needs_topics(&self) -> bool {
-        self.settings.truncates
+        self.settings.truncates || self.settings.owned.is_some()
     }
 
     fn set_topic(&mut self, topic: TopicInfo) {

@@ -81,7 +81,7 @@ impl Provisioner for TableProvisioner {
         let (database, table) = parse(properties, context)?;
         let connection = &mut Connection::open_or_create(&database).await?;
         let columns = table.columns.iter().map(|it| (it.name.as_str(), &it.schema, it.is_key));
-        let shape = Shape::new(columns.collect(), connection).await?;
+        let shape = Shape::new(columns.collect(), table.follows_migrations, connection).await?;
 
         if !has_offsets && table.ownership(connection).await? == Ownership::Missing {
             restructuring::run(connection, &shape.create_table(&table.name, &table.marker)).await?;
