@@ -27,7 +27,8 @@ use crate::server::Server;
 use crate::topic_settings::TopicSettings;
 use crate::{cleanup, new_topics};
 
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const MIN_POLL_INTERVAL: Duration = Duration::from_millis(100);
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// How long the first attempt may write nothing before another server takes the switch over. Each
 /// further attempt gets more time, so that slow servers do not interrupt each other for ever.
@@ -36,6 +37,11 @@ const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(20);
 const STOP_TIMEOUT: Duration = Duration::from_secs(120);
 
 type States = watch::Receiver<Arc<State>>;
+
+/// Pauses between two polls, for longer as their wait goes on.
+async fn pause(began: Instant) {
+    sleep((began.elapsed() / 8).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL)).await;
+}
 
 fn view_of(query: &PersistentQuery) -> &Source {
     query.plan.sink.as_ref().expect("a view's query has a sink")
@@ -221,11 +227,12 @@ impl Switcher {
 
         for stage in 1.. {
             let ends = input_ends(server, application).await?;
+            let began = Instant::now();
             while !(runs() && has_reached(server, application, &ends).await?) {
                 if self.switch_in(&log.current()).is_some() {
                     return Ok(());
                 }
-                sleep(POLL_INTERVAL).await;
+                pause(began).await;
             }
 
             let topics = BTreeSet::from_iter(ends.iter().map(|it| &it.partition.topic));
@@ -262,22 +269,35 @@ impl Switcher {
     /// Waits until neither query runs on any server or has an open transaction. Returns the offsets
     /// of the staging topic and of the view's topic.
     async fn await_stop(&self, switch: &Switch) -> Result<[Vec<Range>; 2]> {
-        let admin = self.server.context.clients().admin()?;
         let group = self.server.name(&self.application);
 
-        let deadline = Instant::now() + STOP_TIMEOUT;
-        while Instant::now() < deadline {
-            if cleanup::delete_group(&self.server, &switch.earlier_application).await?
-                && self.server.persistent.get(&self.application).is_none()
-                && admin.list_groups().await?.iter().any(|it| it.id == group && it.state == "Empty")
+        let began = Instant::now();
+        while began.elapsed() < STOP_TIMEOUT {
+            if self.server.persistent.get(&self.application).is_none()
+                && self.has_no_member(&group).await?
+                && cleanup::delete_group(&self.server, &switch.earlier_application).await?
                 && let Some(staged) = self.stable_ranges(&staging_topic(&group)).await?
                 && let Some(earlier) = self.stable_ranges(&self.view.topic).await?
             {
                 return Ok([staged, earlier]);
             }
-            sleep(POLL_INTERVAL).await;
+            pause(began).await;
         }
         Err(Failure::unavailable("A server still runs one of the view's queries."))
+    }
+
+    /// Asks only the group's coordinator. A list of all groups would wait for a frozen broker.
+    async fn has_no_member(&self, group: &str) -> Result<bool> {
+        let admin = self.server.context.clients().admin()?;
+        let ids = [group.to_owned()];
+        let groups =
+            admin.run(async move |admin| admin.describe_streams_groups(&ids).await).await?;
+
+        match groups.into_iter().map(|(_, group)| group).next().transpose() {
+            // A restored group has only offsets, so it is no streams group yet.
+            Err(error) if error.is(ErrorCode::GroupIdNotFound) => Ok(true),
+            group => Ok(group?.is_some_and(|it| it.members.is_empty())),
+        }
     }
 
     /// The offsets of a topic; `None` while it has an open transaction.
