@@ -1,6 +1,6 @@
 //! What the change capture connectors share when the worker configures them from a URL.
 
-use headwater_connect_data::Properties;
+use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{Inspection, TableName, properties};
 
 /// The setting that replaces those of the server's address, the user, the database and TLS.
@@ -48,8 +48,7 @@ pub fn find_table(
 
 /// Adds a pattern for exactly this `name` to the include or exclude list `setting`.
 pub fn add_to_list(inspection: &mut Inspection, given: &Properties, setting: &str, name: &str) {
-    let pattern =
-        format!("(?-i){}", regex::escape(name).replace(',', r"\x2C").replace(' ', r"\x20"));
+    let pattern = exact_pattern(name);
     let list = inspection.settings.get(setting).or(given.get(setting));
 
     let mut patterns = Vec::from_iter(list.into_iter().flat_map(|list| list.split(',')));
@@ -58,6 +57,23 @@ pub fn add_to_list(inspection: &mut Inspection, given: &Properties, setting: &st
     }
     let list = patterns.join(",");
     inspection.set(setting, list);
+}
+
+fn exact_pattern(name: &str) -> String {
+    format!("(?-i){}", regex::escape(name).replace(',', r"\x2C").replace(' ', r"\x20"))
+}
+
+/// The include list without the patterns that [`add_to_list`] has added for these tables.
+pub fn without_tables(given: &Properties, tables: &[String]) -> Result<Properties> {
+    let removed = Vec::from_iter(tables.iter().map(|name| exact_pattern(name)));
+    let listed = given.get(INCLUDED_TABLES).into_iter().flat_map(|list| list.split(','));
+    let kept = Vec::from_iter(listed.filter(|pattern| removed.iter().all(|it| it != pattern)));
+
+    // An empty list would include every table.
+    if kept.is_empty() {
+        return Err(ConnectError::config("A source needs at least one table."));
+    }
+    Ok(properties([(INCLUDED_TABLES, kept.join(",").as_str())]))
 }
 
 #[cfg(test)]
@@ -94,5 +110,10 @@ mod tests {
         assert_eq!(list.split(',').count(), 4);
         assert!(names.iter().all(|name| patterns.matches(name)));
         assert!(!["a.B", "axb", "a.x, y"].iter().any(|name| patterns.matches(name)));
+
+        let names = names.map(str::to_owned);
+        let rest = without_tables(&inspection.settings, &names[1..4]).unwrap();
+        assert_eq!(rest[INCLUDED_TABLES], r"(?-i)a\.b");
+        assert!(without_tables(&inspection.settings, &names).is_err());
     }
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use headwater_connect_data::{ConnectError, Result};
@@ -46,6 +47,7 @@ pub struct Context {
     warnings: Arc<Mutex<Warnings>>,
     retrying: Arc<Mutex<Option<ConnectError>>>,
     gaps: GapLedger,
+    expects_added_tables: Arc<AtomicBool>,
 }
 
 impl Context {
@@ -61,6 +63,7 @@ impl Context {
             warnings: Arc::default(),
             retrying: Arc::default(),
             gaps: GapLedger::default(),
+            expects_added_tables: Arc::default(),
         }
     }
 
@@ -138,9 +141,17 @@ impl Context {
     /// the task, also if that call fails.
     pub fn report_gap(&self, gap: Gap) {
         let message = gap.message();
-        if self.gaps.report(gap, self.task) {
+        let is_expected =
+            gap.is_of_added_table() && self.expects_added_tables.load(Ordering::Relaxed);
+        if self.gaps.report(gap, self.task) && !is_expected {
             self.warnings().log_gap(message);
         }
+    }
+
+    /// Says whether the worker reads each added table by itself, so that a gap which
+    /// [awaits that snapshot](StoredGap::awaits_first_snapshot) is no warning; for the worker.
+    pub fn set_expects_added_tables(&self, expects: bool) {
+        self.expects_added_tables.store(expects, Ordering::Relaxed);
     }
 
     /// The connector's gaps in every state, oldest first. A source task has the stored ones when it
@@ -212,6 +223,10 @@ impl Context {
     pub fn report(&self) -> Report {
         let mut gaps = self.open_gaps();
         gaps.retain(|gap| gap.task == self.task);
+        if self.expects_added_tables.load(Ordering::Relaxed) {
+            gaps.retain(|gap| !gap.awaits_first_snapshot());
+        }
+
         let hidden = gaps.len().saturating_sub(MAX_SHOWN);
         let mut warnings = Vec::from_iter(gaps[hidden..].iter().map(|it| it.gap.message()));
         warnings.extend(self.warnings().shown(hidden as u64));

@@ -40,6 +40,15 @@ pub trait Provisioner: Sync {
         context: &Context,
     ) -> Result<Inspection>;
 
+    /// The settings to change so that a source no longer captures these tables, each of which is
+    /// given as `SCHEMA.NAME` and need not exist.
+    ///
+    /// # Errors
+    /// The connector would be left without a table.
+    fn without_tables(&self, _properties: &Properties, _tables: &[String]) -> Result<Properties> {
+        Err(ConnectError::config("This connector captures no tables."))
+    }
+
     /// Called before each start of a sink's task. `has_offsets` says that the task will skip
     /// records, because it has written them before.
     async fn prepare(

@@ -197,6 +197,12 @@ impl Gap {
         digest(&[self.subject.type_name(), self.subject.name(), &self.kind])
     }
 
+    /// Whether the gap says only that a newly captured table has still to be read.
+    pub(crate) fn is_of_added_table(&self) -> bool {
+        [kinds::UNREAD_ROWS, kinds::LATE_TABLE].contains(&&*self.kind)
+            && self.repair != Repair::Manual
+    }
+
     /// The cause, followed by the remedy.
     #[must_use]
     pub fn message(&self) -> String {
@@ -270,6 +276,12 @@ impl StoredGap {
             repair_error: None,
             gap,
         }
+    }
+
+    /// Whether the gap stands for the first snapshot of an added table, and that has not failed.
+    #[must_use]
+    pub fn awaits_first_snapshot(&self) -> bool {
+        self.gap.is_of_added_table() && self.repair_error.is_none()
     }
 
     /// Applies the outcome of a repair of this revision.
