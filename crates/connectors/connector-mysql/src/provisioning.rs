@@ -33,8 +33,13 @@ impl Provisioner for BinlogConnector {
             ("include.schema.changes", "false"),
             ("bigint.unsigned.handling.mode", "precise"),
             ("enable.time.adjuster", "false"),
+            ("headwater.boolean.as.tinyint", "true"),
         ];
         provisioning::settings(&own)
+    }
+
+    fn without_tables(&self, properties: &Properties, tables: &[String]) -> Result<Properties> {
+        provisioning::without_tables(properties, tables)
     }
 
     async fn inspect(

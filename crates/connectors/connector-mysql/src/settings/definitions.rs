@@ -149,6 +149,9 @@ settings! {
         binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
         /// Whether the years 0 to 99 become 1970 to 2069.
         adjusts_years: bool = boolean("enable.time.adjuster").default(true).low();
+        /// Whether a BOOLEAN column is always a TINYINT, as in the server's catalog. Otherwise it is
+        /// a boolean if its definition came from the binlog.
+        has_integer_booleans: bool = boolean("headwater.boolean.as.tinyint").default(false).low();
         /// What happens if a column value cannot be converted to its schema's type: it becomes
         /// null, or the task fails.
         conversion_failures: FailureMode = string("event.converting.failure.handling.mode")

@@ -48,6 +48,7 @@ impl Settings {
                 binary: config.binary_mode,
                 has_precise_unsigned: config.unsigned_mode == UnsignedMode::Precise,
                 adjusts_years: config.adjusts_years,
+                has_integer_booleans: config.has_integer_booleans,
             },
             databases: databases(&config)?,
             common: common(&config)?,

@@ -96,6 +96,7 @@ pub struct Modes {
     pub binary: BinaryMode,
     pub has_precise_unsigned: bool,
     pub adjusts_years: bool,
+    pub has_integer_booleans: bool,
 }
 
 /// The representation of a column's values in change events.
@@ -160,6 +161,9 @@ impl Kind {
         let charset = Charset::named(column.charset.as_deref().unwrap_or("utf8"));
 
         Some(match column.family() {
+            Family::Boolean if modes.has_integer_booleans => {
+                Self::Integer { schema_type: SchemaType::Int8, is_unsigned: false }
+            }
             Family::Boolean => Self::Boolean,
             Family::Integer { bytes } => {
                 let schema_type = match bytes + u8::from(column.is_unsigned()) {
