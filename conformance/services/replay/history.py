@@ -2,6 +2,7 @@
 import re
 import shlex
 import subprocess
+import time
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -239,6 +240,9 @@ class AvroReplay(Replay):
 class SqlReplay(Replay):
     """One source, and a sink for each table, from statements without options."""
 
+    LISTING_INTERVAL_S = 5
+    next_listing = 0.0
+
     def create_pipeline(self) -> None:
         self.database = f"'postgresql://postgres@127.0.0.1:{self.port}/postgres'"
         self.listed = {"first"}
@@ -254,6 +258,9 @@ class SqlReplay(Replay):
         self.headwater("sql", "-e", " ".join(statements), service="sql")
 
     def add_tables(self, tables: Tables) -> set[str]:
+        if gone := sorted(self.listed - tables.keys()):
+            self.drop_tables(gone)
+
         new = sorted(tables.keys() - self.listed)
         if new:
             self.sql(f"ALTER SOURCE `{SOURCE}` ADD TABLES ({', '.join(f'`{it}` AS t_{it}' for it in new)});", *map(self.create_sink, new))
@@ -261,16 +268,28 @@ class SqlReplay(Replay):
             self.await_catalog_check()
         return set(new)
 
+    def drop_tables(self, names: list[str]) -> None:
+        """A source lists its tables, so creating, renaming or dropping one always takes a statement. That is not counted."""
+        gaps = self.worker.request("GET", f"/connectors/{SOURCE}/gaps")["gaps"]
+        must(set(names) <= {table_of(gap) for gap in gaps if gap["state"] == "OPEN"}, f"no gap says that {names} are gone")
+
+        self.sql(*(f"DROP SINK copy_{it} DELETE TABLE;" for it in names),
+                 f"ALTER SOURCE `{SOURCE}` DROP TABLES ({', '.join(f't_{it}' for it in names)}) DELETE TOPICS;")
+        self.listed.difference_update(names)
+
     def connectors(self) -> list[str]:
+        """A list of all statuses is costly, and a sink's failure or gap lasts, so most polls leave the sinks out."""
+        if time.monotonic() < self.next_listing:
+            return [SOURCE]
+
         statuses = [it["status"] for it in self.worker.request("GET", "/connectors?expand=status").values()]
+        self.next_listing = time.monotonic() + self.LISTING_INTERVAL_S
         return [it["name"] for it in statuses if it["name"] == SOURCE or it.get("gaps") or [task["state"] for task in it["tasks"]] != ["RUNNING"]]
 
-    def attend(self, migration: str, connector: str, gap: Gap) -> None:
-        """A source lists its tables, so creating, renaming or dropping one always takes a command. That is not counted."""
-        was_attended = migration in self.outcome.attended
-        super().attend(migration, connector, gap)
-        if "was dropped or renamed" in gap["cause"] and table_of(gap) not in self.tables and not was_attended:
-            self.outcome.attended.remove(migration)
+    def await_equal_copy(self, migration: str) -> None:
+        super().await_equal_copy(migration)
+        self.next_listing = 0
+        eventually(lambda: self.require_no_gap(migration), PATIENCE_S, every=self.LISTING_INTERVAL_S)
 
 
 REPLAYS = {"json": Replay, "avro": AvroReplay, "sql": SqlReplay}

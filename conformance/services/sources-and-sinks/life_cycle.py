@@ -73,6 +73,7 @@ def a_table_is_added(node: Node, shop: Shop) -> None:
     shop.sql(node.advice(statement))
     node.sql(f"{statement} CREATE MATERIALIZED VIEW prices AS {PRICES} items; CREATE SINK prices FROM prices INTO {shop.url('writer')};")
     shop.must_equal('SELECT "Order", n, price FROM writer.prices', f'{PRICES} "Line Items"')
+    node.must_not_have_warned()
 
 
 def another_primary_key_stops_a_view_until_it_is_replaced(node: Node, shop: Shop) -> None:
@@ -102,6 +103,35 @@ def a_view_of_an_empty_table_has_the_types_of_the_database(node: Node, shop: Sho
     node.sql("DROP SINK times DELETE TABLE; DROP MATERIALIZED VIEW times DELETE TOPIC;")
 
 
+def a_table_is_dropped_and_added_again(node: Node, shop: Shop) -> None:
+    node.refuses("ALTER SOURCE shop DROP TABLES (trips, items);", "ITEMS is used by PRICES")
+    node.refuses("ALTER SOURCE shop DROP TABLES (trips, absent);", "has no table ABSENT")
+    node.refuses("ALTER SOURCE shop DROP TABLES (customers, orders, items, trips);", "at least one table")
+
+    node.sql("ALTER SOURCE shop DROP TABLES (trips) DELETE TOPICS;")
+    shop.sql("UPDATE trips SET id = 3000 WHERE id = 1; DELETE FROM orders WHERE id = 31")
+    shop.must_equal("SELECT id FROM writer.copy", "SELECT id FROM orders")
+    left = f"{node.sql('SHOW TABLES; SHOW TOPICS; DESCRIBE SOURCE shop;')} {node.reported('jobs')}"
+    must("trips" not in left.lower(), f"the table is left: {left}")
+
+    logged = len(node.said())
+    node.sql("ALTER SOURCE shop ADD TABLES (trips);")
+    node.shows("SELECT SUM(id) FROM trips;", "3002")
+    must_become_equal(lambda: [[str(gap)] for gap in node.request("GET", "/connect/connectors/shop/gaps")["gaps"] if gap["state"] != "REPAIRED"], [])
+
+    # No task runs while the table is absent.
+    node.sql("".join(f"ALTER SOURCE shop {it};" for it in ["PAUSE", "DROP TABLES (trips) DELETE TOPICS", "ADD TABLES (trips)", "RESUME"]))
+    node.shows("SELECT SUM(id) FROM trips;", "3002")
+    must("trips" not in node.said()[logged:], f"the log has a warning: {node.said()[logged:]}")
+    node.must_become_healthy()
+
+    shop.sql("DROP TABLE trips")
+    node.shows("SHOW SOURCES;", "was dropped or renamed")
+    node.sql("ALTER SOURCE shop DROP TABLES (trips); ALTER SOURCE shop REFRESH;")
+    node.shows("SHOW TOPICS;", "shop.public.trips")
+    node.must_become_healthy()
+
+
 def a_migration_stops_only_the_views_that_it_affects(node: Node, shop: Shop) -> None:
     shop.sql("ALTER TABLE orders RENAME note TO remark; INSERT INTO orders VALUES (40, 4, 2, NULL, 'new')")
     node.shows("SHOW QUERIES EXTENDED;", "The column NOTE was dropped or renamed")
@@ -110,6 +140,7 @@ def a_migration_stops_only_the_views_that_it_affects(node: Node, shop: Shop) -> 
     query = NOTES.replace("note", "remark")
     node.sql(f"CREATE OR REPLACE MATERIALIZED VIEW notes AS {query};")
     shop.must_equal("SELECT customer, at, digest FROM writer.notes", query)
+    shop.must_equal("TABLE writer.copy", "TABLE orders")
     node.must_become_healthy()
 
 
@@ -143,7 +174,8 @@ def drop_removes_only_what_was_created(node: Node, shop: Shop) -> None:
 STEPS = [refusals_create_nothing, three_statements_make_a_pipeline, duplicates_microseconds_and_large_values_arrive,
          truncate_deletes_the_earlier_rows, a_sink_follows_a_replaced_view, a_table_is_added,
          another_primary_key_stops_a_view_until_it_is_replaced, a_view_of_an_empty_table_has_the_types_of_the_database,
-         a_migration_stops_only_the_views_that_it_affects, a_password_is_changed_and_never_shown, drop_removes_only_what_was_created]
+         a_table_is_dropped_and_added_again, a_migration_stops_only_the_views_that_it_affects,
+         a_password_is_changed_and_never_shown, drop_removes_only_what_was_created]
 
 
 def run(checks: Checks, work: Path) -> None:

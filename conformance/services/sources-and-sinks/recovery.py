@@ -10,6 +10,7 @@ from shop import REVENUE, WAIT_S, Node, Shop
 
 from harness.results import Checks, eventually, must, wait_for
 
+ADD_TABLE = "ALTER SOURCE shop ADD TABLES (extras);"
 DROPS = ["DROP SINK IF EXISTS report DELETE TABLE;", "DROP MATERIALIZED VIEW revenue DELETE TOPIC;", "DROP SOURCE IF EXISTS shop DELETE TOPICS;"]
 
 
@@ -45,6 +46,13 @@ def killed_life_cycle(node: Node, shop: Shop, seed: int) -> None:
     run(f"CREATE OR REPLACE MATERIALIZED VIEW revenue AS {replaced};", b"SwitchView")
     shop.must_have_revenue(replaced)
 
+    run(ADD_TABLE)
+    node.shows("SELECT id FROM extras;", "4711")
+    run("ALTER SOURCE shop DROP TABLES (extras) DELETE TOPICS;")
+    shop.sql("UPDATE extras SET id = id; UPDATE orders SET total = total + 1")
+    shop.must_have_revenue(replaced)
+    must("extras" not in node.sql("SHOW TABLES; SHOW TOPICS;").lower(), "the dropped table is left")
+
     run(DROPS[0])
     node.sql(DROPS[1])
     run(DROPS[2])
@@ -55,7 +63,8 @@ def killed_life_cycle(node: Node, shop: Shop, seed: int) -> None:
 def kills(checks: Checks, work: Path) -> None:
     first = int(os.environ.get("FIRST_SEED", "1"))
     with Shop() as shop, Node(work) as node:
-        shop.sql(node.advice(shop.statements()[0]))
+        shop.sql("CREATE TABLE extras (id INT PRIMARY KEY); INSERT INTO extras VALUES (4711)")
+        shop.sql(node.advice(shop.statements()[0].replace("orders", "orders, extras")))
         for seed in range(first, first + int(os.environ.get("SEEDS", "1"))):
             checks.check(f"seed {seed}: repeating a statement completes it after a kill", killed_life_cycle, node, shop, seed)
 

@@ -84,6 +84,10 @@ class Node(connect.Node):
     def reported(self, field: str) -> list[Any]:
         return [item for service in self.request("GET", "/platform")["services"] for item in service[field]]
 
+    def must_not_have_warned(self) -> None:
+        warnings = [line for line in self.said().splitlines() if "WARN" in line or "ERROR" in line]
+        must(not warnings, f"the log has warnings: {warnings}")
+
     def must_become_healthy(self) -> None:
         must_become_equal(lambda: [[str(problem)] for problem in self.reported("problems")], [])
 

@@ -39,6 +39,10 @@ impl Provisioner for PostgresConnector {
         provisioning::settings(&own)
     }
 
+    fn without_tables(&self, properties: &Properties, tables: &[String]) -> Result<Properties> {
+        provisioning::without_tables(properties, tables)
+    }
+
     async fn inspect(
         &self,
         properties: &Properties,

@@ -83,6 +83,7 @@ pub enum Change {
     /// Makes the query with this id that of its view. Its rows begin at these offsets of the topic.
     ReplaceView(String, TopicState),
     /// Creates or changes a source or sink, and declares or redeclares these tables of a source.
+    /// The tables that a source no longer lists are dropped.
     PutConnector(Box<ManagedConnector>, Vec<Source>),
     /// Drops a sink, or a source with its tables.
     DropConnector(String),

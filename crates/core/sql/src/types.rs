@@ -50,6 +50,8 @@ pub enum PostgresType {
     Uuid,
     /// The text of a range, an address or another type that has only its equality here.
     Opaque,
+    /// MySQL's ENUM or SET. Operators and functions take it as text, but it sorts by its definition.
+    MysqlEnum,
 }
 
 /// A field of a struct, or a column of a result.
@@ -140,7 +142,7 @@ impl Type {
             Type::Postgres(PostgresType::LocalTimestamp) => "TIMESTAMP",
             Type::Postgres(PostgresType::Char) => "BPCHAR",
             Type::Postgres(PostgresType::Citext) => "CITEXT",
-            Type::Postgres(PostgresType::Enum) => "ENUM",
+            Type::Postgres(PostgresType::Enum | PostgresType::MysqlEnum) => "ENUM",
             Type::Postgres(PostgresType::Uuid) => "UUID",
             Type::Postgres(PostgresType::Opaque) => "OPAQUE",
         }

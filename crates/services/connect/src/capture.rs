@@ -1,7 +1,7 @@
 //! What the worker needs to know of a source that captures tables.
 
-use headwater_connect_data::Record;
 use headwater_connect_data::transforms::TransformChain;
+use headwater_connect_data::{Properties, Record};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::provisioning::OWNER;
 
@@ -10,6 +10,12 @@ use crate::settings::WorkerConfig;
 
 /// The header of a change event that identifies one start of its task.
 pub(crate) const RUN_HEADER: &str = "__debezium.context.runId";
+
+/// Whether the connector is a source of SQL, whose ADD TABLES includes the tables' snapshots.
+pub(crate) fn expects_added_tables(properties: &Properties) -> bool {
+    properties.contains_key(OWNER)
+        && properties.get("gaps.auto.repair").is_some_and(|it| it == "true")
+}
 
 /// The settings that decide how a gap is repaired. All are false for other connectors.
 #[derive(Clone, Copy, Default)]

@@ -23,6 +23,17 @@ pub struct SourceRequest {
     pub tables: Vec<TableName>,
 }
 
+/// The body of `POST /provisioning/connectors/NAME/exclusions`, which ends the capture of tables.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ExclusionRequest {
+    pub owner: String,
+    /// Each table as `SCHEMA.NAME`, in the database's spelling.
+    pub tables: Vec<String>,
+    pub topics: Vec<String>,
+    /// Whether an earlier attempt may have left the connector stopped.
+    pub is_repeated: bool,
+}
+
 /// The body of `POST /provisioning/sink`.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SinkRequest {
@@ -90,13 +101,15 @@ pub enum ColumnType {
         scale: Option<i32>,
     },
     String,
-    /// PostgreSQL's CHAR(n). Like the next five types, it is text in the records.
+    /// PostgreSQL's CHAR(n). Like the next six types, it is text in the records.
     Char,
     Citext,
     Uuid,
     /// A range, an address or another type whose operators are not those of its text.
     Opaque,
     Enum,
+    /// MySQL's ENUM or SET.
+    MysqlEnum,
     Json,
     Bytes,
     Date,
@@ -111,7 +124,7 @@ pub enum ColumnType {
     Struct(Vec<(String, ColumnType)>),
 }
 
-/// The response to both requests. Neither creates anything.
+/// The response to the request for a source or a sink. Neither creates anything.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Plan {
     /// The database's address, without credentials.

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_connector_api::provisioning::OWNER;
 use md5::{Digest as _, Md5};
 
 use super::{Fault, assess};
@@ -143,6 +144,13 @@ impl History {
                 None => Gap::Added,
             };
             gaps.push((table, gap));
+        }
+
+        // A table that returns to a source of SQL gets a new topic, so it counts as added.
+        if setup.settings.config.properties.contains_key(OWNER) && !previous.is_empty() {
+            for table in setup.tables.iter().filter(|it| !setup.settings.captures(&it.id)) {
+                previous.remove(&name_hash(table));
+            }
         }
 
         // Mark tables that are no longer captured as absent: a renamed or excluded table can return

@@ -46,6 +46,11 @@ pub enum ManageAction {
         table: TableMapping,
     },
     AddTables(Vec<TableMapping>),
+    DropTables {
+        /// The tables' names in SQL.
+        tables: Vec<Name>,
+        deletes_topics: bool,
+    },
     /// Declares a source's tables with the columns that the database has now.
     Refresh,
     SetUrl(DatabaseUrl),

@@ -1,6 +1,7 @@
 //! The sources and sinks of the catalog, and what depends on them (decision 128).
 
 use std::collections::BTreeSet;
+use std::slice;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -32,6 +33,8 @@ pub enum ConnectorPhase {
     Creating,
     /// The connector may not capture these tables yet.
     Adding(Vec<TableMapping>),
+    /// The connector may no longer capture these tables.
+    Removing(Vec<TableMapping>),
     Ready,
     Dropping,
 }
@@ -57,6 +60,10 @@ impl ManagedConnector {
             }
             ConnectorPhase::Adding(_) => {
                 format!("ALTER {object} ADD TABLES has not completed. Repeat it.")
+            }
+            ConnectorPhase::Removing(ref tables) => {
+                let names = Vec::from_iter(tables.iter().map(|it| &*it.sql_name)).join(", ");
+                format!("ALTER {object} DROP TABLES ({names}) has not completed. Repeat it.")
             }
             ConnectorPhase::Dropping => format!("DROP {object} has not completed. Repeat it."),
         })
@@ -91,6 +98,10 @@ impl Catalog {
     pub(super) fn put_connector(&mut self, connector: &ManagedConnector, tables: &[Source]) {
         self.connectors.insert(connector.name.clone(), Arc::new(connector.clone()));
         self.sources.extend(tables.iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
+        self.sources.retain(|name, table| {
+            table.capture.as_ref().is_none_or(|it| it.source != connector.name)
+                || connector.table(name).is_some()
+        });
     }
 
     pub(super) fn drop_connector(&mut self, name: &str) {
@@ -111,7 +122,17 @@ impl Catalog {
                 self.require_unmanaged(&source.name)
             }
             Change::PutConnector(connector, tables) => match (connector.kind, &connector.phase) {
-                (ConnectorKind::Source, ConnectorPhase::Dropping) => self.require_unused(connector),
+                (ConnectorKind::Source, ConnectorPhase::Dropping) => {
+                    self.require_unused(&format!("source {}", connector.name), &connector.tables)
+                }
+                (ConnectorKind::Source, ConnectorPhase::Removing(removed)) => {
+                    removed.iter().try_for_each(|table| {
+                        self.require_unused(
+                            &format!("table {}", table.sql_name),
+                            slice::from_ref(table),
+                        )
+                    })
+                }
                 (ConnectorKind::Source, _) => self.check_tables(connector, tables),
                 (ConnectorKind::Sink, ConnectorPhase::Creating) => {
                     let input = &connector.tables[0].sql_name;
@@ -128,7 +149,9 @@ impl Catalog {
     /// Refuses a new reader of a table that its source may not write.
     fn require_captured(&self, table: &str) -> Result<()> {
         let source = self.capturer(table).filter(|source| match &source.phase {
-            ConnectorPhase::Adding(added) => added.iter().any(|it| it.sql_name == table),
+            ConnectorPhase::Adding(tables) | ConnectorPhase::Removing(tables) => {
+                tables.iter().any(|it| it.sql_name == table)
+            }
             _ => true,
         });
         source.and_then(|it| it.unfinished_statement()).map_or(Ok(()), |it| Err(Error::new(it)))
@@ -137,7 +160,10 @@ impl Catalog {
     fn require_unmanaged(&self, table: &str) -> Result<()> {
         let message = match (self.capturer(table), self.sinks_of(table).first()) {
             (Some(ManagedConnector { name, .. }), _) => {
-                format!("The table {table} belongs to the source {name}, and is dropped with it.")
+                format!(
+                    "The table {table} belongs to the source {name}. Run ALTER SOURCE {name} DROP \
+                     TABLES ({table})."
+                )
             }
             (None, Some(ManagedConnector { name, .. })) => {
                 format!("{table} is used by the sink {name}. Run DROP SINK {name} first.")
@@ -147,9 +173,9 @@ impl Catalog {
         Err(Error::new(message))
     }
 
-    fn require_unused(&self, source: &ManagedConnector) -> Result<()> {
+    fn require_unused(&self, subject: &str, tables: &[TableMapping]) -> Result<()> {
         let mut users = BTreeSet::new();
-        for table in self.tables_of(source) {
+        for table in tables.iter().filter_map(|it| self.source(&it.sql_name)) {
             users.extend(self.readers(&table.name).map(|it| it.owner.as_deref().unwrap_or(&it.id)));
             users.extend(self.sinks_of(&table.name).into_iter().map(|sink| &*sink.name));
 
@@ -162,7 +188,7 @@ impl Catalog {
             return Ok(());
         }
         let users = Vec::from_iter(users).join(", ");
-        Err(Error::new(format!("The source {} is used by {users}. DROP those first.", source.name)))
+        Err(Error::new(format!("The {subject} is used by {users}. DROP those first.")))
     }
 
     fn check_tables(&self, source: &ManagedConnector, tables: &[Source]) -> Result<()> {

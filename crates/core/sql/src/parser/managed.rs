@@ -30,7 +30,11 @@ impl Cursor<'_, '_> {
         let action = if kind == ConnectorKind::Source {
             let url = DatabaseUrl(self.string()?);
             self.expect("FOR")?;
-            ManageAction::CreateSource { if_not_exists, url, tables: self.source_tables()? }
+            ManageAction::CreateSource {
+                if_not_exists,
+                url,
+                tables: self.table_list(Self::source_table)?,
+            }
         } else {
             let sql_name = self.source_name()?.text;
             self.expect("INTO")?;
@@ -50,8 +54,9 @@ impl Cursor<'_, '_> {
 
     pub(super) fn alter_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
         type Rule = fn(&mut Cursor<'_, '_>) -> Result<ManageAction>;
-        const OF_SOURCES: [(&str, Rule); 2] = [
-            ("ADD", |it| it.source_tables().map(ManageAction::AddTables)),
+        const OF_SOURCES: [(&str, Rule); 3] = [
+            ("ADD", |it| it.table_list(Cursor::source_table).map(ManageAction::AddTables)),
+            ("DROP", |it| it.drop_tables()),
             ("REFRESH", |_| Ok(ManageAction::Refresh)),
         ];
         const OF_BOTH: [(&str, Rule); 4] = [
@@ -101,10 +106,19 @@ impl Cursor<'_, '_> {
         Ok(Name { text: text.to_uppercase(), position })
     }
 
-    fn source_tables(&mut self) -> Result<Vec<TableMapping>> {
+    fn drop_tables(&mut self) -> Result<ManageAction> {
+        let tables = self.table_list(Self::name)?;
+        let deletes_topics = self.take("DELETE");
+        if deletes_topics {
+            self.choose(&[("TOPICS", ()), ("TOPIC", ())])?;
+        }
+        Ok(ManageAction::DropTables { tables, deletes_topics })
+    }
+
+    fn table_list<T>(&mut self, table: fn(&mut Self) -> Result<T>) -> Result<Vec<T>> {
         self.choose(&[("TABLES", ()), ("TABLE", ())])?;
         let is_enclosed = self.take_token(&Token::LParen);
-        let tables = self.list(Self::source_table)?;
+        let tables = self.list(table)?;
         if is_enclosed {
             self.expect_token(&Token::RParen)?;
         }

@@ -7,7 +7,7 @@ use super::{Planned, Planner, Prepared};
 use crate::ast::{Create, Literal, Name, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{ENUM, REAL, is_timestamp};
+use crate::expr::postgres::{ENUM, MYSQL_ENUM, REAL, is_timestamp};
 use crate::parser::parse;
 use crate::source::{Column, Source};
 use crate::types::Type;
@@ -19,8 +19,8 @@ fn can_follow(old: &Type, new: &Type) -> bool {
         || *old == Type::Timestamp && is_timestamp(new)
         || matches!(
             (old, new),
-            (&ENUM, Type::String)
-                | (Type::String, &ENUM)
+            (&ENUM | &MYSQL_ENUM, Type::String)
+                | (Type::String, &ENUM | &MYSQL_ENUM)
                 | (Type::Integer, Type::BigInt)
                 | (Type::Decimal { .. }, Type::Decimal { .. })
         )

@@ -117,4 +117,10 @@ fn the_stored_commands_of_a_pipeline_are_applied() {
     let query = catalog.materializer("REVENUE").expect("the view was replaced");
     assert!(catalog.source("REVENUE").is_some_and(|view| view.column("ID").is_some()));
     assert_eq!(query.id, "CMV_REVENUE_2");
+
+    for line in include_str!("../../testdata/views/stored-table-removal.jsonl").lines() {
+        assert!(catalog.source("ITEMS").is_some());
+        catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+    }
+    assert!(catalog.source("ITEMS").is_none() && catalog.capturer("ORDERS").is_some());
 }

@@ -64,8 +64,9 @@ fn column_type(schema: &Schema) -> ColumnType {
         ("Timestamp" | "MicroTimestamp", _) => ColumnType::Timestamp,
         ("ZonedTimestamp", _) => ColumnType::ZonedTimestamp,
         ("Interval", _) => ColumnType::Interval,
-        // Only MySQL calls a type ENUM, and its operators and functions take that as text.
+        // Only MySQL calls a type ENUM.
         ("Enum", _) if declared != "ENUM" => ColumnType::Enum,
+        ("Enum" | "EnumSet", _) => ColumnType::MysqlEnum,
         ("Json", _) if declared != "HSTORE" => ColumnType::Json,
         (_, SchemaType::String) if declared == "BPCHAR" => ColumnType::Char,
         (_, SchemaType::String) if declared == "CITEXT" => ColumnType::Citext,
@@ -106,7 +107,8 @@ fn schema(column_type: &ColumnType) -> Schema {
         | ColumnType::Citext
         | ColumnType::Uuid
         | ColumnType::Opaque
-        | ColumnType::Enum => SchemaBuilder::new(SchemaType::String),
+        | ColumnType::Enum
+        | ColumnType::MysqlEnum => SchemaBuilder::new(SchemaType::String),
         ColumnType::Json => SchemaBuilder::new(SchemaType::String).name("io.debezium.data.Json"),
         ColumnType::Bytes => SchemaBuilder::new(SchemaType::Bytes),
         ColumnType::Date => SchemaBuilder::date(),

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use headwater_connect_data::ConnectError;
+use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::gaps::{self, Repair, StoredGap};
 use headwater_host::HttpError;
 use headwater_host::platform::gaps::{ConnectorGap, GapList, GapState};
 
 use super::{Parameters, Result, State, bad_request, connector_not_found, find, not_found};
-use crate::capture::Capture;
+use crate::capture::{Capture, expects_added_tables};
 use crate::config::ConnectorConfig;
 use crate::instance::Instance;
 use crate::worker::Worker;
@@ -89,8 +89,9 @@ async fn current(worker: &Worker, name: &str) -> Result<Vec<StoredGap>> {
 }
 
 /// The open gaps for a connector's status; `None` until the worker has read the offsets topic.
-pub(super) fn open(worker: &Worker, name: &str) -> Option<Vec<ConnectorGap>> {
-    let gaps = worker.gaps.of(name)?.into_iter();
+pub(super) fn open(worker: &Worker, name: &str, config: &Properties) -> Option<Vec<ConnectorGap>> {
+    let is_expected = |gap: &StoredGap| gap.awaits_first_snapshot() && expects_added_tables(config);
+    let gaps = worker.gaps.of(name)?.into_iter().filter(|gap| !is_expected(gap));
     Some(gaps.filter(|gap| gap.state.is_open()).map(|gap| shown(worker, name, gap)).collect())
 }
 

@@ -76,6 +76,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/provisioning/source", post(provisioning::source)),
         ("/provisioning/sink", post(provisioning::sink)),
         ("/provisioning/connectors/{name}", delete(provisioning::remove)),
+        ("/provisioning/connectors/{name}/exclusions", post(provisioning::exclude_tables)),
     ];
 
     let mut router = Router::new().route("/", get(admin::root));

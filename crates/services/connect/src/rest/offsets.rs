@@ -134,7 +134,8 @@ async fn modify(
     // another database.
     if changes.is_none() && outcome.is_ok() {
         worker.offsets.forget_known_topics(name).await.map_err(server_error)?;
-        for note_type in [NoteType::Run, NoteType::Database, NoteType::CaughtUp] {
+        for note_type in [NoteType::Run, NoteType::Database, NoteType::CaughtUp, NoteType::Excluded]
+        {
             worker.offsets.forget_notes(name, note_type).await.map_err(server_error)?;
         }
     }

@@ -6,20 +6,29 @@ use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::{Extension, Json};
+use headwater_client::shared::LogEntry;
 use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::Plugin;
+use headwater_connector_api::gaps::GapSubject;
 use headwater_host::HttpError;
 use headwater_host::audit::Effect;
-use headwater_host::platform::json::from_object;
-use headwater_host::platform::provisioning::{OWNER, Plan, SinkRequest, SourceRequest};
+use headwater_host::platform::connect::OUTPUT_TOPICS;
+use headwater_host::platform::json::{from_object, to_sorted};
+use headwater_host::platform::provisioning::{
+    ExclusionRequest, OWNER, Plan, SinkRequest, SourceRequest,
+};
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
-    Parameters, Result, State, bad_request, connector_not_found, connectors, json_body, offsets,
+    Parameters, Result, State, bad_request, connector_not_found, connectors, find, json_body,
+    offsets,
 };
 use crate::config::ConnectorConfig;
 use crate::provisioning::{Direction, Draft, provisioner, scrubbed};
+use crate::store::checks::CheckKind;
+use crate::store::configs::TargetState;
+use crate::store::statuses::topic_key;
 use crate::worker::Worker;
 
 /// How long the database work of one request may take.
@@ -52,6 +61,80 @@ pub(super) async fn sink(instance: State, body: Bytes) -> Result<PlanResponse> {
 
 fn disclosure(draft: &Draft<'_>) -> Option<Extension<Effect>> {
     draft.repeats_stored_settings().then_some(Extension(Effect::Disclosure))
+}
+
+/// Responds when no task writes the tables' topics any more, so that those can be deleted.
+pub(super) async fn exclude_tables(
+    instance: State,
+    Path(name): Path<String>,
+    body: Bytes,
+) -> Result<StatusCode> {
+    let request: ExclusionRequest = parse(&body)?;
+    let worker = instance.for_writing().await?;
+    worker.configs.table.refresh().await?;
+    let (_, stored) = find(&instance, &name, connector_not_found).await?;
+    if !has_owner(&stored.config, &request.owner) {
+        return Err(connector_not_found(&name));
+    }
+
+    let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(bad_request)?;
+    let changes =
+        provisioner(&connector).and_then(|it| it.without_tables(&stored.config, &request.tables));
+    let mut changes = changes.map_err(bad_request)?;
+    let outputs = stored.config.get(OUTPUT_TOPICS).into_iter().flat_map(|it| it.split(','));
+    let outputs = outputs.filter(|topic| request.topics.iter().all(|it| it != topic));
+    changes.insert(OUTPUT_TOPICS.to_owned(), Vec::from_iter(outputs).join(","));
+
+    let path = || Path(name.clone());
+    let changes = Bytes::from(to_sorted(&changes).to_string());
+    connectors::patch(instance.clone(), path(), Parameters(Vec::new()), changes).await?;
+
+    // A task's status does not tell which settings it has. A paused one resumes with the new ones.
+    let restarts = stored.target == TargetState::Started
+        || (stored.target == TargetState::Stopped && request.is_repeated);
+    if restarts {
+        connectors::stop(instance.clone(), path()).await?;
+    }
+
+    forget_gaps(&worker, &name, &request).await.map_err(bad_request)?;
+    for (table, topic) in request.tables.iter().zip(&request.topics) {
+        worker.offsets.note_exclusion(&name, table, topic).await.map_err(bad_request)?;
+    }
+
+    let active_topics = request.topics.iter().map(|it| LogEntry::delete(topic_key(&name, it)));
+    worker.statuses.write(active_topics.collect()).await?;
+
+    if restarts {
+        connectors::resume(instance, path()).await?;
+    }
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Nothing could repair the gaps of excluded tables, and an acknowledgement would limit the repairs
+/// of a table that is added again.
+async fn forget_gaps(
+    worker: &Worker,
+    name: &str,
+    ExclusionRequest { tables, topics, .. }: &ExclusionRequest,
+) -> Result<(), ConnectError> {
+    worker.gaps.refresh().await?;
+    let mut gaps = worker.gaps.of(name).unwrap_or_default();
+    gaps.retain(|it| match &it.gap.subject {
+        GapSubject::Table(table) => tables.contains(table),
+        GapSubject::Topic(topic) => topics.contains(topic),
+        GapSubject::Resource(column) => {
+            column.rsplit_once('.').is_some_and(|(table, _)| tables.iter().any(|it| it == table))
+        }
+        _ => false,
+    });
+    worker.gaps.forget(name, &gaps).await?;
+
+    for check in worker.offsets.checks(name) {
+        if matches!(&check.kind, CheckKind::FormerKeys(topic) if topics.contains(topic)) {
+            worker.offsets.finish_check(name, &check, None).await?;
+        }
+    }
+    Ok(())
 }
 
 /// The connector is deleted last, so that a repeated request still has its URL and password.

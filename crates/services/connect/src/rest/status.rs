@@ -67,7 +67,7 @@ pub(super) fn of_connector(
     let kind = connectors::kind(&worker.config, &stored.config);
 
     let mut connector = of_subject(worker, name, None, restart);
-    let gaps = gaps::open(worker, name).unwrap_or_else(|| {
+    let gaps = gaps::open(worker, name, &stored.config).unwrap_or_else(|| {
         connector.details.warnings.push(GAPS_UNKNOWN.to_owned());
         Vec::new()
     });

@@ -68,6 +68,13 @@ impl GapStore {
         self.0.write_entries(added.chain(forgotten).collect()).await
     }
 
+    /// Deletes gaps with their history.
+    pub(crate) async fn forget(&self, connector: &str, gaps: &[StoredGap]) -> Result<()> {
+        self.0
+            .write_entries(gaps.iter().flat_map(|gap| deletions(connector, &gap.id)).collect())
+            .await
+    }
+
     /// Requests the repair of an open gap. `is_forced` lifts the guards of a verification's repair.
     pub(crate) async fn request_repair(
         &self,

@@ -21,6 +21,8 @@ pub(crate) enum NoteType {
     CaughtUp,
     /// The newest revision of a source's gaps when a sink's copy of a topic was pruned.
     Pruned,
+    /// A table that was dropped from a source of SQL, by the name of its topic.
+    Excluded,
 }
 
 impl NoteType {
@@ -31,11 +33,13 @@ impl NoteType {
             Self::Check => "check",
             Self::CaughtUp => "caught-up",
             Self::Pruned => "pruned",
+            Self::Excluded => "excluded",
         }
     }
 
     pub(super) fn of(key: &Fields) -> Option<Self> {
-        let all = [Self::Run, Self::Database, Self::Check, Self::CaughtUp, Self::Pruned];
+        let all =
+            [Self::Run, Self::Database, Self::Check, Self::CaughtUp, Self::Pruned, Self::Excluded];
         all.into_iter().find(|it| key.text("type") == Some(it.name()))
     }
 

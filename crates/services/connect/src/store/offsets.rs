@@ -160,6 +160,18 @@ impl OffsetStore {
         self.write_entries(entries.collect()).await
     }
 
+    /// Replaces the id of an excluded table's topic with a note, so that a new topic is expected.
+    pub(crate) async fn note_exclusion(
+        &self,
+        connector: &str,
+        table: &str,
+        topic: &str,
+    ) -> Result<()> {
+        let note =
+            NoteType::Excluded.entry(connector, topic, Some(&Fields::new().with("table", table)));
+        self.write_entries(vec![note, topic_ids::entry(connector, topic, None)]).await
+    }
+
     pub(crate) async fn forget_known_topics(&self, connector: &str) -> Result<()> {
         self.table().await?.refresh().await.map_err(connect_error)?;
         let known = self.known_topics(connector).await?;

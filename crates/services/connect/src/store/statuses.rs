@@ -113,6 +113,6 @@ impl Statuses {
     }
 }
 
-fn topic_key(connector: &str, topic: &str) -> String {
+pub(crate) fn topic_key(connector: &str, topic: &str) -> String {
     format!("status-topic-{topic}:connector-{connector}")
 }

@@ -38,6 +38,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::Instrument as _;
 
+use crate::capture::expects_added_tables;
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
 use crate::pipeline::StageError;
@@ -111,6 +112,9 @@ impl Task {
             // a changed password takes effect.
             let connector = ConnectorConfig::read(&self.worker.config, &self.connector_config)?;
             self.status.set_secrets(connector.secrets.clone());
+            self.status
+                .context
+                .set_expects_added_tables(expects_added_tables(connector.properties()));
             self.status.context.set_progress(None);
             self.status.context.set_retrying(None);
             self.status.context.gap_ledger().restart();

@@ -1,12 +1,15 @@
 //! What precedes each start of a task whose connector owns something in its database.
 
 use headwater_connect_data::Result;
-use headwater_connector_api::Plugin;
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
+use headwater_connector_api::{Plugin, now_us};
+use headwater_host::platform::connect::OUTPUT_TOPICS;
 use headwater_host::platform::provisioning::{OWNER, OWNER_CLUSTER};
 
 use super::Attempt;
 use crate::clients::connect_error;
 use crate::provisioning::provisioner;
+use crate::store::notes::NoteType;
 use crate::store::statuses::RunState;
 
 /// Never returns in another cluster than the connector's own. A change of that setting replaces the
@@ -27,6 +30,30 @@ pub(super) async fn prepare(attempt: &Attempt<'_>) -> Result<()> {
         let offsets = admin.last_committed_offsets(&group).await.map_err(connect_error)?;
         let has_offsets = offsets.into_iter().any(|(_, committed)| committed.offset > 0);
         provisioner(connector)?.prepare(properties, has_offsets, &task.status.context).await?;
+    }
+    Ok(())
+}
+
+/// A table that was dropped from a source and added again has an empty topic. The connector cannot
+/// notice that if no task has run in between.
+pub(super) async fn request_snapshots_of_returned_tables(attempt: &Attempt<'_>) -> Result<()> {
+    let Some(outputs) = attempt.properties.get(OUTPUT_TOPICS) else { return Ok(()) };
+    let (store, name) = (&attempt.task.worker.offsets, attempt.connector.name());
+
+    for (topic, note) in store.notes(name, NoteType::Excluded).await? {
+        if let Some(table) = note.text("table")
+            && outputs.split(',').any(|it| it == topic)
+        {
+            let cause =
+                format!("The rows that {table} had before it was added again have no events.");
+            let gap = Gap::new(GapSubject::Table(table.to_owned()), kinds::UNREAD_ROWS, cause)
+                .at(format_args!("time {} µs", now_us()))
+                .repaired_by(Repair::Task);
+
+            attempt.task.status.context.report_gap(gap);
+            attempt.store_gaps().await?;
+            store.write_notes(name, NoteType::Excluded, vec![(topic, None)]).await?;
+        }
     }
     Ok(())
 }

@@ -12,6 +12,7 @@ use headwater_connector_api::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
+use super::ownership::request_snapshots_of_returned_tables;
 use super::recreated_topics::TopicWatch;
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
@@ -55,6 +56,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
         attempt.load_gaps().await?;
+        request_snapshots_of_returned_tables(attempt).await?;
         let is_first_start = stored.iter().all(|(_, offset)| offset.is_none());
         let check = match connector.tables().filter(|_| is_first_start) {
             Some(tables) => {

@@ -85,6 +85,7 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
                 (ManageAction::Drop { deletes_rows: true, .. }, ConnectorKind::Sink) => {
                     "DROP, DELETE TABLE"
                 }
+                (ManageAction::DropTables { deletes_topics: true, .. }, _) => "ALTER, DELETE TOPIC",
                 _ => action.verb(),
             };
             (action, format!("{} {}", kind.keyword(), name.text))

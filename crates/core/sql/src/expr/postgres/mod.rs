@@ -36,8 +36,9 @@ pub(crate) const CITEXT: Type = Type::Postgres(PostgresType::Citext);
 pub(crate) const ENUM: Type = Type::Postgres(PostgresType::Enum);
 pub(crate) const UUID: Type = Type::Postgres(PostgresType::Uuid);
 pub(crate) const OPAQUE: Type = Type::Postgres(PostgresType::Opaque);
+pub(crate) const MYSQL_ENUM: Type = Type::Postgres(PostgresType::MysqlEnum);
 /// The types whose values are plain text, but which compare differently.
-pub(crate) const TEXTUAL: [Type; 5] = [CHAR, CITEXT, ENUM, OPAQUE, UUID];
+pub(crate) const TEXTUAL: [Type; 6] = [CHAR, CITEXT, ENUM, MYSQL_ENUM, OPAQUE, UUID];
 
 /// The decimal places that a quotient or another inexact result has beyond those of its operands.
 /// They hold all of PostgreSQL's digits unless the result is tiny.

@@ -133,6 +133,7 @@ impl Translation<'_, '_> {
     }
 
     fn function(&mut self, name: &str, args: &[Expr]) -> Result<Expr> {
+        let args = &types::mysql_enums_as_text(args.to_vec())[..];
         let types: Vec<Type> = args.iter().map(|arg| arg.ty.clone()).collect();
         let has_extremes =
             |ty: &Type| !ty.is_nested() && ![Type::Boolean, Type::Bytes, JSONB].contains(ty);

@@ -28,6 +28,7 @@ const SYNONYMS: [(&str, &str); 8] = [
 ];
 
 pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
+    let args = types::mysql_enums_as_text(args);
     match (name, &args[..]) {
         ("COALESCE", [_, ..]) => types::coalesce(args),
         ("NULLIF", [first, second]) => {

@@ -19,6 +19,7 @@ pub(super) fn each(args: Vec<Expr>, convert: impl Fn(Expr) -> Result<Expr>) -> R
 }
 
 pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
+    let args = types::mysql_enums_as_text(args);
     Ok(match (name, &args[..]) {
         (_, [left, right])
             if left.op == Op::Struct

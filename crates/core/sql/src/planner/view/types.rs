@@ -10,8 +10,8 @@ use crate::error::{Error, Result};
 use crate::expr::postgres::cast::{convert, is_supported};
 pub(super) use crate::expr::postgres::constant_text;
 use crate::expr::postgres::{
-    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, OPAQUE, REAL, TIMESTAMPTZ, UUID,
-    is_number, is_timestamp, refusal,
+    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, MYSQL_ENUM, OPAQUE, REAL, TIMESTAMPTZ,
+    UUID, is_number, is_timestamp, refusal,
 };
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
@@ -171,7 +171,7 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
             let items = value.args.into_iter().map(|it| cast(it, item));
             return Ok(Expr::new(Op::Array, to.clone(), items.collect::<Result<_>>()?));
         }
-        &CHAR if *to != Type::String => return cast(cast(value, &Type::String)?, to),
+        &CHAR | &MYSQL_ENUM if *to != Type::String => return cast(cast(value, &Type::String)?, to),
         from if !is_supported(from, to) => {
             return Err(unsupported(format_args!("a cast from {from} to {to}")));
         }
@@ -187,6 +187,13 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
         convert(&text.into(), &Type::String, to)?;
     }
     Ok(call("CAST", to.clone(), vec![value]))
+}
+
+/// Converts the arguments that are MySQL's enums to text, as its operators and functions do.
+pub(super) fn mysql_enums_as_text(args: Vec<Expr>) -> Vec<Expr> {
+    let convert =
+        |arg: Expr| if arg.ty == MYSQL_ENUM { call("CAST", Type::String, vec![arg]) } else { arg };
+    args.into_iter().map(convert).collect()
 }
 
 /// Converts a CHAR(n) to text as PostgreSQL does without a cast, which removes its padding.
@@ -270,6 +277,7 @@ pub(super) fn common_type(values: &[Expr]) -> Result<Type> {
 fn wider(a: &Type, b: &Type) -> Result<Type> {
     match (a, b, a.common(b)) {
         _ if a == b => Ok(a.clone()),
+        (&MYSQL_ENUM, other, _) | (other, &MYSQL_ENUM, _) => wider(&Type::String, other),
         _ if [a, b].iter().all(|it| is_timestamp(it) || **it == Type::Date) => {
             let stronger = [TIMESTAMPTZ, Type::Timestamp].into_iter().find(|it| it == a || it == b);
             Ok(stronger.unwrap_or(LOCAL_TIMESTAMP))
@@ -309,7 +317,7 @@ pub(super) fn operand_type(values: &[Expr]) -> Result<Type> {
 
 /// Refuses a value whose order here would not be PostgreSQL's.
 pub(super) fn ordered(value: Expr) -> Result<Expr> {
-    if [CITEXT, ENUM, OPAQUE].contains(&value.ty) {
+    if [CITEXT, ENUM, MYSQL_ENUM, OPAQUE].contains(&value.ty) {
         return Err(Error::new(format!(
             "Only the database knows the order of the {} value {value}. Use CASE, or append ::text for \
              the order of its text.",

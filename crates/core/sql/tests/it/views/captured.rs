@@ -37,10 +37,14 @@ const QUERIES: [&str; 9] = [
 ];
 
 fn with_captured_table() -> World {
+    with_types(&TYPES)
+}
+
+fn with_types(types: &[(&str, PostgresType)]) -> World {
     let declared = "t (id INT PRIMARY KEY, r DOUBLE, i TEXT, j TEXT, c TEXT, x TEXT, e TEXT, u TEXT, a TEXT, \
                     z TIMESTAMP)";
     let mut world = world([declared], 1);
-    let postgres_types = TYPES.map(|(name, ty)| (name.to_owned(), ty)).into();
+    let postgres_types = types.iter().map(|&(name, ty)| (name.to_owned(), ty)).collect();
     let capture = Some(Capture { source: "SHOP".to_owned(), declared_offset: 0, postgres_types });
     let table = Source { capture, ..world.catalog.source("T").expect("the table").clone() };
 
@@ -96,6 +100,38 @@ fn an_unknown_order_is_refused_where_it_affects_the_rows() {
     }
 
     View::create(&world, "SELECT DISTINCT ON (e) e, ARRAY[e] FROM t ORDER BY e, id").unwrap();
+}
+
+#[test]
+fn an_enum_of_mysql_is_text_except_as_a_sort_key() {
+    let stored = serde_json::from_str(r#""MysqlEnum""#).unwrap();
+    let worlds = [with_types(&[("E", stored)]), with_types(&[])];
+
+    for query in [
+        "SELECT upper(e), e || e AS twice, coalesce(e, x) FROM t WHERE e > 'i' OR e LIKE 'h%'",
+        "SELECT min(e), count(DISTINCT e), string_agg(DISTINCT e, ',') FROM t WHERE e IN ('low', 'high')",
+        "SELECT e, count(*), length(e), CASE e WHEN 'low' THEN x ELSE e END FROM t GROUP BY e, x",
+        "SELECT e FROM t WHERE e IN (SELECT e FROM t) UNION SELECT x FROM t",
+        "SELECT e, a.id FROM t a JOIN t b USING (e) ORDER BY e::text LIMIT 1",
+    ] {
+        let [of_enum, of_text] = worlds.each_ref().map(|world| {
+            let mut view = View::create(world, query).expect(query);
+            ROWS.into_iter().enumerate().for_each(|(id, row)| view.send("t", id, Some(row)));
+            let (rows, _) = view.read();
+            sorted(rows.iter().map(String::as_str), &view.columns)
+        });
+        assert!(!of_text.is_empty(), "{query}");
+        assert_eq!(of_enum, of_text, "{query}");
+    }
+
+    for query in [
+        "SELECT id FROM (SELECT * FROM t) s ORDER BY e LIMIT 1",
+        "SELECT rank() OVER (ORDER BY e) FROM t",
+        "SELECT string_agg(e, ',' ORDER BY e) FROM t",
+    ] {
+        let error = View::create(&worlds[0], query).err().expect(query);
+        assert!(error.message.contains("knows the order"), "{error}");
+    }
 }
 
 #[test]

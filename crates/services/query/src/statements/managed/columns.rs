@@ -41,6 +41,7 @@ fn postgres_type(ty: &ColumnType) -> Option<PostgresType> {
         ColumnType::Uuid => Some(PostgresType::Uuid),
         ColumnType::Opaque => Some(PostgresType::Opaque),
         ColumnType::Enum => Some(PostgresType::Enum),
+        ColumnType::MysqlEnum => Some(PostgresType::MysqlEnum),
         ColumnType::Json => Some(PostgresType::Jsonb),
         _ => None,
     }
@@ -66,6 +67,7 @@ fn sql_type(ty: &ColumnType) -> Type {
         | ColumnType::Uuid
         | ColumnType::Opaque
         | ColumnType::Enum
+        | ColumnType::MysqlEnum
         | ColumnType::Json
         | ColumnType::Interval => Type::String,
         ColumnType::Bytes => Type::Bytes,

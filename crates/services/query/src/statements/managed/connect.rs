@@ -7,7 +7,9 @@ use axum::http::{Method, StatusCode};
 use headwater_client::ErrorCode;
 use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::json::to_sorted;
-use headwater_host::platform::provisioning::{OWNER, Plan, Rows, SinkRequest, SourceRequest};
+use headwater_host::platform::provisioning::{
+    ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest,
+};
 use headwater_sql::ManagedConnector;
 use headwater_sql::ast::{DatabaseUrl, TableMapping};
 use serde::Deserialize;
@@ -200,6 +202,11 @@ impl Connector<'_> {
             }
             sleep(POLL_INTERVAL).await;
         }
+    }
+
+    pub async fn exclude_tables(&self, body: &ExclusionRequest) -> Result<()> {
+        let path = format!("/provisioning{}", path(&self.managed.connector_name(), "/exclusions"));
+        request(self.call, Method::POST, &path, Some(to_sorted(body))).await.map(drop)
     }
 
     /// Deletes the connector with its offsets, its replication slot and its publication.

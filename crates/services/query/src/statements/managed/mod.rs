@@ -94,6 +94,9 @@ impl Execution<'_> {
                 self.create_sink(state, self.draft(state, *kind, name).await?, url, table).await
             }
             ManageAction::AddTables(tables) => self.add_tables(state, existing()?, tables).await,
+            ManageAction::DropTables { tables, deletes_topics } => {
+                self.drop_tables(state, existing()?, tables, *deletes_topics).await
+            }
             ManageAction::Refresh => self.refresh(state, existing()?).await,
             ManageAction::SetUrl(url) => self.set_url(state, existing()?, url).await,
             ManageAction::SetPaused(paused) => self.set_paused(existing()?, *paused).await,

@@ -1,13 +1,13 @@
-//! CREATE SOURCE, and the statements that add tables to a source or declare them again.
+//! CREATE SOURCE, and the statements that add, drop or declare again the tables of a source.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use headwater_client::ErrorCode;
 use headwater_host::platform::connect::OUTPUT_TOPICS;
-use headwater_host::platform::provisioning::Plan;
+use headwater_host::platform::provisioning::{ExclusionRequest, Plan};
 use headwater_host::{AclOperation, Resource};
-use headwater_sql::ast::{DatabaseUrl, TableMapping};
+use headwater_sql::ast::{DatabaseUrl, Name, TableMapping, default_sql_name};
 use headwater_sql::{
     Capture, ConnectorPhase, Host as _, ManagedConnector, NewTopic, Planner, Source,
 };
@@ -19,7 +19,7 @@ use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::new_topics;
 use crate::offsets::ranges;
-use crate::statements::Execution;
+use crate::statements::{Execution, unknown, warning};
 
 /// How long the creation of a view waits for the present columns of its inputs.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(10);
@@ -80,6 +80,69 @@ impl Execution<'_> {
         connector.patch(&plan.config).await?;
         self.store_phase(&source, ConnectorPhase::Ready).await?;
         self.completed("Altered", &source).await
+    }
+
+    pub(super) async fn drop_tables(
+        &self,
+        state: &State,
+        old: &ManagedConnector,
+        names: &[Name],
+        deletes_topics: bool,
+    ) -> Result<Entity> {
+        self.require_adopted(old).await?;
+
+        let find = |name: &Name| old.table(&name.text).or(old.table(&default_sql_name(&name.text)));
+        let removed = Vec::from_iter(names.iter().filter_map(find).cloned());
+        if let Some(name) = names.iter().find(|name| find(name).is_none()) {
+            // If all are gone, only the response to an earlier attempt may have been lost.
+            let message = format!("The source {} has no table {}.", old.name, name.text);
+            return if removed.is_empty() {
+                Ok(warning(message))
+            } else {
+                Err(unknown(name, message))
+            };
+        }
+
+        // The statement also takes back an interrupted ADD TABLES.
+        match &old.phase {
+            ConnectorPhase::Adding(unfinished) | ConnectorPhase::Removing(unfinished)
+                if unfinished.iter().all(|table| removed.contains(table)) => {}
+            _ => require_ready(old)?,
+        }
+
+        let mut new = in_phase(old, ConnectorPhase::Ready);
+        new.tables.retain(|table| !removed.contains(table));
+        if new.tables.is_empty() {
+            return Err(Failure::statement(format!(
+                "A source needs at least one table. Add another first, or run DROP SOURCE {}.",
+                old.name
+            )));
+        }
+
+        let tables =
+            Vec::from_iter(removed.iter().filter_map(|it| state.catalog.source(&it.sql_name)));
+        let deleted = if deletes_topics { &tables[..] } else { &[] };
+        for table in deleted {
+            self.call.require(AclOperation::Delete, &table.topic).await?;
+        }
+
+        let connector = self.connector(old);
+        connector.require_own().await?;
+        let request = ExclusionRequest {
+            owner: old.token.clone(),
+            tables: removed.iter().map(TableMapping::qualified_table).collect(),
+            topics: tables.iter().map(|table| table.topic.clone()).collect(),
+            is_repeated: matches!(old.phase, ConnectorPhase::Removing(_)),
+        };
+
+        let removing = in_phase(old, ConnectorPhase::Removing(removed));
+        self.store(&old.name, Some(old), put(&removing, Vec::new())).await?;
+        connector.exclude_tables(&request).await?;
+        for table in deleted {
+            self.delete_topic_of(table).await?;
+        }
+        self.store(&old.name, Some(&removing), put(&new, Vec::new())).await?;
+        self.completed("Altered", &new).await
     }
 
     pub(super) async fn refresh(&self, state: &State, source: &ManagedConnector) -> Result<Entity> {
