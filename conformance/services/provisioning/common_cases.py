@@ -72,7 +72,7 @@ def owned_tables_drop_only_the_columns_of_their_source(it: Provisioner) -> None:
 
     it.sql("CREATE TABLE t (a int, id int PRIMARY KEY, n int, unset int, used int, k int NOT NULL); INSERT INTO t VALUES (1, 1, 1, NULL, 1, 1), (2, 2, 2, NULL, 2, 2)")
     it.copy("t")
-    it.must_both_equal("*")
+    it.must_both_equal("a, id, n, coalesce(unset, 0), used, k")
     it.sql("ALTER TABLE copy ADD own int; UPDATE copy SET own = id")
     it.sql("CREATE VIEW reader AS SELECT used FROM copy" if it.is_postgresql else "ALTER TABLE copy ADD CHECK (used < n + 9)")
     it.sqlite("CREATE INDEX reader ON copy (used)")

@@ -89,12 +89,9 @@ pub(super) async fn exclude_tables(
     let changes = Bytes::from(to_sorted(&changes).to_string());
     connectors::patch(instance.clone(), path(), Parameters(Vec::new()), changes).await?;
 
-    // A task's status does not tell which settings it has. A paused one resumes with the new ones.
-    let restarts = stored.target == TargetState::Started
-        || (stored.target == TargetState::Stopped && request.is_repeated);
-    if restarts {
-        connectors::stop(instance.clone(), path()).await?;
-    }
+    // A task's status does not tell which settings it has. A paused task ends too, because it would
+    // continue without a snapshot if the table were added again before it resumes.
+    connectors::stop(instance.clone(), path()).await?;
 
     forget_gaps(&worker, &name, &request).await.map_err(bad_request)?;
     for (table, topic) in request.tables.iter().zip(&request.topics) {
@@ -104,7 +101,9 @@ pub(super) async fn exclude_tables(
     let active_topics = request.topics.iter().map(|it| LogEntry::delete(topic_key(&name, it)));
     worker.statuses.write(active_topics.collect()).await?;
 
-    if restarts {
+    if stored.target == TargetState::Paused {
+        connectors::pause(instance, path()).await?;
+    } else if stored.target == TargetState::Started || request.is_repeated {
         connectors::resume(instance, path()).await?;
     }
     Ok(StatusCode::NO_CONTENT)
