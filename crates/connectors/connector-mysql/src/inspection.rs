@@ -264,6 +264,11 @@ async fn cascading_tables(
                             information_schema.key_column_usage WHERE referenced_table_name IS NOT \
                             NULL ORDER BY 1, 2";
 
+    // CREATE SOURCE accepts the cascades that the binary log has.
+    if settings.config.properties.contains_key(OWNER) && server.logs_cascades() {
+        return Ok(Vec::new());
+    }
+
     let mut tables = Vec::new();
     for [database, name] in connection.rows(CHILDREN).await? {
         let id = server.table_id(&database, &name);
@@ -284,7 +289,7 @@ async fn cascading_tables(
 /// A source of SQL refuses cascades when it is created, so one that a migration adds is a gap.
 pub async fn report_cascades(connection: &mut Connection, session: &Session) -> Result<()> {
     let Session { settings, server, context, .. } = session;
-    if !settings.config.properties.contains_key(OWNER) || server.logs_cascades() {
+    if !settings.config.properties.contains_key(OWNER) {
         return Ok(());
     }
 
