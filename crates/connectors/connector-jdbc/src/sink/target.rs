@@ -9,7 +9,7 @@ use tracing::info;
 
 use super::catalog::{Definition, cascade_warning};
 use super::event::is_change_event;
-use super::gaps::{outdated_default, partial_key};
+use super::gaps::{dropped_table, outdated_default, partial_key};
 use super::mapping::{Field, Mapping, fields};
 use super::restructuring::{Shape, Step};
 use super::settings::{InsertMode, KeyMode, Settings};
@@ -84,6 +84,22 @@ impl Target {
             is_ordered: false,
             row_columns: Vec::new(),
         })
+    }
+
+    /// Reads the definition again, and reports a gap at `source` if the table is gone.
+    pub(super) async fn begin_batch(
+        &mut self,
+        source: &SinkRecord,
+        connection: &mut Connection,
+        settings: &Settings,
+        context: &Context,
+    ) -> Result<()> {
+        let existed = self.exists();
+        self.refresh(connection, settings).await?;
+        if existed && !self.exists() {
+            context.report_gap(dropped_table(source, &self.table));
+        }
+        Ok(())
     }
 
     /// Whether the table existed when its definition was last read.

@@ -17,9 +17,7 @@ use tracing::info;
 use super::catalog::has_independent_rows;
 use super::deferral::Deferral;
 use super::event::{Event, SOURCE_FIELD, table_name};
-use super::gaps::{
-    coerced_values, dropped_table, rounded_values, unordered_truncate, unresolved_tombstone,
-};
+use super::gaps::{coerced_values, rounded_values, unordered_truncate, unresolved_tombstone};
 use super::losses::Losses;
 use super::mapping::{Change, Mapping};
 use super::owned::Conformer;
@@ -237,11 +235,7 @@ impl Task {
             }
         };
         if std::mem::replace(&mut target.batch, self.batch) != self.batch {
-            let existed = target.exists();
-            target.refresh(connection, settings).await?;
-            if existed && !target.exists() {
-                context.report_gap(dropped_table(source, &target.table));
-            }
+            target.begin_batch(source, connection, settings, context).await?;
         }
 
         let partitions = self.partition_counts.get(&*source.partition.topic).copied();
@@ -274,12 +268,11 @@ impl Task {
             return Ok(Some(Action::Restructure(target.table.clone(), steps)));
         }
 
-        let mut mapping = match known {
-            Some(mapping) => mapping,
-            None => {
-                target.map(source, row, &mut batch.tables, connection, settings, context).await?;
-                target.newest_mapping()
-            }
+        let mut mapping = if let Some(mapping) = known {
+            mapping
+        } else {
+            target.map(source, row, &mut batch.tables, connection, settings, context).await?;
+            target.newest_mapping()
         };
         if may_restructure
             && !target.has_fixed_key
