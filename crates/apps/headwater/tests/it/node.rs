@@ -37,6 +37,8 @@ impl TestDir {
 pub struct Node {
     child: Child,
     pub address: SocketAddr,
+    /// The size of the log before this start. Earlier lines have the ports of another process.
+    log_start: usize,
 }
 
 pub fn command(folder: &TestDir, overrides: &[&str]) -> Command {
@@ -89,6 +91,7 @@ impl Node {
             .append(true)
             .open(folder.path().join("log"))
             .unwrap();
+        let log_start = log_of(folder).len();
         let mut child = command.stderr(log).spawn().unwrap();
         let begun = Instant::now();
         let port: u16 = loop {
@@ -101,7 +104,7 @@ impl Node {
             assert!(begun.elapsed() < READY, "not ready after {READY:?}:\n{}", log_of(folder));
             std::thread::sleep(Duration::from_millis(2));
         };
-        Node { child, address: SocketAddr::from(([127, 0, 0, 1], port)) }
+        Node { child, address: SocketAddr::from(([127, 0, 0, 1], port)), log_start }
     }
 
     /// Runs `headwater server` on a formatted directory.
@@ -114,7 +117,8 @@ impl Node {
         let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
         command.args(["--log", "warn", "server", "--config"]).arg(properties);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        let mut node = Node { child: command.spawn().unwrap(), address };
+        let log_start = log_of(folder).len();
+        let mut node = Node { child: command.spawn().unwrap(), address, log_start };
         let begun = Instant::now();
         while TcpStream::connect(address).is_err() {
             let ended = node.child.try_wait().unwrap();
@@ -129,7 +133,7 @@ impl Node {
     pub fn metrics(&self, folder: &TestDir) -> SocketAddr {
         for _ in 0..500 {
             let log = log_of(folder);
-            let found = log
+            let found = log[self.log_start..]
                 .lines()
                 .rev()
                 .find_map(|line| line.split("metrics=\"").nth(1)?.split('"').next());
