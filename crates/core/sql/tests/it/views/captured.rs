@@ -113,7 +113,7 @@ fn an_enum_of_mysql_is_text_except_as_a_sort_key() {
     for query in [
         "SELECT upper(e), e || e AS twice, coalesce(e, x) FROM t WHERE e > 'i' OR e LIKE 'h%'",
         "SELECT min(e), count(DISTINCT e), string_agg(DISTINCT e, ',') FROM t WHERE e IN ('low', 'high')",
-        "SELECT e, count(*), length(e), CASE e WHEN 'low' THEN x ELSE e END FROM t GROUP BY e, x",
+        "SELECT e, count(*), length(e), CASE e WHEN 'low' THEN x ELSE e END AS c FROM t GROUP BY e, x",
         "SELECT e FROM t WHERE e IN (SELECT e FROM t) UNION SELECT x FROM t",
         "SELECT e, a.id FROM t a JOIN t b USING (e) ORDER BY e::text LIMIT 1",
     ] {
