@@ -83,7 +83,9 @@ fn normalized(json: &str, ty: &Type) -> String {
     let text = json.trim_matches('"');
     match ty {
         _ if json == "null" => json.to_owned(),
-        Type::Postgres(PostgresType::Char) => normalized(json, &Type::String),
+        Type::Postgres(PostgresType::Char | PostgresType::MysqlEnum) => {
+            normalized(json, &Type::String)
+        }
         Type::Decimal { scale, .. } if let Ok(number) = text.parse::<BigDecimal>() => {
             // The last digits of a quotient may differ, and only that has such a scale.
             if *scale >= 20 { number.round(14) } else { number }.normalized().to_plain_string()
