@@ -118,4 +118,24 @@ def failover(schema: CapturedSchema) -> None:
             schema.command("repair", connector=sink)
 
 
-CASES = (pruned, sqlite, failover)
+def rebuilt(schema: CapturedSchema) -> None:
+    """A sink that starts after keys have moved applies some former records last. That is a gap, whose remedy makes the copy equal."""
+    schema.create("items", 40)
+    schema.sql("CREATE TABLE $.signals (id varchar(42) PRIMARY KEY, type varchar(32) NOT NULL, data text)")
+    schema.capture({"topic.creation.default.partitions": "3", "signal.data.collection": f"{schema.name}.signals"})
+    schema.sql("ALTER TABLE $.items " + ("ALTER id TYPE bigint" if schema.is_postgres else "MODIFY id bigint"), "INSERT INTO $.items VALUES (99, 0)")
+    schema.await_gap("keys-moved", "REPAIRED")
+    schema.sql("UPDATE $.items SET n = -1", "DELETE FROM $.items WHERE id < 15")
+    schema.eventually(lambda: must(sum(event["op"] == "d" for event in schema.events("items")) == 15, "the deletes have not arrived"))
+
+    schema.worker.put(schema.sink, schema.sink_config("items"))
+    remedy = schema.await_gap("former-keys", "OPEN", connector=schema.sink)["remedy"]
+    must("incremental snapshot" in remedy and "prune" in remedy, remedy)
+
+    schema.sql("""INSERT INTO $.signals VALUES ('1', 'execute-snapshot', '{"data-collections": ["$.items"]}')""")
+    remove(schema)
+    schema.await_equal("items")
+    schema.command("repair", connector=schema.sink)
+
+
+CASES = (pruned, sqlite, failover, rebuilt)

@@ -319,6 +319,41 @@ def overtaken(schema: CapturedSchema) -> None:
     must("adds and subtracts" not in summary, summary)
 
 
+def miscounted(schema: CapturedSchema) -> None:
+    """Events between a migration and its repair subtract rows that the topic never had, and the gap counts them."""
+    schema.create("items", 20)
+    if schema.is_postgres:
+        schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
+    schema.capture({}, without=("gaps.",))
+    schema.copy("items")
+
+    schema.sql("UPDATE $.items SET n = 50 WHERE id < 9", "ALTER TABLE $.items ADD c int DEFAULT 1",
+               "UPDATE $.items SET n = 60 WHERE id IN (1, 2)", "DELETE FROM $.items WHERE id = 3")
+    schema.await_equal("items")
+    schema.command("repair", schema.await_gap("altered", "OPEN")["id"], "--no-wait")
+    summary = schema.await_gap("altered", "REPAIRED")["repair_summary"]
+    must("updated, repeated or deleted 3 rows" in summary, summary)
+
+
+def extended(schema: CapturedSchema) -> None:
+    """The records from before a key gained a column do not make a later repair repeat all rows."""
+    schema.create("items", 5)
+    schema.capture()
+    former_key = "CONSTRAINT items_pkey" if schema.is_postgres else "PRIMARY KEY"
+    schema.sql(f"ALTER TABLE $.items ADD tenant int NOT NULL DEFAULT 1, DROP {former_key}, ADD PRIMARY KEY (tenant, id)",
+               "INSERT INTO $.items VALUES (5, 0, 1)")
+    schema.command("acknowledge", schema.await_gap("keys-moved", "OPEN", "could not compare")["id"])
+    schema.await_gap("altered", "REPAIRED")
+
+    def operations() -> list[str]:
+        return [event["op"] for event in schema.events("items") if "c" in event["after"]]
+
+    schema.sql("ALTER TABLE $.items ADD c int DEFAULT 1", "INSERT INTO $.items VALUES (6, 0, 1, 1)")
+    schema.eventually(lambda: must(len(operations()) >= 7, "the rows lack their new values"))
+    schema.await_gap("altered", "REPAIRED")
+    must(sorted(operations()) == ["c"] + 6 * ["u"], f"the new column has the events {operations()}")
+
+
 def batches(schema: CapturedSchema) -> None:
     """A repair that needs several batches writes each row once."""
     schema.create("items", 60)
@@ -439,7 +474,7 @@ def rekeyed(schema: CapturedSchema) -> None:
 
 
 CASES = {case.__name__: case for case in (locks, archive, unpublished, moved, expired, resets, sums, batches, unordered, cancelled, kept, relocated, rekeyed,
-                                          reloaded, swapped, recaptured, overtaken, *DESTINATION_CASES)}
+                                          reloaded, swapped, recaptured, overtaken, miscounted, extended, *DESTINATION_CASES)}
 
 
 def run(checks: Checks, servers: Servers, names: list[str], patience_s: float) -> None:

@@ -119,7 +119,7 @@ impl Job {
     async fn compare(&self, check: &Check, gap: &Gap) -> Result<Finding> {
         let connector = self.connector().ok_or_else(not_ready)?;
         let (worker, task) = (Arc::clone(&self.worker), Weak::clone(&self.task));
-        if check.kind == CheckKind::Destination {
+        if matches!(check.kind, CheckKind::Destination | CheckKind::Replay) {
             let (count, is_incomplete) = count_lost_writes(worker, connector, task).await?;
             let evidence = (count > 0).then(|| format!("{count} rows differ from their records."));
             return Ok(Finding { evidence, is_repeated: false, is_incomplete });
@@ -172,6 +172,16 @@ fn suspected_gap(kind: &CheckKind, connector: &str) -> Gap {
                     "To write the rows again, stop the connector and reset its offsets. To list \
                      them, run: headwater connectors verify {connector}"
                 ))
+        }
+        CheckKind::Replay => {
+            let cause = "The sink has read a topic whose keys have moved to other partitions, so it \
+                         can have applied their earlier records last.";
+            repairable_gap(GapSubject::Connector, FORMER_KEYS, cause.to_owned()).with_remedy(
+                format!(
+                    "Take an incremental snapshot of the source's table, run headwater connectors \
+                     prune {connector}, and then repair this gap."
+                ),
+            )
         }
         CheckKind::FormerKeys(topic) => {
             let cause = format!(

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use headwater_base::backoff::Backoff;
 use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connector_api::gaps::kinds::UNSENT_TRUNCATE;
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
 use headwater_connector_api::{Plugin, now_us};
@@ -185,7 +186,8 @@ impl Job {
             }
 
             // A new table's snapshot comes first, or it would repeat the rows of another gap's pass.
-            gaps.sort_by_key(|it| it.gap.kind != UNREAD_ROWS);
+            // A truncation follows, because only its repair may delete most of a table's rows.
+            gaps.sort_by_key(|it| (it.gap.kind != UNREAD_ROWS, it.gap.kind != UNSENT_TRUNCATE));
             for gap in &gaps {
                 self.repair_source(gap, &connector).await?;
             }

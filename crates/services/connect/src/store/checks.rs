@@ -16,6 +16,8 @@ pub(crate) enum CheckKind {
     Destination,
     /// The keys of this topic have moved. The check is repeated while the topic has older records.
     FormerKeys(String),
+    /// A sink reads such a topic from its beginning.
+    Replay,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,6 +34,7 @@ impl Check {
             CheckKind::EarlierRecords => LOST_LOG.to_owned(),
             CheckKind::Destination => DESTINATION_REPLACED.to_owned(),
             CheckKind::FormerKeys(topic) => format!("{FORMER_KEYS}/{topic}"),
+            CheckKind::Replay => FORMER_KEYS.to_owned(),
         }
     }
 
@@ -40,6 +43,7 @@ impl Check {
         let kind = match id.split_once('/').unwrap_or((&id, "")) {
             (LOST_LOG, _) => CheckKind::EarlierRecords,
             (DESTINATION_REPLACED, _) => CheckKind::Destination,
+            (FORMER_KEYS, "") => CheckKind::Replay,
             (FORMER_KEYS, topic) => CheckKind::FormerKeys(topic.to_owned()),
             _ => return None,
         };

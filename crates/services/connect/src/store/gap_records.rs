@@ -238,6 +238,8 @@ pub(super) fn deletions(connector: &str, id: &str) -> [LogEntry; 2] {
 
 #[cfg(test)]
 mod tests {
+    use headwater_connector_api::tables::DEFERRED_SNAPSHOT;
+
     use super::*;
 
     /// One key and its value on each line, separated by a tab.
@@ -291,6 +293,17 @@ mod tests {
             summary: Some("The repair wrote no event.".to_owned()),
         };
         assert_eq!(records.details("shop", "7ab994552831"), expected);
+    }
+
+    #[test]
+    fn a_deferred_snapshot_is_read() {
+        let mut records = GapRecords::default();
+        let line = include_str!("../../testdata/gap-deferred-snapshot.tsv");
+        let (key, value) = line.split_once('\t').expect("a key and a value");
+        apply(&mut records, &LogEntry::put(key, value));
+
+        let [stored] = &records.of("shop")[..] else { panic!("one gap") };
+        assert_eq!(stored.gap.details, Fields::new().with(DEFERRED_SNAPSHOT, true));
     }
 
     #[test]

@@ -8,6 +8,7 @@
 //! | `lease.rs` | confirms that the task still has its partitions |
 //! | `progress.rs` | the positions of each partition |
 //! | `tombstones.rs`, `failover.rs` | notice expired tombstones, and a failover of the destination |
+//! | `replay.rs` | notices that the sink reads moved keys from their beginning |
 //! | `outputs.rs` | the dead-letter queue and the reporter topics |
 //!
 //! While there is a backlog the consumer is paused and still polled, so a slow destination does not
@@ -20,6 +21,7 @@ mod lease;
 mod outputs;
 mod progress;
 mod put;
+mod replay;
 mod tombstones;
 
 use std::collections::{HashSet, VecDeque};
@@ -159,13 +161,16 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     subscribed.map(|()| consumer).map_err(connect_error)
 }
 
+const REWRITE_RECORDS: &str = "Have the topic's producer write the missed data again. For a captured \
+                               table, run headwater connectors verify --repair for its source. The \
+                               destination can also keep deleted rows, which headwater connectors \
+                               prune removes for a JDBC sink.";
+
 /// The gap of a sink that passes a discontinuity within one topic id.
 fn gap_at(discontinuity: &Discontinuity, continuation: &str) -> Gap {
     let Discontinuity { partition, kind, position, .. } = discontinuity;
     let (kind, remedy) = match kind {
-        DiscontinuityKind::RecordsDeleted => {
-            (kinds::RECORDS_DELETED, "Have the topic's producer write the missed data again.")
-        }
+        DiscontinuityKind::RecordsDeleted => (kinds::RECORDS_DELETED, REWRITE_RECORDS),
         DiscontinuityKind::BeyondEnd => (kinds::OFFSET_BEYOND_END, COMPARE_DESTINATION),
         _ => (kinds::LOG_TRUNCATED, COMPARE_DESTINATION),
     };
@@ -249,6 +254,7 @@ impl Running<'_, '_> {
                     tracing::info!(count = partitions.len(), "partitions were assigned");
                     self.is_member = true;
                     self.tombstones.refresh(&self.consumer).await?;
+                    replay::check_assignment(self.attempt, &self.consumer, partitions).await?;
                     self.described.clear();
                     if self.is_consumer_paused {
                         self.consumer.pause(&[]).await.map_err(connect_error)?;

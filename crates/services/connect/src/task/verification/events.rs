@@ -15,6 +15,7 @@ use headwater_connector_api::tables::{
 use super::Job;
 use super::digest::{bytes_digest, is_preserved};
 use super::keys::{has_other_columns, key_text, present_key};
+use super::row_images::RowImages;
 use super::verdict::Writer;
 use crate::capture::RUN_HEADER;
 use crate::pipeline::{Pipeline, ReadBack};
@@ -37,6 +38,8 @@ pub(super) struct Topic {
     /// the database's log omits an unchanged value. Tables that share the topic can have columns of
     /// one name and different types, and so different markers.
     columns: BTreeMap<Arc<str>, Vec<Value>>,
+    /// The columns outside the key, each with its value in an event that has only the key.
+    blanks: BTreeMap<Arc<str>, Value>,
     /// The columns that have had a default, which a consumer assumes for records without them.
     pub defaulted_columns: BTreeSet<Arc<str>>,
     /// The columns in which the converter or a transform has changed a value of the table.
@@ -104,6 +107,7 @@ pub(super) struct Consumed {
     pub received: Value,
     /// Whether the record is a create or a read event.
     pub adds_row: bool,
+    pub images: RowImages,
 }
 
 pub(super) enum KeyForm {
@@ -208,10 +212,13 @@ impl Events {
         }
 
         for field in columns {
+            let is_in_key = blank.key.value.get(&field.name).is_some();
             let Some(blank) = row.get(&field.name) else {
                 note_absent_column(&table, &field.name, row, job);
                 continue;
             };
+            topic.blanks.extend((!is_in_key).then(|| (Arc::clone(&field.name), blank.clone())));
+
             let marker =
                 placeholders.as_ref().and_then(|it| row_at(&it.received, path)?.get(&field.name));
             let markers = topic.columns.entry(Arc::clone(&field.name)).or_default();
@@ -236,6 +243,7 @@ impl Events {
             key_form: KeyForm::Present,
             received: Value::Null,
             adds_row: false,
+            images: RowImages::default(),
         };
         let Some(record) = unless_invalid(self.pipeline.read(consumed).await)? else {
             return Ok(invalid);
@@ -254,11 +262,13 @@ impl Events {
         let writer = topic.writer(&record, consumed, &self.prefix);
         let adds_row =
             matches!(record.value.value.get("op").and_then(Value::as_str), Some("c" | "r"));
+        let blanks = topic.blanks.iter().map(|(name, blank)| (&**name, blank));
         Ok(Consumed {
             effect,
             writer,
             key_form,
             adds_row,
+            images: RowImages::of(&record.value.value, blanks),
             received: row.cloned().unwrap_or_default(),
         })
     }

@@ -6,6 +6,7 @@
 //! | `source.rs`, `sink.rs` | the order of the reads for each kind of connector |
 //! | `events.rs` | finds the row in a change event after any transforms and converters |
 //! | `keys.rs`, `digest.rs` | the forms in which keys and values are compared |
+//! | `row_images.rs` | the rows that an event subtracts and adds |
 //! | `topics.rs` | reads topics up to their end offsets |
 //! | `commits.rs` | waits for the offset commits of sinks |
 //! | `comparison.rs` | groups rows and records by key, with `sorter.rs` ordering them on disk |
@@ -30,6 +31,7 @@ mod old_records;
 pub(crate) mod prune;
 mod repair;
 mod results;
+mod row_images;
 mod sink;
 pub(super) mod sorter;
 mod source;

@@ -32,6 +32,8 @@ pub(super) struct Findings {
     pub keys: HashMap<Key, Finding>,
     /// The writers that have written the key of a row that a table has.
     pub writers_of_rows: HashSet<Writer>,
+    /// For each destination, the number of keys that are omitted as [`Omission::FormerKey`].
+    pub former_keys: HashMap<Arc<str>, u64>,
 }
 
 #[derive(Default)]
@@ -95,6 +97,9 @@ impl Results {
         counts.not_compared += 1;
         counts.changing += u64::from(omission == Omission::Recent);
         *self.omissions.entry((name, omission)).or_default() += 1;
+        if omission == Omission::FormerKey {
+            *self.findings.former_keys.entry(Arc::clone(&self.names[name])).or_default() += 1;
+        }
     }
 
     pub(super) fn publish(self, report: &mut Report) -> Findings {

@@ -12,6 +12,7 @@ use headwater_connector_api::Plugin;
 
 use super::Job;
 use super::digest::bytes_digest;
+use super::row_images::RowImages;
 use super::verdict::{RecordPosition, Writer};
 use crate::clients::{ClientSettings, connect_error};
 
@@ -157,6 +158,7 @@ impl<'a> TopicReader<'a> {
             spooled: None,
             key_bytes: None,
             adds_row: false,
+            images: RowImages::default(),
             is_tombstone: record.value().is_none(),
         }
     }

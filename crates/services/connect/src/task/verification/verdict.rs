@@ -7,6 +7,7 @@ use headwater_host::platform::verification::Kind;
 use serde::{Deserialize, Serialize};
 
 use super::digest::{NULL, UNAVAILABLE};
+use super::row_images::RowImages;
 use super::spool::Spooled;
 
 /// The digests of a row's values, each with the index of its column's name.
@@ -54,6 +55,9 @@ pub(super) struct RecordPosition {
     /// Whether the record is a create or a read event that follows the gap which is being repaired.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adds_row: bool,
+    /// For the repair of a gap. An event from long before the gap has no `before` here.
+    #[serde(default, skip_serializing_if = "RowImages::is_empty")]
+    pub images: RowImages,
 }
 
 impl RecordPosition {
@@ -119,8 +123,11 @@ pub(super) struct KeyState {
     /// The row's event, if the repair of a gap has kept it.
     pub spooled: Option<Spooled>,
     has_several_rows: bool,
-    /// Whether a record [adds](RecordPosition::adds_row) a row that the topic already had.
-    pub is_added_twice: bool,
+    /// Whether a record [adds](RecordPosition::adds_row) a row that the topic already had, or
+    /// subtracts another row than the topic had.
+    pub is_miscounted: bool,
+    /// Whether a record subtracts a row although its partition has none.
+    pub subtracts_absent_row: bool,
     pub histories: Vec<History>,
     /// The records with [key bytes](RecordPosition::key_bytes) and a row that compaction keeps.
     pub retained: Vec<RecordPosition>,
@@ -167,7 +174,13 @@ impl KeyState {
             self.histories.push(History::default());
         }
         let history = self.histories.last_mut().expect("the partition has a history");
-        self.is_added_twice |= position.adds_row && history.row.is_some();
+        if history.row.is_some() {
+            self.is_miscounted |=
+                position.adds_row || position.images.contradicts(history.last.images);
+        } else {
+            self.subtracts_absent_row |= position.images.before.is_some();
+        }
+
         history.last = position;
         history.apply(columns);
         if position.supersedes {

@@ -24,11 +24,17 @@ pub(super) fn before(last: &Value, blank: &Struct, masked: &Struct) -> Before {
             is_exact &= last.is_none_or(|last| last == value);
             return value.clone();
         }
-        let Some(value) = last.get(&field.name) else { return blank.clone() };
+        let Some(value) = last.get(&field.name) else {
+            // Only a consumer that reads schemas has assumed a required column's default.
+            is_exact &= blank.is_null() || last.as_struct().is_some();
+            return blank.clone();
+        };
 
         let former = last.as_struct().and_then(|row| row.schema().field(&field.name));
         let value = retyped(value, former.map(|it| &it.schema), &field.schema);
-        is_exact &= value.is_some();
+        is_exact &= value.as_ref().is_some_and(|value| {
+            !former.is_some_and(|former| has_other_unit(value, &former.schema, &field.schema))
+        });
         value.unwrap_or_else(|| blank.clone())
     });
 
@@ -41,6 +47,11 @@ fn is_within_length(value: &Value, schema: &Schema) -> bool {
     let limit = schema.parameter("truncateLength").and_then(|it| it.parse::<usize>().ok());
     let length = value.as_str().map(|text| text.encode_utf16().count());
     schema.parameter("masked").is_none() && length.is_some() && length <= limit
+}
+
+/// Whether an integer has another meaning now, such as microseconds instead of days.
+fn has_other_unit(value: &Value, former: &Schema, present: &Schema) -> bool {
+    value.as_i64().is_some() && former.name().zip(present.name()).is_some_and(|(a, b)| a != b)
 }
 
 /// A migration or a converter can have given the value another type than its column has now.
@@ -96,5 +107,20 @@ mod tests {
             assert_eq!(Value::from(found.row), read(expected, Some(&schema)));
             assert_eq!(found.is_exact, is_exact);
         }
+    }
+
+    #[test]
+    fn a_value_that_the_consumer_has_not_added_is_inexact() {
+        let row = |unit: &str| {
+            let time = Schema::required(SchemaType::Int64).to_builder().name(unit).build();
+            let schema = SchemaBuilder::structure().field("at", time).build();
+            Struct::from_values(schema, vec![Value::Int64(5)])
+        };
+        let blank = row("io.debezium.time.MicroTimestamp");
+        let is_exact = |last: Value| before(&last, &blank, &blank).is_exact;
+
+        assert!(is_exact(blank.clone().into()));
+        assert!(!is_exact(row("io.debezium.time.Timestamp").into()));
+        assert!(!is_exact(json::read("{}", None, KEY_FORMAT).expect("JSON")));
     }
 }

@@ -184,7 +184,14 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         gap.gap.kind == KEYS_MOVED && (capture.has_update_events || !may_be_summed(&job.connector));
     let (findings, plan) = comparison.finish_with(Destination::Topic, &job.report, plan).await?;
 
+    // The records under a former key's columns stay in a compacted topic for ever. They matter only
+    // if their rows may need deletes, and SQL's views and sinks discard those rows themselves.
+    let ignores_former_keys =
+        !may_be_summed(&job.connector) || (!losses.deletes && gap.gap.kind != KEYS_MOVED);
     job.report.send_modify(|report| {
+        for (topic, counts) in report.destinations.iter_mut().filter(|_| ignores_former_keys) {
+            counts.not_compared -= findings.former_keys.get(topic.as_str()).unwrap_or(&0);
+        }
         report.destinations.retain(|topic, _| !pass.unread_topics.contains(topic));
         report.differences.retain(|it| !pass.unread_topics.contains(&it.destination));
     });
@@ -203,8 +210,8 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         return Ok(pass);
     };
 
-    for (topic, tally) in plan.tallies.iter().filter(|(_, it)| it.added_twice > 0) {
-        written.topics.entry(topic.clone()).or_default().added_twice = tally.added_twice;
+    for (topic, tally) in plan.tallies.iter().filter(|(_, it)| it.miscounted > 0) {
+        written.topics.entry(topic.clone()).or_default().miscounted = tally.miscounted;
     }
 
     // The settings have asked for the truncate event, which would have deleted all rows.

@@ -83,8 +83,9 @@ pub(super) struct EventCounts {
     pub deletes: u64,
     /// The events that repeat a row, or whose `before` is not the key's last row.
     pub inexact: u64,
-    /// The keys that a snapshot or an insert has added again before the repair could write them.
-    pub added_twice: u64,
+    /// The keys that had an event before the repair could write them, which has added their row
+    /// again or has subtracted another row.
+    pub miscounted: u64,
 }
 
 #[derive(Default)]
@@ -115,15 +116,15 @@ impl Written {
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
         self.topics
             .iter()
-            .filter_map(|(topic, it)| inexact_warning(topic, it.inexact + it.added_twice))
+            .filter_map(|(topic, it)| inexact_warning(topic, it.inexact + it.miscounted))
     }
 }
 
 pub(super) fn inexact_warning(topic: &str, rows: u64) -> Option<String> {
     (rows > 0).then(|| {
         format!(
-            "Events have repeated or deleted {rows} rows of {topic} without their last values as \
-             before, so a consumer that adds and subtracts may have wrong results."
+            "Events have updated, repeated or deleted {rows} rows of {topic} without their last \
+             values as before, so a consumer that adds and subtracts may have wrong results."
         )
     })
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::scope::LimitsByTopic;
 use crate::task::verification::comparison::KeyVisitor;
 use crate::task::verification::keys::folded;
+use crate::task::verification::row_images::RowImages;
 use crate::task::verification::sorter::Sorter;
 use crate::task::verification::spool::Spooled;
 use crate::task::verification::verdict::{KeyState, RecordPosition, Verdict, Writer};
@@ -21,6 +22,7 @@ pub(super) struct Change {
     pub row: Option<Spooled>,
     /// The row of the key's last record, if an event can have it as `before`.
     pub last_row: Option<Spooled>,
+    pub last_images: RowImages,
     /// Whether the key's last record has a row.
     pub is_in_topic: bool,
     pub topic: String,
@@ -47,8 +49,8 @@ pub(super) struct Tally {
     /// How many keys get a delete or a tombstone, and how many a row.
     pub deletes: u64,
     pub writes: u64,
-    /// How many keys were [added twice](KeyState::is_added_twice).
-    pub added_twice: u64,
+    /// How many keys are [miscounted](KeyState::is_miscounted).
+    pub miscounted: u64,
     /// The time of the oldest [retained](KeyState::retained) record.
     pub oldest_retained_ms: Option<i64>,
 }
@@ -108,8 +110,12 @@ impl KeyVisitor for Plan {
             self.deletes.add((folded_key(), None), bytes)?;
         }
         tally.common += u64::from(state.row.is_some() && last.is_some());
-        tally.added_twice += u64::from(state.is_added_twice);
         tally.stale += u64::from(self.losses.updates && state.keeps_stale_value());
+
+        // Otherwise the subtracted row's record has expired, or is in a former partition.
+        let may_lack_insert = self.losses.inserts && state.histories.len() == 1;
+        tally.miscounted +=
+            u64::from(state.is_miscounted || (state.subtracts_absent_row && may_lack_insert));
 
         let retained_ms = state.retained.iter().map(|it| it.timestamp_ms);
         tally.oldest_retained_ms = retained_ms.chain(tally.oldest_retained_ms).min();
@@ -127,6 +133,7 @@ impl KeyVisitor for Plan {
         let change = Change {
             row: state.spooled,
             last_row: last.and_then(|history| history.last.spooled),
+            last_images: last.map(|history| history.last.images).unwrap_or_default(),
             is_in_topic: last.is_some(),
             topic: topic.to_owned(),
             key: key.to_owned(),

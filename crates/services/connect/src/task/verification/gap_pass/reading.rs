@@ -21,6 +21,9 @@ use crate::task::verification::source::add_consumed;
 use crate::task::verification::spool::Spool;
 use crate::task::verification::topics::TopicReader;
 
+/// A periodic check finds some migrations, so the events that follow one can precede its gap.
+const MAX_DETECTION_DELAY_MS: i64 = 300_000;
+
 /// What stays the same during a pass.
 pub(super) struct Source<'a> {
     pub job: &'a Job,
@@ -169,6 +172,13 @@ impl Rows {
                 for record in Vec::from_iter(batch.records()) {
                     let mut consumed = events.of_consumed(&record).await?;
                     let mut position = reader.position(&record);
+
+                    if source.capture.has_update_events {
+                        position.images = consumed.images;
+                        if position.timestamp_ms < source.gap.opened_ms - MAX_DETECTION_DELAY_MS {
+                            position.images.before = None;
+                        }
+                    }
 
                     // A transform can hide a column from the comparison. Its records get no schema,
                     // so that all rows of an altered table differ.

@@ -24,6 +24,7 @@ use crate::task::verification::keys::folded;
 use crate::task::verification::repair::{
     ROUTED, SIMILAR, UNDELETABLE, UNPROVEN, deletion, rekeyed, set, unreadable,
 };
+use crate::task::verification::row_images::RowImages;
 use crate::task::verification::sorter::on_disk;
 use crate::task::verification::topics::{SUPERSEDES, TopicReader};
 use crate::task::verification::verdict::{RecordPosition, Writer};
@@ -33,7 +34,7 @@ use crate::task::verification::writers::{Suspects, Suspicion, is_own_key};
 const BATCH_BYTES: usize = 16 << 20;
 /// The size of the rows that are read from the spool at once.
 const LOAD_BYTES: usize = 1 << 20;
-/// The most keys that may change while a pass writes. Each takes about 40 bytes.
+/// The most keys that may change while a pass writes. Each takes about 60 bytes.
 const MAX_CHANGED_KEYS: usize = 2_000_000;
 
 /// A change with its rows.
@@ -61,6 +62,8 @@ pub(super) struct ChangedKeys {
     exact: HashMap<u64, bool>,
     /// The keys whose first such record is a create or a read event.
     added: HashSet<u64>,
+    /// The digest of the row that a key's first such record subtracts.
+    subtracted: HashMap<u64, u64>,
     /// The [`folded`] keys of the records with a row.
     similar: HashSet<u64>,
     /// The keys of the last batch, whose next records are the repair's own. A key has only one
@@ -71,6 +74,13 @@ pub(super) struct ChangedKeys {
 impl ChangedKeys {
     fn hash(&self, topic: &str, key: &str) -> u64 {
         self.hasher.hash_one((topic, key))
+    }
+
+    /// Whether the event that has overtaken a change fails to subtract the topic's last row.
+    fn miscounts(&self, key: u64, change: &Change) -> bool {
+        let images = RowImages { before: self.subtracted.get(&key).copied(), after: None };
+        images.contradicts(change.last_images)
+            || (change.last_row.is_some() && self.added.contains(&key))
     }
 }
 
@@ -270,9 +280,8 @@ impl Writing<'_> {
         for ((change, is_exact), is_due) in changes.into_iter().zip(is_due) {
             let key = self.changed.hash(&change.topic, &change.key);
             if !is_due {
-                // An insert has overtaken the delete of its key's earlier row.
-                if change.last_row.is_some() && self.changed.added.contains(&key) {
-                    self.written.topics.entry(change.topic).or_default().added_twice += 1;
+                if self.source.capture.has_update_events && self.changed.miscounts(key, &change) {
+                    self.written.topics.entry(change.topic).or_default().miscounted += 1;
                 }
                 continue;
             }
@@ -315,7 +324,7 @@ impl Writing<'_> {
         self.reader.extend().await?;
         while let Some(batch) = self.reader.next().await? {
             for record in Vec::from_iter(batch.records()) {
-                let Consumed { effect, key_form, adds_row, .. } =
+                let Consumed { effect, key_form, adds_row, images, .. } =
                     self.events.of_consumed(&record).await?;
                 let (row, exists) = match effect {
                     _ if !matches!(key_form, KeyForm::Present) => {
@@ -334,8 +343,9 @@ impl Writing<'_> {
                     continue;
                 }
 
-                if adds_row && !changed.exact.contains_key(&key) {
-                    changed.added.insert(key);
+                if !changed.exact.contains_key(&key) {
+                    changed.added.extend(adds_row.then_some(key));
+                    changed.subtracted.extend(images.before.map(|row| (key, row)));
                 }
 
                 let is_whole = !row.columns.iter().any(|(_, value)| is_unavailable(value));
