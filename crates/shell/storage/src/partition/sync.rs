@@ -23,7 +23,7 @@ impl SyncedLog for Partition {
             // partition, or is syncing it now.
             SyncState::Clean | SyncState::Syncing | SyncState::SyncingMore { .. } => return,
         }
-        let _syncing = lock(&self.syncing);
+        let syncing = lock(&self.syncing);
         let Some(plan) = self.plan_sync() else { return };
         let synced = plan.and_then(|plan| {
             committer.timed(plan.bytes(), || self.run(&plan))?;
@@ -34,6 +34,9 @@ impl SyncedLog for Partition {
             Err(error) if error.is_passing() => return self.postpone_sync(&error, committer),
             Err(error) => self.sync_failed(&error),
         };
+
+        // The log may be queued again, and the journal takes it only if this lock is free.
+        drop(syncing);
         wakes.wake();
     }
 

@@ -413,6 +413,9 @@ fn check_for_losses(
             // then stays reported until an operator accepts it.
             log = log.skip_lost_end(found, now_ms)?;
         }
+    } else if is_checked && known.lost_journal_entries && !is_replicated {
+        // The journal may have had any number of further records.
+        log = log.skip_lost_end(found, now_ms)?;
     }
 
     // If this is the only replica, continue without the lost records. A tiered log defers this

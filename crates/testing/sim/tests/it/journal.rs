@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_base::{NodeId, PlantedBug};
+use headwater_base::{NodeId, Offset, PlantedBug};
 use headwater_log::disk::{Disk, Fault as DiskError, FaultKind, MemDisk, read_whole};
 use headwater_log::journal::{FILE, parse};
 use headwater_sim::cluster::Fault;
@@ -103,6 +103,18 @@ fn a_replica_that_has_lost_its_journal_is_not_elected() {
         cluster.start(&[1]);
         assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), RECORDS);
     }
+}
+
+#[test]
+fn an_only_replica_that_has_lost_its_journal_reports_missing_records() {
+    let cluster = Cluster::with_settings(SETTINGS);
+    cluster.create("single", &[3], &[("min.insync.replicas", "1")]);
+    cluster.node(3).kill();
+    cluster.node(3).disks()[0].remove_file(FILE).unwrap();
+
+    cluster.start(&[3]);
+    cluster.records_with("single", &[3]);
+    assert_eq!(cluster.replica(3, "single").damage()[0].offsets.start, Offset(RECORDS));
 }
 
 #[test]
