@@ -23,6 +23,36 @@ const FIXED: &[&str] = &[
 ];
 /// Exceptions to `FIXED`: these settings are dynamic for one listener of one broker.
 const PER_LISTENER: &[&str] = &["ssl.key.password", "ssl.keystore.", "ssl.truststore."];
+/// Parts of the names of Kafka's static tuning settings, whose descriptions only restate their
+/// names. The page lists them with their defaults.
+const TUNING: &[&str] = &[
+    "add.partitions.to.txn.",
+    "controller.quorum.election.",
+    "controller.quorum.fetch.max.",
+    "controller.quorum.fetch.snapshot.",
+    "controller.quorum.request.",
+    "controller.quorum.retry.",
+    "group.consumer.max.",
+    "group.consumer.min.",
+    "group.max.",
+    "group.min.",
+    "group.share.max.",
+    "group.share.min.",
+    "group.streams.max.",
+    "group.streams.min.",
+    "metadata.log.max.",
+    "metadata.log.segment.",
+    "metadata.max.",
+    "quota.window.",
+    "replica.fetch.",
+    "sasl.login.",
+    "share.coordinator.",
+    ".check.interval.ms",
+    ".checkpoint.interval.ms",
+    ".cleanup.interval.ms",
+    ".jwks.endpoint.retry.",
+    ".load.buffer.size",
+];
 const ONE_OR_ALL: &str = "one, all";
 
 pub fn run(arguments: &[String]) -> Outcome {
@@ -98,6 +128,7 @@ fn node_sections(nodes: &[&'static Definition], overrides: &[&'static Definition
     let (dynamic, fixed): (Vec<_>, Vec<_>) = used(nodes)
         .filter(|row| !described.contains(&row.name))
         .partition(|row| update_mode(row).is_some());
+    let (tuning, fixed): (Vec<_>, Vec<_>) = fixed.into_iter().partition(|row| is_tuning(row));
 
     let fixed = section(
         "Settings of a node",
@@ -114,7 +145,20 @@ fn node_sections(nodes: &[&'static Definition], overrides: &[&'static Definition
         Some("Brokers"),
         dynamic.into_iter().map(|row| line(row, update_mode(row))),
     );
-    fixed + &dynamic
+    fixed + &tuning_section(&tuning) + &dynamic
+}
+
+fn is_tuning(row: &Definition) -> bool {
+    !row.name.starts_with("headwater.") && TUNING.iter().any(|part| row.name.contains(*part))
+}
+
+fn tuning_section(rows: &[&Definition]) -> String {
+    let lines = rows.iter().map(|row| format!("- `{}`: {}\n", row.name, default(row)));
+    format!(
+        "### Tuning settings of a node\n\nThese static settings have the same meaning and valid \
+         values as in Apache Kafka. Their defaults are:\n\n{}\n",
+        String::from_iter(lines)
+    )
 }
 
 /// A table under its heading. `extra` is the heading of a column before the meaning.
