@@ -29,6 +29,21 @@ MIN_COMMON_USES = 4
 MIN_LINKED_WORDS = 12
 # Descriptions of positional arguments that add nothing to their names.
 REDUNDANT_HELP = ("", "The topic.", "Their names.")
+# Metrics of Kafka, kafka_exporter and Prometheus whose descriptions only restate their names.
+STANDARD_METRICS = (
+    "kafka_connect_",
+    "kafka_coordinator_",
+    "kafka_log_log_",
+    "kafka_log_logmanager_",
+    "kafka_server_brokertopicmetrics_remote",
+    "kafka_server_fetchsessioncache_",
+    "kafka_server_group_coordinator_",
+    "kafka_server_kafkaserver_linux_",
+    "kafka_server_raft_",
+    "kafka_server_socket_server_",
+    "kafka_topic_",
+    "process_",
+)
 SCRAPE_NODE = """
 import json, subprocess, urllib.request
 [node] = json.loads(subprocess.check_output(["headwater", "list", "--format", "json"]))
@@ -183,7 +198,12 @@ def metrics() -> Iterator[str]:
         types = dict(re.findall(r"(?m)^# TYPE (\S+) (\w+)", text))
         families = sorted(re.findall(r"(?m)^# HELP (\S+) (.*)", text))
         yield f"## {title}"
-        yield table(["Metric", "Meaning"], merged([metric_name(name, types[name]), prose(about)] for name, about in families))
+        rows = ([metric_name(name, types[name]), prose(about)] for name, about in families if not name.startswith(STANDARD_METRICS))
+        yield table(["Metric", "Meaning"], merged(rows))
+
+        yield "These have their [usual meanings](metric-details.md#names), which `/metrics` also gives as help texts:"
+        groups = ([metric_name(name, types[name]) for name, _ in families if name.startswith(prefix)] for prefix in STANDARD_METRICS)
+        yield "\n".join(f"- {', '.join(group)}" for group in groups if group)
 
 
 def undocumented_variables() -> list[str]:
