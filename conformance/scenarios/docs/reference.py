@@ -29,6 +29,11 @@ MIN_COMMON_USES = 4
 MIN_LINKED_WORDS = 12
 # Descriptions of positional arguments that add nothing to their names.
 REDUNDANT_HELP = ("", "The topic.", "Their names.")
+# The worker settings that mean the same as in Kafka Connect.
+KAFKA_CONNECT_SETTINGS = re.compile(
+    r"group\.id|\w+\.storage\.(topic|partitions|file\.filename|\*)|\w+\.converter.*|(producer|consumer|admin)\.\*"
+    r"|(session|heartbeat|rebalance|scheduled|task|topic|connector)\..*|plugin\.discovery"
+)
 # Metrics of Kafka, kafka_exporter and Prometheus whose descriptions only restate their names.
 STANDARD_METRICS = (
     "kafka_connect_",
@@ -160,9 +165,15 @@ def merged(rows: Iterable[Sequence[str]]) -> list[list[str]]:
 def settings(definitions: Any) -> Iterator[str]:
     for service in definitions["services"]:
         yield f"## `headwater.{service['name']}.`"
+        standard = [it for it in service["settings"] if service["name"] == "connect" and KAFKA_CONNECT_SETTINGS.fullmatch(it["name"])]
+        own = [it for it in service["settings"] if it not in standard]
+
         # Some descriptions refer to the setting that is defined before them, so the rows keep that order.
-        rows = ([code(it["name"]), it["type"].lower(), code(it["default"]) or "–", prose(it["about"])] for it in service["settings"])
+        rows = ([code(it["name"]), it["type"].lower(), code(it["default"]) or "–", prose(it["about"])] for it in own)
         yield table(["Setting", "Type", "Default", "Meaning"], merged(rows))
+        if standard:
+            yield "These settings have the same meaning as in Kafka Connect. Their defaults are:"
+            yield "\n".join(f"- {code(it['name'])}: {code(it['default']) or '–'}" for it in standard)
 
 
 def variables(definitions: Any) -> Iterator[str]:
