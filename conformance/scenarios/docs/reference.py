@@ -36,15 +36,20 @@ KAFKA_CONNECT_SETTINGS = re.compile(
 )
 # Metrics of Kafka, kafka_exporter and Prometheus whose descriptions only restate their names.
 STANDARD_METRICS = (
+    "kafka_admin_client_",
+    "kafka_cluster_partition_",
     "kafka_connect_",
+    "kafka_consumer_",
     "kafka_coordinator_",
     "kafka_log_log_",
     "kafka_log_logmanager_",
+    "kafka_producer_",
     "kafka_server_brokertopicmetrics_remote",
     "kafka_server_fetchsessioncache_",
     "kafka_server_group_coordinator_",
     "kafka_server_kafkaserver_linux_",
     "kafka_server_raft_",
+    "kafka_server_share",
     "kafka_server_socket_server_",
     "kafka_topic_",
     "process_",
