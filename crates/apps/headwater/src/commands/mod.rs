@@ -195,8 +195,8 @@ pub enum Command {
     /// Show the health of a node or cluster. The exit code is 0 for a healthy one, 1 for one that
     /// needs attention, 2 if there is no response.
     Status(status::StatusArguments),
-    /// Look for settings and usage that will cause trouble. The exit code is 0 without findings,
-    /// otherwise 1.
+    /// Look for settings and usage that will cause trouble. The exit code is 1 if a finding is not
+    /// advisory.
     Doctor(doctor::DoctorArguments),
     /// Copy topics, group offsets and ACLs of a running cluster to a directory, or add what is new
     /// to it.
