@@ -324,12 +324,12 @@ def miscounted(schema: CapturedSchema) -> None:
     schema.create("items", 20)
     if schema.is_postgres:
         schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
-    schema.capture({}, without=("gaps.",))
-    schema.copy("items")
+    schema.capture(SCHEMALESS | {"value.converter.replace.null.with.default": "false"}, without=("gaps.",))
+    schema.eventually(lambda: schema.must_add_up("items"))
 
     schema.sql("UPDATE $.items SET n = 50 WHERE id < 9", "ALTER TABLE $.items ADD c int DEFAULT 1",
                "UPDATE $.items SET n = 60 WHERE id IN (1, 2)", "DELETE FROM $.items WHERE id = 3")
-    schema.await_equal("items")
+    schema.eventually(lambda: schema.must_add_up("items"))
     schema.command("repair", schema.await_gap("altered", "OPEN")["id"], "--no-wait")
     summary = schema.await_gap("altered", "REPAIRED")["repair_summary"]
     must("updated, repeated or deleted 3 rows" in summary, summary)
