@@ -3,14 +3,17 @@
 
 use std::collections::BTreeSet;
 
+use headwater_schema::Schema;
+
 use super::{Planned, Planner, Prepared};
 use crate::ast::{Create, Literal, Name, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
 use crate::error::{Error, Result};
 use crate::expr::postgres::{ENUM, MYSQL_ENUM, REAL, is_timestamp};
+use crate::format::{WriterSchema, find_field};
 use crate::parser::parse;
 use crate::source::{Column, Source};
-use crate::types::Type;
+use crate::types::{Field, Type};
 
 /// Whether a topic can have a column's earlier values beside those of its new type.
 fn can_follow(old: &Type, new: &Type) -> bool {
@@ -79,6 +82,7 @@ impl Planner<'_> {
             unreachable!("a view has a query");
         };
         check_topic(self.catalog, old, &new, &next)?;
+        self.check_added_columns(old, &planned.schemas)?;
         if let Some(sink) = self.catalog.sinks_of(name).first()
             && let Some(column) = old.columns.iter().find(|it| new.column(&it.name).is_none())
         {
@@ -102,6 +106,36 @@ impl Planner<'_> {
         let message = format!("Replacing the materialized view {name} with the query {}", next.id);
         let prepared = self.prepare(Change::BuildView(next), message)?;
         Ok(Prepared { create_topic: planned.create_topic, schemas: planned.schemas, ..prepared })
+    }
+
+    /// Refuses to add a column that an earlier definition has written with another type. Only the
+    /// schemas of the view's topic still have that type.
+    fn check_added_columns(&self, old: &Source, schemas: &[(String, Schema)]) -> Result<()> {
+        let fields = |schema: &WriterSchema| match schema.to_type(None) {
+            Ok(Type::Struct(fields)) => fields,
+            _ => Vec::new(),
+        };
+
+        for (subject, schema) in schemas {
+            let mut added = fields(&WriterSchema::new(schema)?);
+            added.retain(|it| old.column(&it.name).is_none());
+            if added.is_empty() {
+                continue;
+            }
+
+            for Field { name, ty } in self.host.versions(subject)?.iter().flat_map(|it| fields(it))
+            {
+                if find_field(&added, &name, 0).is_some_and(|at| !can_follow(&ty, &added[at].ty)) {
+                    return Err(Error::new(format!(
+                        "An earlier definition has written the column {name} as {ty}. Give the \
+                         column another name, or DROP the view {} with DELETE TOPIC and create it \
+                         again.",
+                        old.name
+                    )));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Plans a view as if `old` did not exist, with its topic and format as the defaults.
