@@ -5,10 +5,11 @@
 //! the types of Kafka Connect and Debezium, and `narrowing` a value that its column cannot hold. A
 //! writer writes the schema that the source names, or else one that it derives from the columns.
 
-mod avro;
+pub(crate) mod avro;
 pub(crate) mod correction;
 pub(crate) mod delimited;
 pub(crate) mod dictionary;
+mod family;
 pub(crate) mod internal;
 pub(crate) mod json;
 pub(crate) mod json_envelope;

@@ -1,6 +1,7 @@
 //! Reads and writes the records of a stream or table. This combines the formats with the schemas
 //! that the [`Host`] looks up.
 
+mod captured;
 pub(crate) mod infer;
 mod key_rewriter;
 pub(crate) mod migration;

@@ -31,21 +31,21 @@ pub enum ColumnRemoval {
 }
 
 /// A map that is emptied when it is full.
-struct Cache<K, V, const MAX_ENTRIES: usize>(Mutex<BTreeMap<K, V>>);
+pub(super) struct Cache<K, V, const MAX_ENTRIES: usize>(Mutex<BTreeMap<K, V>>);
 
 impl<K: Ord, V: Clone, const MAX_ENTRIES: usize> Cache<K, V, MAX_ENTRIES> {
-    fn new() -> Self {
+    pub fn new() -> Self {
         Cache(Mutex::default())
     }
 
-    fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<V>
+    pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
     {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(key).cloned()
     }
 
-    fn insert(&self, key: K, value: V) -> V {
+    pub fn insert(&self, key: K, value: V) -> V {
         let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if entries.len() >= MAX_ENTRIES {
             entries.clear();

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 use headwater_topology::{self as topology, FormatError, Part, RawRecord};
 
+use super::captured::CapturedColumns;
 use super::migration;
 use super::resolutions::{ColumnRemoval, EnvelopeResolution, Resolutions, unavailable};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
+use crate::format::avro::Layout;
 use crate::format::correction::Correction;
 use crate::format::dictionary::Dictionaries;
 use crate::format::json::{self, Fields, Fit, Seed};
@@ -18,12 +20,13 @@ use crate::format::json_object::ObjectReader;
 use crate::format::path::{ColumnPath, any_element};
 use crate::format::protobuf::LostNulls;
 use crate::format::registry::Model;
-use crate::format::resolution::SchemaNode;
+use crate::format::resolution::{Resolution, SchemaNode};
 use crate::format::{
     Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka,
     logical, microseconds, precision, subject, write_json,
 };
 use crate::host::Host;
+use crate::source::Source;
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 use crate::warning::WarningCode;
@@ -53,6 +56,7 @@ pub(crate) struct RowReader {
     pub keeps_microseconds: bool,
     /// Whether a row whose schema does not fit the columns gets a note, as [`migration`] describes.
     pub notes_migrations: bool,
+    captured: Option<Box<CapturedColumns>>,
 }
 
 /// The times that a query uses as keys or sort values.
@@ -92,6 +96,7 @@ impl RowReader {
             is_quiet: false,
             keeps_microseconds: false,
             notes_migrations: false,
+            captured: None,
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -199,6 +204,29 @@ impl RowReader {
         };
         let newest = || Ok(newest_record(topic)?.and_then(schema_id));
         self.resolutions.removed_columns(&subject(topic, Part::Value), removal, &newest)
+    }
+
+    /// Makes the reader of a captured table append a note to a row in which a used column has
+    /// another type, and ignore the types of unused columns.
+    pub fn note_changed_types(&mut self, table: &Source, part: Part) {
+        if self.spec.format == Format::Avro {
+            self.captured = CapturedColumns::new(table, part, &self.wanted).map(Box::new);
+        }
+        if let Some(times) = &mut self.compared_times {
+            times.reader.note_changed_types(table, part);
+        }
+    }
+
+    /// Removes a row's note. It becomes a warning if the record is newer than the declaration.
+    #[inline]
+    pub fn warn_of_changed_type(&self, topic: &str, offset: i64, row: &mut Row) {
+        if let Some(captured) = &self.captured
+            && row.len() > self.columns.len()
+            && let Some(Value::String(note)) = row.pop()
+            && offset >= captured.declared_offset
+        {
+            self.warn_of_loss(topic, &format_args!("{note} Run ALTER SOURCE … REFRESH."));
+        }
     }
 
     pub fn strict(self) -> RowReader {
@@ -450,6 +478,11 @@ impl RowReader {
             Model::Avro(layout) => {
                 let resolution = self.resolutions.of_binary(&subject, frame.id, layout.root())?;
                 let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
+                if let Some(captured) = &self.captured {
+                    let schema = (frame.id, layout, &*resolution);
+                    return Ok(self.read_captured(captured, field.part, schema, payload)?);
+                }
+
                 let wanted = if self.spec.unwrapped { &[] } else { &self.wanted[..] };
                 (self.row_of(layout.read(payload, &resolution.record_type, wanted)?), resolution)
             }
@@ -471,10 +504,39 @@ impl RowReader {
             }
             Model::Json(_) => return self.read_json_with_schema(field, bytes),
         };
+        Ok(self.resolved(row, &resolution, field.part)?)
+    }
+
+    fn resolved(&self, row: Row, resolution: &Resolution, part: Part) -> Result<Row, ValueError> {
         if self.notes_migrations {
-            return Ok(migration::corrected(row, &resolution, field.part, &*self.host)?);
+            return migration::corrected(row, resolution, part, &*self.host);
         }
-        Ok(self.corrected(row, &resolution.corrections)?)
+        self.corrected(row, &resolution.corrections)
+    }
+
+    fn read_captured(
+        &self,
+        captured: &CapturedColumns,
+        part: Part,
+        (id, layout, resolution): (SchemaId, &Layout, &Resolution),
+        payload: &[u8],
+    ) -> Result<Row, ValueError> {
+        let retyped = captured.retyped(id, layout);
+        let whole = layout
+            .read(payload, &resolution.record_type, &self.wanted)
+            .and_then(|value| self.resolved(self.row_of(value), resolution, part));
+        let (mut row, misfit) = if let Ok(row) = whole {
+            (row, None)
+        } else {
+            let (row, misfit) = captured.read_separately(layout, payload, resolution, &retyped)?;
+            (self.resolved(row, resolution, part)?, misfit)
+        };
+
+        // A row has at most one note.
+        if row.len() == self.columns.len() {
+            row.extend(misfit.or(retyped.first().copied()).map(|index| captured.note(index)));
+        }
+        Ok(row)
     }
 }
 

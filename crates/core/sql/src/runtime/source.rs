@@ -56,6 +56,12 @@ impl TopicFormat {
         Ok([key, value])
     }
 
+    /// See [`RowReader::note_changed_types`].
+    pub fn note_changed_types([key, value]: &mut [TopicFormat; 2], table: &Source) {
+        key.reader.note_changed_types(table, Part::Key);
+        value.reader.note_changed_types(table, Part::Value);
+    }
+
     pub fn key(
         spec: &FormatSpec,
         columns: Vec<types::Field>,
@@ -110,6 +116,15 @@ impl Plan {
             let subject = subject(&source.topic, Part::Value);
             let reader = TopicFormat::value(pipeline, host)?.reader;
             for column in reader.removed_columns(&source.topic, removal, newest_record)? {
+                if self.is_view() && source.capture.is_some() {
+                    warnings.push(format!(
+                        "The table {} no longer has the column {column}. Run CREATE OR REPLACE \
+                         MATERIALIZED VIEW with the present columns.",
+                        source.name
+                    ));
+                    continue;
+                }
+
                 warnings.push(format!(
                     "The schema in use for {subject} lacks the column {column}, which is read as \
                      NULL or as its default. If it was dropped or renamed, declare {} with the new \

@@ -4,11 +4,12 @@ use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 use serde_json::Value as Json;
 
 use super::{Layout, Member, Node};
+use crate::format::find_field;
 use crate::format::logical::{Logical, VARIABLE_DECIMAL};
 use crate::format::narrowing::variable_decimal_type;
 use crate::format::resolution::{Element, SchemaField, SchemaNode};
 use crate::limits::MAX_TYPE_DEPTH;
-use crate::types::Type;
+use crate::types::{Field, Type};
 use crate::value::Value;
 
 impl Layout {
@@ -22,7 +23,7 @@ impl Layout {
         self.root_names.iter().any(|name| other.root_names.contains(name))
     }
 
-    fn members(&self, id: usize) -> &[Member] {
+    pub(super) fn members(&self, id: usize) -> &[Member] {
         if let Node::Record { members, .. } = &self.nodes[id] { members } else { &[] }
     }
 
@@ -70,6 +71,35 @@ impl Layout {
             (Node::Float | Node::Double, _) => Element::Unbounded(Type::Double),
             _ => Element::Other,
         }
+    }
+
+    /// The positions of the captured `columns` whose fields are in another type family.
+    pub fn retyped_columns(&self, columns: &[Field]) -> Vec<usize> {
+        let retyped = |member: &Member| {
+            let index = find_field(columns, &member.name, 0)?;
+            (!self.fits(member.node, &columns[index].ty)).then_some(index)
+        };
+        self.members(self.without_null(self.root)).iter().filter_map(retyped).collect()
+    }
+
+    fn fits(&self, id: usize, declared: &Type) -> bool {
+        let id = self.without_null(id);
+        let element = match (&self.nodes[id], declared) {
+            (Node::Array(item), Type::Array(_)) | (Node::Map(item), Type::Map(..)) => {
+                self.without_null(*item)
+            }
+            (Node::Array(item), Type::Map(..)) => return self.entry(*item).is_some(),
+            (Node::Array(_) | Node::Map(_), _) | (_, Type::Array(_) | Type::Map(..)) => {
+                return false;
+            }
+            _ => id,
+        };
+        self.families[element].is_none_or(|family| family.fits(declared))
+    }
+
+    fn without_null(&self, id: usize) -> usize {
+        let Node::Union(branches) = &self.nodes[id] else { return id };
+        self.branches(branches).next().map_or(id, |(_, node)| *node)
     }
 
     /// Reads the default of a record's field; `None` if it has none that fits `ty`.

@@ -7,6 +7,7 @@ mod write;
 use headwater_schema::{AvroShape, AvroType};
 use serde_json::Value as Json;
 
+use super::family::Family;
 use super::logical::Logical;
 use super::registry::Expansion;
 use crate::error::{Error, Result};
@@ -20,6 +21,7 @@ pub(crate) struct Layout {
     nodes: Vec<Node>,
     /// For each node, the logical type that its SQL type does not express.
     logical_types: Vec<Option<Logical>>,
+    families: Vec<Option<Family>>,
     root: usize,
     /// The name and the aliases of the root, without their namespaces.
     root_names: Vec<String>,
@@ -62,6 +64,7 @@ impl Layout {
         Layout {
             nodes: root.all_types().map(node).collect(),
             logical_types: root.all_types().map(logical_type).collect(),
+            families: root.all_types().map(Family::of_avro).collect(),
             root: root.index(),
             root_names: names.map(|name| without_namespace(name).to_owned()).collect(),
         }

@@ -38,6 +38,23 @@ impl Layout {
         }
     }
 
+    /// Decodes only the field with exactly this name, so that the types of the others do not matter.
+    pub fn read_field(&self, bytes: &[u8], Field { name, ty }: &Field) -> Outcome {
+        let mut reader = Reader::new(self, bytes);
+        let record = match &self.nodes[self.root] {
+            Node::Union(branches) => reader.input.branch(branches)?.1,
+            _ => self.root,
+        };
+
+        for member in self.members(record) {
+            if member.name == *name {
+                return reader.value(member.node, Some(ty)).map_err(in_field(name));
+            }
+            reader.value(member.node, None)?;
+        }
+        Ok(Value::Null)
+    }
+
     /// Decodes one value of the Avro type `id`.
     pub(super) fn read_node(&self, id: usize, bytes: &[u8], ty: &Type) -> Outcome {
         Reader::new(self, bytes).value(id, Some(ty))

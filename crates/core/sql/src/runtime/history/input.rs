@@ -315,6 +315,7 @@ impl TopicInput {
         let is_table = pipeline.source.kind == SourceKind::Table;
         let migrations = MigrationCheck::new(&pipeline.source);
         formats[0].reader.notes_migrations = migrations.is_some();
+        TopicFormat::note_changed_types(&mut formats, &pipeline.source);
 
         Ok(TopicInput {
             index,

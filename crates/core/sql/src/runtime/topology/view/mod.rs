@@ -64,6 +64,7 @@ impl Builder {
     fn view_input(&mut self, input: &Pipeline, index: usize) -> Result<Flow> {
         let input = input.with_record_times();
         let mut formats = TopicFormat::with_microseconds(&input, &self.host)?;
+        TopicFormat::note_changed_types(&mut formats, &input.source);
         for format in &mut formats {
             format.reader.notes_migrations = input.source.capture.is_some();
         }

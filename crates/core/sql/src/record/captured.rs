@@ -1,0 +1,108 @@
+//! Reads the Avro records of a captured table, whose columns can have had other types.
+
+use std::sync::Arc;
+
+use headwater_schema::SchemaId;
+use headwater_topology::Part;
+
+use super::resolutions::Cache;
+use crate::error::{ValueError, ValueErrorKind};
+use crate::format::avro::Layout;
+use crate::format::path::element_type;
+use crate::format::resolution::Resolution;
+use crate::limits::MAX_PRECISION;
+use crate::source::Source;
+use crate::types::{Field, Type};
+use crate::value::{Row, Value};
+
+pub(super) struct CapturedColumns {
+    /// The fields' names, with the types that their columns have in a view.
+    fields: Vec<Field>,
+    wanted: Vec<bool>,
+    pub declared_offset: i64,
+    /// For each schema, the positions of the used columns that it has in another type family.
+    retyped: Cache<SchemaId, Arc<[usize]>, 1_000>,
+}
+
+impl CapturedColumns {
+    /// `None` unless a source captures the table. An empty `wanted` stands for all columns.
+    pub fn new(table: &Source, part: Part, wanted: &[bool]) -> Option<CapturedColumns> {
+        let capture = table.capture.as_ref()?;
+        let field = |Field { name, ty }| {
+            let ty = capture.postgres_types.get(&name).map_or(ty, |it| Type::Postgres(*it));
+            Field::new(table.format(part).field_names.get(&name).unwrap_or(&name), ty)
+        };
+
+        // A value repeats the key's columns, and only its schema names their database types.
+        let mut columns = table.fields(part);
+        if part == Part::Value {
+            columns.extend(table.fields(Part::Key));
+        }
+
+        Some(CapturedColumns {
+            fields: columns.into_iter().map(field).collect(),
+            wanted: wanted.to_vec(),
+            declared_offset: capture.declared_offset,
+            retyped: Cache::new(),
+        })
+    }
+
+    fn is_wanted(&self, index: usize) -> bool {
+        self.wanted.get(index) != Some(&false)
+    }
+
+    pub fn retyped(&self, id: SchemaId, layout: &Layout) -> Arc<[usize]> {
+        self.retyped.get(&id).unwrap_or_else(|| {
+            let all = layout.retyped_columns(&self.fields).into_iter();
+            self.retyped.insert(id, all.filter(|index| self.is_wanted(*index)).collect())
+        })
+    }
+
+    pub fn note(&self, index: usize) -> Value {
+        format!("The column {} has another type.", self.fields[index].name).into()
+    }
+
+    /// Decodes the used columns of a record that cannot be read as a whole. A value that does not
+    /// fit because of a migration becomes NULL, and the first such column is returned with the row.
+    pub fn read_separately(
+        &self,
+        layout: &Layout,
+        payload: &[u8],
+        resolution: &Resolution,
+        retyped: &[usize],
+    ) -> Result<(Row, Option<usize>), ValueError> {
+        let Type::Struct(fields) = &resolution.record_type else {
+            unreachable!("a source does not unwrap its columns");
+        };
+        let read = |index: usize| {
+            let value = layout.read_field(payload, &fields[index])?;
+
+            // The caller applies the corrections, so they are only tried here.
+            let mut trial = vec![Value::Null; fields.len()];
+            trial[index] = value.clone();
+            for correction in &resolution.corrections {
+                correction.apply(&mut trial, |_, _| {})?;
+            }
+            Ok::<_, ValueError>(value)
+        };
+
+        let mut row = vec![Value::Null; fields.len()];
+        let mut misfit = None;
+        for index in (0..fields.len()).filter(|index| self.is_wanted(*index)) {
+            // These types hold every value of the column from which they were declared.
+            let is_bounded = matches!(
+                element_type(&self.fields[index].ty),
+                Type::Integer | Type::Decimal { precision: ..MAX_PRECISION, .. }
+            );
+            match read(index) {
+                Ok(value) => row[index] = value,
+                Err(error) if error.kind() == ValueErrorKind::Malformed && retyped.is_empty() => {
+                    return Err(error);
+                }
+                Err(_) if is_bounded || retyped.contains(&index) => misfit = misfit.or(Some(index)),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok((row, misfit))
+    }
+}
