@@ -17,6 +17,7 @@ use crate::wire::{identifier, literal};
 
 /// The longest name of a slot or a publication.
 const MAX_NAME_BYTES: usize = 63;
+const EXCLUDED_COLUMNS: &str = "column.exclude.list";
 
 #[async_trait]
 impl Provisioner for PostgresConnector {
@@ -383,21 +384,41 @@ impl Inspector {
         planned: &Publication,
     ) -> Result<()> {
         let sql = format!(
-            "SELECT attname FROM pg_attribute WHERE attrelid = {} AND NOT attisdropped AND \
-             (attgenerated = 'v' OR attgenerated = 's' AND {})",
-            id.oid, !planned.has_generated_columns
+            "SELECT attname, attgenerated = 'v' OR attgenerated = 's' AND {} FROM pg_attribute \
+             WHERE attrelid = {} AND attnum > 0 AND NOT attisdropped",
+            !planned.has_generated_columns, id.oid
         );
 
         for row in self.catalog.connection.query(&sql).await? {
             let column = format!("{id}.{}", row.text(0));
+            if !row.flag(1) {
+                self.include_column(&column);
+                continue;
+            }
+
             let given = &self.settings.config.properties;
-            add_to_list(&mut self.found, given, "column.exclude.list", &column);
+            add_to_list(&mut self.found, given, EXCLUDED_COLUMNS, &column);
             self.found.notes.push(format!(
                 "The generated column {column} is left out, because PostgreSQL does not replicate \
                  it. A view can compute it."
             ));
         }
         Ok(())
+    }
+
+    /// Removes the exclusion of a column that is no longer generated.
+    fn include_column(&mut self, column: &str) {
+        let given = self.settings.config.properties.get(EXCLUDED_COLUMNS);
+        let Some(list) = self.found.settings.get(EXCLUDED_COLUMNS).or(given) else { return };
+
+        // A list of only this column is the pattern that has excluded it.
+        let mut single = Inspection::default();
+        add_to_list(&mut single, &Properties::new(), EXCLUDED_COLUMNS, column);
+        let pattern = &single.settings[EXCLUDED_COLUMNS];
+
+        let kept = list.split(',').filter(|it| !it.is_empty() && it != pattern);
+        let kept = Vec::from_iter(kept).join(",");
+        self.found.set(EXCLUDED_COLUMNS, kept);
     }
 
     /// Requires the changes of the publication that the task may not make.

@@ -34,6 +34,8 @@ fn resolved(requested: &[TableMapping], plan: &Plan) -> Vec<TableMapping> {
     mappings.collect()
 }
 
+const EXCLUDED_COLUMNS: &str = "column.exclude.list";
+
 impl Execution<'_> {
     pub(super) async fn create_source(
         &self,
@@ -148,7 +150,6 @@ impl Execution<'_> {
     pub(super) async fn refresh(&self, state: &State, source: &ManagedConnector) -> Result<Entity> {
         let plan = self.redeclare(state, source, &source.tables).await?;
 
-        // The plan excludes a generated column that a migration has added.
         let connector = self.connector(source);
         let stored = connector.settings().await?;
         if plan.config.iter().any(|(name, value)| stored.get(name) != Some(value)) {
@@ -165,7 +166,18 @@ impl Execution<'_> {
         source: &ManagedConnector,
         tables: &[TableMapping],
     ) -> Result<Plan> {
-        let plan = self.connector(source).plan_source(None, tables).await?;
+        let connector = self.connector(source);
+        let mut plan = connector.plan_source(None, tables).await?;
+
+        // A migration can add a generated column, or make one ordinary. The connector must write
+        // the columns that are declared.
+        if let Some(excluded) = plan.config.get(EXCLUDED_COLUMNS)
+            && connector.settings().await?.get(EXCLUDED_COLUMNS) != Some(excluded)
+        {
+            connector.patch(&[(EXCLUDED_COLUMNS.to_owned(), excluded.clone())].into()).await?;
+            plan.notes.drain(..).for_each(|note| self.host.warn(note));
+        }
+
         let changed = self.declare(state, source, tables, &plan).await?;
         if !changed.is_empty() {
             self.store(&source.name, Some(source), put(source, changed)).await?;
