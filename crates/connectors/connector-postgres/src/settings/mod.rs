@@ -5,6 +5,7 @@ mod definitions;
 use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
+use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
@@ -137,6 +138,7 @@ fn modes(config: &PostgresConfig) -> Modes {
         hstore_as_map: config.hstore_mode == HstoreMode::Map,
         money_digits: config.money_digits,
         includes_unknown: config.includes_unknown,
+        unknown_as_text: config.properties.contains_key(OWNER),
     }
 }
 

@@ -48,6 +48,8 @@ pub struct Modes {
     pub hstore_as_map: bool,
     pub money_digits: i32,
     pub includes_unknown: bool,
+    /// Whether an included unknown type is text, as for CREATE SOURCE. Debezium emits bytes.
+    pub unknown_as_text: bool,
 }
 
 /// The representation of a column's values in change events.
@@ -89,8 +91,10 @@ const UUID: &str = "data.Uuid";
 impl Kind {
     /// Chooses a type's representation; `None` for a type whose columns Debezium leaves out.
     pub fn of(pg_type: &PgType, modes: &Modes) -> Option<Self> {
-        let unknown = || modes.includes_unknown.then_some(Self::Unknown(modes.binary));
-        let scalar = Self::of_scalar(pg_type, modes).or_else(unknown)?;
+        let unknown =
+            if modes.unknown_as_text { Self::Text(None) } else { Self::Unknown(modes.binary) };
+        let scalar =
+            Self::of_scalar(pg_type, modes).or(modes.includes_unknown.then_some(unknown))?;
         let Some(delimiter) = pg_type.array_delimiter else { return Some(scalar) };
         let is_left_out = ["money", "name", "interval", "varbit", "xml", "point", "refcursor"]
             .contains(&&*pg_type.name);

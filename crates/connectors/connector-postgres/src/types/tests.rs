@@ -15,6 +15,7 @@ const MODES: Modes = Modes {
     hstore_as_map: true,
     money_digits: 2,
     includes_unknown: true,
+    unknown_as_text: false,
 };
 
 /// Pairs of a PostgreSQL type name and a valid sample value in that type's text format.
