@@ -123,6 +123,16 @@ pub(super) fn coerced_values(table: &TableName, column: &str, sql_type: &str) ->
         ))
 }
 
+/// This gap has no position, so an operator who accepts the NULLs acknowledges it once.
+pub(super) fn nulled_values(table: &TableName, column: &str, reason: &str) -> Gap {
+    let cause = format!(
+        "The column {column:?} of {table} gets NULL for values that it cannot store: {reason}. The \
+         gauge coerced_values counts them."
+    );
+    Gap::new(GapSubject::Resource(format!("{table}.{column}")), kinds::COERCED_VALUES, cause)
+        .with_remedy("Correct the values at the source or in a view, and acknowledge this gap.")
+}
+
 /// A gap at the position of a record. It ends when a verification of the sink finds no difference.
 fn gap(subject: GapSubject, kind: &str, cause: String, partition: &Partition, offset: i64) -> Gap {
     Gap::new(subject, kind, cause)

@@ -15,7 +15,7 @@ use super::coercion::{is_coerced, is_coerced_text, is_uuid_text};
 use super::event::is_change_event;
 use super::settings::{InsertMode, KeyMode, Settings};
 use super::types::{LogicalType, loses_precision, sql_type};
-use super::values::Encoder;
+use super::values::{Encoder, Refusal};
 use super::widening::{Capacity, Misfit};
 
 const KAFKA_COLUMNS: [&str; 3] = ["__connect_topic", "__connect_partition", "__connect_offset"];
@@ -230,6 +230,8 @@ pub(super) struct Change {
     pub layout: Arc<Layout>,
     /// The value of each column to write.
     pub cells: Vec<Cell>,
+    /// The columns of an owned table that get NULL because they cannot store their values.
+    pub nulled: Vec<(String, Refusal)>,
     /// Whether the change's key is the table's primary key in canonical form. Two changes with this
     /// flag and different keys always affect different rows.
     pub has_exact_key: bool,
@@ -247,6 +249,7 @@ impl Change {
             operation: Operation::Truncate,
             layout,
             cells: Vec::new(),
+            nulled: Vec::new(),
             has_exact_key: false,
             is_change_event: true,
         }
@@ -558,6 +561,7 @@ impl Mapping {
     ) -> Result<Change> {
         let mut cells = Vec::with_capacity(self.columns.len());
         let mut omitted = Vec::new();
+        let mut nulled = Vec::new();
 
         for Binding { field, meaning, column, definition } in &self.columns {
             let encoder = Encoder {
@@ -596,11 +600,18 @@ impl Mapping {
                 continue;
             }
 
-            cells.push(
-                encoder
-                    .cell(value, &field.schema, *meaning, column.column_type)
-                    .map_err(refused)?,
-            );
+            let cell = encoder.cell(value, &field.schema, *meaning, column.column_type);
+            if settings.owned.is_none() || field.is_key {
+                cells.push(cell.map_err(refused)?);
+                continue;
+            }
+
+            // A refusal would stop the sink at this record even after the row is corrected.
+            let cell = cell.and_then(|it| encoder.check_date(it, *meaning, column.column_type));
+            cells.push(cell.unwrap_or_else(|reason| {
+                nulled.push((column.name.clone(), reason));
+                Cell::Null
+            }));
         }
 
         let operation = if row.is_some() { Operation::Write } else { Operation::Delete };
@@ -614,6 +625,7 @@ impl Mapping {
             operation,
             layout: self.layout_without(&omitted),
             cells,
+            nulled,
             has_exact_key,
             is_change_event: is_change_event(&source.record),
         })

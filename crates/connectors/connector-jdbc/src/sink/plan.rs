@@ -211,6 +211,7 @@ mod tests {
             operation,
             layout,
             cells: vec![Cell::Integer(random.below(5) as i64)],
+            nulled: Vec::new(),
             has_exact_key: !random.one_in(20),
             ..truncate
         }

@@ -17,7 +17,9 @@ use tracing::info;
 use super::catalog::has_independent_rows;
 use super::deferral::Deferral;
 use super::event::{Event, SOURCE_FIELD, table_name};
-use super::gaps::{coerced_values, rounded_values, unordered_truncate, unresolved_tombstone};
+use super::gaps::{
+    coerced_values, nulled_values, rounded_values, unordered_truncate, unresolved_tombstone,
+};
 use super::losses::Losses;
 use super::mapping::{Change, Mapping};
 use super::owned::Conformer;
@@ -405,6 +407,10 @@ impl Batch<'_> {
         for column in mapping.rounded_columns(change, settings.dialect()) {
             self.losses.rounded_values += 1;
             context.report_gap(rounded_values(&change.layout.table, &column));
+        }
+        for (column, reason) in &change.nulled {
+            self.losses.coerced_values += 1;
+            context.report_gap(nulled_values(&change.layout.table, column, reason));
         }
         for (column, sql_type) in mapping.coerced_columns(change, settings.dialect()) {
             self.losses.coerced_values += 1;

@@ -24,7 +24,7 @@ const INFINITY: u64 = 9_223_372_036_825_200_000;
 const MAX_DAYS: u64 = 2_145_042_905;
 
 /// Why a value cannot be written. It never quotes the value.
-type Refusal = &'static str;
+pub(super) type Refusal = &'static str;
 
 #[derive(Clone, Copy)]
 pub(super) struct Encoder<'a> {
@@ -76,6 +76,26 @@ impl Encoder<'_> {
             }
             (cell, _) => Ok(cell),
         }
+    }
+
+    /// Refuses a date or timestamp that [`Self::cell`] passes on, but that MySQL would reject.
+    pub(super) fn check_date(
+        self,
+        cell: Cell,
+        meaning: LogicalType,
+        column: ColumnType,
+    ) -> Result<Cell, Refusal> {
+        use LogicalType::{Date, Instant, LocalTimestamp, ZonedTimestamp};
+
+        if self.dialect == Dialect::MySql
+            && column != ColumnType::Text
+            && matches!(meaning, Date | Instant | LocalTimestamp(_) | ZonedTimestamp)
+            && let Cell::Text(text) = &cell
+            && (text.find('-') != Some("YYYY".len()) || text.ends_with(" BC"))
+        {
+            return Err("the date is outside the years 1 to 9999");
+        }
+        Ok(cell)
     }
 
     fn plain(self, value: &Value, schema: &Schema, column: ColumnType) -> Result<Cell, Refusal> {
