@@ -45,10 +45,27 @@ fn require_ready(managed: &ManagedConnector) -> Result<()> {
     managed.unfinished_statement().map_or(Ok(()), |remedy| Err(Failure::statement(remedy)))
 }
 
+/// One spelling for the URLs of a database. `url` has neither credentials nor parameters.
+fn canonical_url(url: &str) -> String {
+    let url = url.trim_start_matches("jdbc:");
+    let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
+    let (scheme, default_port) = match &*scheme.to_ascii_lowercase() {
+        "postgres" | "postgresql" => ("postgresql", ":5432"),
+        "mysql" | "mariadb" => ("mysql", ":3306"),
+        _ => return url.to_owned(),
+    };
+
+    let (server, database) = rest.split_once('/').unwrap_or((rest, ""));
+    format!("{scheme}://{}/{database}", server.strip_suffix(default_port).unwrap_or(server))
+}
+
 /// Refuses to repeat a CREATE with another database or other tables.
 fn require_same_definition(state: &State, new: &ManagedConnector) -> Result<()> {
     match state.catalog.connector(&new.name) {
-        Some(old) if (&old.database, &old.tables) != (&new.database, &new.tables) => {
+        Some(old)
+            if old.tables != new.tables
+                || canonical_url(&old.database) != canonical_url(&new.database) =>
+        {
             Err(Failure::statement(format!(
                 "The {} {} exists already, with another database or other tables. DROP it first.",
                 old.kind, old.name
