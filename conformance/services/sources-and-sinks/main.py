@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 
 import binlog_source
+import column_types
 import domains
 import life_cycle
 import recovery
@@ -16,6 +17,7 @@ from harness.results import Checks, Failed
 PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "postgresql": life_cycle.run,
     "domains": domains.run,
+    "types": column_types.run,
     "mysql": partial(binlog_source.run, "mysql"),
     "mariadb": partial(binlog_source.run, "mariadb"),
     "kills": recovery.kills,

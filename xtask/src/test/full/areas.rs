@@ -369,7 +369,7 @@ pub(super) const AREAS: &[Area] = &[
             total: 20,
             count: 10,
             run: "FIRST_SEED=$from SEEDS=$count conformance/services/sources-and-sinks/run mysql \
-                  mariadb kills restore",
+                  mariadb types kills restore",
         },
     },
     streams::SQL_PIPELINES,
