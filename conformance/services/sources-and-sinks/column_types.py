@@ -43,6 +43,7 @@ def unchanged_and_widened_types_stop_no_view(node: Node, shop: Shop) -> None:
     create_view(node, shop, "all_kinds", "SELECT * FROM kinds", "n, v, d, p")
     shop.sql("ALTER TABLE kinds ALTER n TYPE BIGINT, ALTER v TYPE TEXT, ALTER d TYPE NUMERIC(9, 1); UPDATE kinds SET n = 2, v = 'longer'")
     shop.must_equal("SELECT n, v, d, p FROM writer.all_kinds", "SELECT n, v, d, p FROM kinds")
+    node.refuses("CREATE MATERIALIZED VIEW sorted AS SELECT n FROM kinds ORDER BY p LIMIT 1;", "Only the database knows the order")
 
 
 def another_type_stops_only_the_views_that_use_the_column(node: Node, shop: Shop) -> None:

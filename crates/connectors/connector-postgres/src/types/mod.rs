@@ -87,12 +87,17 @@ pub enum Kind {
 
 const JSON: &str = "data.Json";
 const UUID: &str = "data.Uuid";
+/// Marks the text of an unknown type, which a view must not sort as text.
+const UNKNOWN: &str = "data.Unknown";
 
 impl Kind {
     /// Chooses a type's representation; `None` for a type whose columns Debezium leaves out.
     pub fn of(pg_type: &PgType, modes: &Modes) -> Option<Self> {
-        let unknown =
-            if modes.unknown_as_text { Self::Text(None) } else { Self::Unknown(modes.binary) };
+        let unknown = if modes.unknown_as_text {
+            Self::Text(Some(UNKNOWN))
+        } else {
+            Self::Unknown(modes.binary)
+        };
         let scalar =
             Self::of_scalar(pg_type, modes).or(modes.includes_unknown.then_some(unknown))?;
         let Some(delimiter) = pg_type.array_delimiter else { return Some(scalar) };

@@ -75,6 +75,7 @@ impl Family {
             ("Interval", _) => PostgresType::Interval,
             ("Enum" | "EnumSet", _) => PostgresType::Enum,
             ("Uuid", _) => PostgresType::Uuid,
+            ("Unknown", _) => PostgresType::Opaque,
             (_, None) => return Family::UnspecifiedText,
             (_, Some("BPCHAR")) => PostgresType::Char,
             (_, Some("CITEXT")) => PostgresType::Citext,

@@ -71,6 +71,7 @@ fn column_type(schema: &Schema) -> ColumnType {
         (_, SchemaType::String) if declared == "BPCHAR" => ColumnType::Char,
         (_, SchemaType::String) if declared == "CITEXT" => ColumnType::Citext,
         ("Uuid", _) => ColumnType::Uuid,
+        ("Unknown", _) => ColumnType::Opaque,
         (_, SchemaType::String)
             if declared.ends_with("RANGE") || OPAQUE_TYPES.contains(&declared) =>
         {
