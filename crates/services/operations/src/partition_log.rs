@@ -22,9 +22,9 @@ const FETCH_BYTES: i32 = 1024 * 1024;
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request is retried.
 pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long UNKNOWN_TOPIC_ID is retried. The leader has already listed the topic's offsets, so a
+/// How long an unknown topic is retried. The leader has already listed the topic's offsets, so a
 /// lasting error means that the topic was deleted.
-const UNKNOWN_TOPIC_ID_TIMEOUT: Duration = Duration::from_secs(5);
+const UNKNOWN_TOPIC_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_MARKER_BYTES: usize = 1024;
 
@@ -121,7 +121,10 @@ pub(crate) fn no_data() -> ClientError {
 /// How long a partition read is retried after `error`. During mirroring, the retries also delay the
 /// other partitions.
 fn retry_timeout(error: &ClientError) -> Duration {
-    if error.is(ErrorCode::UnknownTopicId) { UNKNOWN_TOPIC_ID_TIMEOUT } else { RETRY_TIMEOUT }
+    // A lookup of the leader reports a deleted topic by its name.
+    let is_unknown =
+        error.is(ErrorCode::UnknownTopicId) || error.is(ErrorCode::UnknownTopicOrPartition);
+    if is_unknown { UNKNOWN_TOPIC_TIMEOUT } else { RETRY_TIMEOUT }
 }
 
 pub(crate) fn truncated(offset: i64) -> Error {
@@ -277,8 +280,12 @@ mod tests {
 
     #[test]
     fn a_read_of_a_deleted_topic_is_retried_only_briefly() {
-        let timeouts = [ErrorCode::UnknownTopicId, ErrorCode::NotLeaderOrFollower]
-            .map(|code| retry_timeout(&ClientError::api(code, None)).as_secs());
-        assert_eq!(timeouts, [5, 60]);
+        let timeouts = [
+            ErrorCode::UnknownTopicId,
+            ErrorCode::UnknownTopicOrPartition,
+            ErrorCode::NotLeaderOrFollower,
+        ]
+        .map(|code| retry_timeout(&ClientError::api(code, None)).as_secs());
+        assert_eq!(timeouts, [5, 5, 60]);
     }
 }

@@ -21,6 +21,7 @@ use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
 
 use super::Losses;
 use super::commit_pause::CommitPause;
+use super::outage::unless_deleted;
 use crate::error::Error;
 use crate::groups::{self, Group, GroupOffsets};
 use crate::registry::SCHEMAS_TOPIC;
@@ -265,8 +266,20 @@ impl Search<'_> {
 
     /// The transactions of the producers that have written to the partitions.
     async fn all_transactions(&mut self) -> Transactions {
+        let descriptions = loop {
+            let request = self.admin.describe_producers(&self.partitions);
+            let deleted =
+                match unless_deleted(self.runtime, self.admin, &self.partitions, request).await {
+                    Ok(descriptions) => break descriptions,
+                    Err(topics) => topics,
+                };
+            for partition in self.partitions.extract_if(.., |it| deleted.contains(&it.topic)) {
+                self.losses.insert(format!("{partition} was not copied: its topic was deleted."));
+            }
+        };
+
         let mut last_writes = BTreeMap::new();
-        for (partition, described) in self.admin.describe_producers(&self.partitions).await {
+        for (partition, described) in descriptions {
             match described {
                 Ok(producers) => {
                     for it in producers

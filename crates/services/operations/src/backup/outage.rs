@@ -1,17 +1,18 @@
-//! Bounds the time that a backup waits for brokers that are gone. Each request is retried for about
-//! a minute, which would add up to hours for the partitions and groups of a large cluster.
+//! Bounds the time that a backup waits for brokers and topics that are gone. Each request is retried
+//! for about a minute, which would add up to hours in a large cluster.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use headwater_client::{Admin, Runtime, TopicPartition};
+use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
 
 use crate::error::{Error, Result};
 use crate::inventory::partition;
 
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
+const DELETION_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Runs `work`, and abandons it with an error once no broker responds.
 pub(super) async fn while_reachable<T>(
@@ -37,6 +38,36 @@ async fn wait_until_unreachable(runtime: &Runtime, admin: &Admin) -> headwater_c
             Err(error) if has_failed => return error,
             outcome => has_failed = outcome.is_err(),
         }
+    }
+}
+
+/// Runs a request for these partitions. If topics of theirs are deleted meanwhile, it abandons the
+/// request and returns their names.
+pub(super) async fn unless_deleted<T>(
+    runtime: &Runtime,
+    admin: &Admin,
+    partitions: &[TopicPartition],
+    request: impl Future<Output = T>,
+) -> std::result::Result<T, BTreeSet<String>> {
+    let deletion = async {
+        loop {
+            runtime.sleep(DELETION_PROBE_INTERVAL).await;
+
+            let topics = BTreeSet::from_iter(partitions.iter().map(|it| it.topic.clone()));
+            let mut found =
+                admin.describe_topics(&Vec::from_iter(topics)).await.unwrap_or_default();
+            found.retain(|(_, topic)| {
+                topic.as_ref().is_err_and(|it| it.is(ErrorCode::UnknownTopicOrPartition))
+            });
+            if !found.is_empty() {
+                return found.into_iter().map(|(name, _)| name).collect();
+            }
+        }
+    };
+
+    match select(pin!(request), pin!(deletion)).await {
+        Either::Left((response, _)) => Ok(response),
+        Either::Right((topics, _)) => Err(topics),
     }
 }
 

@@ -255,6 +255,8 @@ impl Run<'_> {
             doubts.push(
                 "Topics or partitions that were created during the run were not copied.".to_owned(),
             );
+        } else if !self.failures.is_empty() && !self.list_topics().await?.has_all_topics(listing) {
+            doubts.push("Topics were deleted while they were copied.".to_owned());
         }
         Ok(doubts)
     }

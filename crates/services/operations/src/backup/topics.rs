@@ -41,6 +41,10 @@ impl Listing {
         let shape = |topic: &TopicDescription| (topic.id, topic.partitions.len());
         self.topics.values().map(shape).eq(other.topics.values().map(shape))
     }
+
+    pub(super) fn has_all_topics(&self, earlier: &Self) -> bool {
+        earlier.topics.keys().all(|name| self.topics.contains_key(name))
+    }
 }
 
 /// Lists the topics whose restore is unfinished. They have only some of their records, and

@@ -156,6 +156,24 @@ fn a_partition_that_fails_keeps_the_records_after_its_open_transaction() {
 }
 
 #[test]
+fn topics_that_are_deleted_during_a_run_do_not_fail_it() {
+    let user = User::with_own_address();
+    let (source, _) = Node::pair(&user, &[]);
+    let topics = ["a", "b", "c", "d"];
+    for topic in topics {
+        source.create(topic, &[]);
+        source.send("none", [Record::new(topic, "value")]);
+    }
+
+    for topic in &topics[1..] {
+        std::thread::scope(|scope| {
+            scope.spawn(|| source.ok(&format!("kafka-topics --delete --topic {topic}")));
+            source.ok(&format!("backup saved-{topic}"));
+        });
+    }
+}
+
+#[test]
 fn a_key_stays_deleted_although_its_tombstone_expired_between_two_runs() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &["log.cleaner.backoff.ms=50"]);
