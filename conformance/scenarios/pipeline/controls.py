@@ -53,7 +53,9 @@ def unread_records(world: World) -> None:
 
 
 def damaged_files(world: World) -> None:
-    next(world.backups.directory.glob("topics/*/*/*.log")).write_bytes(b"damaged")
+    # An interrupted run can leave files that the manifest does not name.
+    for file in world.backups.directory.glob("topics/*/*/*.log"):
+        file.write_bytes(b"damaged")
     must_fail(world.backups.verify, "exits with 1")
     for segment in world.cluster.store.rglob("*.log"):
         segment.unlink()
