@@ -76,7 +76,8 @@ impl Family {
             ("Enum" | "EnumSet", _) => PostgresType::Enum,
             ("Uuid", _) => PostgresType::Uuid,
             ("Unknown", _) => PostgresType::Opaque,
-            (_, None) => return Family::UnspecifiedText,
+            // MariaDB's DDL says JSON for a column that its catalog lists as LONGTEXT.
+            (_, None | Some("JSON")) => return Family::UnspecifiedText,
             (_, Some("BPCHAR")) => PostgresType::Char,
             (_, Some("CITEXT")) => PostgresType::Citext,
             (_, Some(ty)) if ty.ends_with("RANGE") || OPAQUE_TYPES.contains(&ty) => {
