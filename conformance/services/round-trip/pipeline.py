@@ -176,8 +176,16 @@ class Pipeline:
                     raise RuntimeError(f"the repair of {gap['kind']} in {gap['subject']} has failed: {gap['repair_error']}")
 
             for is_forced, ids in requests.items():
-                self.command("repair", name, *ids, "--no-wait", *(["--force"] if is_forced else []))
+                self.request_repairs(name, ids, is_forced)
             must(not gaps, f"{name} has open gaps: {[(gap['kind'], gap['subject'], gap['state']) for gap in gaps]}")
+
+    def request_repairs(self, name: str, ids: list[str], is_forced: bool) -> None:
+        try:
+            self.command("repair", name, *ids, "--no-wait", *(["--force"] if is_forced else []))
+        except RuntimeError:
+            # A gap that has occurred again meanwhile is rightly open, and needs another request.
+            if all((name, gap["id"], gap["revision"]) in self.requested_repairs for gap in self.gaps(name) if gap["id"] in ids):
+                raise
 
     def diagnosis(self) -> list[str]:
         lines = [line for line in self.worker.said().splitlines() if re.search(" (WARN|ERROR) |panicked", line)][-8:]
