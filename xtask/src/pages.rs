@@ -140,10 +140,11 @@ fn used(rows: &[&'static Definition]) -> impl Iterator<Item = &'static Definitio
 fn node_sections(nodes: &[&'static Definition], overrides: &[&'static Definition]) -> String {
     let described =
         Vec::from_iter(used(overrides).filter_map(equal_node_setting).map(|it| it.name));
-    let (dynamic, fixed): (Vec<_>, Vec<_>) = used(nodes)
+    let (dynamic, fixed): (Vec<&Definition>, Vec<_>) = used(nodes)
         .filter(|row| !described.contains(&row.name))
         .partition(|row| update_mode(row).is_some());
-    let (tuning, fixed): (Vec<_>, Vec<_>) = fixed.into_iter().partition(|row| is_tuning(row));
+    let (tuning, fixed): (Vec<&Definition>, Vec<_>) =
+        fixed.into_iter().partition(|row| is_tuning(row));
 
     let fixed = section(
         "Settings of a node",
