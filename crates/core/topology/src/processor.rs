@@ -45,6 +45,16 @@ pub trait Processor<K, V>: Send + 'static {
     ) -> Result<(), Error> {
         Ok(())
     }
+
+    /// Runs before each commit. The caches have been flushed, so the records that it forwards must
+    /// not reach a state store of this task.
+    #[doc(hidden)]
+    fn flush(
+        &mut self,
+        _cx: &mut ProcessorContext<'_, '_, Self::Key, Self::Value>,
+    ) -> Result<(), Error> {
+        Ok(())
+    }
 }
 
 /// A [`Processor`]'s access to its task. The processor forwards keys `K` and values `V`.
@@ -369,7 +379,7 @@ pub(crate) struct Typed<K, V, P>(pub P, pub PhantomData<fn(K, V)>);
 impl<K: Data, V: Data, P: Processor<K, V>> AnyProcessor for Typed<K, V, P> {
     fn handle(&mut self, cx: &mut Context<'_>, node: &Node, event: Event) -> Result<()> {
         let (timestamp, origin) = match &event {
-            Event::Init => (cx.task.stream_time, Origin::NONE),
+            Event::Init | Event::Flush => (cx.task.stream_time, Origin::NONE),
             Event::Record(record) => (record.timestamp, record.origin),
             Event::Punctuation(_, time) => (*time, Origin::NONE),
         };
@@ -378,6 +388,7 @@ impl<K: Data, V: Data, P: Processor<K, V>> AnyProcessor for Typed<K, V, P> {
             Event::Init => self.0.init(cx),
             Event::Record(record) => self.0.process(cx, record.into_typed()),
             Event::Punctuation(schedule, _) => self.0.punctuate(cx, schedule),
+            Event::Flush => self.0.flush(cx),
         }
     }
 }
@@ -393,5 +404,9 @@ impl Operator for ProcessorSupplier {
     fn start(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
         cx.node(node.id).processor = Some(self.0());
         cx.call_processor(node, Event::Init)
+    }
+
+    fn flush(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        cx.call_processor(node, Event::Flush)
     }
 }

@@ -116,7 +116,7 @@ pub(crate) trait Operator: Send + Sync {
     }
 
     /// Called on the operator before each commit, after the state store caches have been flushed.
-    /// It must not forward records downstream.
+    /// It must not forward records that reach a state store.
     fn flush(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
     }
@@ -126,6 +126,7 @@ pub(crate) enum Event {
     Init,
     Record(AnyRecord),
     Punctuation(Schedule, i64),
+    Flush,
 }
 
 /// A [`Processor`](crate::Processor) with its types erased.
