@@ -39,6 +39,30 @@ fn a_fan_out_beyond_the_limit_stops_the_view() {
 }
 
 #[test]
+fn the_changes_of_a_group_share_repartition_records_of_a_bounded_size() {
+    let query = "SELECT k, count(s) AS n, max(id) AS last FROM a GROUP BY k";
+    let mut view = View::with_rare_commits(&world(INPUTS, 3), query).unwrap();
+    let record_sizes = |view: &mut View| {
+        let topics = view.driver.produced_topics();
+        let topic = topics.iter().find(|it| it.contains("aggregate") && it.contains("repartition"));
+        let records = view.driver.read_raw(topic.unwrap());
+        Vec::from_iter(records.into_iter().map(|it| it.value.unwrap().len()))
+    };
+
+    (1..=100).for_each(|id| view.send("a", id, Some(&format!(r#"{{"k":{},"s":""}}"#, id % 3))));
+    (1..=100).filter(|id| id % 3 == 0).for_each(|id| view.send("a", id, None));
+    let mut rows = view.read().0;
+    rows.sort();
+    assert_eq!(rows, [r#"{"K":1,"N":34,"LAST":100}"#, r#"{"K":2,"N":33,"LAST":98}"#]);
+    assert_eq!(record_sizes(&mut view).len(), 2);
+
+    (101..=200).for_each(|id| view.send("a", id, Some(&with_text(50_000))));
+    assert!(view.read().0.contains(&r#"{"K":1,"N":134,"LAST":200}"#.to_owned()));
+    let sizes = record_sizes(&mut view);
+    assert!(sizes.len() < 50 && sizes.iter().all(|size| *size <= 256 << 10), "{sizes:?}");
+}
+
+#[test]
 fn a_row_that_is_too_large_is_reported_until_it_changes() {
     for (query, bytes) in [
         ("SELECT s || s AS twice FROM a", 600_000),

@@ -30,7 +30,9 @@ fn rounds(recorded: u64) -> std::ops::Range<u64> {
 /// restores its state from the changelogs. A history query must give the same rows.
 fn compare(oracle: &mut Oracle, group: &str, query: &str, random: &mut Random) {
     let mut world = world(lines(TABLES), *random.pick(&[1, 3]));
-    let mut view = View::create(&world, query).unwrap_or_else(|error| panic!("{query}: {error}"));
+    // Another random number would change the recorded rounds.
+    let create = if query.len().is_multiple_of(2) { View::create } else { View::with_rare_commits };
+    let mut view = create(&world, query).unwrap_or_else(|error| panic!("{query}: {error}"));
     oracle.execute("TRUNCATE a, b, c, e");
 
     for changes in [0, 30, 15, 15, 15] {

@@ -7,9 +7,11 @@ use headwater_sql::{
     Command, Error, Field, JsonStyle, Next, Planned, Run, Type, Value, ViewFailures, WriteLimits,
     write_json,
 };
-use headwater_topology::{InputRecord, Part, RawRecord, TestDriver};
+use headwater_topology::{InputRecord, Part, RawRecord, TestDriver, Topology};
 
 use crate::world::World;
+
+type NewDriver = fn(Topology) -> TestDriver;
 
 pub struct View {
     pub driver: TestDriver,
@@ -35,15 +37,29 @@ pub fn world<'a>(inputs: impl IntoIterator<Item = &'a str>, partitions: u64) -> 
 
 impl View {
     pub fn create(world: &World, query: &str) -> Result<View, Error> {
+        View::create_with(world, query, TestDriver::new)
+    }
+
+    /// A view that commits only when it is read, so that it can combine the changes in between.
+    pub fn with_rare_commits(world: &World, query: &str) -> Result<View, Error> {
+        View::create_with(world, query, |topology| TestDriver::with_cache(topology, 1 << 20))
+    }
+
+    fn create_with(world: &World, query: &str, driver: NewDriver) -> Result<View, Error> {
         let Planned::Command(prepared) =
             world.plan(&format!("CREATE MATERIALIZED VIEW v AS {query}"))?
         else {
             panic!("CREATE is a command")
         };
-        Ok(View::load(world, serde_json::to_string(&prepared.command).expect("a command is JSON")))
+        let json = serde_json::to_string(&prepared.command).expect("a command is JSON");
+        Ok(View::load_with(world, json, driver))
     }
 
     pub fn load(world: &World, json: String) -> View {
+        View::load_with(world, json, TestDriver::new)
+    }
+
+    fn load_with(world: &World, json: String, driver: NewDriver) -> View {
         let command: Command = serde_json::from_str(&json).expect("a stored command");
         let plan = &command.query().expect("a view has a query").plan;
         let built = plan.build("app", &world.host, WriteLimits::NONE).expect("a valid plan");
@@ -56,7 +72,7 @@ impl View {
         columns.iter_mut().zip(types).for_each(|(column, ty)| column.ty = ty);
 
         View {
-            driver: TestDriver::new(built.topology),
+            driver: driver(built.topology),
             columns,
             json,
             inputs: plan.sources().iter().map(|source| source.topic.clone()).collect(),
@@ -76,6 +92,7 @@ impl View {
     pub fn read(&mut self) -> (Vec<String>, i64) {
         // Each window function waits for a punctuation.
         for _ in 0..=self.json.matches(r#"{"Window":"#).count() {
+            self.driver.commit().expect("a commit succeeds");
             self.driver.advance_clock(Duration::from_secs(2)).expect("punctuations succeed");
         }
         self.driver.commit().expect("a commit succeeds");

@@ -20,7 +20,7 @@ pub(super) type Outcome<T = ()> = Result<T, Error>;
 pub(super) type Context<'a, 'b> = ProcessorContext<'a, 'b, Vec<u8>, Changes>;
 
 /// The size at which a batch is passed on.
-const BATCH_BYTES: usize = 256 << 10;
+pub(super) const BATCH_BYTES: usize = 256 << 10;
 
 /// Changes that belong together, such as the old and the new row of an update. A positive count
 /// adds copies of a row, and a negative count retracts them.
@@ -66,6 +66,11 @@ pub(super) fn sum(a: i64, b: i64) -> Outcome<i64> {
     a.checked_add(b).ok_or_else(overflow)
 }
 
+/// The size of a row in memory or in a topic, whichever is larger.
+fn size_of_row(row: &[Value]) -> usize {
+    row_bytes(row).max(max_size(row))
+}
+
 fn add_count(counts: &mut BTreeMap<Row, i64>, row: Row, count: i64) -> Outcome {
     match counts.entry(row) {
         _ if count == 0 => {}
@@ -92,11 +97,32 @@ impl Changes {
         }
     }
 
+    /// Adds the changes that follow these.
+    pub fn merge(&mut self, later: Changes) -> Outcome {
+        for (counts, later) in [(&mut self.rows, later.rows), (&mut self.failures, later.failures)]
+        {
+            if counts.is_empty() {
+                *counts = later;
+            } else {
+                later.into_iter().try_for_each(|(row, count)| add_count(counts, row, count))?;
+            }
+        }
+        Ok(())
+    }
+
+    pub fn bytes(&self) -> usize {
+        self.rows.keys().chain(self.failures.keys()).map(|row| size_of_row(row)).sum()
+    }
+
     pub fn forward(self, cx: &mut Context<'_, '_>, key: Vec<u8>) -> Outcome {
+        let timestamp = cx.timestamp();
+        self.forward_at(cx, key, timestamp)
+    }
+
+    pub fn forward_at(self, cx: &mut Context<'_, '_>, key: Vec<u8>, timestamp: i64) -> Outcome {
         if self.rows.is_empty() && self.failures.is_empty() {
             return Ok(());
         }
-        let timestamp = cx.timestamp();
         cx.forward(Record { key: Some(key), value: Some(self), timestamp, headers: Vec::new() })
     }
 }
@@ -119,7 +145,7 @@ impl Output {
     ) -> Outcome {
         let bytes = match &row {
             _ if count == 0 => return Ok(()),
-            Ok(row) => row_bytes(row).max(max_size(row)),
+            Ok(row) => size_of_row(row),
             Err(failure) => failure.subject.len() + failure.details.len(),
         };
         self.batch.add(row, count)?;

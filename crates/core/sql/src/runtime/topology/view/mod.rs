@@ -6,6 +6,7 @@
 
 mod aggregate;
 mod changes;
+mod combiner;
 mod failures;
 mod join;
 mod multiset;
@@ -27,6 +28,7 @@ use crate::runtime::source::TopicFormat;
 use crate::source::SourceKind;
 use aggregate::Grouping;
 use changes::{Changes, ChangesFormat};
+use combiner::Combiner;
 use failures::FailureLog;
 use join::JoinSide;
 use multiset::Store;
@@ -130,15 +132,13 @@ impl Builder {
             }
             Operator::Aggregate(input, plan) => {
                 let name = name("aggregate");
-                let grouped =
-                    self.exchange(&flows[*input], Exchange::Prefix(plan.key_count), &name);
+                let grouped = self.group(&flows[*input], plan.key_count, &name);
                 let store = self.view_store(self.options(&name));
                 self.run(&grouped, Some(store), Runner::new(Grouping { plan: plan.clone(), store }))
             }
             Operator::Top(input, plan) => {
                 let name = name("top");
-                let grouped =
-                    self.exchange(&flows[*input], Exchange::Prefix(plan.key_count), &name);
+                let grouped = self.group(&flows[*input], plan.key_count, &name);
                 let store = self.view_store(self.options(&name).without_cache());
                 self.run(
                     &grouped,
@@ -189,7 +189,26 @@ impl Builder {
     /// Gives changes their key, and brings those with equal keys to one task.
     fn exchange(&mut self, changes: &Flow, exchange: Exchange, name: &str) -> Flow {
         let partitions = matches!(exchange, Exchange::Prefix(0)).then_some(1);
-        let mut keyed = self.run(changes, None, Runner::new(exchange));
+        let keyed = self.run(changes, None, Runner::new(exchange));
+        self.repartition_changes(keyed, name, partitions)
+    }
+
+    /// An exchange by the first `key_count` columns that combines each group's changes. It does not
+    /// suit a join, whose limit on the fan-out would apply to all of them together.
+    fn group(&mut self, changes: &Flow, key_count: usize, name: &str) -> Flow {
+        let mut keyed = self.run(changes, None, Runner::new(Exchange::Prefix(key_count)));
+        if self.is_partitioned() {
+            keyed = self.run(&keyed, None, Combiner::default());
+        }
+        self.repartition_changes(keyed, name, (key_count == 0).then_some(1))
+    }
+
+    fn repartition_changes(
+        &mut self,
+        mut keyed: Flow,
+        name: &str,
+        partitions: Option<i32>,
+    ) -> Flow {
         if !self.is_partitioned() {
             return keyed;
         }
