@@ -4,6 +4,7 @@
 //! Differences from Kafka: `--print-metrics` prints this tool's own counters, not the Java client's
 //! metrics; the payload delimiter is a literal string, not a regular expression.
 
+mod generator;
 mod options;
 mod payload;
 mod stats;
@@ -23,6 +24,7 @@ use crate::argparse::Values;
 use crate::cluster::{block_on, producer_config};
 use crate::console::{Console, Stop, Thrown};
 use crate::throttle::Throttle;
+use generator::{Generator, Keys, Records};
 use payload::{Payload, Random};
 use stats::Stats;
 
@@ -76,7 +78,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
 
     let duration_ms = values.long("transactionDurationMs");
     block_on(async |runtime| {
-        let begin = |console: &mut Console| Load::new(&runtime, &values, &payload, console);
+        let begin = |console: &mut Console| Load::new(&runtime, &values, payload, console);
         let load = if named.is_none() && duration_ms.is_none() {
             let producer = Producer::new(&runtime, config);
             let mut load = begin(console);
@@ -133,30 +135,54 @@ enum Writer<'a> {
     Transaction(&'a Transaction<'a>),
 }
 
+impl Writer<'_> {
+    async fn send(
+        &self,
+        record: RecordRef<'_>,
+        steady: bool,
+        sent_ms: i64,
+        progress: &Rc<RefCell<Progress>>,
+    ) {
+        let bytes = record.value.map_or(0, <[u8]>::len) as u64;
+        let kept = progress.clone();
+        let callback = move |outcome: Result<RecordMetadata, Error>| {
+            let progress = &mut *kept.borrow_mut();
+            let now_ms = progress.clock.wall_clock_ms();
+            match outcome {
+                Ok(_) => {
+                    progress.all.record(now_ms - sent_ms, bytes, now_ms, &mut progress.lines);
+                    if let Some(stats) = progress.steady.as_mut().filter(|_| steady) {
+                        stats.record(now_ms - sent_ms, bytes, now_ms, &mut progress.lines);
+                    }
+                }
+                Err(error) => progress.errors.push(Thrown::from(error).described()),
+            }
+        };
+        let sent = match self {
+            Writer::Plain(producer) => producer.send_ref_with(record, callback).await,
+            Writer::Transaction(transaction) => transaction.send_ref_with(record, callback).await,
+        };
+        if let Err(error) = sent {
+            progress.borrow_mut().errors.push(Thrown::from(error).described());
+        }
+    }
+}
+
 /// The parameters and progress of a run.
 struct Load<'a> {
     runtime: &'a Runtime,
-    payload: &'a Payload,
+    generated: Records,
     topic: String,
     records: u64,
     warmup: u64,
     interval_ms: i64,
     sent: u64,
-    /// The number of distinct keys, if records have keys.
-    key_range: Option<u32>,
-    has_random_keys: bool,
-    random: Random,
     throttle: Throttle,
     progress: Rc<RefCell<Progress>>,
 }
 
 impl<'a> Load<'a> {
-    fn new(
-        runtime: &'a Runtime,
-        values: &Values,
-        payload: &'a Payload,
-        console: &mut Console,
-    ) -> Self {
+    fn new(runtime: &'a Runtime, values: &Values, payload: Payload, console: &mut Console) -> Self {
         let count =
             |name| values.long(name).and_then(|it| u64::try_from(it).ok()).unwrap_or_default();
         let (records, warmup) = (count("numRecords"), count("warmupRecords"));
@@ -169,6 +195,12 @@ impl<'a> Load<'a> {
             ));
         }
 
+        let keys = values.integer("record_key_range").map(|count| Keys {
+            count: count.cast_unsigned(),
+            are_random: values.text("key_distribution").is_some_and(|it| it == "random"),
+        });
+        let random = Random::new(values.long("random_seed").unwrap_or(0).cast_unsigned());
+
         let progress = Progress {
             clock: runtime.clone(),
             all: Stats::new(records, interval_ms, false, runtime.wall_clock_ms()),
@@ -178,15 +210,12 @@ impl<'a> Load<'a> {
         };
         Self {
             runtime,
-            payload,
+            generated: Generator { payload, keys, random }.start(records),
             topic: values.text("topic").unwrap_or_default(),
             records,
             warmup,
             interval_ms,
             sent: 0,
-            key_range: values.integer("record_key_range").map(i32::cast_unsigned),
-            has_random_keys: values.text("key_distribution").is_some_and(|it| it == "random"),
-            random: Random::new(values.long("random_seed").unwrap_or(0).cast_unsigned()),
             throttle: Throttle::new(values.double("throughput").unwrap_or(-1.0), runtime),
             progress: Rc::new(RefCell::new(progress)),
         }
@@ -210,14 +239,9 @@ impl<'a> Load<'a> {
     /// Sends until nothing is left, or the time is up.
     async fn send(&mut self, writer: &Writer<'_>, duration_ms: Option<i64>, console: &mut Console) {
         let begun_ms = self.runtime.wall_clock_ms();
-        let mut buffer = Vec::new();
         while self.sent < self.records {
             let number = self.sent;
-            let value = self.payload.next(number, &mut self.random, &mut buffer);
-            let key = self.key_range.map(|range| match self.has_random_keys {
-                true => self.random.below(range).to_string(),
-                false => (number % u64::from(range)).to_string(),
-            });
+            let (key, value) = self.generated.next();
             let sent_ms = self.runtime.wall_clock_ms();
             if self.warmup > 0 && number == self.warmup {
                 let mut progress = self.progress.borrow_mut();
@@ -227,48 +251,16 @@ impl<'a> Load<'a> {
             }
             // Warm-up records do not count towards the steady state.
             let steady = self.warmup > 0 && number >= self.warmup;
-            let record = RecordRef {
-                key: key.as_deref().map(str::as_bytes),
-                ..RecordRef::new(&self.topic, value)
-            };
-            self.send_one(writer, record, steady, sent_ms).await;
+            // Without a timestamp, the producer would read the clock again.
+            let record =
+                RecordRef { key, timestamp: Some(sent_ms), ..RecordRef::new(&self.topic, value) };
+            writer.send(record, steady, sent_ms, &self.progress).await;
             self.sent += 1;
             tell(&self.progress, console);
             self.throttle.after(number, self.runtime).await;
             if duration_ms.is_some_and(|duration_ms| duration_ms <= sent_ms - begun_ms) {
                 return;
             }
-        }
-    }
-
-    async fn send_one(
-        &self,
-        writer: &Writer<'_>,
-        record: RecordRef<'_>,
-        steady: bool,
-        sent_ms: i64,
-    ) {
-        let bytes = record.value.map_or(0, <[u8]>::len) as u64;
-        let kept = self.progress.clone();
-        let callback = move |outcome: Result<RecordMetadata, Error>| {
-            let progress = &mut *kept.borrow_mut();
-            let now_ms = progress.clock.wall_clock_ms();
-            match outcome {
-                Ok(_) => {
-                    progress.all.record(now_ms - sent_ms, bytes, now_ms, &mut progress.lines);
-                    if let Some(stats) = progress.steady.as_mut().filter(|_| steady) {
-                        stats.record(now_ms - sent_ms, bytes, now_ms, &mut progress.lines);
-                    }
-                }
-                Err(error) => progress.errors.push(Thrown::from(error).described()),
-            }
-        };
-        let sent = match writer {
-            Writer::Plain(producer) => producer.send_ref_with(record, callback).await,
-            Writer::Transaction(transaction) => transaction.send_ref_with(record, callback).await,
-        };
-        if let Err(error) = sent {
-            self.progress.borrow_mut().errors.push(Thrown::from(error).described());
         }
     }
 

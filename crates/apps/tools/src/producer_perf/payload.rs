@@ -64,27 +64,19 @@ impl Random {
 }
 
 impl Payload {
-    /// The next record's payload. One that has to be generated is written to `buffer`.
-    pub fn next<'a>(
-        &'a self,
-        number: u64,
-        random: &mut Random,
-        buffer: &'a mut Vec<u8>,
-    ) -> &'a [u8] {
+    /// Appends the payload of the record `number`.
+    pub fn append(&self, number: u64, random: &mut Random, out: &mut Vec<u8>) {
         match self {
             Self::Random(size) => {
-                buffer.resize(*size, 0);
-                random.fill_with_letters(buffer);
-                buffer
+                let start = out.len();
+                out.resize(start + size, 0);
+                random.fill_with_letters(&mut out[start..]);
             }
             Self::OneOf(payloads) => {
                 let count = u32::try_from(payloads.len()).unwrap_or(u32::MAX);
-                &payloads[random.below(count.max(1)) as usize]
+                out.extend_from_slice(&payloads[random.below(count.max(1)) as usize]);
             }
-            Self::Number => {
-                *buffer = number.to_string().into_bytes();
-                buffer
-            }
+            Self::Number => out.extend_from_slice(number.to_string().as_bytes()),
         }
     }
 }
@@ -123,8 +115,8 @@ mod tests {
 
     #[test]
     fn random_payloads_match_java() {
-        let mut random = Random::new(0);
-        let payload = Payload::Random(20).next(0, &mut random, &mut Vec::new()).to_vec();
+        let mut payload = Vec::new();
+        Payload::Random(20).append(0, &mut Random::new(0), &mut payload);
         assert_eq!(String::from_utf8_lossy(&payload), "YQHHNEBSEPDNSEIFGAMS");
     }
 
