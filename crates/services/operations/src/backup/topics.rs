@@ -42,8 +42,12 @@ impl Listing {
         self.topics.values().map(shape).eq(other.topics.values().map(shape))
     }
 
+    /// Whether no topic of `earlier` has been deleted or recreated.
     pub(super) fn has_all_topics(&self, earlier: &Self) -> bool {
-        earlier.topics.keys().all(|name| self.topics.contains_key(name))
+        let remains = |(name, topic): (&String, &TopicDescription)| {
+            self.topics.get(name).is_some_and(|it| it.id == topic.id)
+        };
+        earlier.topics.iter().all(remains)
     }
 }
 
@@ -408,5 +412,29 @@ impl Run<'_> {
                 self.notes.insert(format!("{name} {fate}. The backup keeps its earlier records."));
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::Uuid;
+
+    use super::*;
+
+    fn listing(topics: &[(&str, u64)]) -> Listing {
+        let topic = |(name, id): &(&str, u64)| {
+            let id = Uuid::from_random(*id, *id);
+            ((*name).to_owned(), TopicDescription { id, ..TopicDescription::default() })
+        };
+        Listing { topics: topics.iter().map(topic).collect(), ..Listing::default() }
+    }
+
+    #[test]
+    fn a_recreated_topic_counts_as_deleted() {
+        let earlier = listing(&[("a", 1), ("b", 2)]);
+
+        assert!(listing(&[("a", 1), ("b", 2), ("c", 3)]).has_all_topics(&earlier));
+        assert!(!listing(&[("a", 1)]).has_all_topics(&earlier));
+        assert!(!listing(&[("a", 1), ("b", 3)]).has_all_topics(&earlier));
     }
 }
