@@ -355,3 +355,27 @@ impl Execution<'_> {
         self.completed("Dropped", managed).await
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_spellings_of_one_database_are_equal() {
+        let databases: [&[&str]; 5] = [
+            &["postgresql://db/shop", "postgres://db:5432/shop", "jdbc:PostgreSQL://db/shop"],
+            &["postgresql://db:15432/shop"],
+            &["postgresql://db/Shop"],
+            &["mysql://db/shop", "mariadb://db:3306/shop"],
+            &["mysql://db:5432/shop"],
+        ];
+
+        let urls = databases.iter().zip(0..).flat_map(|(it, n)| it.iter().map(move |url| (n, url)));
+        for (left_database, left) in urls.clone() {
+            for (right_database, right) in urls.clone() {
+                let is_same = canonical_url(left) == canonical_url(right);
+                assert_eq!(is_same, left_database == right_database, "{left} and {right}");
+            }
+        }
+    }
+}
