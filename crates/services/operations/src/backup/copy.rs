@@ -50,9 +50,10 @@ impl Run<'_> {
         let mut tails = Vec::new();
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             let end = cut.end_offsets[&name];
+            let log = self.scan(&name);
+            let scan = async |first| log.uncommitted(first..end).await;
             let uncommitted =
-                match self.scan(&name).uncommitted(cut.stable_offsets[&name].max(start)..end).await
-                {
+                match log.read_retained(cut.stable_offsets[&name].max(start), scan).await {
                     Ok(uncommitted) => uncommitted,
                     Err(error) => {
                         self.fail(&name, &error);
@@ -197,10 +198,7 @@ impl Run<'_> {
     /// Resumes a partition's backup at the log start offset after its next records were deleted,
     /// and records the gap.
     async fn skip_deleted(&mut self, job: &mut Job) -> Result<()> {
-        let start = self
-            .scan(&job.name)
-            .list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted)
-            .await?;
+        let start = self.scan(&job.name).log_start().await?;
         if start <= job.offsets.start {
             return Err(truncated(job.offsets.end));
         }

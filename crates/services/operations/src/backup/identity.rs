@@ -51,8 +51,12 @@ impl Sample {
 }
 
 impl PartitionLog<'_> {
-    /// The first committed record from `offset` on, with its leader epoch.
+    /// The first committed record from `offset` on that the log still has, with its leader epoch.
     async fn first_record(&self, offset: i64) -> Result<Option<(Sample, i32)>> {
+        self.read_retained(offset, async |offset| self.first_record_from(offset).await).await
+    }
+
+    async fn first_record_from(&self, offset: i64) -> Result<Option<(Sample, i32)>> {
         let end = self.list_offset(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
         let mut found = None;
         let mut space = Vec::new();
@@ -125,7 +129,7 @@ impl Run<'_> {
                 }
                 Ok(!is_same)
             }
-            Some(_) => Ok(!may_be_compacted),
+            Some(_) => Ok(!may_be_compacted && self.scan(name).log_start().await? <= last.offset),
             None => Ok(false),
         }
     }

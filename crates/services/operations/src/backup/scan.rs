@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
 
-use headwater_client::admin::IsolationLevel;
+use headwater_client::ErrorCode;
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_records::BatchView;
 
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::partition_log::{FetchedBatch, PartitionLog, is_abort_marker};
 
 /// The transactions in a scanned offset range that were aborted, or are still open at its end.
@@ -43,6 +44,31 @@ impl Uncommitted {
 }
 
 impl PartitionLog<'_> {
+    /// Reads from the offset `start`, and again from the log start offset whenever retention or a
+    /// purge has passed the read.
+    pub(super) async fn read_retained<T>(
+        &self,
+        mut start: i64,
+        read: impl AsyncFn(i64) -> Result<T>,
+    ) -> Result<T> {
+        loop {
+            let outcome = read(start).await;
+            if !matches!(&outcome, Err(Error::Client(it)) if it.is(ErrorCode::OffsetOutOfRange)) {
+                return outcome;
+            }
+
+            let log_start = self.log_start().await?;
+            if log_start <= start {
+                return outcome;
+            }
+            start = log_start;
+        }
+    }
+
+    pub(super) async fn log_start(&self) -> Result<i64> {
+        self.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await
+    }
+
     pub(super) async fn uncommitted(&self, offsets: Range<i64>) -> Result<Uncommitted> {
         let mut uncommitted = Uncommitted::default();
         let visit = |FetchedBatch { batch, .. }: &FetchedBatch<'_>| {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use headwater_client::consumer::GroupMetadata;
-use headwater_client::{Producer, Record};
+use headwater_client::{PartitionIndex, Producer, Record, TopicPartition};
 use headwater_testkit::wait_until;
 
 use super::{Node, exits, numbers, partition};
@@ -409,4 +409,46 @@ fn a_purge_of_processed_repartition_records_is_no_gap() {
     source.fill(TOPIC, 30..50);
     source.delete_before(TOPIC, 40);
     says(&source.exits(3, "backup saved"), &["was purged"]);
+}
+
+/// A run first lists the start offsets of all partitions, and then scans their open transactions one
+/// after the other. So a purge passes the scans of the later ones.
+#[test]
+fn purges_during_the_scan_of_open_transactions_do_not_fail_a_run() {
+    const TOPIC: &str = "app-by-city-repartition";
+    const PARTITIONS: i32 = 30;
+    const RECORDS: i64 = 300;
+
+    let user = User::with_own_address();
+    let source = Node::start(&user, 9092, &[]);
+    source.ok(&format!("kafka-topics --create --topic {TOPIC} --partitions {PARTITIONS}"));
+
+    source.transact(async |runtime, _| {
+        let mut producer = source.transactional(runtime, "writer").await?;
+        let open = producer.begin().await?;
+        for index in (0..RECORDS).flat_map(|_| 0..PARTITIONS) {
+            drop(open.enqueue(Record::new(TOPIC, "").with_partition(index)).await?);
+        }
+        open.flush().await;
+
+        let is_done = AtomicBool::new(false);
+        let purge = || {
+            source.client(async |_, admin| {
+                for offset in (1..RECORDS).take_while(|_| !is_done.load(Ordering::Relaxed)) {
+                    let name =
+                        |it| TopicPartition { partition: PartitionIndex(it), ..partition(TOPIC) };
+                    admin
+                        .delete_records((0..PARTITIONS).map(|it| (name(it), offset)).collect())
+                        .await;
+                }
+                Ok(())
+            });
+        };
+        std::thread::scope(|scope| {
+            scope.spawn(purge);
+            source.ok("backup saved");
+            is_done.store(true, Ordering::Relaxed);
+        });
+        open.abort().await
+    });
 }
