@@ -76,6 +76,14 @@ def a_table_is_added(node: Node, shop: Shop) -> None:
     node.must_not_have_warned()
 
 
+def a_name_with_spaces_works_in_every_statement(node: Node, shop: Shop) -> None:
+    node.sql(f"""CREATE MATERIALIZED VIEW "Item Count" AS SELECT count(*) AS n FROM items;
+                 CREATE SINK counts FROM "Item Count" INTO {shop.url('writer')};""")
+    shop.must_equal('SELECT n FROM writer."Item Count"', 'SELECT count(*) FROM "Line Items"')
+    node.shows('DESCRIBE "Item Count";', "BIGINT")
+    node.sql('DROP SINK counts DELETE TABLE; DROP MATERIALIZED VIEW "Item Count" DELETE TOPIC;')
+
+
 def another_primary_key_stops_a_view_until_it_is_replaced(node: Node, shop: Shop) -> None:
     shop.sql('ALTER TABLE "Line Items" DROP CONSTRAINT "Line Items_pkey", ADD PRIMARY KEY (n); DELETE FROM "Line Items" WHERE n = 1')
     node.shows("SHOW QUERIES EXTENDED;", "The primary key has other columns")
@@ -173,7 +181,7 @@ def drop_removes_only_what_was_created(node: Node, shop: Shop) -> None:
 
 
 STEPS = [refusals_create_nothing, three_statements_make_a_pipeline, duplicates_microseconds_and_large_values_arrive,
-         truncate_deletes_the_earlier_rows, a_sink_follows_a_replaced_view, a_table_is_added,
+         truncate_deletes_the_earlier_rows, a_sink_follows_a_replaced_view, a_table_is_added, a_name_with_spaces_works_in_every_statement,
          another_primary_key_stops_a_view_until_it_is_replaced, a_view_of_an_empty_table_has_the_types_of_the_database,
          a_table_is_dropped_and_added_again, a_migration_stops_only_the_views_that_it_affects,
          a_password_is_changed_and_never_shown, drop_removes_only_what_was_created]

@@ -36,7 +36,7 @@ impl Cursor<'_, '_> {
                 tables: self.table_list(Self::source_table)?,
             }
         } else {
-            let sql_name = self.source_name()?.text;
+            let sql_name = self.name()?.text;
             self.expect("INTO")?;
             let url = DatabaseUrl(self.string()?);
             let (schema, table) = match self.take("TABLE") {

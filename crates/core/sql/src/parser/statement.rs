@@ -3,7 +3,9 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
-use crate::ast::{ColumnDefinition, ConnectorKind, Create, Listing, Name, Properties, Statement};
+use crate::ast::{
+    ColumnDefinition, ConnectorKind, Create, Listing, Name, Properties, Statement, default_sql_name,
+};
 use crate::error::{Error, Result};
 use crate::source::{ColumnRole, SourceKind};
 
@@ -54,6 +56,23 @@ const LISTINGS: [(&str, Listing); 17] = [
     ("SINK CONNECTORS", Listing::SinkConnectors),
     ("CONNECTOR PLUGINS", Listing::ConnectorPlugins),
 ];
+
+/// The characters in the name of a stream or table are restricted, because it becomes part of topic
+/// names.
+pub(super) fn require_source_name(name: Name) -> Result<Name> {
+    let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
+    if !name.text.chars().all(is_legal) || name.text.len() > 128 {
+        let rule = "The name of a stream or table has at most 128 ASCII letters, digits, '.', '_' \
+                    and '-'.";
+        return Err(Error::at(name.position, rule));
+    }
+    Ok(name)
+}
+
+/// A view whose name has spaces is stored under the name that a source would give such a table.
+pub(super) fn without_spaces(name: Name) -> Name {
+    if name.text.contains(' ') { Name { text: default_sql_name(&name.text), ..name } } else { name }
+}
 
 impl Cursor<'_, '_> {
     pub(super) fn statement(&mut self) -> Result<Statement> {
@@ -139,18 +158,9 @@ impl Cursor<'_, '_> {
         }))
     }
 
-    /// Parses the name of a stream or table. Its characters are restricted, because it becomes part
-    /// of topic names.
+    /// Parses the name of a new stream or table.
     pub(super) fn source_name(&mut self) -> Result<Name> {
-        let name = self.name()?;
-        let is_legal =
-            |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
-        if !name.text.chars().all(is_legal) || name.text.len() > 128 {
-            let rule = "The name of a stream or table has at most 128 ASCII letters, digits, '.', \
-                        '_' and '-'.";
-            return Err(Error::at(name.position, rule));
-        }
-        Ok(name)
+        require_source_name(self.name()?)
     }
 
     fn column(&mut self, kind: SourceKind) -> Result<ColumnDefinition> {
@@ -270,7 +280,7 @@ impl Cursor<'_, '_> {
             }
         }
         let extended = has_name && self.take("EXTENDED");
-        let name = self.name()?;
+        let name = without_spaces(self.name()?);
         Ok(Statement::Describe { name, extended: extended || self.take("EXTENDED") })
     }
 

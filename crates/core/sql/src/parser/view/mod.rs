@@ -13,6 +13,7 @@ use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
 use super::query::JOINS;
+use super::statement::{require_source_name, without_spaces};
 use crate::ast::view::{
     Alias, Body, FromItem, InputName, Query, Select, SelectItem, SetOperator, SortKey,
     TableFunction, ViewDefinition,
@@ -58,8 +59,7 @@ impl Cursor<'_, '_> {
     /// Parses what follows CREATE MATERIALIZED VIEW.
     pub(super) fn create_view(&mut self, or_replace: bool) -> Result<Statement> {
         let if_not_exists = !or_replace && self.take("IF NOT EXISTS");
-        self.skip_schema()?;
-        let name = self.folded(Cursor::source_name)?;
+        let name = require_source_name(self.view_name()?)?;
 
         let mut parser = ViewParser::new(self);
         let columns = parser.column_names()?;
@@ -97,8 +97,7 @@ impl Cursor<'_, '_> {
     /// Parses what follows DROP MATERIALIZED VIEW.
     pub(super) fn drop_view(&mut self) -> Result<Statement> {
         let if_exists = self.take("IF EXISTS");
-        self.skip_schema()?;
-        let name = self.folded(Cursor::name)?;
+        let name = self.view_name()?;
         let delete_topic = self.take("DELETE TOPIC");
         Ok(Statement::Drop {
             kind: SourceKind::Table,
@@ -131,6 +130,11 @@ impl Cursor<'_, '_> {
             name.text.make_ascii_uppercase();
         }
         Ok(name)
+    }
+
+    fn view_name(&mut self) -> Result<Name> {
+        self.skip_schema()?;
+        self.folded(Cursor::name).map(without_spaces)
     }
 
     /// Skips the schema that pg_dump writes before each name.
