@@ -6,6 +6,7 @@ import os
 import signal
 import sys
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import copiers
@@ -39,7 +40,8 @@ PARTS: dict[str, tuple[Callable[[Checks, Cluster, str], None], dict[str, Any]]] 
     "markers-beside": (markers.beside_apache, {"quorum": "dynamic", "voters": 1, "network": Namespaces}),
     "one-voter": (quorums.one_of_ours, {"quorum": "static", "options": quorums.CONTROLLERS}),
     "two-voters": (quorums.two_of_ours, {"quorum": "static", "options": quorums.CONTROLLERS}),
-    "journal": (journal.guard, {"quorum": "dynamic", "voters": 1}),
+    "journal": (partial(journal.guard, has_metadata_log=True), {"quorum": "dynamic", "voters": 1}),
+    "journal-apart": (partial(journal.guard, has_metadata_log=False), {"quorum": "dynamic", "voters": 1}),
     "exchange": (exchange.exchange, {"quorum": "dynamic"}),
     "exchange-static": (exchange.exchange, {"quorum": "static"}),
 }

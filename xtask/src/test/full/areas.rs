@@ -577,7 +577,8 @@ pub(super) const AREAS: &[Area] = &[
         build: &[RELEASE, "conformance/scenarios/rolling/release b3ce84b"],
         parts: Parts::Named {
             names: &["4.3", "4.4"],
-            run: "KAFKA_RELEASE=$part conformance/scenarios/mixed/run headwater journal",
+            run: "KAFKA_RELEASE=$part conformance/scenarios/mixed/run headwater journal \
+                  journal-apart",
         },
     },
     Area {

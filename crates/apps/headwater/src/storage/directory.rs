@@ -7,7 +7,7 @@ use std::num::ParseIntError;
 use std::path::Path;
 
 use headwater_base::{Uuid, properties};
-use headwater_log::dir::JOURNAL_VERSION;
+use headwater_log::dir::is_journal_version;
 use headwater_raft::format::FormattedFile;
 
 /// The file that marks a formatted log directory.
@@ -56,7 +56,7 @@ impl MetaProperties {
         };
         let version = match entries.get("version") {
             None => 0,
-            Some(text) if text.trim() == JOURNAL_VERSION => 1,
+            Some(text) if is_journal_version(text) => 1,
             Some(_) => number("version")?,
         };
         if !(0..=1).contains(&version) {

@@ -10,9 +10,13 @@ use crate::error::LogError;
 use crate::names::META_PROPERTIES;
 
 /// The `version` of a directory whose segments may be incomplete without its
-/// [journal](crate::journal). Apache Kafka and releases up to 0.3.0 refuse it. The other entries
-/// are those of version 1.
-pub const JOURNAL_VERSION: &str = "1-headwater-journal";
+/// [journal](crate::journal). Releases up to 0.3.0 refuse it, and Apache Kafka's tools read it as 1.
+const JOURNAL_VERSION: &str = "01";
+/// The same for a directory without `directory.id`. Apache Kafka cannot read this version, and so
+/// does not replace it with 1 when it adds the id.
+const JOURNAL_VERSION_WITHOUT_ID: &str = "1-headwater-journal";
+const JOURNAL_COMMENT: &str =
+    " Do not edit the version. Headwater restores it after it has replayed its journal.";
 const MAX_BYTES: u64 = 1 << 20;
 
 /// The contents of `meta.properties`, version 1.
@@ -56,7 +60,8 @@ impl MetaProperties {
             values.get(key).map(|text| text.trim()).ok_or(MetaPropertiesError::Key(key))
         };
         match value("version")? {
-            "1" | JOURNAL_VERSION => {}
+            "1" => {}
+            version if is_journal_version(version) => {}
             "0" => return Err(MetaPropertiesError::ZooKeeper),
             _ => return Err(MetaPropertiesError::Key("version")),
         }
@@ -111,18 +116,29 @@ pub fn write_meta_properties(disk: &dyn Disk, properties: &MetaProperties) -> Re
         .map_err(LogError::io(META_PROPERTIES))
 }
 
+/// Whether `version` stands for version 1 with a [journal](crate::journal) that must be replayed.
+#[must_use]
+pub fn is_journal_version(version: &str) -> bool {
+    matches!(version.trim(), JOURNAL_VERSION | JOURNAL_VERSION_WITHOUT_ID)
+}
+
 pub(crate) fn requires_journal(disk: &dyn Disk) -> Result<bool, LogError> {
     let entries = read_entries(disk).map_err(LogError::io(META_PROPERTIES))?;
-    Ok(entries.get("version").is_some_and(|version| version.trim() == JOURNAL_VERSION))
+    Ok(entries.get("version").is_some_and(|version| is_journal_version(version)))
 }
 
 /// Durably changes the version, and keeps all other entries.
 pub(crate) fn set_requires_journal(disk: &dyn Disk, requires: bool) -> Result<(), LogError> {
     let mut entries = read_entries(disk).map_err(LogError::io(META_PROPERTIES))?;
-    entries.insert("version".to_owned(), if requires { JOURNAL_VERSION } else { "1" }.to_owned());
+    let (version, comment) = match (requires, entries.contains_key("directory.id")) {
+        (true, true) => (JOURNAL_VERSION, JOURNAL_COMMENT),
+        (true, false) => (JOURNAL_VERSION_WITHOUT_ID, JOURNAL_COMMENT),
+        (false, _) => ("1", ""),
+    };
+    entries.insert("version".to_owned(), version.to_owned());
 
     let text = properties::write(entries.iter().map(|(key, value)| (&**key, &**value)));
-    replace_whole(disk, META_PROPERTIES, format!("#\n#\n{text}").as_bytes())
+    replace_whole(disk, META_PROPERTIES, format!("#\n#{comment}\n{text}").as_bytes())
         .map_err(LogError::io(META_PROPERTIES))
 }
 

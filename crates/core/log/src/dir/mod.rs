@@ -22,7 +22,7 @@ pub use clean_shutdown::{
     CleanShutdown, read_clean_shutdown, remove_clean_shutdown, write_clean_shutdown,
 };
 pub use meta_properties::{
-    JOURNAL_VERSION, MetaProperties, MetaPropertiesError, read_meta_properties,
+    MetaProperties, MetaPropertiesError, is_journal_version, read_meta_properties,
     write_meta_properties,
 };
 pub(crate) use meta_properties::{requires_journal, set_requires_journal};

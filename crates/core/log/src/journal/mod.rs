@@ -7,9 +7,10 @@
 //! - The caller [releases](Journal::release) a log before it changes the log's segments other than
 //!   by appending. The file has a fixed size, and always has room for every release.
 //! - After a failed write or sync, the journal writes nothing more.
-//! - While the journal can have entries, `meta.properties` has a version that other brokers refuse.
+//! - While the journal can have entries, other brokers refuse the directory (`guard.rs`).
 
 mod format;
+mod guard;
 mod replay;
 
 use std::collections::BTreeMap;
@@ -18,7 +19,7 @@ use std::sync::Arc;
 
 use headwater_records::batches;
 
-use crate::dir::{remove_durably, requires_journal, set_requires_journal};
+use crate::dir::{remove_durably, requires_journal};
 use crate::disk::{Disk, DiskFile, OpenMode};
 use crate::error::LogError;
 use crate::segment::Segment;
@@ -110,7 +111,7 @@ impl Journal {
             let _ = disk.remove_file(FILE);
             return Err(LogError::io(FILE)(source));
         }
-        set_requires_journal(&*disk, true)?;
+        guard::set(&*disk)?;
 
         Ok(Journal {
             disk,
@@ -266,7 +267,8 @@ impl Journal {
 /// # Errors
 /// I/O errors.
 pub fn remove(disk: &dyn Disk) -> Result<(), LogError> {
-    if !disk.exists(FILE).map_err(LogError::io(FILE))? && !requires_journal(disk)? {
+    let has_file = disk.exists(FILE).map_err(LogError::io(FILE))?;
+    if !has_file && !requires_journal(disk)? && !guard::is_in_metadata_log(disk) {
         return Ok(());
     }
 
@@ -274,8 +276,7 @@ pub fn remove(disk: &dyn Disk) -> Result<(), LogError> {
         remove_durably(disk, MISMATCHED_FILE)?;
     }
 
-    // Write the version even if it looks right: an earlier process may have failed to sync it.
-    set_requires_journal(disk, false)?;
+    guard::clear(disk)?;
     remove_durably(disk, FILE)
 }
 

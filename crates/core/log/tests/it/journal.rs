@@ -96,6 +96,44 @@ fn d16_durable_records_survive_every_crash_point_of_a_journal_and_its_replay() {
 }
 
 #[test]
+fn d16_other_brokers_are_kept_out_exactly_while_the_journal_is_needed() {
+    const WITH_ID: &[u8] = b"#\n#\ncluster.id=c\ndirectory.id=kSpmkMJRTTyXWJm8PyPCrQ\nversion=1\n";
+    const METADATA_LOG: &str = "__cluster_metadata-0";
+
+    for (has_metadata_log, seed) in [false, true].into_iter().cycle().zip(0..16) {
+        let stops_kafka = |disk: &MemDisk| match has_metadata_log {
+            true => disk.list(METADATA_LOG).unwrap().iter().any(|it| it.name.ends_with(".cleaned")),
+            false => disk.exists(METADATA_LOG).unwrap(),
+        };
+
+        for point in 0.. {
+            let disk = MemDisk::new();
+            if has_metadata_log {
+                disk.create_dir(METADATA_LOG).unwrap();
+            }
+            replace_whole(&disk, "meta.properties", WITH_ID).unwrap();
+
+            disk.fail_after_changes(point);
+            let is_complete = Journal::create(Arc::new(disk.clone()), LIMITS, 7)
+                .inspect(|_| assert!(read(&disk, "meta.properties").ends_with(b"version=01\n")))
+                .and_then(|journal| journal.close().and_then(|()| journal::remove(&disk)))
+                .is_ok();
+            disk.power_loss(seed * 1000 + point);
+
+            let needs_journal = read(&disk, "meta.properties") != WITH_ID;
+            assert!(stops_kafka(&disk) || !needs_journal, "seed {seed}, point {point}");
+            assert!(!(is_complete && stops_kafka(&disk)), "seed {seed}");
+
+            assert_eq!(replay(&disk).unwrap(), Replayed::default());
+            assert!(!stops_kafka(&disk) && read(&disk, "meta.properties") == WITH_ID);
+            if is_complete {
+                break;
+            }
+        }
+    }
+}
+
+#[test]
 fn a_small_append_waits_for_the_large_one_or_the_roll_before_it() {
     let (disk, mut log, mut journal) = with_entries(1);
     append(&mut log, records(1).long(20_000));
@@ -203,10 +241,12 @@ fn a_replaced_segment_is_reported_and_not_overwritten() {
 fn format_1_is_replayed() {
     let disk = MemDisk::new();
     disk.create_dir(DIR).unwrap();
-    replace_whole(&disk, "t-0/00000000000000000005.log", b"synced").unwrap();
-    replace_whole(&disk, "meta.properties", b"version=1-headwater-journal\n").unwrap();
-    replace_whole(&disk, FILE, include_bytes!("journal-1.bin")).unwrap();
+    for meta in ["version=01\n", "version=1-headwater-journal\n"] {
+        replace_whole(&disk, "t-0/00000000000000000005.log", b"synced").unwrap();
+        replace_whole(&disk, "meta.properties", meta.as_bytes()).unwrap();
+        replace_whole(&disk, FILE, include_bytes!("journal-1.bin")).unwrap();
 
-    assert_eq!(replay(&disk).unwrap(), Replayed { restored: 1, ..Replayed::default() });
-    assert_eq!(read(&disk, "t-0/00000000000000000005.log"), b"synced first second");
+        assert_eq!(replay(&disk).unwrap(), Replayed { restored: 1, ..Replayed::default() });
+        assert_eq!(read(&disk, "t-0/00000000000000000005.log"), b"synced first second");
+    }
 }
