@@ -249,8 +249,8 @@ class Subject:
 def spread(subjects: list[Subject]) -> None:
     """Single records over many partitions. All clusters run at once, and take the load in turn."""
     setups: dict[str, list[tuple[list[str], list[str]]]] = {
-        "kafka": [(["synced", "journal"], [])],
-        "headwater": [(["synced"], ["headwater.log.journal.enable=false"]), (["journal"], ["headwater.log.journal.enable=true"])]}
+        "kafka": [(["synced", "no-journal"], [])],
+        "headwater": [(["synced"], []), (["no-journal"], ["headwater.log.journal.enable=false"])]}
     with ExitStack() as clusters:
         loads = []
         for subject in subjects:

@@ -58,15 +58,15 @@ LOADS = [
     Row("The same in memory: commits/s", "transactions memory requests_s"),
 ]
 SPREAD = [
-    Row("One record of 100 B a request, 48 connections, synced: requests/s", "spread synced requests_s"),
-    Row("… disk writes per request", "spread synced disk_writes"),
+    Row("One record of 100 B a request, 48 connections, synced: requests/s", "spread synced requests_s", least_ratio=1.5),
+    Row("… disk writes per request", "spread synced disk_writes", most=1),
     Row("… CPU per request, µs", "spread synced cpu_us"),
     Row("… p99, µs", "spread synced p99_us"),
-    Row("The same with the journal: requests/s", "spread journal requests_s", least_ratio=1.5),
-    Row("… disk writes per request", "spread journal disk_writes", most=1),
-    Row("… CPU per request, µs", "spread journal cpu_us"),
-    Row("… p99, µs", "spread journal p99_us"),
-    Row("… cores that other programs used meanwhile", "spread journal others"),
+    Row("… cores that other programs used meanwhile", "spread synced others"),
+    Row("The same without the journal: requests/s", "spread no-journal requests_s"),
+    Row("… disk writes per request", "spread no-journal disk_writes"),
+    Row("… CPU per request, µs", "spread no-journal cpu_us"),
+    Row("… p99, µs", "spread no-journal p99_us"),
 ]
 FAILURES = [
     Row("Three freshly formatted nodes: from their start until each lists all three, ms", "fresh", 500),

@@ -132,6 +132,8 @@ struct Directory {
     broker_epoch: Option<i64>,
     power_lost: bool,
     own: bool,
+    /// Whether the directory had no partitions at startup.
+    is_new: bool,
     journal: Replayed,
     recovery_points: OffsetsByPartition,
     log_starts: OffsetsByPartition,
@@ -463,13 +465,17 @@ impl Directory {
         let shared = shared(runtime, path, meta.directory_id.unwrap_or(Uuid::ZERO), disk, config)?;
         let cleaner_offsets = read_checkpoint(&*shared.disk, path, Checkpoint::CleanerOffset)?;
         shared.checkpoints.found(&recovery_points, &log_starts, &high_watermarks, cleaner_offsets);
-        shared.committer.journal.set_enabled(config.log_journal_bytes().is_some());
+
+        let is_new = unclaimed.is_empty();
+        let has_journal = crate::journal::is_enabled(config, &*shared.disk, is_new);
+        shared.committer.journal.set_enabled(has_journal.map_err(failed)?);
 
         Ok(Self {
             clean,
             broker_epoch: mark.and_then(|mark| mark.broker_epoch),
             power_lost: !clean && since != BootStatus::Running,
             own,
+            is_new,
             journal,
             recovery_points,
             log_starts,
@@ -485,6 +491,9 @@ impl Directory {
     /// Marks the directory as in use, so that a kill from now on counts as an unclean shutdown.
     fn begin(&self) -> Result<(), LogError> {
         let disk = &*self.shared.disk;
+        if self.is_new {
+            crate::journal::allow(disk)?;
+        }
         // Write the marker file which states that no data after the recovery points was written by
         // Apache Kafka. That is also true after Kafka shut down cleanly, because there is then no
         // data after the recovery points.

@@ -121,11 +121,9 @@ impl Storage {
                     .spawn_local("scrub", scrub::run(Arc::clone(self), Arc::clone(directory))),
             );
         }
-        if let Some(bytes) = config.log_journal_bytes().filter(|_| config.roles.broker) {
-            for directory in self.data.all() {
-                let maintain = journal::maintain(Arc::clone(self), Arc::clone(directory), bytes);
-                tasks.push(self.runtime.spawn_local("journal", maintain));
-            }
+        for directory in self.data.all().filter(|it| it.committer.journal.is_enabled()) {
+            let maintain = journal::maintain(Arc::clone(self), Arc::clone(directory));
+            tasks.push(self.runtime.spawn_local("journal", maintain));
         }
         if config.cleaner().enable {
             tasks.push(self.runtime.spawn_local("compaction", cleaner::run(Arc::clone(self))));

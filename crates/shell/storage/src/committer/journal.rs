@@ -7,17 +7,21 @@
 //! first, so it only tries the sync locks.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use headwater_log::SyncPlan;
-use headwater_log::journal::Journal;
+use headwater_log::journal::{Journal, MAX_APPEND_BYTES};
 use headwater_runtime::sync::{Notify, lock};
 
 use super::{Committer, SyncedLog, Urgency};
 
 /// The most logs that one sync takes from each of the urgent and the bulk queue.
 const MAX_LOGS_PER_SYNC: usize = 256;
+/// The fewest logs that must need a sync at the same time for a journal to be faster.
+const MIN_CONCURRENT_LOGS: usize = 8;
+/// The number of small syncs among that many logs after which a directory wants a journal.
+const SYNCS_UNTIL_WANTED: u64 = 1_000;
 
 /// The state that a log's sync lock protects.
 #[derive(Default)]
@@ -58,6 +62,10 @@ pub(crate) struct SharedJournal {
     is_enabled: AtomicBool,
     /// False without a journal, and while it is being emptied.
     is_accepting: AtomicBool,
+    /// The number of syncs that a journal would have combined with many others.
+    combinable_syncs: AtomicU64,
+    /// Notified once, when a journal would be worthwhile. Supports a single waiter.
+    pub(crate) wanted: Notify,
     /// Notified when the journal is full. Supports a single waiter.
     pub(crate) filled: Notify,
     queues: Mutex<Queues>,
@@ -98,6 +106,16 @@ impl SharedJournal {
 
     pub(crate) fn set_accepting(&self, is_accepting: bool) {
         self.is_accepting.store(is_accepting, Ordering::Release);
+    }
+
+    /// Records that a log syncs `bytes` of its own files while `logs` logs need a sync.
+    pub(super) fn note_own_sync(&self, bytes: u64, logs: usize) {
+        let is_combinable = (1..=MAX_APPEND_BYTES).contains(&bytes) && logs >= MIN_CONCURRENT_LOGS;
+        if is_combinable
+            && self.combinable_syncs.fetch_add(1, Ordering::Relaxed) == SYNCS_UNTIL_WANTED
+        {
+            self.wanted.notify_one();
+        }
     }
 
     pub(super) fn waiting(&self) -> usize {

@@ -142,11 +142,13 @@ impl Committer {
 
     /// Runs a sync of `bytes` bytes, and records its duration.
     pub fn timed<T>(&self, bytes: u64, sync: impl FnOnce() -> T) -> T {
-        let count = {
+        let (count, waiting) = {
             let mut queues = self.queues();
             queues.at_disk += 1;
-            queues.at_disk
+            (queues.at_disk, queues.waiting())
         };
+        self.journal.note_own_sync(bytes, count + waiting);
+
         let began = self.runtime.now();
         let outcome = sync();
         let took = self.runtime.now().since(began);

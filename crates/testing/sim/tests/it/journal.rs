@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use headwater_base::{NodeId, Offset, PlantedBug};
+use headwater_client::admin::NewTopic;
+use headwater_client::{Producer, Record};
 use headwater_log::disk::{Disk, Fault as DiskError, FaultKind, MemDisk, read_whole};
 use headwater_log::journal::{FILE, parse};
 use headwater_sim::cluster::Fault;
@@ -70,7 +72,7 @@ fn an_idle_journal_is_erased_and_a_clean_stop_removes_it() {
     let cluster = Cluster::with_settings(SETTINGS);
     let disk = &cluster.node(3).disks()[0];
     assert_eq!(parse(&read(disk, FILE)).unwrap().len(), 1);
-    assert!(read(disk, "meta.properties").ends_with(b"version=1-headwater-journal\n"));
+    assert!(read(disk, "meta.properties").ends_with(b"version=01\n"));
 
     cluster.three.sim.run_for(Duration::from_secs(31));
     assert!(read(disk, FILE)[4096..].iter().all(|byte| *byte == 0));
@@ -81,6 +83,52 @@ fn an_idle_journal_is_erased_and_a_clean_stop_removes_it() {
     assert!(!disk.exists(FILE).unwrap());
     assert!(read(disk, "meta.properties").ends_with(b"version=1\n"));
     assert_eq!(cluster.stored_records(3, TOPIC), 2 * RECORDS);
+}
+
+/// Creates a topic on all nodes, and sends `rounds` single records to each of its partitions.
+fn write_to_many(cluster: &Cluster, name: &'static str, partitions: i32, rounds: i64) {
+    let mut topic = NewTopic::new(name);
+    topic.assignments = (0..partitions).map(|index| (index, vec![3, 2, 1])).collect();
+    cluster.three.create(topic);
+
+    let (runtime, config) = (cluster.three.clients.clone(), cluster.three.client());
+    cluster.three.sim.run_until(async move {
+        let producer = Producer::from_properties(&runtime, &config).unwrap();
+        for _ in 0..rounds {
+            let mut deliveries = Vec::new();
+            for index in 0..partitions {
+                let record = Record::new(name, "value").with_partition(index);
+                deliveries.push(producer.enqueue(record).await.unwrap());
+            }
+            for delivery in deliveries {
+                delivery.await.unwrap();
+            }
+        }
+    });
+}
+
+#[test]
+fn by_default_a_new_directory_gets_a_journal_for_many_busy_partitions() {
+    const ROUNDS: i64 = 60;
+    let cluster = Cluster::with_settings(&[("headwater.log.journal.bytes", "1048576")]);
+    let have_journals = || [1, 2, 3].map(|id| cluster.node(id).disks()[0].exists(FILE).unwrap());
+
+    // Node 1 stands for an upgraded node. Node 2 must stay new although it has partitions now.
+    [1, 2].into_iter().for_each(|id| cluster.stop(id));
+    cluster.node(1).disks()[0].remove_file(".headwater_journal.allowed").unwrap();
+    cluster.start(&[1, 2]);
+
+    write_to_many(&cluster, "few", 4, 400);
+    assert_eq!(have_journals(), [false; 3]);
+    write_to_many(&cluster, "many", 48, ROUNDS);
+    assert_eq!(have_journals(), [false, true, true]);
+
+    let disk = &cluster.node(3).disks()[0];
+    disk.forget_unsynced(&cluster.segments(3, "many")[0]);
+    cluster.node(3).power_loss();
+    assert!(cluster.stored_records(3, "many") < ROUNDS);
+    headwater_log::journal::replay(disk).unwrap();
+    assert_eq!(cluster.stored_records(3, "many"), ROUNDS);
 }
 
 #[test]

@@ -15,6 +15,7 @@ mod encryption;
 mod group_rules;
 mod groups;
 mod ignored;
+mod journal;
 mod links;
 mod listeners;
 mod logins;
@@ -41,6 +42,7 @@ pub use groups::{
     BoundedValue, ConsumerGroupValues, GroupValues, OffsetsTopic, StreamsGroupValues,
 };
 pub use ignored::IgnoredSetting;
+pub use journal::{JournalConfig, JournalMode};
 pub use links::{NodeLink, NodeLinks};
 pub use listeners::{Listener, Listeners, SecurityProtocol};
 pub use logins::{ListenerLogins, Mechanism, SaslMechanism};
@@ -447,13 +449,6 @@ impl NodeConfig {
     #[must_use]
     pub fn log_dir_reserve_bytes(&self) -> Option<u64> {
         u64::try_from(self.values.long("headwater.log.dir.reserve.bytes")).ok()
-    }
-
-    /// The size of each log directory's journal; `None` if the journal is off.
-    #[must_use]
-    pub fn log_journal_bytes(&self) -> Option<usize> {
-        let bytes = usize::try_from(self.values.long("headwater.log.journal.bytes")).ok();
-        bytes.filter(|_| self.values.boolean("headwater.log.journal.enable"))
     }
 
     /// Bytes per second that the scrub reads from each log directory; `None` if the scrub is off.

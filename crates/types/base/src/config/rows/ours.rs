@@ -1,6 +1,6 @@
 //! Headwater's own settings. All begin with `headwater.`.
 
-use crate::config::definition::Check::OneOf;
+use crate::config::definition::Check::{OneOf, OneOfAnyCase};
 use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, password, text};
 
 /// The definitions of the node-level `headwater.*` settings, which Apache Kafka does not have.
@@ -62,8 +62,8 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Time from the start of one scrub of a log directory to the start of the next. The first starts after log.initial.task.delay.ms."),
     long("headwater.log.dir.reserve.bytes", is("-1")).at_least(-1.0).used()
         .doc("Bytes of each log directory's file system that records leave free, for metadata, indexes and deletions; -1 takes 64 MiB, or a twentieth of a small file system."),
-    boolean("headwater.log.journal.enable", is("false")).used()
-        .doc("Whether small appends to the partitions of a log directory share the syncs of one journal. Apache Kafka and releases up to 0.3.0 then open the directory only after a clean shutdown."),
+    text("headwater.log.journal.enable", is("auto")).check(OneOfAnyCase(&["auto", "true", "false"])).used()
+        .doc("Whether small appends to the partitions of a log directory share the syncs of one journal. With auto, a directory that is new since release 0.4.0 gets one when many partitions wait for small syncs."),
     long("headwater.log.journal.bytes", is("16777216")).between(8192.0, 1073741824.0).used()
         .doc("Size of each log directory's journal. When it is full, the segments are synced and it is emptied."),
     long("headwater.remote.cache.bytes", is("67108864")).at_least(1024.0).used()
