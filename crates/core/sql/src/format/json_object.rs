@@ -61,25 +61,39 @@ impl ObjectReader {
     ) -> Option<()> {
         let mut scanner = Scanner::new(bytes);
         let mut expected = 0;
+        let mut undeclared = 0;
         let mut seen = FieldSet::default();
         scanner.consume(b'{')?;
 
         loop {
-            // The members usually have the order of the columns.
+            // The members usually have the order of the columns, and of the earlier records.
             scanner.peek()?;
             let is_read = match self.members.get(expected) {
                 Some(member) if scanner.accept_name(&member.name) => {
                     expected += 1;
                     !member.is_skipped
                 }
-                _ => match find_field(object.fields, scanner.name()?, expected) {
-                    Some(index) => {
-                        expected = index + 1;
-                        !self.members[index].is_skipped
+                _ if let Some(name) = dictionaries.undeclared(undeclared)
+                    && scanner.accept_name(name) =>
+                {
+                    undeclared += 1;
+                    false
+                }
+                _ => {
+                    let name = scanner.name()?;
+                    match find_field(object.fields, name, expected) {
+                        Some(index) => {
+                            expected = index + 1;
+                            !self.members[index].is_skipped
+                        }
+                        None if self.refuses_unknown => return None,
+                        None => {
+                            dictionaries.note_undeclared(undeclared, name);
+                            undeclared += 1;
+                            false
+                        }
                     }
-                    None if self.refuses_unknown => return None,
-                    None => false,
-                },
+                }
             };
             let (kind, raw) = scanner.value()?;
 
