@@ -1,20 +1,18 @@
 //! The built pages, embedded in the binary. `web/` has their sources.
 
-use std::collections::HashMap;
-use std::sync::{Arc, LazyLock, Mutex};
+use std::io::Read as _;
+use std::sync::Arc;
 
-use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_runtime::sync::lock;
+use flate2::read::GzDecoder;
 use sha2::{Digest as _, Sha256};
 
 use crate::api::ApiError;
 use crate::console::Console;
 use crate::error::Result;
-use crate::files::gzip;
 
 #[derive(rust_embed::Embed)]
 #[folder = "assets"]
@@ -33,9 +31,6 @@ const PAGE_POLICY: &str =
 /// The Content-Security-Policy of all responses except the HTML page. It lets no script run.
 pub(crate) const DATA_POLICY: &str = "default-src 'none'; frame-ancestors 'none'";
 
-/// Compressed assets by ETag. Each file is compressed at its first request.
-static COMPRESSED: LazyLock<Mutex<HashMap<String, Bytes>>> = LazyLock::new(Mutex::default);
-
 /// Serves an embedded file. Other paths get `index.html`, which does client-side routing.
 pub(crate) async fn serve(
     State(console): State<Arc<Console>>,
@@ -49,7 +44,10 @@ pub(crate) async fn serve(
         return Err(absent());
     }
 
-    let (name, mut file) = match Assets::get(path) {
+    // Scripts and styles are embedded in compressed form.
+    let compressed = Assets::get(&format!("{path}.gz"));
+    let is_compressed = compressed.is_some();
+    let (name, mut file) = match compressed.or_else(|| Assets::get(path)) {
         Some(file) => (path, file),
         None if path.starts_with(BUILD_DIRECTORY) => return Err(absent()),
         None => (INDEX, Assets::get(INDEX).ok_or_else(absent)?),
@@ -81,13 +79,16 @@ pub(crate) async fn serve(
     if has(header::IF_NONE_MATCH, &tag) {
         return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
     }
-    if !has(header::ACCEPT_ENCODING, "gzip") || name.ends_with(".woff2") {
+    if !is_compressed {
         return Ok((headers, file.data).into_response());
     }
+    if has(header::ACCEPT_ENCODING, "gzip") {
+        return Ok((headers, [(header::CONTENT_ENCODING, "gzip")], file.data).into_response());
+    }
 
-    let body =
-        lock(&COMPRESSED).entry(tag.clone()).or_insert_with(|| gzip(&file.data).into()).clone();
-    Ok((headers, [(header::CONTENT_ENCODING, "gzip")], body).into_response())
+    let mut body = Vec::new();
+    GzDecoder::new(&*file.data).read_to_end(&mut body).expect("`web/run` compressed the file");
+    Ok((headers, body).into_response())
 }
 
 /// Inserts the base path into the HTML page, including SvelteKit's start script, and updates that

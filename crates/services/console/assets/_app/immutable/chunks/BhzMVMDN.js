@@ -1,1 +1,0 @@
-import{ft as e}from"./w-7a08hQ.js";e(),typeof window<`u`&&((globalThis.__svelte??={}).v??=new Set).add(`5`);

@@ -1,1 +1,0 @@
-import"./BhzMVMDN.js";import{d as e,f as t}from"./w-7a08hQ.js";import{f as n}from"./iFpBwF5T.js";var r={name:`search`,size:24,node:[[`path`,{d:`m21 21-4.34-4.34`}],[`circle`,{cx:`11`,cy:`11`,r:`8`}]]};r.node;var i=new Set([`$$slots`,`$$events`,`$$legacy`]);function a(a,o){let s=e(o,i);n(a,t(()=>s,{get icon(){return r}}))}export{a as t};

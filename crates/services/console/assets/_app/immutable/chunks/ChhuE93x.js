@@ -1,1 +1,0 @@
-import{Tt as e}from"./w-7a08hQ.js";var[t,n]=e();export{t as n,n as t};

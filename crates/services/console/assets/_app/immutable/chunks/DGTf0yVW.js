@@ -1,1 +1,0 @@
-import"./BhzMVMDN.js";import{H as e,W as n}from"./w-7a08hQ.js";import{t}from"./Dc6dyy7H.js";var r=n(`<p>Run the service <code>registry</code> beside the console, or set <code>headwater.console.schema.registry.url</code> to yours.</p>`);function i(n){t(n,{title:`No Schema Registry`,children:(n,t)=>{var i=r();e(n,i)},$$slots:{default:!0}})}export{i as t};

@@ -1,1 +1,0 @@
-import"./BhzMVMDN.js";import{At as e,F as s,H as n,Mt as r,W as i,mt as a,ut as o}from"./w-7a08hQ.js";import{t}from"./CriSwp8u.js";var c=i(`<div class="ss8lswq"><h2 class="lead ss8lswq"><!></h2> <!></div>`);function l(i,l){var u=c(),d=o(u),f=o(d);t(f,{get text(){return l.title}}),e(d);var p=a(d,2);s(p,()=>l.children??r),e(u),n(i,u)}export{l as t};

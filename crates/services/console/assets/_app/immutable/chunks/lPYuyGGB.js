@@ -1,1 +1,0 @@
-import"./BhzMVMDN.js";import{d as e,f as t}from"./w-7a08hQ.js";import{f as n}from"./iFpBwF5T.js";var r={name:`arrow-up`,size:24,node:[[`path`,{d:`m5 12 7-7 7 7`}],[`path`,{d:`M12 19V5`}]]};r.node;var i=new Set([`$$slots`,`$$events`,`$$legacy`]);function a(a,o){let s=e(o,i);n(a,t(()=>s,{get icon(){return r}}))}export{a as t};

@@ -1,1 +1,0 @@
-import{d as e,i as t}from"./iFpBwF5T.js";function n({partitions:n},r){return n.some(e=>e[r]===null)?`unknown`:t(e(n,e=>e[r]))}export{n as t};

@@ -1,1 +1,0 @@
-import"../chunks/BhzMVMDN.js";import{Dt as e,Ot as i,Z as a,wt as r}from"../chunks/w-7a08hQ.js";import{t}from"../chunks/BfYsRX8K.js";import{n}from"../chunks/ChhuE93x.js";function o(o,s){i(s,!0);let c=n();{let e=r(()=>c.forbidden(`ALTER_CONFIGS`));t(o,{get api(){return c.api},get forbidden(){return a(e)},onsaved:()=>c.details.refresh()})}e()}export{o as component};
