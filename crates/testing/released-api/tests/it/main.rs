@@ -6,3 +6,5 @@ mod macros;
 mod v0_2_0;
 #[rustfmt::skip]
 mod v0_3_0;
+#[rustfmt::skip]
+mod v0_4_0;
