@@ -57,7 +57,10 @@ mod released_input;
 mod released_joins;
 #[cfg(feature = "services")]
 mod released_platform;
+#[cfg(feature = "services")]
 mod released_reports;
+#[cfg(feature = "services")]
+mod released_views;
 mod restarts;
 mod retention;
 mod saved_files;

@@ -32,8 +32,8 @@ pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 const FORGET_PRODUCERS: &str = "producer.id.expiration.ms=1";
 
 /// The archives that are more than a data directory with the usual topics.
-const WITH_OWN_TESTS: [&str; 7] =
-    ["exact-copy", "exports", "joins", "level-33", "platform", "reports", "tiered"];
+const WITH_OWN_TESTS: [&str; 8] =
+    ["exact-copy", "exports", "joins", "level-33", "platform", "reports", "tiered", "views"];
 
 pub fn unpack(archive: &Path, into: &Path) {
     let packed = std::fs::read(archive).unwrap();
@@ -330,7 +330,7 @@ pub fn compare(archive: &Path, found: &str) {
 #[test]
 fn what_a_release_stored_is_read_by_every_later_build() {
     let archives = archives(false);
-    assert!(archives.len() >= 17, "{archives:?}");
+    assert!(archives.len() >= 26, "{archives:?}");
     std::thread::scope(|scope| {
         for archive in &archives {
             scope.spawn(move || check(archive));

@@ -22,7 +22,7 @@ const WINDOW_MS: i64 = 3_600_000;
 const GRACE_MS: i64 = 600_000;
 /// A task that has its local state restores only the last commit markers. Without that state, each
 /// task with stores restores at least 28 offsets.
-const MAX_CATCH_UP_OFFSETS: u64 = 10;
+pub const MAX_CATCH_UP_OFFSETS: u64 = 10;
 /// Postpones the first retention check beyond the test. The changelogs of windows have their own
 /// retention time, which the archived records have exceeded.
 const NO_RETENTION: &str = "log.initial.task.delay.ms=86400000";
@@ -224,7 +224,7 @@ impl<'a> Joins<'a> {
 }
 
 /// The largest number of changelog offsets that a task had to restore, by the node's log.
-fn longest_restore(user: &User) -> u64 {
+pub fn longest_restore(user: &User) -> u64 {
     let log = std::fs::read_to_string(user.folder.path().join("node/headwater.log")).unwrap();
     let counts = log.split_whitespace().filter_map(|it| it.strip_prefix("offsets_to_restore="));
     counts.map(|count| count.parse().unwrap()).max().expect("the log names the opened tasks")

@@ -1,4 +1,4 @@
-"""Has a release write the archives `exact-copy`, `exports`, `joins` and `reports`.
+"""Has a release write the archives `exact-copy`, `exports`, `joins`, `reports` and `views`.
 
 usage: make_with_input.py HEADWATER RELEASE [NAME…]
 
@@ -327,9 +327,40 @@ def reports() -> None:
                 Path(f"{name}.gaps").write_bytes(response.read())
 
 
+VIEWS = """
+CREATE TABLE teams (id STRING PRIMARY KEY, city STRING) WITH (kafka_topic='teams', partitions=2, value_format='JSON');
+CREATE TABLE players (id STRING PRIMARY KEY, team STRING, points INT) WITH (kafka_topic='players', partitions=2, value_format='JSON');
+CREATE MATERIALIZED VIEW cities WITH (kafka_topic='cities') AS
+  SELECT t.city, COUNT(p.id) AS players, SUM(p.points) AS total, MAX(p.points) AS most
+  FROM teams t LEFT JOIN players p ON p.team = t.id GROUP BY t.city;
+CREATE MATERIALIZED VIEW best WITH (kafka_topic='best') AS SELECT id, points FROM players ORDER BY points DESC LIMIT 3;
+"""
+
+
+def views() -> None:
+    with running_node("node", free_address()) as node:
+        def send(topic: str, rows: dict[int, dict[str, Any] | None]) -> None:
+            node.send(topic, [{"key": b"%d" % key, "value": json.dumps(row).encode() if row else None} for key, row in rows.items()])
+
+        def wait_for(query: str, number: int) -> None:
+            wait_until(f"{query} gives {number}", lambda: node.run("sql --format csv -e", query).split()[-1] == b"%d" % number)
+
+        Path("views.sql").write_text(VIEWS)
+        node.run("sql --file views.sql")
+        send("teams", {number: {"city": f"city {number % 3}"} for number in range(7)})
+        send("players", {number: {"team": str(number % 8), "points": number} for number in range(40)})
+        wait_for("SELECT SUM(players) FROM cities", 35)
+
+        # Let the local state reach the disk, and change it again just before the kill.
+        time.sleep(70)
+        send("players", {38: None})
+        wait_for("SELECT SUM(players) FROM cities", 34)
+        wait_for("SELECT SUM(points) FROM best", 39 + 37 + 36)
+
+
 def main() -> None:
     RELEASE.mkdir(exist_ok=True)
-    for name, write in {"exact-copy": exact_copy, "exports": exports, "joins": joins, "reports": reports}.items():
+    for name, write in {"exact-copy": exact_copy, "exports": exports, "joins": joins, "reports": reports, "views": views}.items():
         archive = RELEASE / f"{name}.tar.zst"
         if archive.exists() or name not in (sys.argv[3:] or [name]):
             continue
