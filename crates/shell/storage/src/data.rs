@@ -547,8 +547,19 @@ impl Directory {
 }
 
 fn replay_journal(disk: &dyn Disk, path: &str) -> Result<Replayed, LogError> {
-    // After a failed sync, the next start must not trust the page cache.
-    let replayed = journal::replay(disk).inspect_err(|_| boot::forget(disk))?;
+    let replayed = journal::replay(disk).inspect_err(|error| {
+        // After a failed sync, the next start must not trust the page cache.
+        boot::forget(disk);
+        if error.is_no_space() {
+            tracing::error!(
+                dir = %path,
+                "the journal's replay needs free space; do not delete {}, which has acknowledged \
+                 records",
+                journal::FILE
+            );
+        }
+    })?;
+
     if let Some(cause) = replayed.loss {
         tracing::error!(
             dir = %path, %cause, "cannot replay the journal; the directory's replicas count as lost"
