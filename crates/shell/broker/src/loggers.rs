@@ -51,6 +51,7 @@ pub const KNOWN: &[&str] = &[
     "headwater_storage::data",
     "headwater_storage::folders",
     "headwater_storage::housekeeping",
+    "headwater_storage::journal",
     "headwater_storage::log_directory",
     "headwater_storage::moves",
     "headwater_storage::partition",
