@@ -73,22 +73,29 @@ pub(crate) async fn serve(
         (header::ETAG, &tag),
     ];
 
-    let has = |name, part: &str| {
-        request.get(name).and_then(|it| it.to_str().ok()).is_some_and(|it| it.contains(part))
-    };
-    if has(header::IF_NONE_MATCH, &tag) {
+    let value = |name| request.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
+    if value(header::IF_NONE_MATCH).contains(&tag) {
         return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
     }
     if !is_compressed {
         return Ok((headers, file.data).into_response());
     }
-    if has(header::ACCEPT_ENCODING, "gzip") {
+    if accepts_gzip(value(header::ACCEPT_ENCODING)) {
         return Ok((headers, [(header::CONTENT_ENCODING, "gzip")], file.data).into_response());
     }
 
     let mut body = Vec::new();
     GzDecoder::new(&*file.data).read_to_end(&mut body).expect("`web/run` compressed the file");
     Ok((headers, body).into_response())
+}
+
+/// Whether an `Accept-Encoding` header lists gzip with a weight above zero.
+fn accepts_gzip(encodings: &str) -> bool {
+    encodings.split(',').any(|encoding| {
+        let (name, weight) = encoding.split_once(';').unwrap_or((encoding, ""));
+        let is_refused = weight.split_once('=').is_some_and(|(_, q)| q.trim().parse() == Ok(0.0));
+        name.trim().eq_ignore_ascii_case("gzip") && !is_refused
+    })
 }
 
 /// Inserts the base path into the HTML page, including SvelteKit's start script, and updates that

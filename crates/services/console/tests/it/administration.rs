@@ -175,6 +175,7 @@ fn every_address_has_the_page_under_a_strict_policy() {
         script == world.raw(&format!("GET {path}"), "", b"").body
             && compressed.header("cache-control").contains("immutable")
     );
+    assert!(script == world.raw(&format!("GET {path}"), "Accept-Encoding: gzip;q=0\r\n", b"").body);
     for path in ["/_app/absent.js", "/api/absent", "/_app/../../Cargo.toml"] {
         world.raw(&format!("GET {path}"), "", b"").error(404, "not_found");
     }
