@@ -25,6 +25,8 @@ use crate::store::{self, Table, TaskId, startup};
 /// How long a request waits for the tasks of a stopped connector to end.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// How long after a rebalance a task may be unassigned before that is reported as a problem.
+const MOVE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The result of the last Connect rebalance for this worker: its tasks, the generation and the
 /// leader.
@@ -42,8 +44,19 @@ pub(crate) struct Assignment {
     pub tasks: BTreeSet<TaskId>,
     /// The tasks of lost workers that are not assigned again yet.
     pub waiting: BTreeSet<TaskId>,
+    /// When this worker received the assignment from its group.
+    pub received: Option<Instant>,
     /// The reason why this worker cannot join the Connect group, if any.
     pub refusal: Option<String>,
+}
+
+impl Assignment {
+    /// Whether a connector's unassigned tasks are just being moved or started after a rebalance,
+    /// rather than waiting for a lost worker.
+    pub(crate) fn is_moving(&self, connector: &str) -> bool {
+        self.received.is_some_and(|it| it.elapsed() < MOVE_TIMEOUT)
+            && !self.waiting.iter().any(|id| id.connector == connector)
+    }
 }
 
 pub(crate) struct Worker {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_client::Admin;
 use headwater_client::config::ClientConfig;
@@ -13,17 +13,13 @@ use headwater_platform::{Problem, ProblemKind, Severity, SubjectKind};
 
 use super::groups;
 use crate::failure::Failure;
-use crate::remote::platform::{self, Platform, ServicesOption, Sources};
+use crate::remote::platform::{self, ServicesOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::{OutputFormat, Reporter};
 
 /// Longer than a console waits for its own services and then for those of other processes.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(15);
-
-/// How long a task may be without a worker while a rebalance moves it.
-const REBALANCE_TIMEOUT: Duration = Duration::from_secs(10);
-const REBALANCE_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The shortest interval in which a consumer is expected to commit. The default of
 /// `auto.commit.interval.ms` is half of it.
@@ -102,7 +98,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     }
 
     if !arguments.skip_services {
-        let platform = read_after_rebalance(&sources);
+        let platform = sources.read(REPORT_TIMEOUT);
         findings.splice(..0, platform.failures.iter().map(|(url, cause)| no_report(url, cause)));
 
         let (critical, warnings): (Vec<_>, Vec<_>) = platform
@@ -134,21 +130,6 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         eprintln!("All findings are advisory, so the exit code is 0. --strict makes it 1.");
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Reads the services' reports. A task without a worker is usually just being moved, so they are
-/// read again until it has one or [`REBALANCE_TIMEOUT`] has passed.
-fn read_after_rebalance(sources: &Sources) -> Platform {
-    let deadline = Instant::now() + REBALANCE_TIMEOUT;
-    loop {
-        let platform = sources.read(REPORT_TIMEOUT);
-        let problems = platform.report.problems();
-        let is_waiting = problems.iter().any(|it| it.kind == ProblemKind::ConnectorUnassigned);
-        if !is_waiting || Instant::now() >= deadline {
-            return platform;
-        }
-        std::thread::sleep(REBALANCE_POLL_INTERVAL);
-    }
 }
 
 fn print_findings(findings: &[Finding], reporter: &mut Reporter, format: OutputFormat) {

@@ -13,7 +13,7 @@ use headwater_client::messages::leave_group_request::{LeaveGroupRequest, MemberI
 use headwater_client::shared::{Generation, GroupEvent, GroupMember, MemberMetadata, SharedAdmin};
 use headwater_client::{Error, ErrorCode, Result, Target};
 use jiff::Timestamp;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use crate::store::configs::Configs;
 use crate::worker::{Assignment, Worker};
@@ -151,6 +151,7 @@ impl<'a> Membership<'a> {
                 .unwrap_or_default(),
             tasks,
             waiting,
+            received: Some(Instant::now()),
             ..Assignment::default()
         })
         .await;

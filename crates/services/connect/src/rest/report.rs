@@ -8,7 +8,7 @@ use axum::body::Bytes;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use headwater_host::HttpError;
 use headwater_host::platform::connect::{ActiveTopics, ExpandedConnector, Listing};
-use headwater_host::platform::{Owned, Problem, ServiceReport, SubjectKind};
+use headwater_host::platform::{Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
 use serde::de::DeserializeOwned;
 
 use super::{Parameters, Result, connectors, status};
@@ -69,9 +69,15 @@ async fn add_native_connectors(worker: &Worker, report: &mut ServiceReport) {
         let topics = worker.statuses.read(|statuses| statuses.topics.get(&name).cloned());
         report.add_connector(&connector, topics.unwrap_or_default());
     }
-    if let Some(refusal) = &worker.assignment.borrow().refusal {
+
+    let assignment = worker.assignment.borrow().clone();
+    report.problems.retain(|it| {
+        it.kind != ProblemKind::ConnectorUnassigned || !assignment.is_moving(&it.subject.name)
+    });
+    if let Some(refusal) = &assignment.refusal {
         report.problems.push(Problem::of_service(SERVICE, "cannot join its group", refusal));
     }
+
     if worker.config.is_distributed() {
         report.instances.extend(group::worker_ids(worker).await);
     }

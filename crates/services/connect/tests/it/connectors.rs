@@ -48,6 +48,8 @@ pub struct System {
     /// The number of repair requests that the source's tasks have received.
     pub repair_requests: usize,
     pub starts: usize,
+    /// Keeps the source's new tasks from completing their start.
+    pub holds_starts: bool,
     /// How long the source's tasks take to stop, and how many have stopped.
     pub stop_time: Duration,
     pub stops: usize,
@@ -123,6 +125,10 @@ impl SourceConnector for Numbers {
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
         with(context.connector_name(), |system| system.starts += 1);
+        while with(context.connector_name(), |system| system.holds_starts) {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+
         let partition = Fields::new().with("task", context.task_id());
         let next = offsets.get(&partition).and_then(|offset| offset.integer("next")).unwrap_or(0);
         Ok(Box::new(NumbersTask {

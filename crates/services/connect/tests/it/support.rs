@@ -58,11 +58,18 @@ impl Worker {
     /// Sends a request (`line` is its method and path), and returns the status and JSON body. A
     /// non-JSON body is returned as null.
     pub fn raw(&self, line: &str, headers: &str, body: &str) -> (u16, Value) {
-        let (method, path) = line.split_once(' ').unwrap();
+        self.send(&line.replacen(' ', " /connect", 1), headers, body)
+    }
+
+    /// Connect's section of the platform report.
+    pub fn report(&self) -> Value {
+        self.send("GET /platform", "", "").1["services"][0].take()
+    }
+
+    fn send(&self, line: &str, headers: &str, body: &str) -> (u16, Value) {
         let mut stream = TcpStream::connect(self.id()).unwrap();
         let head = format!(
-            "{method} /connect{path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\
-             Content-Length: {}\r\n",
+            "{line} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: {}\r\n",
             body.len()
         );
         stream.write_all(format!("{head}{headers}\r\n{body}").as_bytes()).unwrap();

@@ -58,6 +58,29 @@ fn workers_share_tasks_incrementally_and_take_over() {
 }
 
 #[test]
+fn a_moved_task_is_no_problem_but_that_of_a_lost_worker_is() {
+    let broker = broker();
+    let options =
+        options(&broker).set("headwater.connect.scheduled.rebalance.max.delay.ms", "600000");
+    let first = Worker::open(&options);
+    first.put_source("moved", json!({"tasks.max": 2}));
+    first.await_states("moved", &["RUNNING", "RUNNING"]);
+
+    with("moved", |system| system.holds_starts = true);
+    let second = Worker::open(&options);
+    first.await_states("moved", &["RUNNING", "UNASSIGNED"]);
+    for worker in [&first, &second] {
+        eventually(|| worker.report()["jobs"][0]["state"].clone(), json!("starting"));
+        assert_eq!(worker.report()["problems"], json!([]));
+    }
+
+    with("moved", |system| system.holds_starts = false);
+    first.await_states("moved", &["RUNNING", "RUNNING"]);
+    drop(second);
+    eventually(|| first.report()["problems"][0]["kind"].clone(), json!("connector-unassigned"));
+}
+
+#[test]
 fn of_concurrent_creations_at_two_workers_one_succeeds() {
     let broker = broker();
     let workers = [(); 2].map(|()| Worker::open(&options(&broker)));
