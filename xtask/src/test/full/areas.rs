@@ -487,16 +487,12 @@ pub(super) const AREAS: &[Area] = &[
                earlier release are upgraded one by one under load from librdkafka, and downgraded",
         build: &[
             RELEASE,
-            "conformance/scenarios/rolling/release dd6233c",
             "conformance/scenarios/rolling/release b3ce84b",
             "conformance/scenarios/rolling/release e435415",
             "conformance/scenarios/rolling/release ec0ba18",
         ],
         parts: Parts::Named {
             names: &[
-                "manual-dd6233c",
-                "start-dd6233c",
-                "server-dd6233c",
                 "manual-b3ce84b",
                 "start-b3ce84b",
                 "server-b3ce84b",
