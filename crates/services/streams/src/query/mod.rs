@@ -7,6 +7,7 @@ pub(crate) mod server;
 mod typed;
 mod wire;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -155,6 +156,15 @@ impl StoreReader {
         }
     }
 
+    /// The partitions of the store that this instance has tasks for, if there are any.
+    fn assigned_partitions(&self) -> Option<Vec<i32>> {
+        let metrics = self.instance.metrics();
+        let tasks =
+            metrics.tasks.iter().filter(|it| Some(it.id.subtopology) == self.spec.subtopology);
+        let partitions = BTreeSet::from_iter(tasks.map(|it| it.id.partition));
+        (!partitions.is_empty()).then(|| Vec::from_iter(partitions))
+    }
+
     fn hosts(&self, partition: i32) -> Hosts {
         let topology = &self.instance.topology;
         let inputs = self
@@ -210,10 +220,15 @@ impl StoreReader {
     }
 
     fn query_local(&self, query: &Query) -> Result<Vec<Entry>> {
-        let partitions = self.partitions(query.key())?;
-        let mut entries = Vec::new();
         let may_skip =
             query.key().is_none() && self.partition.is_none() && self.spec.subtopology.is_some();
+        let partitions = match self.partitions(query.key()) {
+            // Tasks can be assigned before the partition counts have been looked up.
+            Err(error) if may_skip => self.assigned_partitions().ok_or(error)?,
+            partitions => partitions?,
+        };
+
+        let mut entries = Vec::new();
         for partition in partitions {
             match local::execute(&self.instance, &self.request(partition, query)) {
                 Err(error) if error.is_temporary() && may_skip => {}

@@ -118,6 +118,10 @@ async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -
         }
     }
 
+    // A query for a key must find its partition as soon as the task runs.
+    let count = |it: &TopicPartition| Some((it.topic.clone(), topics.get(&it.topic)?.partitions));
+    lock(&instance.partition_counts).extend(partitions.iter().filter_map(count));
+
     partitions.retain(|partition| exists(&topics, partition));
     let committed =
         lookup::committed_offsets(admin, instance.topology.application_id(), &partitions, true)

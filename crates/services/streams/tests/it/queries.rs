@@ -53,6 +53,29 @@ async fn each_instance_can_query_all_partitions() {
 }
 
 #[tokio::test]
+async fn a_local_scan_works_as_soon_as_tasks_are_assigned() {
+    let topics = [("lines", 2), ("counts", 1)];
+    let cluster = Cluster::with_fault(&topics, "describe-topic-partitions:100%:3s");
+    let running = cluster.application(word_count()).start().await.unwrap();
+    eventually(4, async || running.metrics().tasks.len()).await;
+
+    let words = running.table::<String, i64>("words").unwrap().local();
+    assert_eq!(words.all().await.unwrap(), []);
+}
+
+#[tokio::test]
+async fn a_local_lookup_works_as_soon_as_tasks_run() {
+    // Two requests check the topics at the start. The third is the lookup of the partition counts.
+    let topics = [("lines", 2), ("counts", 1)];
+    let cluster = Cluster::with_fault(&topics, "describe-topic-partitions:3x:3s");
+    let running = cluster.application(word_count()).start().await.unwrap();
+    running.until_running().await.unwrap();
+
+    let words = running.table::<String, i64>("words").unwrap().local();
+    assert_eq!(words.get("a").await.unwrap(), None);
+}
+
+#[tokio::test]
 async fn a_listener_needs_the_same_secret() {
     let cluster = Cluster::start(&[("lines", 2), ("counts", 1)]);
     let open = cluster.application(word_count()).serve_queries("0.0.0.0:0").start().await;

@@ -9,7 +9,7 @@ use headwater_client::shared::{SharedAdmin, SharedConsumer, SharedProducer};
 use headwater_client::{ErrorCode, OwnedRecord, PartitionIndex, Record, TopicPartition};
 use headwater_streams::Application;
 use headwater_streams::prelude::*;
-use headwater_test_broker::TestBroker;
+use headwater_test_broker::{Builder as BrokerBuilder, TestBroker};
 use headwater_testkit::TempDir;
 
 const TIME_LIMIT: Duration = Duration::from_secs(120);
@@ -77,8 +77,15 @@ impl Cluster {
     }
 
     pub fn with_settings(topics: &[(&str, i32)], settings: &[(&str, &str)]) -> Cluster {
-        let builder =
-            topics.iter().fold(TestBroker::builder(), |it, (name, count)| it.topic(name, *count));
+        Cluster::build(TestBroker::builder(), topics, settings)
+    }
+
+    pub fn with_fault(topics: &[(&str, i32)], rule: &str) -> Cluster {
+        Cluster::build(TestBroker::builder().fault(rule), topics, &[])
+    }
+
+    fn build(builder: BrokerBuilder, topics: &[(&str, i32)], settings: &[(&str, &str)]) -> Cluster {
+        let builder = topics.iter().fold(builder, |it, (name, count)| it.topic(name, *count));
         let builder = BROKER_SETTINGS
             .iter()
             .chain(settings)
