@@ -6,37 +6,45 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
+use headwater_client::{Admin, Error, ErrorCode, Runtime, TopicPartition};
 
-use crate::error::{Error, Result};
 use crate::inventory::partition;
 
+/// Longer than the retries of a fetch, which do not depend on `default.api.timeout.ms`.
+const OUTAGE_LIMIT: Duration = Duration::from_secs(120);
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 const DELETION_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Runs `work`, and abandons it with an error once no broker responds.
+/// Runs `work`, and closes `admin` once no broker responds. Also returns the error that showed this.
+///
+/// Cancelling `work` could leave the manifest half updated. With a closed client, each remaining
+/// request fails at once instead, and `work` handles that as it handles a timeout.
 pub(super) async fn while_reachable<T>(
     runtime: &Runtime,
     admin: &Admin,
-    work: impl Future<Output = Result<T>>,
-) -> Result<T> {
+    work: impl Future<Output = T>,
+) -> (T, Option<Error>) {
     match select(pin!(work), pin!(wait_until_unreachable(runtime, admin))).await {
-        Either::Left((outcome, _)) => outcome,
-        Either::Right((error, _)) => Err(Error::Refused(format!(
-            "The cluster no longer responds: {error}\nThis run is not part of the backup. Repeat \
-             the command to continue it."
-        ))),
+        Either::Left((outcome, _)) => (outcome, None),
+        Either::Right((error, work)) => {
+            admin.close();
+            (work.await, Some(error))
+        }
     }
 }
 
-async fn wait_until_unreachable(runtime: &Runtime, admin: &Admin) -> headwater_client::Error {
+async fn wait_until_unreachable(runtime: &Runtime, admin: &Admin) -> Error {
     // One timeout proves nothing, because a write to a slow backup disk blocks this thread.
-    let mut has_failed = false;
+    let mut failing_since = None;
     loop {
         runtime.sleep(PROBE_INTERVAL).await;
-        match admin.describe_cluster(false).await {
-            Err(error) if has_failed => return error,
-            outcome => has_failed = outcome.is_err(),
+
+        let began = runtime.now();
+        match (admin.describe_cluster(false).await, failing_since) {
+            (Ok(_), _) => failing_since = None,
+            (Err(_), None) => failing_since = Some(began),
+            (Err(error), Some(since)) if runtime.now() >= since + OUTAGE_LIMIT => return error,
+            (Err(_), Some(_)) => {}
         }
     }
 }
@@ -48,7 +56,7 @@ pub(super) async fn unless_deleted<T>(
     admin: &Admin,
     partitions: &[TopicPartition],
     request: impl Future<Output = T>,
-) -> std::result::Result<T, BTreeSet<String>> {
+) -> Result<T, BTreeSet<String>> {
     let deletion = async {
         loop {
             runtime.sleep(DELETION_PROBE_INTERVAL).await;

@@ -100,9 +100,22 @@ pub async fn backup(
 
     let mut earlier_files = BTreeSet::new();
     let reading = run.read_cluster(root, &mut earlier_files, observer);
-    let omissions = outage::while_reachable(runtime, &admin, reading).await?;
-
+    let (outcome, outage) = outage::while_reachable(runtime, &admin, reading).await;
     admin.close();
+
+    let omissions = match (outcome, outage) {
+        (Err(Error::Client(_)), Some(cause)) => {
+            return Err(Error::Refused(format!(
+                "The cluster no longer responds: {cause}\nThis run is not part of the backup. \
+                 Repeat the command to continue it."
+            )));
+        }
+        (Ok(omissions), Some(cause)) => {
+            run.report_outage(&cause);
+            omissions
+        }
+        (outcome, _) => outcome?,
+    };
     Ok(BackupReport { omissions, ..run.commit(earlier_files)? })
 }
 
@@ -162,6 +175,16 @@ impl Run<'_> {
     pub(super) fn fail(&mut self, name: &TopicPartition, cause: &dyn Display) {
         self.partitions.remove(name);
         self.failures.insert(format!("{name} was not copied: {cause}"));
+    }
+
+    /// Explains the requests that failed with a closed client. An outage alone does not fail a run
+    /// that has copied all its topics.
+    fn report_outage(&mut self, cause: &dyn Display) {
+        let messages = if self.failures.is_empty() { &mut self.notes } else { &mut self.failures };
+        messages.insert(format!(
+            "The cluster stopped responding, so the run closed its client and kept what it had \
+             copied: {cause}"
+        ));
     }
 
     /// Copies the topics and the cluster's state, and returns what the user was not allowed to read.
@@ -255,10 +278,16 @@ impl Run<'_> {
             doubts.push(
                 "Topics or partitions that were created during the run were not copied.".to_owned(),
             );
-        } else if !self.failures.is_empty() && !self.list_topics().await?.has_all_topics(listing) {
+        } else if !self.failures.is_empty() && self.has_lost_topics(listing).await {
             doubts.push("Topics were deleted while they were copied.".to_owned());
         }
         Ok(doubts)
+    }
+
+    /// Whether topics of `listing` are known to be deleted. A failed listing must not discard what
+    /// the run has copied.
+    async fn has_lost_topics(&self, listing: &Listing) -> bool {
+        self.list_topics().await.is_ok_and(|now| !now.has_all_topics(listing))
     }
 
     fn partitions_with_tails(&self) -> Vec<(TopicPartition, Partition)> {
