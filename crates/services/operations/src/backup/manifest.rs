@@ -92,6 +92,19 @@ impl Manifest {
             });
         }
     }
+
+    /// Schedules a check for missed tombstones in the partitions whose first copy the last run
+    /// did not check, because it was interrupted.
+    pub(crate) fn schedule_tombstone_checks(&mut self) {
+        let time_ms = self.time_ms;
+        for topic in &mut self.topics {
+            let tombstone_lifetime_ms = topic.tombstone_lifetime_ms();
+            for stored in topic.partitions.iter_mut().filter(|it| it.verified.is_none()) {
+                stored.verified = (stored.next_offset.filter(|_| !stored.files.is_empty()))
+                    .map(|offset| Verified { offset, time_ms, tombstone_lifetime_ms });
+            }
+        }
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -17,8 +17,9 @@ use crate::error::{Error, Result};
 
 impl Run<'_> {
     /// Removes invalid data from the backup of the current topics, such as truncated records and
-    /// missing files, so that it is copied again.
-    pub(super) async fn reconcile(&mut self) -> Result<()> {
+    /// missing files, so that it is copied again. Returns the partitions that start again because
+    /// tombstones may have expired, each with its earlier backup.
+    pub(super) async fn reconcile(&mut self) -> Result<Vec<(TopicPartition, Partition)>> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             self.stored(&name).start_offset = start;
         }
@@ -35,6 +36,7 @@ impl Run<'_> {
         // The check needs the leader epoch of the last backed-up record, which a repair discards.
         self.follow_truncations().await?;
 
+        let mut restarted = Vec::new();
         for name in Vec::from_iter(self.partitions.keys().cloned()) {
             let directory = self.directory_of(&name)?;
             let stored = self.stored(&name);
@@ -52,15 +54,13 @@ impl Run<'_> {
             }
 
             if self.stored(&name).may_lack_tombstones {
+                let earlier = self.stored(&name).clone();
                 self.start_again(&name)?;
-                self.notes.insert(format!(
-                    "{name} was copied again, because tombstones may have expired since the \
-                     previous run."
-                ));
+                restarted.push((name, earlier));
             }
         }
 
-        Ok(())
+        Ok(restarted)
     }
 
     /// Starts a new version of a topic if the records of a partition show that its backup cannot

@@ -79,6 +79,7 @@ pub async fn backup(
         history::save_run(&directory, &earlier, earlier.time_ms, &mut manifest.runs)?;
     }
 
+    manifest.schedule_tombstone_checks();
     manifest.time_ms = runtime.wall_clock_ms();
     let mut run = Run {
         runtime,
@@ -119,6 +120,7 @@ pub async fn backup(
     Ok(BackupReport { omissions, ..run.commit(earlier_files)? })
 }
 
+#[derive(Clone)]
 pub(super) struct Run<'a> {
     pub runtime: &'a Runtime,
     pub client: &'a Properties,
@@ -194,27 +196,37 @@ impl Run<'_> {
         earlier_files: &mut BTreeSet<PathBuf>,
         observer: &mut dyn Observer,
     ) -> Result<Vec<String>> {
-        let mut omissions = Vec::new();
-        for round in 1..=MAX_ROUNDS {
-            earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());
-            self.failures.clear();
-            let listing = self.list_topics().await?;
-            self.update_topics(&listing).await?;
-            if round == 1 {
-                omissions.extend(self.hidden_topics(&listing).await);
-                observer.say(&format!(
-                    "Copying {} to {}.",
-                    things(self.current.len() as u64, "topic"),
-                    root.display()
-                ));
-            }
+        let listing = self.begin_round(earlier_files).await?;
+        let mut omissions = Vec::from_iter(self.hidden_topics(&listing).await);
+        observer.say(&format!(
+            "Copying {} to {}.",
+            things(self.current.len() as u64, "topic"),
+            root.display()
+        ));
 
-            let doubts = self.run_round(&listing, earlier_files, observer).await?;
+        let mut doubts = self.run_round(&listing, earlier_files, observer).await?;
+        for _ in 1..MAX_ROUNDS {
             if doubts.is_empty() {
                 break;
             }
-            self.failures.extend(doubts);
+
+            // A request can end a round only before it writes records, so the previous round
+            // is still valid then.
+            let previous = self.clone();
+            let round = async {
+                let listing = self.begin_round(earlier_files).await?;
+                self.run_round(&listing, earlier_files, observer).await
+            };
+            match round.await {
+                Err(Error::Client(error)) => {
+                    *self = previous;
+                    doubts.push(format!("The run could not choose a later cut: {error}"));
+                    break;
+                }
+                outcome => doubts = outcome?,
+            }
         }
+        self.failures.extend(doubts);
 
         self.note_omitted_state().await;
         for omission in cluster_state::save(self.admin, &mut self.manifest).await {
@@ -237,6 +249,16 @@ impl Run<'_> {
         Ok(omissions)
     }
 
+    /// Selects the topics and partitions of the next round.
+    async fn begin_round(&mut self, earlier_files: &mut BTreeSet<PathBuf>) -> Result<Listing> {
+        earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());
+        self.failures.clear();
+
+        let listing = self.list_topics().await?;
+        self.update_topics(&listing).await?;
+        Ok(listing)
+    }
+
     /// Runs one backup pass: reads a consistent set of offsets, and copies the records up to them.
     /// Returns the reasons, if any, why another pass is needed.
     async fn run_round(
@@ -245,7 +267,7 @@ impl Run<'_> {
         earlier_files: &mut BTreeSet<PathBuf>,
         observer: &mut dyn Observer,
     ) -> Result<Vec<String>> {
-        self.reconcile().await?;
+        let restarted = self.reconcile().await?;
         self.find_unreadable().await;
 
         let mut deliveries = self.read_deliveries().await;
@@ -271,6 +293,7 @@ impl Run<'_> {
         self.copy(&cut, observer).await?;
         earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());
         self.roll_back_failed(with_tails);
+        self.finish_restarted(restarted);
 
         let mut doubts = self.check_compaction(time_ms).await;
         doubts.extend(self.check_purges());
@@ -303,17 +326,42 @@ impl Run<'_> {
     /// end offset. This can happen because records that were copied past an open transaction are
     /// discarded and copied again.
     fn roll_back_failed(&mut self, with_tails: Vec<(TopicPartition, Partition)>) {
-        let records =
-            |it: &Partition| it.all_files().map(|file| file.records).sum::<u64>().cast_signed();
         for (name, earlier) in with_tails {
-            let has_failed = !self.partitions.contains_key(&name);
-            let stored = self.stored(&name);
-            if has_failed && stored.next_offset.is_none_or(|next| next < earlier.end_offset) {
-                let added = records(stored) - records(&earlier);
-                *stored = Partition { generation: stored.generation + 1, ..earlier };
-                self.added_records -= added;
+            if let Some(unfinished) = self.roll_back(&name, &earlier) {
+                self.added_records -= records(&unfinished) - records(&earlier);
             }
         }
+    }
+
+    /// Reports the partitions that were copied again from their start. Those that have failed get
+    /// their earlier records back, and the next run copies them again.
+    fn finish_restarted(&mut self, restarted: Vec<(TopicPartition, Partition)>) {
+        for (name, earlier) in restarted {
+            if let Some(unfinished) = self.roll_back(&name, &earlier) {
+                self.added_records -= records(&unfinished);
+                continue;
+            }
+
+            self.notes.insert(format!(
+                "{name} was copied again, because tombstones may have expired since the previous \
+                 run."
+            ));
+        }
+    }
+
+    /// Reverts a partition to `earlier` if its copy has failed before the end of that backup.
+    /// Returns the unfinished copy.
+    fn roll_back(&mut self, name: &TopicPartition, earlier: &Partition) -> Option<Partition> {
+        // The repair of a damaged file ends a backup before its `end_offset`.
+        let earlier_end =
+            if earlier.tail.is_empty() { earlier.next_offset } else { Some(earlier.end_offset) };
+        let has_failed = !self.partitions.contains_key(name);
+        let stored = self.stored(name);
+
+        (has_failed && stored.next_offset < earlier_end).then(|| {
+            let generation = stored.generation + 1;
+            std::mem::replace(stored, Partition { generation, ..earlier.clone() })
+        })
     }
 
     /// Stores the groups' offsets in the manifest. Groups and partitions that could not be read
@@ -407,12 +455,40 @@ impl Run<'_> {
     }
 }
 
-/// The topic whose records or settings were not copied. A manifest stores only the messages.
+fn records(partition: &Partition) -> i64 {
+    partition.all_files().map(|file| file.records).sum::<u64>().cast_signed()
+}
+
+/// The topic whose records or settings are missing from a run. A manifest stores only the messages.
 fn failed_topic(failure: &str) -> Option<&str> {
-    let (subject, _) = failure.split_once(" not copied: ")?;
-    match Vec::from_iter(subject.split(' '))[..] {
-        ["Topic", topic, "was"] | ["The", "settings", "of", topic, "were"] => Some(topic),
-        [partition, "was"] => Some(partition.rsplit_once('-')?.0),
+    match Vec::from_iter(failure.split(' '))[..] {
+        ["Topic", topic, "was", "not", "copied:", ..]
+        | ["The", "settings", "of", topic, "were", "not", "copied:", ..] => Some(topic),
+        [partition, "was", "not", "copied:", ..]
+        | [partition, "was", "compacted", ..]
+        | [partition, "may", "have", "been", "compacted", ..] => {
+            Some(partition.rsplit_once('-')?.0)
+        }
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::failed_topic;
+
+    #[test]
+    fn a_failure_belongs_to_the_topic_that_it_names() {
+        for failure in [
+            "Topic a-b was not copied: denied",
+            "The settings of a-b were not copied: denied",
+            "a-b-0 was not copied: it is offline.",
+            "a-b-0 was compacted while it was copied, so some keys may be missing.",
+            "a-b-0 may have been compacted while it was copied: timed out",
+        ] {
+            assert_eq!(failed_topic(failure), Some("a-b"), "{failure}");
+        }
+
+        assert_eq!(failed_topic("The offsets of group a-b were not copied: denied"), None);
     }
 }
