@@ -282,12 +282,14 @@ impl Log {
         }
 
         log.restart_if_below_log_start(context, &mut report)?;
-        // Drop trailing leader epochs that have no records, as in every idle log written by Apache
-        // Kafka. The checkpoint file is updated at the next append.
-        log.epochs_wait = log.epochs.truncate_from_end(log.log_end_offset);
         if log.epochs.truncate_from_start(log.log_start_offset) {
             log.sync.epochs_changed();
         }
+        // Drop trailing leader epochs that have no records, as in every idle log written by Apache
+        // Kafka. The checkpoint file is updated at the next append. This comes second so that an
+        // emptied log keeps no epoch: the file may predate the epochs of its deleted records, and
+        // an epoch that is too low makes a follower truncate committed offsets.
+        log.epochs_wait = log.epochs.truncate_from_end(log.log_end_offset);
         if log.segments.is_empty() && swept.has_snapshots() {
             // Delete the producer snapshots of a log without segments, because they describe
             // records that were lost in a power failure.

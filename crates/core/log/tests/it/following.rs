@@ -87,18 +87,19 @@ fn without_disk_space_for_the_copy_nothing_is_truncated() {
     assert_eq!(contents(&log).len(), 2);
 }
 
+fn replicate(log: &mut Log, epoch: i32, count: i64) {
+    for _ in 0..count {
+        let mut bytes = records(1).bytes();
+        patch::set_base_offset(&mut bytes, log.log_end_offset());
+        patch::set_leader_epoch(&mut bytes, LeaderEpoch(epoch));
+        log.append_as_follower(&bytes, NOW).unwrap();
+    }
+}
+
 /// Recovery must not restore a truncated leader epoch from a stale `leader-epoch-checkpoint`. The
 /// file can be stale after a crash, because syncing records does not rewrite it.
 #[test]
 fn an_epoch_that_was_truncated_does_not_return_after_a_crash() {
-    let replicate = |log: &mut Log, epoch: i32, count: i64| {
-        for _ in 0..count {
-            let mut bytes = records(1).bytes();
-            patch::set_base_offset(&mut bytes, log.log_end_offset());
-            patch::set_leader_epoch(&mut bytes, LeaderEpoch(epoch));
-            log.append_as_follower(&bytes, NOW).unwrap();
-        }
-    };
     for refetched_epoch in [1, 2] {
         let disk = MemDisk::new();
         let mut log = create(&disk, small());
@@ -112,5 +113,31 @@ fn an_epoch_that_was_truncated_does_not_return_after_a_crash() {
         let (opened, _) =
             open(&disk, small(), OpenContext::unclean(log.recovery_point(), true, NOW));
         assert_eq!((opened.log_end_offset(), opened.epochs()), (Offset(8), log.epochs()));
+    }
+}
+
+/// Recovery cannot rebuild an epoch whose records were deleted before a checkpoint. If the log then
+/// reported the epoch before it, a follower would truncate the offsets of those records.
+#[test]
+fn deleted_records_do_not_get_an_older_epoch_after_a_crash() {
+    for later_records in [0, 2] {
+        let disk = MemDisk::new();
+        let mut log = create(&disk, small());
+        replicate(&mut log, 5, 4);
+        sync(&mut log, &disk, SyncKind::Checkpoint);
+
+        replicate(&mut log, 8, 3);
+        sync(&mut log, &disk, SyncKind::Data);
+        log.delete_segments(1, NOW).unwrap().run(&disk).unwrap();
+        replicate(&mut log, 9, later_records);
+        sync(&mut log, &disk, SyncKind::Data);
+
+        disk.power_loss(1);
+        let (mut opened, _) = open(&disk, small(), OpenContext::unclean(Offset(4), true, NOW));
+        assert_eq!(opened.log_start_offset(), Offset(7));
+        assert_eq!(opened.latest_epoch(), (later_records > 0).then_some(LeaderEpoch(9)));
+
+        opened.assign_epoch(LeaderEpoch(10));
+        assert_eq!(opened.end_offset_for_epoch(LeaderEpoch(8)), Some((LeaderEpoch(8), Offset(7))));
     }
 }
