@@ -90,6 +90,12 @@ impl Leader {
         Registration { isr, ..self.registration.clone() }
     }
 
+    /// Whether the controller has yet to answer an ISR change.
+    #[must_use]
+    pub fn has_pending_change(&self) -> bool {
+        self.pending.is_some()
+    }
+
     /// Whether a replica may join the ISR: its broker is neither fenced nor shutting down, and it
     /// fetches with the registered broker epoch.
     pub(crate) fn is_eligible(&self, node: NodeId, brokers: &BTreeMap<NodeId, i64>) -> bool {

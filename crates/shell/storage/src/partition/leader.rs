@@ -255,6 +255,12 @@ impl Partition {
         self.state().leading.as_ref().map(|leading| leading.rules.isr().clone()).unwrap_or_default()
     }
 
+    /// Whether this replica leads, and the controller has yet to answer its ISR change.
+    #[must_use]
+    pub fn has_pending_isr_change(&self) -> bool {
+        self.state().leading.as_ref().is_some_and(|leading| leading.rules.has_pending_change())
+    }
+
     /// The leader's partition state with the maximal ISR, which includes a replica that is about to
     /// join.
     #[must_use]

@@ -62,6 +62,9 @@ pub(super) fn lack(servers: &[Server]) -> Option<String> {
             }
         }
     }
+    if let Some(leader) = changing_isr(servers, &image) {
+        return Some(format!("the ISR of {} is changing", leader.name));
+    }
     let behind = servers
         .iter()
         .filter_map(Server::broker)
@@ -72,6 +75,17 @@ pub(super) fn lack(servers: &[Server]) -> Option<String> {
         behind.image().provenance.offset,
         image.provenance.offset
     ))
+}
+
+/// Finds a leader with an ISR change that `image` does not have yet. A leader that was isolated
+/// still removes its followers, and its partition then depends on it alone.
+fn changing_isr(servers: &[Server], image: &Image) -> Option<Arc<Partition>> {
+    replicas(servers).into_values().flat_map(Replicas::into_values).find(|replica| {
+        let registered = image.topics.partition(replica.id.topic_id, replica.id.partition);
+        let known = replica.maximal_registration();
+        replica.has_pending_isr_change()
+            || known.zip(registered).is_some_and(|(known, it)| known.isr.len() < it.isr.len())
+    })
 }
 
 /// Describes why an idle cluster has not converged, or returns `None` if it has. It has converged
