@@ -110,6 +110,12 @@ impl Client {
         self.routes.as_ref()?.leader(place)
     }
 
+    /// The address of a group's coordinator according to the clients' cached metadata.
+    pub(crate) fn coordinator(&self, group: &str) -> Option<SocketAddr> {
+        let (_, leader) = self.routes.as_ref()?.find(Destination::Group(group))?;
+        Some(leader.address)
+    }
+
     /// Connects and sends one request.
     ///
     /// # Errors

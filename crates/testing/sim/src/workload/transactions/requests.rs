@@ -74,12 +74,16 @@ pub(super) async fn fetch_offsets(
         require_stable: true,
         ..OffsetFetchRequest::default()
     };
+
+    // The request goes to the first group's coordinator. That broker may be the deposed coordinator
+    // of another group, which a real client would not ask again, and whose offsets are stale.
+    let coordinators = Vec::from_iter(ids.iter().map(|id| client.coordinator(&group(*id))));
     let answer: OffsetFetchResponse = connection.ask(9, &request).await?;
 
     let mut unstable = Vec::new();
-    for (id, floor) in ids.iter().copied().zip(floors) {
+    for ((id, floor), coordinator) in ids.iter().copied().zip(floors).zip(&coordinators) {
         let found = answer.groups.iter().find(|found| found.group_id == group(id)).and_then(offset);
-        match found {
+        match found.filter(|_| *coordinator == coordinators[0]) {
             Some(offset) => {
                 let transaction = u32::try_from(offset).ok();
                 let fetched = FetchedOffsets { incarnation, id, floor, transaction };
