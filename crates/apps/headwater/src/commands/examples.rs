@@ -6,23 +6,35 @@ use clap::Command;
 /// subcommand also for its parent.
 const EXAMPLES: &str = include_str!("examples.txt");
 
-pub fn with_examples(root: Command) -> Command {
-    root.mut_subcommands(|command| add_examples("headwater", command))
+struct Example {
+    line: &'static str,
+    /// The words after the names of the commands that have matched so far.
+    rest: &'static str,
 }
 
-fn add_examples(parent: &str, command: Command) -> Command {
-    let words = format!("{parent} {}", command.get_name());
+impl Example {
+    /// The same example without its next word, if that word is `name`.
+    fn after(&self, name: &str) -> Option<Self> {
+        let rest = self.rest.strip_prefix(name)?;
+        let rest = if rest.is_empty() { rest } else { rest.strip_prefix(' ')? };
+        Some(Self { line: self.line, rest })
+    }
+}
+
+/// Every start of the program runs this, so a command searches only its parent's examples.
+pub fn with_examples(root: Command) -> Command {
+    let all = EXAMPLES.lines().map(|line| Example { line, rest: invocation(line) });
+    let examples = Vec::from_iter(all.filter_map(|it| it.after("headwater")));
+    root.mut_subcommands(|command| add_examples(&examples, command))
+}
+
+fn add_examples(of_parent: &[Example], command: Command) -> Command {
+    let examples = Vec::from_iter(of_parent.iter().filter_map(|it| it.after(command.get_name())));
     let mut shown_subcommands = Vec::new();
     let mut text = String::new();
 
-    for line in EXAMPLES.lines() {
-        let Some(rest) = invocation(line).strip_prefix(&words) else { continue };
-        let mut rest = rest.split(' ');
-        let subcommand = match (rest.next(), rest.next()) {
-            (Some(""), next) => next.filter(|it| command.find_subcommand(it).is_some()),
-            _ => continue,
-        };
-
+    for Example { line, rest } in &examples {
+        let subcommand = rest.split(' ').next().filter(|it| command.find_subcommand(it).is_some());
         if subcommand.is_none_or(|it| !shown_subcommands.contains(&it)) {
             shown_subcommands.extend(subcommand);
             text += &format!("\n  {line}");
@@ -30,7 +42,7 @@ fn add_examples(parent: &str, command: Command) -> Command {
     }
 
     let header = *command.get_styles().get_header();
-    let command = command.mut_subcommands(|it| add_examples(&words, it));
+    let command = command.mut_subcommands(|it| add_examples(&examples, it));
     if text.is_empty() {
         command
     } else {
