@@ -487,16 +487,16 @@ pub(super) const AREAS: &[Area] = &[
                earlier release are upgraded one by one under load from librdkafka, and downgraded",
         build: &[
             RELEASE,
-            "conformance/scenarios/rolling/release 20fe73d",
+            "conformance/scenarios/rolling/release a11ef72",
             "conformance/scenarios/rolling/release b3ce84b",
             "conformance/scenarios/rolling/release e435415",
             "conformance/scenarios/rolling/release ec0ba18",
         ],
         parts: Parts::Named {
             names: &[
-                "manual-20fe73d",
-                "start-20fe73d",
-                "server-20fe73d",
+                "manual-a11ef72",
+                "start-a11ef72",
+                "server-a11ef72",
                 "manual-b3ce84b",
                 "start-b3ce84b",
                 "server-b3ce84b",
