@@ -18,7 +18,10 @@ from members import SESSION_SECONDS, Judge, Member, eventually, judge_is_awake
 BOOTSTRAP = os.environ["BOOTSTRAP"]
 PARTITIONS = 6
 AT_ONCE = 3
-LONG_SESSION_MS, NAMED_SESSION_MS = 30_000, 30_000
+# The session of a static member that restarts. It outlasts the wait in `Scene.shared`, so a slow start cannot cause a rebalance.
+LONG_SESSION_MS = 120_000
+# The session of a static member of the consumer protocol that is left to expire.
+NAMED_SESSION_MS = 30_000
 # What a client can do; what it cannot, it cannot with the reference either (see FINDINGS.md):
 # static, cooperative; consumer: it speaks the consumer protocol of KIP-848; away: there it says that a static member will be back;
 # poll: it leaves by itself when it is not polled for 5 s; thaw: it comes back after it was frozen; once: it does not deliver again what it
@@ -78,6 +81,12 @@ class Scene:
 
     def join(self, **options):
         return Member(self.client, self.judge, self.topic, self.group, self.directory, **options)
+
+    def set_session(self, milliseconds):
+        """Sets the session timeout of the consumer protocol. It applies from each member's next heartbeat."""
+        timeout = ConfigEntry("consumer.session.timeout.ms", str(milliseconds), incremental_operation=AlterConfigOpType.SET)
+        resource = ConfigResource(ResourceType.GROUP, self.group, incremental_configs=[timeout])
+        self.admin.incremental_alter_configs([resource])[resource].result(15)
 
     def described(self):
         """The partitions of each member, as the broker tells them; none unless the group is stable."""
@@ -170,7 +179,7 @@ def dynamic(scene, abilities, **protocol):
 
 def static(scene):
     """A member with a name comes back within its session, and nobody notices; beyond it the others take over."""
-    long = {"session": LONG_SESSION_MS}                        # some clients need seconds to start
+    long = {"session": LONG_SESSION_MS}
     one, two = scene.join(instance="one", **long), scene.join(instance="two", **long)
     scene.shared(one, two)
     owned, changes = one.owned, len(two.changes)
@@ -196,16 +205,15 @@ def static(scene):
 def static_consumer(scene, abilities):
     """Members with a name in the consumer protocol: one that closes is away and keeps what is its own; a killed one's name is free after its session."""
     new = {"protocol": "consumer"}
-    timeout = ConfigEntry("consumer.session.timeout.ms", str(NAMED_SESSION_MS), incremental_operation=AlterConfigOpType.SET)
-    resource = ConfigResource(ResourceType.GROUP, scene.group, incremental_configs=[timeout])
-    scene.admin.incremental_alter_configs([resource])[resource].result(15)
+    scene.set_session(LONG_SESSION_MS if "away" in abilities else NAMED_SESSION_MS)
     one, two = scene.join(instance="one", **new), scene.join(instance="two", **new)
     scene.shared(one, two)
     owned, changes = one.owned, len(two.changes)
     yield "two members with names"
     if "away" in abilities:
-        for _ in range(2):
+        for next_session in (LONG_SESSION_MS, NAMED_SESSION_MS):
             one.leave()
+            scene.set_session(next_session)
             one = scene.join(instance="one", **new)
             scene.shared(one, two)
             if one.owned != owned or len(two.changes) != changes:
