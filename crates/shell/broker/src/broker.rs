@@ -19,6 +19,7 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::{PartitionTable, TopicPartitions};
 
 use crate::commit_pause::CommitPause;
+use crate::controller_calls::lease::Lease;
 use crate::coordinator::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
 use crate::copies::ReplicationTraffic;
 use crate::inter_broker::{AddedPartitions, BatchSenders};
@@ -59,6 +60,8 @@ pub struct Broker {
     pub(crate) schema_validation: SchemaValidation,
     /// Lets only one task at a time fetch a new block of producer ids.
     pub(crate) refilling: Permits,
+    /// The time during which this broker assumes that it is unfenced.
+    pub(crate) lease: Lease,
     fetch_sessions: Mutex<FetchSessions>,
 }
 
@@ -107,6 +110,7 @@ impl Broker {
             copies: ReplicationTraffic::new(&shared.runtime, &shared.config),
             schema_validation: SchemaValidation::default(),
             refilling: Permits::new(1),
+            lease: Lease::default(),
             fetch_sessions: Mutex::new(FetchSessions::new(shared.limits.fetch_sessions)),
             shared,
         })

@@ -96,7 +96,7 @@ fn fetch_group_offsets(
 
     let group_id = group.group_id.clone();
     let wanted = group.topics.clone();
-    let asked = allows_group.then(|| broker.groups.ask(FetchOffsets { request: group, stable }));
+    let asked = allows_group.then(|| broker.fetch_offsets(FetchOffsets { request: group, stable }));
 
     async move {
         let Some(asked) = asked else {

@@ -77,7 +77,14 @@ pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
             return;
         }
         (told_epoch, told_offset) = (statuses.get().epoch, images.get().provenance.offset);
-        send(&broker).await;
+
+        let sent = broker.runtime.now();
+        match send(&broker).await {
+            Some(answer) if !answer.is_fenced => {
+                broker.lease.renew(sent, broker.runtime.now(), interval);
+            }
+            _ => broker.lease.end(),
+        }
     }
 }
 
@@ -91,10 +98,9 @@ fn is_awaited(image: &Image, own: NodeId) -> bool {
 }
 
 /// Sends one heartbeat now. A failure is only logged, because the next heartbeat follows.
-pub(crate) async fn send(broker: &Broker) {
-    if let Err(why) = heartbeat(broker, false).await {
-        tracing::warn!(%why, "the controller rejected a heartbeat");
-    }
+pub(crate) async fn send(broker: &Broker) -> Option<BrokerHeartbeatResponse> {
+    let answer = heartbeat(broker, false).await;
+    answer.inspect_err(|why| tracing::warn!(%why, "the controller rejected a heartbeat")).ok()
 }
 
 /// Requests controlled shutdown and waits a limited time for the controller's permission.
