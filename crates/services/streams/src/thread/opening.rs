@@ -4,7 +4,7 @@
 //! transaction that changes them is open. The changelogs' end offsets are read after that, so they
 //! include all state that belongs to those offsets.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -98,7 +98,12 @@ fn exists(topics: &Topics, partition: &TopicPartition) -> bool {
     topics.get(&partition.topic).is_some_and(|topic| partition.partition.0 < topic.partitions)
 }
 
-async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -> Result<Offsets> {
+async fn look_up(
+    instance: &Instance,
+    admin: &Admin,
+    consumer: &Consumer,
+    tasks: &[(TaskId, Role)],
+) -> Result<Offsets> {
     let mut partitions: Vec<_> =
         tasks.iter().flat_map(|&(id, role)| inputs(instance, id, role)).collect();
     let changelogs_of = |&(id, _): &(TaskId, Role)| {
@@ -127,6 +132,13 @@ async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -
         lookup::committed_offsets(admin, instance.topology.application_id(), &partitions, true)
             .await?;
     let cluster = hash(&admin.describe_cluster(false).await?.cluster_id);
+
+    // With the end offset of a deposed leader, a store would lack its previous owner's last writes.
+    let logged: BTreeSet<&String> = changelogs.iter().map(|partition| &partition.topic).collect();
+    if !logged.is_empty() {
+        admin.confirm_leaders(logged.into_iter().cloned().collect(), consumer).await?;
+    }
+
     Ok(Offsets {
         cluster,
         topics,
@@ -331,10 +343,11 @@ impl Opening {
         let ids: Vec<_> = tasks.iter().map(|(id, role, _)| (*id, *role)).collect();
         let instance = Arc::clone(&self.instance);
         let admin = self.admin.clone();
+        let consumer = Rc::clone(&self.consumer);
         let thread = self.thread;
         let (sender, result) = oneshot::channel();
         let running = self.instance.runtime.spawn_local("streams-lookup", async move {
-            let attempt = async || look_up(&instance, &admin, &ids).await;
+            let attempt = async || look_up(&instance, &admin, &consumer, &ids).await;
             let _ = sender.send(
                 lookup::retry(&instance.runtime, "look up the offsets of new tasks", attempt).await,
             );

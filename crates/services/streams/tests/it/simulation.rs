@@ -309,6 +309,35 @@ impl World {
         self.start_brokers();
     }
 
+    fn inject_faults(&mut self) {
+        (0..FAULTS).for_each(|_| self.inject_fault());
+        // Inject more faults until enough events are written: the writer stalls while brokers are
+        // down, so some seeds take longer.
+        for _ in 0..4 * FAULTS {
+            if self.written.get() <= MIN_EVENTS {
+                self.inject_fault();
+            }
+        }
+    }
+
+    /// Cuts a broker off from the others but not from the clients, and then moves tasks to
+    /// instances that still take it for a leader and a coordinator.
+    fn move_tasks_beside_a_deposed_broker(&mut self) {
+        let deposed = self.brokers[self.random.below(3) as usize].node();
+        let set_links = |is_up| {
+            let others = self.brokers.iter().map(Server::node).filter(|node| *node != deposed);
+            others.for_each(|other| self.sim.set_link(deposed, other, is_up));
+        };
+
+        set_links(false);
+        self.run_for(Duration::from_secs(30));
+        for index in 0..2 {
+            self.kill_instance(index);
+            self.run_for(Duration::from_secs(15));
+        }
+        set_links(true);
+    }
+
     /// Reads all committed records of a topic. Call it only after writes to the topic have stopped.
     fn read(&self, topic: &'static str) -> Vec<(String, Vec<u8>)> {
         self.on_clients(async move |runtime, mut settings| {
@@ -347,20 +376,17 @@ impl World {
     /// Runs the simulation: injects faults while events are produced, then lets the three
     /// application instances process the remaining events.
     fn run(&mut self) {
+        self.run_with(Self::inject_faults);
+    }
+
+    fn run_with(&mut self, disturb: impl FnOnce(&mut Self)) {
         self.start_brokers();
         self.create_topics();
         (0..3).for_each(|index| self.start_instance(index));
 
         let stop_writing = self.start_writing();
         self.run_for(Duration::from_secs(6));
-        (0..FAULTS).for_each(|_| self.inject_fault());
-        // Inject more faults until enough events are written: the writer stalls while brokers are
-        // down, so some seeds take longer.
-        for _ in 0..4 * FAULTS {
-            if self.written.get() <= MIN_EVENTS {
-                self.inject_fault();
-            }
-        }
+        disturb(self);
 
         stop_writing.set(true);
         self.until("the writer stops", || !stop_writing.get());
@@ -454,6 +480,17 @@ fn exactly_once_gives_exact_results_under_faults() {
             (0..world.written.get()).collect::<Vec<_>>(),
             "seed {seed}"
         );
+    }
+}
+
+#[test]
+fn tasks_that_move_beside_a_deposed_broker_count_exactly() {
+    for seed in headwater_testkit::seeds(4) {
+        let mut world = World::new(seed, "exactly_once_v2");
+        // The writer leaves the deposed leader after one timeout.
+        world.client_settings.extend(properties([("request.timeout.ms", "2000")]));
+        world.run_with(World::move_tasks_beside_a_deposed_broker);
+        assert_eq!(world.counts(), world.expected_counts(), "seed {seed}");
     }
 }
 

@@ -264,6 +264,8 @@ impl Core {
                 return positions.into_iter().map(|(key, _)| (key, Err(error.clone()))).collect();
             }
         };
+        // A deposed leader's log ends before later positions, which would look like a truncation.
+        cluster.confirm_leaders(&topics, deadline).await;
 
         let mut topic_ids = BTreeMap::new();
         let mut epochs = Vec::new();

@@ -194,6 +194,10 @@ fn spawn_fetch(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(Stri
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("consumer-fetch", async move {
         let outcome = fetch(&core, &busy, node, wanted).await;
+        if let Ok((_, response)) = &outcome {
+            confirm_leaders_if_out_of_range(&core, response, &questions).await;
+        }
+
         for (key, (_, version)) in &questions {
             if let Some(it) =
                 core.state.borrow_mut().partitions.get_mut(key).filter(|it| it.version == *version)
@@ -220,6 +224,24 @@ fn spawn_fetch(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(Stri
         core.wake.notify_one();
         core.arrived.notify_waiters();
     });
+}
+
+/// A deposed leader returns OFFSET_OUT_OF_RANGE for the offsets of its successor. Looks for newer
+/// leaders, so that such a response resets no position.
+async fn confirm_leaders_if_out_of_range(
+    core: &Core,
+    response: &FetchResponse,
+    questions: &RequestedPartitions,
+) {
+    let mut partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+    if !partitions.any(|it| it.error_code == ErrorCode::OffsetOutOfRange.code()) {
+        return;
+    }
+
+    let topics: BTreeSet<&String> = questions.keys().map(|key| &key.topic).collect();
+    let topics = Topics::Named(topics.into_iter().cloned().collect());
+    let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
+    core.cluster.confirm_leaders(&topics, deadline).await;
 }
 
 /// Handles a fetch without a response. The partitions' leaders may have changed.
@@ -432,6 +454,8 @@ fn handle_partition_error(
             // The preferred read replica may only be lagging, so fetch from the leader again
             // instead of resetting the offset.
             Some(_) => {}
+            // Only the current leader's log decides.
+            None if core.cluster.known_leader_epoch(key) > it.fetch_epoch => {}
             // Postpone the offset reset until the application has consumed the buffered records.
             None if !it.fetched.is_empty() => it.rest_until = rest,
             None => {

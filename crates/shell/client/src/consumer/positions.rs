@@ -33,7 +33,6 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
 
     {
         let state = core.state.borrow();
-        let metadata = core.cluster.inner.metadata.borrow();
         for (key, it) in &state.partitions {
             if it.failed
                 || it.continuity != Continuity::Intact
@@ -48,10 +47,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
                     committed.insert(key.clone(), it.version);
                 }
                 (Some(position), None) => {
-                    let epoch = metadata
-                        .topic(&key.topic)
-                        .and_then(|topic| topic.partition(key.partition.0))
-                        .map_or(-1, |partition| partition.leader_epoch);
+                    let epoch = core.cluster.known_leader_epoch(key);
                     if position.epoch >= 0 && epoch > it.checked_epoch.max(position.epoch) {
                         checks.push((key.clone(), it.version, position, epoch));
                     }

@@ -180,7 +180,7 @@ impl Cluster {
 
     /// Returns a connection to the node, which may still be connecting. During the reconnect
     /// back-off, the inner `Err` gives the time at which it ends.
-    fn link(&self, node: NodeKey) -> Result<std::result::Result<Link, Tick>> {
+    pub(super) fn link(&self, node: NodeKey) -> Result<std::result::Result<Link, Tick>> {
         if self.is_closed() {
             return Err(Error::closed());
         }
@@ -243,7 +243,7 @@ impl Cluster {
 
     /// The nodes for a request that any broker can handle, in order of preference: the least loaded
     /// connected brokers, other brokers, then the bootstrap servers.
-    fn candidates(&self) -> Vec<NodeKey> {
+    pub(super) fn candidates(&self) -> Vec<NodeKey> {
         let known: Vec<NodeKey> =
             self.inner.metadata.borrow().brokers().map(|broker| broker.id).collect();
         let destinations = self.inner.destinations.borrow();
@@ -357,7 +357,17 @@ impl Cluster {
         if self.config().controllers {
             return self.refresh_controllers(&link, deadline).await;
         }
+        self.refresh_at(&link, topics, create, deadline).await
+    }
 
+    /// Requests metadata from one broker and updates the cache.
+    pub(super) async fn refresh_at(
+        &self,
+        link: &Link,
+        topics: &Topics,
+        create: bool,
+        deadline: Tick,
+    ) -> Result<MetadataResponse> {
         let versions = link.ready().await?;
         let named =
             |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
@@ -380,7 +390,7 @@ impl Cluster {
             ..MetadataRequest::default()
         };
 
-        let response = self.exchange(&link, version, &request, deadline).await?;
+        let response = self.exchange(link, version, &request, deadline).await?;
         check(response.error_code)?;
 
         let all = *topics == Topics::All;

@@ -4,6 +4,7 @@ pub(crate) mod call;
 pub(crate) mod cluster;
 mod features;
 pub(crate) mod group;
+mod leaders;
 pub(crate) mod routing;
 pub(crate) mod spread;
 pub(crate) mod together;

@@ -10,6 +10,7 @@ mod compacted_replicas;
 mod cores;
 mod damaged_leaders;
 mod damaged_replicas;
+mod deposed_brokers;
 mod exact_copies;
 mod exact_mirror;
 mod failover_times;

@@ -1,14 +1,19 @@
-//! `TopicLog` of the native client against a simulated node.
+//! `TopicLog` of the native client against simulated nodes.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_client::admin::NewTopic;
-use headwater_client::shared::{BaseConfig, ConsumerRecord, LogEntry, TopicLog, TopicLogBuilder};
+use headwater_client::config::properties;
+use headwater_client::shared::{
+    BaseConfig, ClientThread, ConsumerRecord, LogEntry, TopicLog, TopicLogBuilder,
+};
 use headwater_client::{ErrorKind, Record};
+use headwater_sim::server::Server;
 
 use crate::native_support::{ClientFixture, play};
+use crate::three::ThreeNodes;
 
 /// The records that a callback has seen.
 #[derive(Clone, Default)]
@@ -180,6 +185,39 @@ fn a_new_writer_fences_the_old_one_and_starts_with_the_whole_state() {
         assert!(error.is_fenced(), "{error:?}");
         new.write(LogEntry::put("a", "2")).await.unwrap();
         assert_eq!(seen.entries(), ["a=1", "b=1", "a=2"]);
+    });
+}
+
+#[test]
+fn reading_to_the_end_does_not_stop_at_the_end_of_a_deposed_leader() {
+    let three = ThreeNodes::new(1, &[]);
+    three.until(ThreeNodes::all_serve);
+
+    let mut topic = NewTopic::new("table");
+    topic.assignments = [(0, vec![1, 2, 3])].into();
+    topic.configs.push(("cleanup.policy".to_owned(), Some("compact".to_owned())));
+    three.create(topic);
+    three.sim.run_for(Duration::from_secs(1));
+
+    let (sim, clients) = (three.sim.clone(), three.clients.clone());
+    let nodes = Vec::from_iter(three.nodes.iter().map(Server::node));
+    let addresses = Vec::from_iter(three.nodes.iter().map(|it| it.address().to_string()));
+    three.sim.run_until(async move {
+        let log_at = |address: &str| {
+            let given = [("bootstrap.servers", address)];
+            let base = BaseConfig::from_properties(&properties(given)).unwrap();
+            base.thread(&ClientThread::on(&clients)).topic_log("table")
+        };
+        let (log, seen) = open(log_at(&addresses[0])).await;
+
+        nodes[1..].iter().for_each(|other| sim.set_link(nodes[0], *other, false));
+        sim.driver().sleep(Duration::from_secs(20)).await;
+        let (writer, _) = open(log_at(&addresses[1])).await;
+        writer.write(LogEntry::put("a", "1")).await.unwrap();
+        assert!(seen.entries().is_empty(), "the reader still follows the deposed leader");
+
+        log.read_to_end().await.unwrap();
+        assert_eq!(seen.entries(), ["a=1"]);
     });
 }
 

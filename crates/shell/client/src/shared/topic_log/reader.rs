@@ -22,6 +22,7 @@ use crate::admin::{Admin, IsolationLevel, OffsetSpec, partition};
 use crate::config::ClientConfig;
 use crate::consumer::{Consumer, ConsumerConfig};
 use crate::error::{Error, ErrorKind, Result};
+use crate::net::cluster::Topics;
 use crate::producer::{Producer, ProducerConfig, Record, RecordMetadata};
 
 /// How often a missing topic is looked up, and how often a failed read is repeated.
@@ -128,6 +129,9 @@ impl Log {
     pub(super) async fn read_to_end(&self) -> Result<()> {
         let deadline = self.deadline();
         let Some(topic) = self.refresh_topic(false, deadline).await? else { return Ok(()) };
+        let topics = Topics::Named(vec![self.spec.name.clone()]);
+        self.consumer.learn_leaders(&self.admin.cluster.confirm_leaders(&topics, deadline).await);
+
         let latest =
             self.partitions(topic).into_iter().map(|key| (key, OffsetSpec::Latest)).collect();
         // Read up to the high watermark. The last stable offset could exclude a transaction whose
