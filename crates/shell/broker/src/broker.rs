@@ -19,10 +19,10 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::{PartitionTable, TopicPartitions};
 
 use crate::commit_pause::CommitPause;
-use crate::controller_calls::lease::Lease;
 use crate::coordinator::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
 use crate::copies::ReplicationTraffic;
 use crate::inter_broker::{AddedPartitions, BatchSenders};
+use crate::lease::Lease;
 use crate::machine::fetch_session::FetchSessions;
 use crate::producer_ids::ProducerIds;
 use crate::schema_validation::SchemaValidation;

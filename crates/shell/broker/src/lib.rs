@@ -124,6 +124,7 @@ mod dead_brokers;
 pub mod faults;
 mod fetch_extension;
 mod inter_broker;
+mod lease;
 pub mod live_config;
 pub mod loggers;
 mod logins;

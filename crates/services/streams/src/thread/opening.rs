@@ -136,7 +136,7 @@ async fn look_up(
     // With the end offset of a deposed leader, a store would lack its previous owner's last writes.
     let logged: BTreeSet<&String> = changelogs.iter().map(|partition| &partition.topic).collect();
     if !logged.is_empty() {
-        admin.confirm_leaders(logged.into_iter().cloned().collect(), consumer).await?;
+        consumer.confirm_leaders(admin, logged.into_iter().cloned().collect()).await?;
     }
 
     Ok(Offsets {

@@ -485,7 +485,8 @@ fn exactly_once_gives_exact_results_under_faults() {
 
 #[test]
 fn tasks_that_move_beside_a_deposed_broker_count_exactly() {
-    for seed in headwater_testkit::seeds(4) {
+    // Seed 3 has found a repeated input, and seed 175 an incompletely restored store.
+    for seed in headwater_testkit::seeds(1).chain([3, 175]) {
         let mut world = World::new(seed, "exactly_once_v2");
         // The writer leaves the deposed leader after one timeout.
         world.client_settings.extend(properties([("request.timeout.ms", "2000")]));

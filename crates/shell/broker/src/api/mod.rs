@@ -84,6 +84,7 @@ mod renew_delegation_token;
 mod sasl_authenticate;
 mod sasl_handshake;
 mod share;
+mod stable_offsets;
 mod streams_group_describe;
 mod streams_group_heartbeat;
 mod streams_group_topology_description_update;

@@ -20,6 +20,7 @@ use headwater_protocol::messages::offset_fetch_response::{
     OffsetFetchResponsePartitions, OffsetFetchResponseTopic, OffsetFetchResponseTopics,
 };
 
+use super::stable_offsets::fetch_offsets;
 use super::{ApiHandler, Close, Reply, Request, Row};
 
 pub const ROW: Row = Row { key: ApiKey::OffsetFetch, decides: ApiHandler::Broker(handle) };
@@ -96,7 +97,8 @@ fn fetch_group_offsets(
 
     let group_id = group.group_id.clone();
     let wanted = group.topics.clone();
-    let asked = allows_group.then(|| broker.fetch_offsets(FetchOffsets { request: group, stable }));
+    let asked =
+        allows_group.then(|| fetch_offsets(&broker, FetchOffsets { request: group, stable }));
 
     async move {
         let Some(asked) = asked else {

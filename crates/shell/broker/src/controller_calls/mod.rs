@@ -3,7 +3,6 @@
 pub(crate) mod assign_replicas_to_dirs;
 mod error;
 pub(crate) mod heartbeat;
-pub(crate) mod lease;
 
 use std::sync::Arc;
 

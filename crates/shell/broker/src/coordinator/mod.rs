@@ -22,7 +22,6 @@ mod relocation;
 mod runtime;
 mod shard;
 mod shares;
-mod stable_offsets;
 #[cfg(test)]
 mod tests;
 mod transactions;

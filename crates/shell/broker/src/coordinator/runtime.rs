@@ -106,7 +106,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
 
     /// Whether this node leads the partition of a key and no other broker has a replica that could
     /// take over.
-    pub(super) fn has_only_replica(&self, key: &str) -> bool {
+    pub(crate) fn has_only_replica(&self, key: &str) -> bool {
         let found = self.partition_for(key).zip(self.table.topic(S::TOPIC));
         found.is_some_and(|(index, topic)| {
             topic.partition(index).is_ok_and(|it| it.leads() && it.is_alone())

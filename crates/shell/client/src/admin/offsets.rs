@@ -11,9 +11,8 @@ use headwater_protocol::messages::list_offsets_request::{
 };
 
 use super::{Admin, Each};
-use crate::consumer::Consumer;
-use crate::error::{Result, check};
-use crate::net::cluster::{Cluster, Topics};
+use crate::error::check;
+use crate::net::cluster::Cluster;
 use crate::net::spread::{PartitionResults, Routing, by_topic};
 use headwater_runtime::Tick;
 
@@ -177,24 +176,6 @@ impl Admin {
                 self.api_deadline(),
             )
             .await
-    }
-
-    /// Looks up the leaders of `topics` at two brokers, for this client and for `consumer`. Call it
-    /// before [`Admin::list_offsets`] if the consumer must read every acknowledged record: a leader
-    /// that is cut off from its cluster does not know that it was replaced, and has old end offsets.
-    ///
-    /// # Errors
-    /// No broker returns metadata.
-    #[boxed]
-    pub async fn confirm_leaders(&self, topics: Vec<String>, consumer: &Consumer) -> Result<()> {
-        let deadline = self.api_deadline();
-        let topics = Topics::Named(topics);
-
-        // The first response names the brokers, which may have changed since the last one.
-        let refresh = async || self.cluster.refresh(&topics, false, deadline).await;
-        self.cluster.attempts("metadata", deadline, refresh).await?;
-        consumer.learn_leaders(&self.cluster.confirm_leaders(&topics, deadline).await);
-        Ok(())
     }
 
     /// Deletes the records before an offset (−1: the high watermark). Returns the new log start

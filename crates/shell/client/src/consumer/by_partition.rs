@@ -4,7 +4,6 @@ use std::future::Future;
 use std::time::Duration;
 
 use headwater_base::TopicPartition;
-use headwater_protocol::messages::metadata_response::MetadataResponse;
 
 use super::Consumer;
 use super::records::{Batch, Part};
@@ -109,16 +108,6 @@ impl Consumer {
     pub fn set_idle_fetch_wait(&self, wait: Option<Duration>) {
         let longest = Duration::from_millis(self.core.config.client.request_timeout_ms / 2);
         self.core.idle_fetch_wait.set(wait.map(|wait| wait.min(longest)));
-    }
-
-    /// Takes newer leaders from responses that another client has received. A leader that is cut
-    /// off from its cluster returns empty fetches, so the consumer would not look for another.
-    pub(crate) fn learn_leaders(&self, responses: &[MetadataResponse]) {
-        let cluster = &self.core.cluster;
-        for response in responses {
-            cluster.inner.metadata.borrow_mut().apply(response, false, cluster.now().as_millis());
-            self.core.wake.notify_one();
-        }
     }
 
     /// Completes when a fetch or an offset lookup ends after this call. Call it before polling the

@@ -15,6 +15,7 @@ mod events;
 mod fetch;
 mod group;
 mod handout;
+mod leaders;
 mod positions;
 mod records;
 mod state;

@@ -1,13 +1,14 @@
-//! Consumers that ask a broker which is cut off from its cluster, and does not know that it has lost
-//! its leaderships.
+//! Consumers that ask a broker which is cut off from its cluster, and does not know that it has
+//! lost its leaderships.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, NodeId, PartitionIndex, PlantedBug, TopicPartition};
-use headwater_client::admin::NewTopic;
+use headwater_base::{ErrorCode, NodeId, PartitionIndex, PlantedBug, TopicPartition, Uuid};
+use headwater_client::admin::{IsolationLevel, NewTopic, OffsetSpec};
 use headwater_client::config::properties;
-use headwater_client::{Consumer, Producer, Record};
+use headwater_client::consumer::{LogPosition, PositionCheck};
+use headwater_client::{Admin, Consumer, Producer, Record};
 use headwater_metadata::Partition;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
@@ -146,41 +147,74 @@ fn stable_offsets_need_no_controller() {
     assert_eq!(fetch(&three, &three.nodes[1], true), Ok(100));
 }
 
+fn first_partition() -> TopicPartition {
+    TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
+}
+
+/// Runs `test` with an admin client and an assigned consumer that know only a deposed leader. Its
+/// log is empty, and its successor has three records.
+fn with_deposed_leader(test: impl AsyncFnOnce(Admin, Consumer) + 'static) {
+    let three = ThreeNodes::new(1, &[]);
+    let mut topic = NewTopic::new(TOPIC);
+    topic.assignments = [(0, vec![1, 2, 3])].into();
+    three.create(topic);
+    three.sim.run_for(SECOND);
+
+    let (sim, clients) = (three.sim.clone(), three.clients.clone());
+    let nodes = Vec::from_iter(three.nodes.iter().map(Server::node));
+    let [at_deposed, at_other] = [0, 1].map(|index| {
+        properties([("bootstrap.servers", three.nodes[index].address().to_string().as_str())])
+    });
+
+    three.sim.run_until(async move {
+        let admin = Admin::from_properties(&clients, &at_deposed).unwrap();
+        let consumer = Consumer::from_properties(&clients, &at_deposed).unwrap();
+        consumer.assign(vec![first_partition()]);
+        assert!(consumer.poll(SECOND).await.unwrap().is_empty());
+
+        nodes[1..].iter().for_each(|other| sim.set_link(nodes[0], *other, false));
+        clients.sleep(20 * SECOND).await;
+        let producer = Producer::from_properties(&clients, &at_other).unwrap();
+        for _ in 0..3 {
+            producer.send(Record::new(TOPIC, "value")).await.unwrap();
+        }
+
+        test(admin, consumer).await;
+    });
+}
+
+async fn polled_offsets(consumer: &Consumer) -> Vec<i64> {
+    consumer.poll(10 * SECOND).await.unwrap().records().map(|it| it.offset()).collect()
+}
+
 #[test]
-fn a_position_after_the_end_of_a_deposed_leader_is_neither_reset_nor_reported() {
-    for reports_discontinuities in [false, true] {
-        let three = ThreeNodes::new(1, &[]);
-        let mut topic = NewTopic::new(TOPIC);
-        topic.assignments = [(0, vec![1, 2, 3])].into();
-        three.create(topic);
-        three.sim.run_for(SECOND);
+fn a_position_after_the_end_of_a_deposed_leader_is_not_reset() {
+    with_deposed_leader(async |_, consumer| {
+        consumer.seek(&first_partition(), 2).unwrap();
+        assert_eq!(polled_offsets(&consumer).await, [2]);
+    });
+}
 
-        let (sim, clients) = (three.sim.clone(), three.clients.clone());
-        let nodes = Vec::from_iter(three.nodes.iter().map(Server::node));
-        let settings =
-            Vec::from_iter(three.nodes.iter().map(|node| {
-                properties([("bootstrap.servers", node.address().to_string().as_str())])
-            }));
+#[test]
+fn a_position_after_the_end_of_a_deposed_leader_is_valid() {
+    with_deposed_leader(async |_, consumer| {
+        let position = LogPosition { topic_id: Uuid::ZERO, offset: 2, leader_epoch: -1 };
+        let checks = consumer.check_positions(vec![(first_partition(), position)]).await;
+        assert!(matches!(checks[0].1, Ok(PositionCheck::Valid(_))), "{checks:?}");
+    });
+}
 
-        three.sim.run_until(async move {
-            let key = TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) };
-            let consumer = Consumer::from_properties(&clients, &settings[0]).unwrap();
-            if reports_discontinuities {
-                consumer.report_discontinuities();
-            }
-            consumer.assign(vec![key.clone()]);
-            assert!(consumer.poll(SECOND).await.unwrap().is_empty());
+#[test]
+fn confirmed_leaders_have_every_acknowledged_record() {
+    with_deposed_leader(async |admin, consumer| {
+        let end = async || {
+            let latest = vec![(first_partition(), OffsetSpec::Latest)];
+            let listed = admin.list_offsets(latest, IsolationLevel::ReadUncommitted).await;
+            listed[0].1.as_ref().unwrap().offset
+        };
+        assert_eq!((end().await, polled_offsets(&consumer).await), (0, vec![]));
 
-            nodes[1..].iter().for_each(|other| sim.set_link(nodes[0], *other, false));
-            clients.sleep(20 * SECOND).await;
-            let producer = Producer::from_properties(&clients, &settings[1]).unwrap();
-            for _ in 0..3 {
-                producer.send(Record::new(TOPIC, "value")).await.unwrap();
-            }
-
-            consumer.seek(&key, 2).unwrap();
-            let batch = consumer.poll(10 * SECOND).await.unwrap();
-            assert_eq!(Vec::from_iter(batch.records().map(|it| it.offset())), [2]);
-        });
-    }
+        consumer.confirm_leaders(&admin, vec![TOPIC.to_owned()]).await.unwrap();
+        assert_eq!((end().await, polled_offsets(&consumer).await), (3, vec![0, 1, 2]));
+    });
 }

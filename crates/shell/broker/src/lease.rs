@@ -1,8 +1,8 @@
 //! The lease of a broker: the time during which it assumes that the controller has not fenced it,
 //! and that its metadata is therefore current.
 //!
-//! Each periodic heartbeat renews the lease for less time than the controller waits before it fences
-//! a silent broker.
+//! Each periodic heartbeat renews the lease for less time than the controller waits before it
+//! fences a silent broker.
 
 use std::ops::Range;
 use std::sync::Mutex;
@@ -11,14 +11,12 @@ use std::time::Duration;
 use headwater_runtime::Tick;
 use headwater_runtime::sync::lock;
 
-use crate::broker::Broker;
-
 #[derive(Default)]
 pub(crate) struct Lease(Mutex<Range<Tick>>);
 
 impl Lease {
     /// Records that a heartbeat, which was sent at `sent`, has found the broker unfenced.
-    pub(super) fn renew(&self, sent: Tick, now: Tick, interval: Duration) {
+    pub(crate) fn renew(&self, sent: Tick, now: Tick, interval: Duration) {
         let mut lease = lock(&self.0);
         // After a gap, this heartbeat may have unfenced the broker. It gets one interval to fetch
         // the metadata that it has missed.
@@ -28,19 +26,12 @@ impl Lease {
         lease.end = sent + interval * 3 / 2;
     }
 
-    pub(super) fn end(&self) {
+    pub(crate) fn end(&self) {
         *lock(&self.0) = Range::default();
     }
 
-    fn holds_at(&self, now: Tick) -> bool {
+    pub(crate) fn holds_at(&self, now: Tick) -> bool {
         lock(&self.0).contains(&now)
-    }
-}
-
-impl Broker {
-    pub(crate) fn has_lease(&self) -> bool {
-        // An active controller that is cut off accepts its own broker's heartbeats until it resigns.
-        self.lease.holds_at(self.runtime.now()) && self.quorum.status().leader_id.is_some()
     }
 }
 

@@ -1,0 +1,48 @@
+//! A broker that may have been fenced confirms its leadership before it returns stable offsets.
+//!
+//! A consumer starts from these offsets. If they came from a coordinator that has unknowingly lost
+//! its leadership, a transactional application would process committed input again, and nothing
+//! would fence it. Apache Kafka answers from its local state.
+//!
+//! A broker with a [lease](crate::lease) writes nothing, so consumers can also start while the
+//! partition refuses writes. Any other broker must commit a record first.
+
+use std::time::Duration;
+
+use headwater_base::ErrorCode;
+use headwater_group::{ConfirmLeadership, FetchOffsets};
+use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponseGroup;
+
+use crate::broker::Broker;
+
+/// How long the record may take to commit. This is the default of `offsets.commit.timeout.ms`, so
+/// that a partition that is fast enough for commits is also fast enough for fetches.
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Fetches a group's offsets from its coordinator. The fetch is queued before this returns.
+pub(super) fn fetch_offsets(
+    broker: &Broker,
+    fetch: FetchOffsets,
+) -> impl Future<Output = Result<OffsetFetchResponseGroup, ErrorCode>> + 'static + use<> {
+    let group = &fetch.request.group_id;
+    let must_confirm = fetch.stable && !has_lease(broker) && !broker.groups.has_only_replica(group);
+    let confirm = must_confirm.then(|| ConfirmLeadership { group: group.clone() });
+
+    let fetched = broker.groups.ask(fetch);
+    let confirmed = confirm.map(|it| broker.groups.ask(it));
+    let runtime = broker.runtime.clone();
+    let deadline = runtime.now() + CONFIRM_TIMEOUT;
+
+    async move {
+        if let Some(confirmed) = confirmed {
+            let confirmed = runtime.timeout_at(deadline, confirmed).await;
+            confirmed.unwrap_or(Err(ErrorCode::NotCoordinator))?;
+        }
+        fetched.await
+    }
+}
+
+fn has_lease(broker: &Broker) -> bool {
+    // An active controller that is cut off accepts its own broker's heartbeats until it resigns.
+    broker.lease.holds_at(broker.runtime.now()) && broker.quorum.status().leader_id.is_some()
+}
