@@ -27,12 +27,26 @@ fn all_invariants_hold() {
 
 #[test]
 fn all_invariants_hold_with_hazards() {
-    let seeds = headwater_testkit::seed_count(8);
-    let sums =
-        run_many(0, seeds, run_hazardous, |it| println!("seed {}: {:#?}", it.seed, it.violations));
-    println!("{}", sums.line());
-    assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
-    assert!(sums.counts.lost_objects > 0 && sums.counts.tiering_switches > 0);
+    let (mut lost_objects, mut tiering_switches) = (0, 0);
+    let mut seeds = 0..headwater_testkit::seed_count(8);
+
+    // Whether a seed has a remote object to lose depends on its timing, which any change to the
+    // broker can shift. So each further round runs one more seed of each hazard.
+    for _ in 0..6 {
+        let sums = run_many(seeds.start, seeds.end - seeds.start, run_hazardous, |it| {
+            println!("seed {}: {:#?}", it.seed, it.violations)
+        });
+        println!("{}", sums.line());
+        assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
+
+        lost_objects += sums.counts.lost_objects;
+        tiering_switches += sums.counts.tiering_switches;
+        if lost_objects > 0 && tiering_switches > 0 {
+            return;
+        }
+        seeds = seeds.end..seeds.end + 4;
+    }
+    panic!("{lost_objects} lost objects and {tiering_switches} switches of tiering");
 }
 
 /// Asserts that `invariant` detects the injected `bug` in short simulation runs with one tiered
