@@ -35,7 +35,7 @@ pub(crate) const ROWS: &[Definition] = &[
     text("offset.storage.*", NULL).doc("Topic settings of a new offsets topic."),
     text("status.storage.*", NULL).doc("Topic settings of a new status topic."),
     text("offset.storage.file.filename", NULL).doc("The offsets file of a standalone worker."),
-    long("offset.flush.interval.ms", is("60000")).at_least(0.0).doc("The longest time between offset commits; they happen at least once a second."),
+    long("offset.flush.interval.ms", is("60000")).at_least(0.0).doc("The time between offset commits, which is cut to one second. A source with transaction.boundary=interval uses the whole value."),
     text("exactly.once.source.support", is("enabled")).check(Check::OneOfAnyCase(&["disabled", "preparing", "enabled"]))
         .doc("Whether sources write records and offsets in transactions."),
     int("session.timeout.ms", is("10000")).at_least(1.0).doc("How long after its last heartbeat a worker leaves the group."),

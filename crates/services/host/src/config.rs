@@ -348,7 +348,7 @@ mod tests {
 
     #[test]
     fn the_manual_has_every_setting() {
-        let page = include_str!("../../../../docs/deploy/services.md");
+        let page = include_str!("../../../../docs/reference/service-settings.md");
         for row in HOST_SETTINGS {
             assert!(page.contains(&format!("`{}`", row.name)), "{}", row.name);
         }

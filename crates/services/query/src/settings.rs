@@ -46,7 +46,7 @@ pub(crate) const ROWS: &[Definition] = &[
 mod tests {
     #[test]
     fn the_manual_has_every_setting() {
-        let page = include_str!("../../../../docs/process/sql-server.md");
+        let page = include_str!("../../../../docs/reference/service-settings.md");
         for row in super::ROWS {
             assert!(page.contains(&format!("`{}`", row.name)), "{}", row.name);
         }

@@ -92,7 +92,7 @@ fn invalid_requests_name_their_cause() {
 fn the_manual_has_every_setting() {
     for row in headwater_console::CONSOLE.settings {
         assert!(
-            include_str!("../../../../../docs/operate/console.md")
+            include_str!("../../../../../docs/reference/service-settings.md")
                 .contains(&format!("`{}`", row.name)),
             "{}",
             row.name
