@@ -39,6 +39,11 @@ pub trait Machine: Default + Send + 'static {
     /// transaction, `transaction` is that transaction's producer id.
     fn apply(&mut self, offset: Offset, transaction: Option<ProducerId>, record: &Self::Record);
 
+    /// Whether the record changes no state, so that no other operation has to wait for its commit.
+    fn is_no_op(_record: &Self::Record) -> bool {
+        false
+    }
+
     /// Applies the end of a producer's transaction.
     fn apply_transaction_end(&mut self, _producer: ProducerId, _committed: bool) {}
 

@@ -30,6 +30,10 @@ impl Machine for Shard {
         GroupRecord::decode(key, value)
     }
 
+    fn is_no_op(record: &GroupRecord) -> bool {
+        record.is_no_op()
+    }
+
     fn apply(&mut self, offset: Offset, transaction: Option<ProducerId>, record: &GroupRecord) {
         self.apply_record(offset, transaction.map(|producer| producer.0), record);
     }

@@ -87,6 +87,10 @@ impl GroupRecord {
         Self::Offset(OffsetCommitKey { group, topic: String::new(), partition: 0 }, None)
     }
 
+    pub(crate) fn is_no_op(&self) -> bool {
+        matches!(self, Self::Offset(key, None) if key.topic.is_empty())
+    }
+
     pub(crate) fn group_tombstone(group: &str) -> Self {
         GroupRecord::Group(GroupMetadataKey { group: group.to_owned() }, None)
     }

@@ -22,6 +22,7 @@ use headwater_protocol::messages::offset_fetch_response::{
 
 use super::stable_offsets::fetch_offsets;
 use super::{ApiHandler, Close, Reply, Request, Row};
+use crate::request::Response;
 
 pub const ROW: Row = Row { key: ApiKey::OffsetFetch, decides: ApiHandler::Broker(handle) };
 
@@ -39,16 +40,21 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let groups = if version >= GROUPS_FROM { message.groups } else { vec![only_group(message)] };
     let asked: Vec<_> =
         groups.into_iter().map(|group| fetch_group_offsets(request, group, stable)).collect();
-    Ok(request.answerer.later(async move {
+    let answerer = request.answerer;
+
+    Ok(Reply::Later(Box::pin(async move {
         let mut answers = Vec::new();
         for one in asked {
-            answers.push(one.await);
+            let Some(answer) = one.await else { return Response::disconnect() };
+            answers.push(answer);
         }
-        if version >= GROUPS_FROM {
-            return OffsetFetchResponse { groups: answers, ..OffsetFetchResponse::default() };
-        }
-        answers.pop().map(|answer| flat(version, answer)).unwrap_or_default()
-    }))
+
+        answerer.answer(&if version >= GROUPS_FROM {
+            OffsetFetchResponse { groups: answers, ..OffsetFetchResponse::default() }
+        } else {
+            answers.pop().map(|answer| flat(version, answer)).unwrap_or_default()
+        })
+    })))
 }
 
 /// Converts an OffsetFetch request before version 8, which names a single group, to the per-group
@@ -73,12 +79,12 @@ fn only_group(message: OffsetFetchRequest) -> OffsetFetchRequestGroup {
 }
 
 /// Fetches one group's committed offsets from its coordinator, for the topics that the client may
-/// describe.
+/// describe. Returns `None` if the coordinator cannot confirm its leadership.
 fn fetch_group_offsets(
     request: &Request<'_>,
     mut group: OffsetFetchRequestGroup,
     stable: bool,
-) -> impl Future<Output = OffsetFetchResponseGroup> + 'static + use<> {
+) -> impl Future<Output = Option<OffsetFetchResponseGroup>> + 'static + use<> {
     let broker = Arc::clone(request.broker);
     let peer = Rc::clone(request.peer);
     let version = request.version;
@@ -102,14 +108,10 @@ fn fetch_group_offsets(
 
     async move {
         let Some(asked) = asked else {
-            return refused(
-                version,
-                group_id,
-                wanted.as_deref(),
-                ErrorCode::GroupAuthorizationFailed,
-            );
+            let error = ErrorCode::GroupAuthorizationFailed;
+            return Some(refused(version, group_id, wanted.as_deref(), error));
         };
-        let mut answer = match asked.await {
+        let mut answer = match asked.await? {
             Ok(answer) => answer,
             Err(error) => refused(version, group_id, wanted.as_deref(), error),
         };
@@ -125,7 +127,7 @@ fn fetch_group_offsets(
         }
 
         answer.topics.extend(refused_topics);
-        answer
+        Some(answer)
     }
 }
 

@@ -5,7 +5,9 @@
 //! would fence it. Apache Kafka answers from its local state.
 //!
 //! A broker with a [lease](crate::lease) writes nothing, so consumers can also start while the
-//! partition refuses writes. Any other broker must commit a record first.
+//! partition refuses writes. Any other broker must commit a record first, and closes the connection
+//! if it cannot. No error code makes every client retry: after NOT_COORDINATOR, a librdkafka consumer
+//! never starts, and after UNSTABLE_OFFSET_COMMIT no client looks for another coordinator.
 
 use std::time::Duration;
 
@@ -19,11 +21,12 @@ use crate::broker::Broker;
 /// that a partition that is fast enough for commits is also fast enough for fetches.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Fetches a group's offsets from its coordinator. The fetch is queued before this returns.
+/// Fetches a group's offsets from its coordinator; `None` if that cannot confirm its leadership.
+/// The fetch is queued before this returns.
 pub(super) fn fetch_offsets(
     broker: &Broker,
     fetch: FetchOffsets,
-) -> impl Future<Output = Result<OffsetFetchResponseGroup, ErrorCode>> + 'static + use<> {
+) -> impl Future<Output = Option<Result<OffsetFetchResponseGroup, ErrorCode>>> + 'static + use<> {
     let group = &fetch.request.group_id;
     let must_confirm = fetch.stable && !has_lease(broker) && !broker.groups.has_only_replica(group);
     let confirm = must_confirm.then(|| ConfirmLeadership { group: group.clone() });
@@ -35,10 +38,13 @@ pub(super) fn fetch_offsets(
 
     async move {
         if let Some(confirmed) = confirmed {
-            let confirmed = runtime.timeout_at(deadline, confirmed).await;
-            confirmed.unwrap_or(Err(ErrorCode::NotCoordinator))?;
+            match runtime.timeout_at(deadline, confirmed).await {
+                Ok(Ok(())) => {}
+                Ok(Err(ErrorCode::CoordinatorNotAvailable)) | Err(_) => return None,
+                Ok(Err(error)) => return Some(Err(error)),
+            }
         }
-        fetched.await
+        Some(fetched.await)
     }
 }
 

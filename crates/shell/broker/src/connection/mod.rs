@@ -75,6 +75,8 @@ pub enum Ended {
     Socket(io::Error),
     /// The peer sent something that cannot be served, as described by the text.
     Refused(String),
+    /// A handler had no response to give: see [`Response::disconnect`].
+    Unanswered,
     /// The connection was idle for `connections.max.idle.ms`.
     Idle,
     /// The connection was closed to make room for an inter-broker connection.
@@ -223,7 +225,10 @@ impl Connection {
             if let Err(ended) = self.poll_ticket(cx) {
                 return Poll::Ready(ended);
             }
-            let answered = self.take_answers(cx);
+            let answered = match self.take_answers(cx) {
+                Ok(answered) => answered,
+                Err(ended) => return Poll::Ready(ended),
+            };
             let wrote = match self.write(cx) {
                 Ok(wrote) => wrote,
                 Err(error) => return Poll::Ready(Ended::Socket(error)),
@@ -274,14 +279,18 @@ impl Connection {
     }
 
     /// Moves the ready responses at the head of the queue to the output.
-    fn take_answers(&mut self, cx: &mut Context<'_>) -> bool {
+    fn take_answers(&mut self, cx: &mut Context<'_>) -> Result<bool, Ended> {
         let mut now = None;
         while let Some((request, timings, metered, response)) =
             self.responses.next(&self.shared.runtime, &mut now, cx)
         {
+            if response.is_disconnect() {
+                self.meter.abandoned(request.key);
+                return Err(Ended::Unanswered);
+            }
             self.send(request, response, timings, metered);
         }
-        now.is_some()
+        Ok(now.is_some())
     }
 
     /// Appends a response to the output.

@@ -24,7 +24,7 @@ use headwater_storage::partition::{
 };
 
 use super::load::LoadError;
-use super::pending::Pending;
+use super::pending::{Pending, Scope};
 use super::relocation::{Loading, Relocations};
 use super::runtime::{CoordinatorMetrics, SharedImage};
 use super::shard::{Message, ReplySender, Request, Status};
@@ -163,7 +163,7 @@ pub(super) async fn run<S: CoordinatorService>(
     if let Some(committed) = partition.wait_for_end() {
         // Make responses for all groups and transactional ids wait until the previous leader's
         // uncommitted records are committed, because the loaded state already includes them.
-        driver.pending.appended(committed, None);
+        driver.pending.appended(committed, Scope::All);
     }
 
     driver.with_context(|machine, context| machine.loaded(context));
@@ -283,7 +283,7 @@ impl<S: CoordinatorService> Driver<S> {
                 // Hold the reply until all pending batches are committed, because a transaction
                 // marker may affect any key.
                 Ok(()) => {
-                    if let Some(released) = self.pending.hold(None, Release::Ended(sender)) {
+                    if let Some(released) = self.pending.hold(Scope::All, Release::Ended(sender)) {
                         self.release(released);
                     }
                 }
@@ -367,6 +367,10 @@ impl<S: CoordinatorService> Driver<S> {
                 Failure::Refused(ErrorCode::UnknownServerError)
             })?;
 
+        let scope = match &records[..] {
+            [record] if S::Machine::is_no_op(record) => Scope::NoOp,
+            _ => Scope::from(key),
+        };
         for (mut batch, records) in self.encode(&records, independent, transaction)? {
             let partition = &self.start.partition;
             let runtime = &self.runtime;
@@ -378,7 +382,7 @@ impl<S: CoordinatorService> Driver<S> {
                 }
                 Some(_) => partition.append_as_coordinator(runtime, &mut batch, -1, verification),
             };
-            let base_offset = self.appended(key, append).await?;
+            let base_offset = self.appended(scope, append).await?;
 
             let producer = transaction.map(|transaction| transaction.producer_id);
             for (offset, record) in (base_offset.0..).map(Offset).zip(records) {
@@ -420,7 +424,7 @@ impl<S: CoordinatorService> Driver<S> {
                 }
             );
 
-            if let Some(released) = self.pending.hold(key, waits) {
+            if let Some(released) = self.pending.hold(scope, waits) {
                 self.release(released);
             }
         }
@@ -434,7 +438,7 @@ impl<S: CoordinatorService> Driver<S> {
         let version = end.transaction_version;
         let append =
             self.start.partition.append_as_coordinator(&self.runtime, &mut marker, version, None);
-        self.appended(None, append).await?;
+        self.appended(Scope::All, append).await?;
         self.machine.apply_transaction_end(end.producer_id, end.committed);
         Ok(())
     }
@@ -458,10 +462,10 @@ impl<S: CoordinatorService> Driver<S> {
         })
     }
 
-    /// Waits until a batch for `key` (any key if `None`) is appended, and returns its base offset.
+    /// Waits until a batch is appended, and returns its base offset.
     async fn appended(
         &mut self,
-        key: Option<&str>,
+        scope: Scope<'_>,
         append: PendingAppend,
     ) -> Result<Offset, Failure> {
         let appended = append.made().await.map_err(|refused| match refused.code {
@@ -469,7 +473,7 @@ impl<S: CoordinatorService> Driver<S> {
             code => Failure::Refused(append_error(code)),
         })?;
         if let Some(committed) = appended.commit {
-            self.pending.appended(committed, key);
+            self.pending.appended(committed, scope);
         }
         Ok(appended.base_offset)
     }

@@ -1,13 +1,31 @@
 //! Responses and effects that wait until the records that they depend on are committed.
 //!
 //! A response for one group or transactional id waits only for the last uncommitted batch that
-//! affects that id; any other response waits for the last batch overall. A member's heartbeat
-//! therefore does not wait for other groups' offset commits.
+//! affects that id; any other response waits for the last batch that affects any. A member's
+//! heartbeat therefore does not wait for other groups' offset commits, and no read waits for a
+//! confirmation of leadership that cannot commit.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_runtime::sync::oneshot;
 use headwater_storage::partition::Committed;
+
+/// The state that a batch changes, and so the batches that its operation's response waits for.
+#[derive(Clone, Copy)]
+pub(super) enum Scope<'a> {
+    /// The state of one key, such as a group id.
+    Key(&'a str),
+    /// Possibly the state of every key.
+    All,
+    /// No state. The response waits for this batch, and no other response does.
+    NoOp,
+}
+
+impl<'a> From<Option<&'a str>> for Scope<'a> {
+    fn from(key: Option<&'a str>) -> Self {
+        key.map_or(Self::All, Self::Key)
+    }
+}
 
 /// An uncommitted batch and its waiters.
 struct Batch<T> {
@@ -25,28 +43,37 @@ pub(super) struct Pending<T> {
     /// The sequence number of the last batch that may affect all keys, such as a transaction
     /// marker.
     last_of_all: Option<u64>,
+    /// The sequence number of the last batch that is not a no-op.
+    last_change: Option<u64>,
 }
 
 impl<T> Default for Pending<T> {
     fn default() -> Self {
-        Self { batches: VecDeque::new(), first: 0, last: BTreeMap::new(), last_of_all: None }
+        Self {
+            batches: VecDeque::new(),
+            first: 0,
+            last: BTreeMap::new(),
+            last_of_all: None,
+            last_change: None,
+        }
     }
 }
 
 impl<T> Pending<T> {
-    /// Registers an appended, uncommitted batch that affects the coordinator key `key`, such as a
-    /// group id. With `None`, it may affect every key.
-    pub(super) fn appended(&mut self, committed: oneshot::Receiver<Committed>, key: Option<&str>) {
+    /// Registers an appended, uncommitted batch.
+    pub(super) fn appended(&mut self, committed: oneshot::Receiver<Committed>, scope: Scope<'_>) {
         let number = self.first + self.batches.len() as u64;
-        match key {
-            Some(key) => drop(self.last.insert(key.to_owned(), number)),
-            None => self.last_of_all = Some(number),
+        let mut batch = Batch { committed, key: None, waiting: Vec::new() };
+        match scope {
+            Scope::Key(key) => {
+                self.last.insert(key.to_owned(), number);
+                self.last_change = Some(number);
+                batch.key = Some(key.to_owned());
+            }
+            Scope::All => (self.last_of_all, self.last_change) = (Some(number), Some(number)),
+            Scope::NoOp => {}
         }
-        self.batches.push_back(Batch {
-            committed,
-            key: key.map(str::to_owned),
-            waiting: Vec::new(),
-        });
+        self.batches.push_back(batch);
     }
 
     /// A receiver for the commit result of the oldest pending batch; `None` if no batch is pending.
@@ -69,13 +96,13 @@ impl<T> Pending<T> {
         batch.waiting
     }
 
-    /// Defers the item `waits` until the coordinator's uncommitted batches for `key` (all batches
-    /// if `None`) are committed. If there are no such batches, returns the item so that the caller
-    /// can complete it now.
-    pub(super) fn hold(&mut self, key: Option<&str>, waits: T) -> Option<T> {
-        let behind = match key {
-            Some(key) => self.last.get(key).copied().max(self.last_of_all),
-            None => (self.first + self.batches.len() as u64).checked_sub(1),
+    /// Defers the item `waits` until the uncommitted batches of its scope are committed. If there
+    /// are no such batches, returns the item so that the caller can complete it now.
+    pub(super) fn hold(&mut self, scope: Scope<'_>, waits: T) -> Option<T> {
+        let behind = match scope {
+            Scope::Key(key) => self.last.get(key).copied().max(self.last_of_all),
+            Scope::All => self.last_change,
+            Scope::NoOp => (self.first + self.batches.len() as u64).checked_sub(1),
         };
         let place = behind.and_then(|number| usize::try_from(number.checked_sub(self.first)?).ok());
         match place.and_then(|place| self.batches.get_mut(place)) {
@@ -102,11 +129,11 @@ mod tests {
         fn append(&mut self, key: Option<&str>) {
             // Use a dummy commit channel, because the commit result does not affect the release
             // order under test.
-            self.pending.appended(oneshot::channel().1, key);
+            self.pending.appended(oneshot::channel().1, key.into());
         }
 
         fn hold(&mut self, name: &'static str, key: Option<&str>) {
-            self.released.extend(self.pending.hold(key, name));
+            self.released.extend(self.pending.hold(key.into(), name));
         }
 
         fn commit(&mut self) {
@@ -168,5 +195,21 @@ mod tests {
         assert_eq!(world.released(), ["c again"]);
         world.commit();
         assert_eq!(world.released(), ["b"]);
+    }
+
+    #[test]
+    fn only_its_own_response_waits_for_a_no_op() {
+        let mut world = World::default();
+        world.append(Some("a"));
+        world.pending.appended(oneshot::channel().1, Scope::NoOp);
+        assert_eq!(world.pending.hold(Scope::NoOp, "confirmation"), None);
+        world.hold("a", Some("a"));
+        world.hold("all", None);
+
+        world.commit();
+        world.hold("all again", None);
+        assert_eq!(world.released(), ["a", "all", "all again"]);
+        world.commit();
+        assert_eq!(world.released(), ["confirmation"]);
     }
 }

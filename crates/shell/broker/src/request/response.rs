@@ -76,6 +76,17 @@ impl Response {
         Self { pieces, errors, delay, throttle_time_at: None, is_of_node: false }
     }
 
+    /// Stands for no response. The connection closes when this is due, as if the broker had failed.
+    #[must_use]
+    pub fn disconnect() -> Self {
+        Self::pieces(Vec::new())
+    }
+
+    #[must_use]
+    pub fn is_disconnect(&self) -> bool {
+        self.pieces.is_empty()
+    }
+
     fn throttle_time_bytes(&mut self) -> Option<&mut [u8; 4]> {
         let at = self.throttle_time_at?;
         let Some(Piece::Bytes(bytes)) = self.pieces.first_mut() else { return None };
