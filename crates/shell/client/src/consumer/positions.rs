@@ -294,6 +294,14 @@ impl Core {
         let ends = self
             .cluster
             .spread("offsetForLeaderEpoch", epochs, deadline, async |link, batch| {
+                // After a further election, every retry with the given epoch would be fenced.
+                let renew = |(key, (epoch, current)): (TopicPartition, (i32, i32))| {
+                    let known =
+                        if current < 0 { -1 } else { self.cluster.known_leader_epoch(&key) };
+                    (key, (epoch, current.max(known)))
+                };
+                let batch = batch.into_iter().map(renew).collect();
+
                 let partition = |(partition, (leader_epoch, current)): (i32, (i32, i32))| {
                     OffsetForLeaderPartition {
                         partition,

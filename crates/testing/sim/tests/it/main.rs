@@ -22,6 +22,7 @@ mod isolation;
 mod journal;
 mod late_registration;
 mod late_requests;
+mod leader_changes;
 mod limits;
 mod long_absences;
 mod lost_logs;
