@@ -43,6 +43,7 @@ async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
     let overrides =
         with_client_id(&clients.restore_consumer, instance.client_id("global-consumer"));
     let consumer = clients.base.local_consumer(runtime, &overrides)?;
+    consumer.confirm_leaders(admin, names.clone()).await?;
     let mut stores = open(instance, admin, &topics, &consumer).await?;
 
     let mut is_loaded = false;

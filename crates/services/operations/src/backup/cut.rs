@@ -183,6 +183,10 @@ impl Search<'_> {
         ids: &BTreeSet<String>,
         groups: &BTreeSet<Group>,
     ) -> Option<Cut> {
+        // A leader can be deposed during the search, and its end offset would split the transactions
+        // that its successor has. If no broker responds, the lookups below report that.
+        let _ = self.admin.confirm_brokers().await;
+
         let ids = Vec::from_iter(ids.iter().cloned());
         let before = self.transactions(&ids).await;
         if is_committing(&before) && self.doubt.is_none() {

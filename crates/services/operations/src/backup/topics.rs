@@ -276,6 +276,9 @@ impl Run<'_> {
     }
 
     pub(super) async fn list_topics(&self) -> Result<Listing> {
+        // Each round begins here, and must not read topics or groups from a broker that is cut off.
+        self.admin.confirm_brokers().await?;
+
         let mut names = BTreeSet::from_iter(
             self.admin.list_topics(false).await?.into_iter().map(|topic| topic.name),
         );

@@ -148,6 +148,10 @@ async fn check_unlisted_schemas(admin: &Admin, cluster: &str) -> Result<Option<S
 impl Mirror<'_> {
     /// Reads the topics of both clusters, and changes neither.
     pub(super) async fn read_topics(&mut self) -> Result<()> {
+        // A deposed leader of the source would hide its successor's records from a switch-over.
+        self.clusters.source.confirm_brokers().await?;
+        self.clusters.target.confirm_brokers().await?;
+
         let (sources, mut omitted) =
             describe(&self.clusters.source, self.options.has_topic).await?;
         let (mut targets, _) = describe(&self.clusters.target, self.options.has_topic).await?;

@@ -88,7 +88,7 @@ impl Probe<'_> {
         let ends: Vec<_> = (topics.iter())
             .flat_map(|(name, it)| (0..it.partitions).map(|index| lookup::partition(name, index)))
             .collect();
-        Ok((time, lookup::log_ranges(self.admin, &ends).await?))
+        Ok((time, self.log_ranges(&ends).await?))
     }
 
     /// Returns the next watermark for closing windows: the lowest event time committed for any
@@ -224,8 +224,15 @@ impl Probe<'_> {
         partitions.sort();
         partitions.dedup();
 
-        let ranges = lookup::log_ranges(self.admin, &partitions).await?;
+        let ranges = self.log_ranges(&partitions).await?;
         Ok(readers.iter().map(|reader| (reader.clone(), ranges[&reader.1].clone())).collect())
+    }
+
+    async fn log_ranges(&self, partitions: &[TopicPartition]) -> Result<LogRanges> {
+        // A deposed leader's end offset stands still, so its partition would look idle, and the
+        // watermark would pass the records that its successor has.
+        self.admin.confirm_brokers().await?;
+        lookup::log_ranges(self.admin, partitions).await
     }
 
     async fn commits<'r, 'a: 'r>(

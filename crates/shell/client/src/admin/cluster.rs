@@ -99,6 +99,17 @@ impl Admin {
             .await
     }
 
+    /// Compares the metadata of two brokers, and stops using a broker that the cluster has fenced.
+    /// Call it before lookups that must see every acknowledged change, such as those of end
+    /// offsets: a broker that is cut off from its cluster answers them from its old state.
+    ///
+    /// # Errors
+    /// No broker returns metadata.
+    #[boxed]
+    pub async fn confirm_brokers(&self) -> Result<()> {
+        self.cluster.look_up_leaders(&Topics::None).await.map(drop)
+    }
+
     /// A node's API versions and its supported and finalized features.
     ///
     /// # Errors

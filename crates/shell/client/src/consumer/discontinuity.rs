@@ -265,7 +265,7 @@ impl Core {
             }
         };
         // A deposed leader's log ends before later positions, which would look like a truncation.
-        cluster.confirm_leaders(&topics, deadline).await;
+        cluster.confirm_leaders(&topics, self.fetch_wait(), deadline).await;
 
         let mut topic_ids = BTreeMap::new();
         let mut epochs = Vec::new();

@@ -157,10 +157,12 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
         let outcome = core.cluster.refresh(&topics, core.config.create_topics, deadline).await;
         match outcome {
             Ok(response) => {
+                core.report_topic_errors(&response);
                 if all {
+                    // The only connection may be to a deposed leader, which still names itself.
+                    core.cluster.confirm_leaders(&topics, core.fetch_wait(), deadline).await;
                     core.cluster.renewed();
                 }
-                core.report_topic_errors(&response);
             }
             // Without a leader, no fetch would report it.
             Err(error) if error.is(ErrorCode::SaslAuthenticationFailed) => {
@@ -241,7 +243,7 @@ async fn confirm_leaders_if_out_of_range(
     let topics: BTreeSet<&String> = questions.keys().map(|key| &key.topic).collect();
     let topics = Topics::Named(topics.into_iter().cloned().collect());
     let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
-    core.cluster.confirm_leaders(&topics, deadline).await;
+    core.cluster.confirm_leaders(&topics, core.fetch_wait(), deadline).await;
 }
 
 /// Handles a fetch without a response. The partitions' leaders may have changed.
@@ -309,10 +311,7 @@ fn request(core: &Core, version: i16, asked: Asked) -> FetchRequest {
 
     let with_session = version >= 7;
     FetchRequest {
-        max_wait_ms: core
-            .idle_fetch_wait
-            .get()
-            .map_or(config.fetch_max_wait_ms, |wait| wait.as_millis() as i32),
+        max_wait_ms: core.fetch_wait().as_millis() as i32,
         min_bytes: config.fetch_min_bytes,
         max_bytes: config.fetch_max_bytes,
         isolation_level: i8::from(config.isolation == IsolationLevel::ReadCommitted),

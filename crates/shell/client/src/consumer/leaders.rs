@@ -17,23 +17,15 @@ impl Consumer {
     /// No broker returns metadata.
     #[boxed]
     pub async fn confirm_leaders(&self, admin: &Admin, topics: Vec<String>) -> Result<()> {
-        let cluster = &admin.cluster;
-        let deadline = cluster.after_ms(cluster.config().api_timeout_ms);
-        let topics = Topics::Named(topics);
-
-        // The first response names the brokers, which may have changed since the last one.
-        let refresh = async || cluster.refresh(&topics, false, deadline).await;
-        cluster.attempts("metadata", deadline, refresh).await?;
-        self.learn_leaders(&cluster.confirm_leaders(&topics, deadline).await);
+        self.learn_leaders(&admin.cluster.look_up_leaders(&Topics::Named(topics)).await?);
         Ok(())
     }
 
     /// Takes newer leaders from responses that another client has received. A leader that is cut
     /// off from its cluster returns empty fetches, so the consumer would not look for another.
     pub(crate) fn learn_leaders(&self, responses: &[MetadataResponse]) {
-        let cluster = &self.core.cluster;
-        for response in responses {
-            cluster.inner.metadata.borrow_mut().apply(response, false, cluster.now().as_millis());
+        if !responses.is_empty() {
+            self.core.cluster.apply_metadata(responses);
             self.core.wake.notify_one();
         }
     }

@@ -484,6 +484,12 @@ impl Drop for Polling<'_> {
 }
 
 impl Core {
+    /// How long a broker may hold a fetch that finds no records.
+    fn fetch_wait(&self) -> Duration {
+        let configured = Duration::from_millis(self.config.fetch_max_wait_ms.unsigned_abs().into());
+        self.idle_fetch_wait.get().unwrap_or(configured)
+    }
+
     /// Signals the background tasks to stop.
     fn close(&self) {
         self.closing.set(true);

@@ -357,11 +357,15 @@ impl Cluster {
         if self.config().controllers {
             return self.refresh_controllers(&link, deadline).await;
         }
-        self.refresh_at(&link, topics, create, deadline).await
+
+        let response = self.metadata_at(&link, topics, create, deadline).await?;
+        let all = *topics == Topics::All;
+        self.inner.metadata.borrow_mut().apply(&response, all, self.now().as_millis());
+        Ok(response)
     }
 
-    /// Requests metadata from one broker and updates the cache.
-    pub(super) async fn refresh_at(
+    /// Requests metadata from one broker, without updating the cache.
+    pub(super) async fn metadata_at(
         &self,
         link: &Link,
         topics: &Topics,
@@ -392,9 +396,6 @@ impl Cluster {
 
         let response = self.exchange(link, version, &request, deadline).await?;
         check(response.error_code)?;
-
-        let all = *topics == Topics::All;
-        self.inner.metadata.borrow_mut().apply(&response, all, self.now().as_millis());
         Ok(response)
     }
 

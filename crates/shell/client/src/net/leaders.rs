@@ -1,8 +1,8 @@
-//! Finds the current partition leaders although one broker may have stale metadata.
+//! Finds the current brokers and partition leaders although one broker may have stale metadata.
 //!
 //! A broker that is cut off from its cluster keeps naming itself as a leader, and returns old end
-//! offsets without an error. The metadata cache keeps the highest leader epoch, so the answers of
-//! any two brokers correct it.
+//! offsets without an error. The other brokers no longer list it, and have higher leader epochs, so
+//! the answers of any two brokers correct the metadata cache.
 
 use std::cell::RefCell;
 use std::time::Duration;
@@ -15,6 +15,7 @@ use headwater_runtime::sync::{Notify, select2};
 
 use super::cluster::{Cluster, NodeKey, Topics};
 use super::together::together;
+use crate::error::Result;
 
 /// The number of brokers whose metadata is compared. One more is asked, because one may be down.
 const ANSWERS: usize = 2;
@@ -22,12 +23,15 @@ const ANSWERS: usize = 2;
 const WAIT: Duration = Duration::from_secs(1);
 
 impl Cluster {
-    /// Updates the cached leaders of `topics` from two of the known brokers, if two respond.
-    /// Returns their responses.
+    /// Updates the cached brokers, and the leaders of `topics`, from two of the known brokers, if
+    /// two respond. Returns their responses, in the order in which a cache must apply them.
+    ///
+    /// `fetch_wait` is the time for which a pending fetch can occupy a connection.
     #[boxed]
     pub(crate) async fn confirm_leaders(
         &self,
         topics: &Topics,
+        fetch_wait: Duration,
         deadline: Tick,
     ) -> Vec<MetadataResponse> {
         let mut brokers: Vec<NodeKey> = self.candidates();
@@ -42,16 +46,34 @@ impl Cluster {
         let asked = together(brokers.into_iter().map(async |node| {
             // Skip a broker during its reconnect back-off.
             let Ok(Ok(link)) = self.link(node) else { return };
-            let answer = self.refresh_at(&link, topics, false, deadline).await;
-            answers.borrow_mut().extend(answer);
+            let answer = self.metadata_at(&link, topics, false, deadline).await;
+            answers.borrow_mut().extend(answer.map(|it| (node, it)));
             if answers.borrow().len() == ANSWERS {
                 enough.notify_one();
             }
         }));
+        // Ignore a timeout: the answers so far are the newest that this client can learn of.
+        let _ = self.runtime().timeout(WAIT + fetch_wait, select2(asked, enough.notified())).await;
 
-        // Ignore a timeout: the cache then has the newest leaders that this client can learn of.
-        let _ = self.runtime().timeout(WAIT, select2(asked, enough.notified())).await;
-        answers.take()
+        let responses = stalest_first(answers.take());
+        self.apply_metadata(&responses);
+        responses
+    }
+
+    /// As [`Cluster::confirm_leaders`], for a client without fetches that may know no broker yet.
+    pub(crate) async fn look_up_leaders(&self, topics: &Topics) -> Result<Vec<MetadataResponse>> {
+        let deadline = self.after_ms(self.config().api_timeout_ms);
+
+        // The first response names the brokers, which may have changed since the last one.
+        let refresh = async || self.refresh(&Topics::None, false, deadline).await;
+        self.attempts("metadata", deadline, refresh).await?;
+        Ok(self.confirm_leaders(topics, Duration::ZERO, deadline).await)
+    }
+
+    pub(crate) fn apply_metadata(&self, responses: &[MetadataResponse]) {
+        for response in responses {
+            self.inner.metadata.borrow_mut().apply(response, false, self.now().as_millis());
+        }
     }
 
     /// The partition's leader epoch in the metadata cache; −1 if it is unknown.
@@ -60,4 +82,20 @@ impl Cluster {
         let partition = metadata.topic(&key.topic).and_then(|it| it.partition(key.partition.0));
         partition.map_or(-1, |it| it.leader_epoch)
     }
+}
+
+/// Orders the answers so that those of fenced brokers come first, and are overwritten. Omits topics
+/// with errors, because a broker that lags would remove a new topic from the cache.
+fn stalest_first(answers: Vec<(NodeKey, MetadataResponse)>) -> Vec<MetadataResponse> {
+    let listed: Vec<NodeKey> =
+        answers.iter().flat_map(|(_, it)| &it.brokers).map(|it| it.node_id).collect();
+    let count = answers.len();
+
+    let mut responses = Vec::new();
+    for (node, mut response) in answers {
+        response.topics.retain(|topic| topic.error_code == 0);
+        let is_fenced = listed.iter().filter(|it| **it == node).count() < count;
+        responses.insert(if is_fenced { 0 } else { responses.len() }, response);
+    }
+    responses
 }

@@ -1,15 +1,17 @@
-//! Consumers that ask a broker which is cut off from its cluster, and does not know that it has
+//! Clients that ask a broker which is cut off from its cluster, and does not know that it has
 //! lost its leaderships.
 
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, NodeId, PartitionIndex, PlantedBug, TopicPartition, Uuid};
+use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition, Uuid};
 use headwater_client::admin::{IsolationLevel, NewTopic, OffsetSpec};
-use headwater_client::config::properties;
+use headwater_client::config::{Properties, properties};
 use headwater_client::consumer::{LogPosition, PositionCheck};
-use headwater_client::{Admin, Consumer, Producer, Record};
+use headwater_client::shared::{BaseConfig, ClientThread, ConsumerRecord, LogEntry};
+use headwater_client::{Admin, Consumer, Producer, Record, Runtime};
 use headwater_metadata::Partition;
+use headwater_operations::backup::backup;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
@@ -18,7 +20,9 @@ use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 use headwater_sim::client::Client;
 use headwater_sim::server::Server;
+use headwater_testkit::TempDir;
 
+use crate::exact_mirror::Silent;
 use crate::three::{TOPIC, ThreeNodes};
 
 const OFFSETS: &str = "__consumer_offsets";
@@ -80,7 +84,8 @@ fn commit(three: &ThreeNodes, node: &Server, committed_offset: i64) {
     assert_eq!(answer.topics[0].partitions[0].error_code, 0);
 }
 
-fn fetch(three: &ThreeNodes, node: &Server, require_stable: bool) -> Result<i64, ErrorCode> {
+/// Fetches the committed offset; `None` if the node closes the connection.
+fn fetch(three: &ThreeNodes, node: &Server, require_stable: bool) -> Option<i64> {
     let request = OffsetFetchRequest {
         group_id: GROUP.to_owned(),
         topics: None,
@@ -89,18 +94,18 @@ fn fetch(three: &ThreeNodes, node: &Server, require_stable: bool) -> Result<i64,
     };
 
     let client = client(three, node);
-    let answer: OffsetFetchResponse = three.sim.run_until(async move {
+    let answer: Option<OffsetFetchResponse> = three.sim.run_until(async move {
         let mut connection = client.connect().await.unwrap();
         connection.send(7, &request).await.unwrap();
         // The broker waits longer for its replicas than this client does for a response.
         client.runtime.sleep(5 * SECOND).await;
-        connection.receive().await.unwrap()
+        let answer = connection.receive().await;
+        answer.inspect_err(|lost| assert_ne!(lost.0, "the request timed out")).ok()
     });
 
-    match ErrorCode::from_code(answer.error_code) {
-        ErrorCode::None => Ok(answer.topics[0].partitions[0].committed_offset),
-        error => Err(error),
-    }
+    let answer = answer?;
+    assert_eq!(answer.error_code, 0);
+    Some(answer.topics[0].partitions[0].committed_offset)
 }
 
 #[test]
@@ -109,7 +114,7 @@ fn a_deposed_coordinator_returns_no_stable_offsets() {
     for replicas in [[1, 2, 3], [2, 3, 1], [3, 1, 2]] {
         let three = cluster(vec![1, 2, 3], replicas.to_vec());
         let deposed = coordinator(&three);
-        assert_eq!(fetch(&three, deposed, true), Ok(100));
+        assert_eq!(fetch(&three, deposed, true), Some(100));
 
         isolate(&three, deposed);
         three.until(|it| ![deposed.id(), NodeId::NONE].contains(&partition(it).leader));
@@ -117,8 +122,11 @@ fn a_deposed_coordinator_returns_no_stable_offsets() {
         let successor = coordinator(&three);
         commit(&three, successor, 200);
 
-        assert_eq!(fetch(&three, deposed, true), Err(ErrorCode::NotCoordinator));
-        assert_eq!(fetch(&three, successor, true), Ok(200));
+        assert_eq!(fetch(&three, deposed, true), None);
+        assert_eq!(fetch(&three, successor, true), Some(200));
+
+        // The record that cannot commit does not block reads that accept old state.
+        assert_eq!(fetch(&three, deposed, false), Some(100));
     }
 }
 
@@ -129,13 +137,13 @@ fn a_coordinator_with_too_few_replicas_returns_stable_offsets_while_it_is_unfenc
 
     // A record that the first fetch appended would never commit, and would delay the second.
     three.sim.set_frozen(follower.node(), true);
-    assert_eq!(fetch(&three, leader, true), Ok(100));
+    assert_eq!(fetch(&three, leader, true), Some(100));
     three.until(|it| *partition(it).isr == [leader.id()]);
-    assert_eq!(fetch(&three, leader, true), Ok(100));
+    assert_eq!(fetch(&three, leader, true), Some(100));
 
     isolate(&three, leader);
     three.until(|it| partition(it).leader != leader.id());
-    assert_eq!(fetch(&three, leader, true), Err(ErrorCode::CoordinatorNotAvailable));
+    assert_eq!(fetch(&three, leader, true), None);
 }
 
 #[test]
@@ -144,16 +152,44 @@ fn stable_offsets_need_no_controller() {
 
     three.nodes[0].kill();
     three.sim.run_for(20 * SECOND);
-    assert_eq!(fetch(&three, &three.nodes[1], true), Ok(100));
+    assert_eq!(fetch(&three, &three.nodes[1], true), Some(100));
+}
+
+#[test]
+fn a_backup_has_the_group_offsets_that_a_deposed_coordinator_lacks() {
+    let three = cluster(vec![1, 2, 3], vec![1, 2, 3]);
+    let deposed = coordinator(&three);
+    isolate(&three, deposed);
+    three.sim.run_for(20 * SECOND);
+    commit(&three, coordinator(&three), 7_654_321);
+
+    let root = TempDir::new("deposed");
+    let (runtime, path) = (three.clients.clone(), root.to_path_buf());
+    let at_deposed = properties([("bootstrap.servers", deposed.address().to_string().as_str())]);
+    three.sim.run_until(async move {
+        backup(&runtime, &at_deposed, &path, &[], &mut Silent).await.unwrap();
+    });
+
+    let manifest = std::fs::read_to_string(root.join("manifest.json")).unwrap();
+    assert!(manifest.contains("7654321"), "{manifest}");
 }
 
 fn first_partition() -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
 }
 
-/// Runs `test` with an admin client and an assigned consumer that know only a deposed leader. Its
-/// log is empty, and its successor has three records.
-fn with_deposed_leader(test: impl AsyncFnOnce(Admin, Consumer) + 'static) {
+/// Clients that know only a deposed leader, and the settings for further clients.
+struct Clients {
+    admin: Admin,
+    /// The consumer is assigned to the leader's partition.
+    consumer: Consumer,
+    runtime: Runtime,
+    at_deposed: Properties,
+    at_other: Properties,
+}
+
+/// Runs `test` beside a deposed leader. Its log is empty, and its successor has three records.
+fn with_deposed_leader(test: impl AsyncFnOnce(Clients) + 'static) {
     let three = ThreeNodes::new(1, &[]);
     let mut topic = NewTopic::new(TOPIC);
     topic.assignments = [(0, vec![1, 2, 3])].into();
@@ -179,7 +215,7 @@ fn with_deposed_leader(test: impl AsyncFnOnce(Admin, Consumer) + 'static) {
             producer.send(Record::new(TOPIC, "value")).await.unwrap();
         }
 
-        test(admin, consumer).await;
+        test(Clients { admin, consumer, runtime: clients, at_deposed, at_other }).await;
     });
 }
 
@@ -189,7 +225,7 @@ async fn polled_offsets(consumer: &Consumer) -> Vec<i64> {
 
 #[test]
 fn a_position_after_the_end_of_a_deposed_leader_is_not_reset() {
-    with_deposed_leader(async |_, consumer| {
+    with_deposed_leader(async |Clients { consumer, .. }| {
         consumer.seek(&first_partition(), 2).unwrap();
         assert_eq!(polled_offsets(&consumer).await, [2]);
     });
@@ -197,24 +233,72 @@ fn a_position_after_the_end_of_a_deposed_leader_is_not_reset() {
 
 #[test]
 fn a_position_after_the_end_of_a_deposed_leader_is_valid() {
-    with_deposed_leader(async |_, consumer| {
+    with_deposed_leader(async |Clients { consumer, .. }| {
         let position = LogPosition { topic_id: Uuid::ZERO, offset: 2, leader_epoch: -1 };
         let checks = consumer.check_positions(vec![(first_partition(), position)]).await;
         assert!(matches!(checks[0].1, Ok(PositionCheck::Valid(_))), "{checks:?}");
     });
 }
 
+async fn end_offset(admin: &Admin) -> i64 {
+    let latest = vec![(first_partition(), OffsetSpec::Latest)];
+    let listed = admin.list_offsets(latest, IsolationLevel::ReadUncommitted).await;
+    listed[0].1.as_ref().unwrap().offset
+}
+
 #[test]
 fn confirmed_leaders_have_every_acknowledged_record() {
-    with_deposed_leader(async |admin, consumer| {
-        let end = async || {
-            let latest = vec![(first_partition(), OffsetSpec::Latest)];
-            let listed = admin.list_offsets(latest, IsolationLevel::ReadUncommitted).await;
-            listed[0].1.as_ref().unwrap().offset
-        };
-        assert_eq!((end().await, polled_offsets(&consumer).await), (0, vec![]));
+    with_deposed_leader(async |Clients { admin, consumer, .. }| {
+        assert_eq!((end_offset(&admin).await, polled_offsets(&consumer).await), (0, vec![]));
 
         consumer.confirm_leaders(&admin, vec![TOPIC.to_owned()]).await.unwrap();
-        assert_eq!((end().await, polled_offsets(&consumer).await), (3, vec![0, 1, 2]));
+        assert_eq!((end_offset(&admin).await, polled_offsets(&consumer).await), (3, vec![0, 1, 2]));
+    });
+}
+
+#[test]
+fn confirmed_brokers_exclude_the_deposed_one_whichever_answers_last() {
+    with_deposed_leader(async |Clients { runtime, at_deposed, .. }| {
+        for _ in 0..10 {
+            let admin = Admin::from_properties(&runtime, &at_deposed).unwrap();
+            assert_eq!(end_offset(&admin).await, 0);
+
+            admin.confirm_brokers().await.unwrap();
+            assert_eq!(end_offset(&admin).await, 3);
+        }
+    });
+}
+
+#[test]
+fn a_consumer_leaves_a_deposed_leader_when_its_metadata_expires() {
+    with_deposed_leader(async |Clients { consumer, runtime, .. }| {
+        runtime.sleep(330 * SECOND).await;
+        assert_eq!(polled_offsets(&consumer).await, [0, 1, 2]);
+    });
+}
+
+#[test]
+fn a_topic_log_finds_a_topic_that_a_deposed_broker_does_not_know() {
+    with_deposed_leader(async |Clients { runtime, at_deposed, at_other, .. }| {
+        let log_at = |settings| {
+            let base = BaseConfig::from_properties(settings).unwrap();
+            base.thread(&ClientThread::on(&runtime)).topic_log("table")
+        };
+        let writer = log_at(&at_other).open(drop).await.unwrap();
+        writer.write(LogEntry::put("a", "1")).await.unwrap();
+
+        let (sender, received) = mpsc::channel();
+        let apply = move |record: ConsumerRecord| sender.send(record.offset).unwrap();
+        let _log = log_at(&at_deposed).open_lazily(apply).await.unwrap();
+        assert_eq!(Vec::from_iter(received.try_iter()), [0]);
+    });
+}
+
+#[test]
+fn a_backup_has_the_records_that_a_deposed_leader_lacks() {
+    with_deposed_leader(async |Clients { runtime, at_deposed, .. }| {
+        let root = TempDir::new("deposed");
+        let report = backup(&runtime, &at_deposed, &root, &[], &mut Silent).await.unwrap();
+        assert_eq!((report.records, report.losses), (3, vec![]));
     });
 }

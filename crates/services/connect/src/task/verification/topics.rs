@@ -194,6 +194,12 @@ pub(crate) async fn list_offsets(
     partitions: &[TopicPartition],
     spec: OffsetSpec,
 ) -> Result<Offsets> {
+    // Callers read up to the end offsets, and would miss the records after a deposed leader's end.
+    if spec == OffsetSpec::Latest {
+        let confirmed = admin.run(async |admin| admin.confirm_brokers().await).await;
+        confirmed.flatten().map_err(connect_error)?;
+    }
+
     let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
     let listed = admin.list_offsets(wanted).await.map_err(connect_error)?;
     listed

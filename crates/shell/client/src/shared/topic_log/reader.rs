@@ -128,9 +128,7 @@ impl Drop for Reader {
 impl Log {
     pub(super) async fn read_to_end(&self) -> Result<()> {
         let deadline = self.deadline();
-        let Some(topic) = self.refresh_topic(false, deadline).await? else { return Ok(()) };
-        let topics = Topics::Named(vec![self.spec.name.clone()]);
-        self.consumer.learn_leaders(&self.admin.cluster.confirm_leaders(&topics, deadline).await);
+        let Some(topic) = self.confirm_topic(deadline).await? else { return Ok(()) };
 
         let latest =
             self.partitions(topic).into_iter().map(|key| (key, OffsetSpec::Latest)).collect();
@@ -262,6 +260,21 @@ impl Log {
             self.changed.notify_waiters();
         }
         Ok(progress.topic)
+    }
+
+    /// As [`Log::refresh_topic`], but does not rely on one broker, which may be cut off from its
+    /// cluster, for the topic's leaders or for its absence.
+    async fn confirm_topic(&self, deadline: Tick) -> Result<Option<TopicInfo>> {
+        let found = self.refresh_topic(false, deadline).await?;
+
+        let topics = Topics::Named(vec![self.spec.name.clone()]);
+        let responses = self.admin.cluster.confirm_leaders(&topics, Duration::ZERO, deadline).await;
+        self.consumer.learn_leaders(&responses);
+
+        if found.is_none() && responses.iter().any(|it| !it.topics.is_empty()) {
+            return self.refresh_topic(false, deadline).await;
+        }
+        Ok(found)
     }
 
     fn check_topic_id(&self, id: Uuid) -> Result<()> {

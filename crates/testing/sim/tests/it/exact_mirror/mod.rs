@@ -12,7 +12,9 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 use std::time::Duration;
 
+use headwater_client::admin::NewTopic;
 use headwater_client::config::{Properties, properties};
+use headwater_client::{Admin, Producer, Record};
 use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
 use headwater_operations::mirror::{Mirror, MirrorOptions};
 use headwater_operations::planner::Choices;
@@ -177,7 +179,7 @@ impl World {
     }
 }
 
-struct Silent;
+pub struct Silent;
 
 impl Observer for Silent {
     fn say(&mut self, _: &str) {}
@@ -244,4 +246,33 @@ fn the_target_has_the_sources_records_at_their_offsets() {
 #[test]
 fn a_log_start_that_moves_back_does_not_stop_the_copy() {
     run(10_044);
+}
+
+#[test]
+fn a_switch_over_copies_the_records_that_a_deposed_leader_lacks() {
+    let world = World::new(0, &[]);
+    world.until(|| world.source.serves() && world.target.serves());
+    let runtime = world.sim.start(world.sim.add_node("clients", 1), |_| async {});
+
+    let (sim, target) = (world.sim.clone(), world.target.client());
+    let nodes = Vec::from_iter(world.source.0.iter().map(Server::node));
+    let [at_deposed, at_other] = [0, 1].map(|index| {
+        properties([("bootstrap.servers", world.source.0[index].address().to_string().as_str())])
+    });
+
+    world.sim.run_until(async move {
+        let topic = NewTopic { assignments: [(0, vec![1, 2, 3])].into(), ..NewTopic::new("t") };
+        let admin = Admin::from_properties(&runtime, &at_other).unwrap();
+        admin.create_topics(vec![topic], false).await.unwrap().remove(0).1.unwrap();
+        runtime.sleep(Duration::from_secs(1)).await;
+
+        nodes[1..].iter().for_each(|other| sim.set_link(nodes[0], *other, false));
+        runtime.sleep(Duration::from_secs(20)).await;
+        let producer = Producer::from_properties(&runtime, &at_other).unwrap();
+        producer.send(Record::new("t", "value")).await.unwrap();
+
+        switch_over(runtime.clone(), [at_deposed, target.clone()]).await.unwrap();
+        let producer = Producer::from_properties(&runtime, &target).unwrap();
+        assert_eq!(producer.send(Record::new("t", "value")).await.unwrap().offset, 1);
+    });
 }

@@ -2,6 +2,8 @@
 //! added and removed while brokers fail. `HEADWATER_SEEDS` sets the number of runs. State stores
 //! are in memory, but survive their instance as a state directory would.
 
+mod deposed_brokers;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -320,24 +322,6 @@ impl World {
         }
     }
 
-    /// Cuts a broker off from the others but not from the clients, and then moves tasks to
-    /// instances that still take it for a leader and a coordinator.
-    fn move_tasks_beside_a_deposed_broker(&mut self) {
-        let deposed = self.brokers[self.random.below(3) as usize].node();
-        let set_links = |is_up| {
-            let others = self.brokers.iter().map(Server::node).filter(|node| *node != deposed);
-            others.for_each(|other| self.sim.set_link(deposed, other, is_up));
-        };
-
-        set_links(false);
-        self.run_for(Duration::from_secs(30));
-        for index in 0..2 {
-            self.kill_instance(index);
-            self.run_for(Duration::from_secs(15));
-        }
-        set_links(true);
-    }
-
     /// Reads all committed records of a topic. Call it only after writes to the topic have stopped.
     fn read(&self, topic: &'static str) -> Vec<(String, Vec<u8>)> {
         self.on_clients(async move |runtime, mut settings| {
@@ -480,18 +464,6 @@ fn exactly_once_gives_exact_results_under_faults() {
             (0..world.written.get()).collect::<Vec<_>>(),
             "seed {seed}"
         );
-    }
-}
-
-#[test]
-fn tasks_that_move_beside_a_deposed_broker_count_exactly() {
-    // Seed 3 has found a repeated input, and seed 175 an incompletely restored store.
-    for seed in headwater_testkit::seeds(1).chain([3, 175]) {
-        let mut world = World::new(seed, "exactly_once_v2");
-        // The writer leaves the deposed leader after one timeout.
-        world.client_settings.extend(properties([("request.timeout.ms", "2000")]));
-        world.run_with(World::move_tasks_beside_a_deposed_broker);
-        assert_eq!(world.counts(), world.expected_counts(), "seed {seed}");
     }
 }
 
