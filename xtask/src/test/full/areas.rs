@@ -487,16 +487,16 @@ pub(super) const AREAS: &[Area] = &[
                earlier release are upgraded one by one under load from librdkafka, and downgraded",
         build: &[
             RELEASE,
-            "conformance/scenarios/rolling/release 1e7fe3b",
+            "conformance/scenarios/rolling/release 13c7fb8",
             "conformance/scenarios/rolling/release b3ce84b",
             "conformance/scenarios/rolling/release e435415",
             "conformance/scenarios/rolling/release ec0ba18",
         ],
         parts: Parts::Named {
             names: &[
-                "manual-1e7fe3b",
-                "start-1e7fe3b",
-                "server-1e7fe3b",
+                "manual-13c7fb8",
+                "start-13c7fb8",
+                "server-13c7fb8",
                 "manual-b3ce84b",
                 "start-b3ce84b",
                 "server-b3ce84b",
