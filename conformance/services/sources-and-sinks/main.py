@@ -11,6 +11,7 @@ import column_types
 import domains
 import life_cycle
 import recovery
+import released
 
 from harness.results import Checks, Failed
 
@@ -22,6 +23,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "mariadb": partial(binlog_source.run, "mariadb"),
     "kills": recovery.kills,
     "restore": recovery.restore,
+    "released": released.run,
 }
 
 

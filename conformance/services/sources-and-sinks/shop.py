@@ -9,7 +9,6 @@ from typing import Any, Self
 
 from harness import connect
 from harness.databases import PostgreSQL
-from harness.paths import HEADWATER
 from harness.processes import end_process
 from harness.results import eventually, must
 
@@ -58,7 +57,7 @@ class Node(connect.Node):
     def headwater(self, *words: str, codes: tuple[int, ...] = (0,)) -> str:
         """The command's output, which must not have the password."""
         address = ["--url", f"{self.url}/sql"] if words[0] == "sql" else ["--bootstrap-server", self.bootstrap]
-        done = subprocess.run([HEADWATER, *words, *address], capture_output=True, text=True, errors="replace", timeout=WAIT_S, check=False)
+        done = subprocess.run([self.command[0], *words, *address], capture_output=True, text=True, errors="replace", timeout=WAIT_S, check=False)
         output = done.stdout + done.stderr
         must(done.returncode in codes and PASSWORD not in output, f"{words} exits with {done.returncode}: {output}")
         return output

@@ -484,19 +484,21 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "upgrade",
         what: "the commands of earlier releases' manuals run on this build; three nodes of an \
-               earlier release are upgraded one by one under load from librdkafka, and downgraded",
+               earlier release are upgraded one by one under load from librdkafka, and downgraded; \
+               this build continues a release's source, views and sinks",
         build: &[
             RELEASE,
-            "conformance/scenarios/rolling/release 13c7fb8",
+            "conformance/scenarios/rolling/release 2863c89",
             "conformance/scenarios/rolling/release b3ce84b",
             "conformance/scenarios/rolling/release e435415",
             "conformance/scenarios/rolling/release ec0ba18",
         ],
         parts: Parts::Named {
             names: &[
-                "manual-13c7fb8",
-                "start-13c7fb8",
-                "server-13c7fb8",
+                "manual-2863c89",
+                "start-2863c89",
+                "server-2863c89",
+                "pipeline-2863c89",
                 "manual-b3ce84b",
                 "start-b3ce84b",
                 "server-b3ce84b",
@@ -510,6 +512,8 @@ pub(super) const AREAS: &[Area] = &[
                 "server-e51ce38",
             ],
             run: "case $part in manual-*) conformance/scenarios/docs/run --release ${part#*-} ;; \
+                  pipeline-*) RELEASE=${part#*-} \
+                  conformance/services/sources-and-sinks/run released ;; \
                   *) conformance/scenarios/rolling/run upgrade ${part/-/ } ;; esac",
         },
     },

@@ -330,7 +330,7 @@ pub fn compare(archive: &Path, found: &str) {
 #[test]
 fn what_a_release_stored_is_read_by_every_later_build() {
     let archives = archives(false);
-    assert!(archives.len() >= 26, "{archives:?}");
+    assert!(archives.len() >= 29, "{archives:?}");
     std::thread::scope(|scope| {
         for archive in &archives {
             scope.spawn(move || check(archive));
@@ -360,7 +360,7 @@ fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
     in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
         let archives = archives(true);
-        assert!(archives.len() >= 4, "{archives:?}");
+        assert!(archives.len() >= 5, "{archives:?}");
         archives.iter().for_each(|archive| check_cluster(archive));
     });
 }
