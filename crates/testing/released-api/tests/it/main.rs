@@ -8,3 +8,4 @@ mod v0_2_0;
 mod v0_3_0;
 #[rustfmt::skip]
 mod v0_4_0;
+mod v0_4_0_last;
