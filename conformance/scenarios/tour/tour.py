@@ -4,7 +4,6 @@ Each round adds a day of flights. The expected results are computed from the CSV
 """
 import base64
 import csv
-import gzip
 import json
 import os
 import signal
@@ -79,7 +78,7 @@ class Tour:
         eventually(lambda: equal(self.run("kafka-topics", "--bootstrap-server", server, "--describe", "--under-replicated-partitions"), ""), WAIT_S, 1)
 
     def flights_of_day(self, are_cancelled: bool) -> list[dict[str, str]]:
-        rows = csv.DictReader(gzip.decompress((DATA / "flights.csv.gz").read_bytes()).decode().splitlines())
+        rows = csv.DictReader((DATA / "flights.csv").read_text().splitlines())
         return [row for row in rows if row["scheduled"].startswith(f"2013-01-{self.day:02}") and (row["dep_delay"] == "") == are_cancelled]
 
     def produce_a_day(self) -> None:

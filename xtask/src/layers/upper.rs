@@ -112,7 +112,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/demo",
         ours: &["client", "listener", "serdes"],
-        others: &["flate2", "serde_json", "thiserror", "tokio"],
+        others: &["serde_json", "thiserror", "tokio"],
     },
     // The pages are embedded and sent compressed. `rmpv` decodes MessagePack values.
     Row {
