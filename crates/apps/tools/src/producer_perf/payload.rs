@@ -20,25 +20,6 @@ impl Random {
         Self(seed)
     }
 
-    /// Draws each letter as `below(26)` would. This loop is much of the tool's work, and the crate
-    /// is optimized for size, which would keep a division and several calls for each byte.
-    fn fill_with_letters(&mut self, mut letters: &mut [u8]) {
-        const UNBIASED_END: u64 = (1 << 31) / 26 * 26;
-        const RECIPROCAL: u64 = (1_u64 << 35).div_ceil(26);
-
-        while let [letter, rest @ ..] = letters {
-            let mut half = UNBIASED_END;
-            while half >= UNBIASED_END {
-                half = u64::from(self.next() >> 1);
-            }
-
-            let quotient = (half * RECIPROCAL) >> 35;
-            *letter = b'A' + (half - quotient * 26) as u8;
-            letters = rest;
-        }
-    }
-
-    #[inline(always)]
     fn next(&mut self) -> u32 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 33)).wrapping_mul(0x62a9_d9ed_7997_05f5);
@@ -46,6 +27,7 @@ impl Random {
     }
 
     /// A random number below `bound`, which must be at least 1.
+    #[inline]
     pub fn below(&mut self, bound: u32) -> u32 {
         let drawn = self.next();
         if bound.is_power_of_two() {
@@ -70,7 +52,7 @@ impl Payload {
             Self::Random(size) => {
                 let start = out.len();
                 out.resize(start + size, 0);
-                random.fill_with_letters(&mut out[start..]);
+                out[start..].fill_with(|| b'A' + random.below(26) as u8);
             }
             Self::OneOf(payloads) => {
                 let count = u32::try_from(payloads.len()).unwrap_or(u32::MAX);
@@ -121,18 +103,12 @@ mod tests {
     }
 
     #[test]
-    fn letters_equal_bounded_draws() {
-        // The first draw of this seed is in the incomplete range, and has to be rejected.
-        let rejecting = 0x715b_1bdd_7fbd_dceb;
-        assert_eq!(Random::new(rejecting).next(), u32::MAX);
+    fn a_draw_in_the_incomplete_range_is_rejected() {
+        let seed = 0x715b_1bdd_7fbd_dceb;
+        let mut draws = Random::new(seed);
+        assert_eq!(draws.next(), u32::MAX);
 
-        for seed in [0, rejecting] {
-            let mut letters = vec![0; 50_000];
-            Random::new(seed).fill_with_letters(&mut letters);
-
-            let mut random = Random::new(seed);
-            assert!(letters.iter().all(|letter| u32::from(letter - b'A') == random.below(26)));
-        }
+        assert_eq!(Random::new(seed).below(26), (draws.next() >> 1) % 26);
     }
 
     #[test]

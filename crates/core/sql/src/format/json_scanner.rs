@@ -3,9 +3,6 @@
 //! The scanner handles numbers without an exponent, strings without escapes and the three literals,
 //! and lets `serde_json` skip other values. Every token that it returns is valid UTF-8, so a record
 //! needs no separate pass for that check.
-//!
-//! Release builds optimize this crate for size. Inlining is forced here, so that the scanner's
-//! state stays in registers.
 
 use serde::de::IgnoredAny;
 
@@ -16,25 +13,25 @@ const CASE_BIT: u8 = 0x20;
 
 /// Sets the high bit of the first byte of `word` that is less than `limit`. Later bytes may be false
 /// positives.
-#[inline(always)]
+#[inline]
 fn below(word: u64, limit: u8) -> u64 {
     word.wrapping_sub(ONES * u64::from(limit)) & !word & HIGH_BITS
 }
 
 /// Like [`below`], for the first byte that equals `byte`.
-#[inline(always)]
+#[inline]
 fn equal(word: u64, byte: u8) -> u64 {
     below(word ^ (ONES * u64::from(byte)), 1)
 }
 
 /// Like [`below`], for the first byte that a string cannot contain without an escape.
-#[inline(always)]
+#[inline]
 fn special(word: u64) -> u64 {
     equal(word, b'"') | equal(word, b'\\') | below(word, 0x20)
 }
 
 /// Like [`below`], for the first byte that is not a digit.
-#[inline(always)]
+#[inline]
 fn non_digit(word: u64) -> u64 {
     let values = word ^ (ONES * u64::from(b'0'));
     (values.wrapping_add(ONES * (0x80 - 10)) | values) & HIGH_BITS
@@ -82,13 +79,13 @@ pub(super) struct Scanner<'a> {
 }
 
 impl<'a> Scanner<'a> {
-    #[inline(always)]
+    #[inline]
     pub fn new(bytes: &'a [u8]) -> Scanner<'a> {
         Scanner { bytes, position: 0 }
     }
 
     /// The eight bytes at `position`. Those after the end are zero, which is part of no token.
-    #[inline(always)]
+    #[inline]
     fn word_at(&self, position: usize) -> u64 {
         if let Some(word) = self.bytes.get(position..).and_then(<[u8]>::first_chunk) {
             return u64::from_le_bytes(*word);
@@ -96,13 +93,13 @@ impl<'a> Scanner<'a> {
         last_word(self.bytes, position)
     }
 
-    #[inline(always)]
+    #[inline]
     fn byte(&self) -> Option<u8> {
         self.bytes.get(self.position).copied()
     }
 
     /// Consumes `byte` if it is the very next one.
-    #[inline(always)]
+    #[inline]
     fn accept(&mut self, byte: u8) -> bool {
         if self.byte() != Some(byte) {
             return false;
@@ -112,7 +109,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Skips white space, and returns the next byte.
-    #[inline(always)]
+    #[inline]
     pub fn peek(&mut self) -> Option<u8> {
         loop {
             let byte = self.byte()?;
@@ -124,13 +121,13 @@ impl<'a> Scanner<'a> {
     }
 
     /// Skips white space, and consumes `byte` if it follows.
-    #[inline(always)]
+    #[inline]
     pub fn consume(&mut self, byte: u8) -> Option<()> {
         (self.accept(byte) || self.peek().is_some() && self.accept(byte)).then_some(())
     }
 
     /// Consumes `name` if it begins at the very next byte.
-    #[inline(always)]
+    #[inline]
     pub fn accept_name(&mut self, name: &Name) -> bool {
         let mut position = self.position;
         for (word, mask) in &name.words {
@@ -144,7 +141,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Consumes any member name without escapes, and its colon.
-    #[inline(always)]
+    #[inline]
     pub fn name(&mut self) -> Option<&'a str> {
         self.consume(b'"')?;
         let start = self.position;
@@ -155,7 +152,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Advances to the first byte whose high bit `stops` sets. It must stop at a zero.
-    #[inline(always)]
+    #[inline]
     fn skip_until(&mut self, stops: impl Fn(u64) -> u64) {
         loop {
             let found = stops(self.word_at(self.position));
@@ -168,7 +165,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Consumes the string whose opening quote is next, unless it has an escape or is malformed.
-    #[inline(always)]
+    #[inline]
     fn plain_string(&mut self) -> Option<TokenKind> {
         self.position += 1;
         self.skip_until(|word| special(word) | word & HIGH_BITS);
@@ -181,7 +178,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Consumes one or more digits.
-    #[inline(always)]
+    #[inline]
     fn digits(&mut self) -> Option<()> {
         let start = self.position;
         self.skip_until(non_digit);
@@ -190,7 +187,7 @@ impl<'a> Scanner<'a> {
 
     /// Consumes a number, unless it has an exponent or is malformed. A leading zero is a whole
     /// integer part, so a digit after it is left for the caller to refuse.
-    #[inline(always)]
+    #[inline]
     fn plain_number(&mut self, first: u8) -> Option<TokenKind> {
         if let b'1'..=b'9' = first {
             self.skip_until(non_digit);
@@ -210,7 +207,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Consumes a value, and returns its text. The caller must check that a delimiter follows.
-    #[inline(always)]
+    #[inline]
     pub fn value(&mut self) -> Option<(TokenKind, &'a [u8])> {
         let first = self.peek()?;
         let start = self.position;

@@ -3,9 +3,8 @@
 //! A record is copied once, into a block of its partition. From then on, merging partitions and
 //! passing records to other threads moves only ranges of shared blocks.
 
-use std::collections::{VecDeque, vec_deque};
+use std::collections::VecDeque;
 use std::ops::Range;
-use std::slice;
 use std::sync::Arc;
 
 use headwater_topology::{Header, InputRecord};
@@ -207,7 +206,9 @@ impl RecordQueue {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = QueuedRecord<'_>> {
-        Records { ranges: self.ranges.iter(), current: None }
+        self.ranges.iter().flat_map(|(block, range)| {
+            block.entries[range.clone()].iter().map(move |entry| QueuedRecord { block, entry })
+        })
     }
 
     pub fn push(&mut self, mut block: RecordBlock) {
@@ -263,30 +264,6 @@ impl RecordQueue {
         let mut discarded = RecordQueue::default();
         while let remaining @ 1.. = count - discarded.len {
             self.move_run(&mut discarded, |_, moved, _| moved < remaining);
-        }
-    }
-}
-
-/// The iterator of [`RecordQueue::iter`]. A build that is optimized for size would not inline the
-/// layers of a `flat_map`.
-struct Records<'a> {
-    ranges: vec_deque::Iter<'a, BlockRange>,
-    current: Option<(&'a RecordBlock, slice::Iter<'a, Entry>)>,
-}
-
-impl<'a> Iterator for Records<'a> {
-    type Item = QueuedRecord<'a>;
-
-    #[inline]
-    fn next(&mut self) -> Option<QueuedRecord<'a>> {
-        loop {
-            if let Some((block, entries)) = &mut self.current
-                && let Some(entry) = entries.next()
-            {
-                return Some(QueuedRecord { block, entry });
-            }
-            let (block, range) = self.ranges.next()?;
-            self.current = Some((block, block.entries[range.clone()].iter()));
         }
     }
 }
