@@ -1,5 +1,5 @@
-//! Links the binary with packed relocations (`DT_RELR`) and folds identical code and data, where
-//! the linker and the C library can.
+//! Links the binary with packed relocations (`DT_RELR`) and folds identical code, where the linker
+//! and the C library can.
 //!
 //! The loader reads the whole relocation table at each start. Unpacked, the table takes more than 3
 //! MiB of each process's resident memory. glibc loads packed relocations from version 2.36;
@@ -13,21 +13,12 @@ const PACK_RELOCATIONS: &str = "-Wl,-z,pack-relative-relocs";
 /// The linker flag that merges functions with identical machine code, which many generic functions
 /// have. A backtrace then shows the same name for all merged functions.
 const FOLD_IDENTICAL_CODE: &str = "-Wl,--icf=all";
-/// The linker flags that also merge identical read-only data, such as vtables, panic locations and
-/// exception tables. Functions that differed only in which copy they used are then merged too.
-/// Constants that are compared by address must not be merged: mimalloc has two equal ones, and one
-/// of them means "out of memory".
-const FOLD_IDENTICAL_DATA: &str = "-Wl,--ignore-data-address-equality,--keep-unique=_mi_theap_empty,--keep-unique=_mi_theap_empty_wrong";
 
 fn main() {
     println!("cargo::rerun-if-env-changed=HEADWATER_PACK_RELOCATIONS");
     let packs = var_os("HEADWATER_PACK_RELOCATIONS").is_none_or(|value| value != "0");
     let is_optimized = var_os("OPT_LEVEL").is_some_and(|level| level != "0");
-    for (argument, is_wanted) in [
-        (PACK_RELOCATIONS, packs),
-        (FOLD_IDENTICAL_CODE, is_optimized),
-        (FOLD_IDENTICAL_DATA, is_optimized),
-    ] {
+    for (argument, is_wanted) in [(PACK_RELOCATIONS, packs), (FOLD_IDENTICAL_CODE, is_optimized)] {
         if is_wanted && var_os("TARGET") == var_os("HOST") && probe_runs(argument) == Some(true) {
             println!("cargo::rustc-link-arg-bins={argument}");
         }

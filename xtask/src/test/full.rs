@@ -35,6 +35,8 @@ enum Parts {
     Counted { total: u64, count: u64, run: &'static str },
     /// `run` is given each of these as `$part`.
     Named { names: &'static [&'static str], run: &'static str },
+    /// `run` cannot be divided, and may take `minutes` even if an invocation's limit is shorter.
+    Whole { minutes: u64, run: &'static str },
 }
 
 /// A part of an area.
@@ -73,12 +75,21 @@ impl Parts {
                     environment: vec![("part", name.to_owned())],
                 })
                 .collect(),
+            Self::Whole { .. } => vec![Part { key: "whole".to_owned(), environment: Vec::new() }],
+        }
+    }
+
+    /// The time limit of one part, in an invocation with the time limit `limit`.
+    fn limit(&self, limit: Duration) -> Duration {
+        match self {
+            Self::Whole { minutes, .. } => limit.max(Duration::from_secs(minutes * 60)),
+            Self::Counted { .. } | Self::Named { .. } => limit,
         }
     }
 
     fn run(&self) -> &'static str {
         match self {
-            Self::Counted { run, .. } | Self::Named { run, .. } => run,
+            Self::Counted { run, .. } | Self::Named { run, .. } | Self::Whole { run, .. } => run,
         }
     }
 }
@@ -112,7 +123,8 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
         }
 
         let log = results.folder.join(format!("{}-{}.log", area.name, part.key));
-        let ended = wait(places, area.parts.run(), &log, limit, &part.environment)?;
+        let ended =
+            wait(places, area.parts.run(), &log, area.parts.limit(limit), &part.environment)?;
         longest = longest.max(ended.took);
 
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();

@@ -61,10 +61,10 @@ pub(super) const AREAS: &[Area] = &[
     fuzz::PARSERS,
     Area {
         name: "install",
-        what: "cargo install --git of this checkout: its time, size and folded statics, and its \
-               demo in another directory",
+        what: "cargo install --git of this checkout: its time and size, and its demo in another \
+               directory",
         build: &[],
-        parts: Parts::Named { names: &["from-git"], run: "conformance/scenarios/packages/$part" },
+        parts: Parts::Whole { minutes: 120, run: "conformance/scenarios/packages/from-git" },
     },
     Area {
         name: "portable",
