@@ -130,6 +130,14 @@ impl Runtime {
         }
     }
 
+    /// Whether this is the simulated backend, on which a node makes checks that are too costly or
+    /// would race on real threads.
+    #[doc(hidden)]
+    #[inline]
+    pub fn is_simulated(&self) -> bool {
+        matches!(self.ground, Backend::Sim(_))
+    }
+
     /// The bug that the simulation injects into this node; none on the real backend.
     #[inline]
     pub fn planted(&self) -> PlantedBug {
