@@ -42,21 +42,43 @@ pub struct SessionRequest {
 pub struct FetchSession {
     id: i32,
     epoch: i32,
-    /// The fetch positions that the leader has cached for this session.
+    /// The fetch positions of the last request, which the leader has cached for this session.
     known: BTreeMap<TopicIdPartition, Position>,
+    /// The positions that were set since; `None` for a partition that is no longer wanted.
+    updates: BTreeMap<TopicIdPartition, Option<Position>>,
 }
 
 impl FetchSession {
+    /// Sets a partition's position for the next requests, or omits it from them.
+    pub fn want(&mut self, id: TopicIdPartition, position: Option<Position>) {
+        self.updates.insert(id, position);
+    }
+
     /// Builds the next Fetch request's changes to the fetch session, so that the session contains
-    /// exactly the partitions in `wanted`.
-    pub fn ask(&mut self, wanted: BTreeMap<TopicIdPartition, Position>) -> SessionRequest {
-        let is_new = self.epoch == 0;
-        let known = if is_new { BTreeMap::new() } else { std::mem::take(&mut self.known) };
-        let changed = wanted.iter().filter(|(id, position)| known.get(id) != Some(position));
-        let changed = changed.map(|(id, position)| (*id, *position)).collect();
-        let forgotten = known.into_keys().filter(|id| !wanted.contains_key(id)).collect();
-        self.known = wanted;
-        SessionRequest { session_id: self.id, session_epoch: self.epoch, changed, forgotten }
+    /// exactly the wanted partitions. Only a new session costs more than the updates.
+    pub fn ask(&mut self) -> SessionRequest {
+        let mut ask =
+            SessionRequest { session_id: self.id, session_epoch: self.epoch, ..Default::default() };
+        for (id, position) in std::mem::take(&mut self.updates) {
+            match position {
+                Some(position) if self.known.insert(id, position) != Some(position) => {
+                    ask.changed.insert(id, position);
+                }
+                None if self.known.remove(&id).is_some() => ask.forgotten.push(id),
+                Some(_) | None => {}
+            }
+        }
+
+        if !self.is_open() {
+            (ask.changed, ask.forgotten) = (self.known.clone(), Vec::new());
+        }
+        ask
+    }
+
+    /// The partitions that the last request fetches, whether or not it lists them.
+    #[must_use]
+    pub fn positions(&self) -> &BTreeMap<TopicIdPartition, Position> {
+        &self.known
     }
 
     /// Whether a fetch session is established on the leader.

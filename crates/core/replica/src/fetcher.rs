@@ -7,8 +7,11 @@
 //! | OFFSET_OUT_OF_RANGE | reset the fetch position from the leader's log start and end offsets |
 //! | FENCED_LEADER_EPOCH | the local metadata is stale: stop fetching the partition until its leader epoch changes |
 //! | any other error | back off, briefly at first: a new leader may learn of its epoch a moment after its followers |
+//!
+//! A round costs only the partitions that are *due*: those whose position the driver must read
+//! again. A partition stays due until the driver declares it [idle](Fetcher::set_idle).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::backoff::Backoff;
 use headwater_base::{ErrorCode, LeaderEpoch, TopicIdPartition};
@@ -46,6 +49,10 @@ enum State {
 #[derive(Clone, Debug, Default)]
 pub struct Fetcher {
     followed: BTreeMap<TopicIdPartition, (LeaderEpoch, State)>,
+    /// The partitions that are fetching and not idle.
+    due: BTreeSet<TopicIdPartition>,
+    /// The paused partitions, by the end of their pause.
+    pauses: BTreeSet<(u64, TopicIdPartition)>,
     /// The number of errors that the leader returned for each partition in the current epoch.
     errors: BTreeMap<TopicIdPartition, u32>,
     /// Whether the next Fetch must return without waiting for records, because the previous request
@@ -64,24 +71,30 @@ impl Fetcher {
     }
 
     /// Sets the partitions to fetch and their leader epochs. A paused or failed partition resumes
-    /// if its epoch has changed.
+    /// if its epoch has changed, and none stays idle.
     pub fn assign(&mut self, partitions: &BTreeMap<TopicIdPartition, LeaderEpoch>) {
         let before = std::mem::take(&mut self.followed);
         self.errors.retain(|id, _| before.get(id).map(|(epoch, _)| epoch) == partitions.get(id));
-        let state = |id, epoch| match before.get(id) {
-            Some((known, state)) if *known == epoch => *state,
-            _ => State::Fetching,
-        };
-        self.followed =
-            partitions.iter().map(|(id, epoch)| (*id, (*epoch, state(id, *epoch)))).collect();
+        self.due.clear();
+        self.pauses.clear();
+        before.keys().for_each(|id| self.session.want(*id, None));
+
+        for (id, epoch) in partitions {
+            let state = match before.get(id) {
+                Some((known, state)) if known == epoch => *state,
+                _ => State::Fetching,
+            };
+            self.followed.insert(*id, (*epoch, state));
+            self.set_state(id, state);
+        }
     }
 
     /// Resumes the partitions whose back-off has expired.
     pub fn end_pauses(&mut self, now_ms: u64) {
-        for (_, state) in self.followed.values_mut() {
-            if matches!(*state, State::Paused(until_ms) if until_ms <= now_ms) {
-                *state = State::Fetching;
-            }
+        while let Some(&(until_ms, id)) = self.pauses.first()
+            && until_ms <= now_ms
+        {
+            self.set_state(&id, State::Fetching);
         }
     }
 
@@ -102,41 +115,51 @@ impl Fetcher {
         self.is_hurried = true;
     }
 
-    /// The partitions that are neither backing off nor failed.
-    pub fn ready(&self, now_ms: u64) -> impl Iterator<Item = (TopicIdPartition, LeaderEpoch)> + '_ {
-        let is_ready = move |state: &State| match state {
-            State::Fetching => true,
-            State::Paused(until_ms) => *until_ms <= now_ms,
-            State::Failed => false,
-        };
-        self.followed
-            .iter()
-            .filter(move |(_, (_, state))| is_ready(state))
-            .map(|(id, (epoch, _))| (*id, *epoch))
+    /// The partitions whose position must be [set](Self::set_position) before the next request.
+    pub fn due(&self) -> impl Iterator<Item = (TopicIdPartition, LeaderEpoch)> + '_ {
+        self.due.iter().map(|id| (*id, self.followed[id].0))
+    }
+
+    /// Sets the position of a due partition; `None` if it cannot be fetched now.
+    pub fn set_position(&mut self, id: TopicIdPartition, position: Option<Position>) {
+        debug_assert!(self.due.contains(&id), "a paused or failed partition has no position");
+        self.session.want(id, position);
+    }
+
+    /// Keeps a partition at its position until it is [made due](Self::set_due) again.
+    pub fn set_idle(&mut self, id: &TopicIdPartition) {
+        self.due.remove(id);
+    }
+
+    /// Ends a partition's idleness, because its position may have changed.
+    pub fn set_due(&mut self, id: &TopicIdPartition) {
+        if self.followed.get(id).is_some_and(|(_, state)| *state == State::Fetching) {
+            self.due.insert(*id);
+        }
+    }
+
+    /// Whether the last request fetches every partition, and all are idle.
+    #[must_use]
+    pub fn is_idle(&self) -> bool {
+        self.due.is_empty() && self.positions().len() == self.followed.len()
+    }
+
+    /// The partitions that the last request fetches, whether or not it lists them.
+    #[must_use]
+    pub fn positions(&self) -> &BTreeMap<TopicIdPartition, Position> {
+        self.session.positions()
     }
 
     /// The time at which the earliest partition back-off ends.
     #[must_use]
     pub fn pause_ends_ms(&self) -> Option<u64> {
-        let pauses = self.followed.values().filter_map(|(_, state)| match state {
-            State::Paused(until_ms) => Some(*until_ms),
-            State::Fetching | State::Failed => None,
-        });
-        pauses.min()
+        self.pauses.first().map(|(until_ms, _)| *until_ms)
     }
 
-    /// Builds the next request for [`ready`](Self::ready) partitions; `None` if there is nothing to
-    /// fetch or remove from the session.
-    pub fn ask(
-        &mut self,
-        positions: BTreeMap<TopicIdPartition, Position>,
-    ) -> Option<SessionRequest> {
-        if positions.is_empty() && !self.session.is_open() {
-            return None;
-        }
-        let is_idle = positions.is_empty();
-        let ask = self.session.ask(positions);
-        (!is_idle || !ask.forgotten.is_empty()).then_some(ask)
+    /// Builds the next request; `None` if there is nothing to fetch or remove from the session.
+    pub fn ask(&mut self) -> Option<SessionRequest> {
+        let ask = self.session.ask();
+        (!self.positions().is_empty() || !ask.forgotten.is_empty()).then_some(ask)
     }
 
     /// Handles a response's top-level error and session ID. On an error, returns false and backs
@@ -191,22 +214,37 @@ impl Fetcher {
     }
 
     fn pause_until(&mut self, id: &TopicIdPartition, until_ms: u64) {
-        if let Some((_, state @ (State::Fetching | State::Paused(_)))) = self.followed.get_mut(id) {
-            *state = State::Paused(until_ms);
+        if self.followed.get(id).is_some_and(|(_, state)| *state != State::Failed) {
+            self.set_state(id, State::Paused(until_ms));
         }
     }
 
     /// Stops fetching a partition for the rest of this leader epoch.
     pub fn fail(&mut self, id: &TopicIdPartition) {
-        if let Some((_, state)) = self.followed.get_mut(id) {
-            *state = State::Failed;
-        }
+        self.set_state(id, State::Failed);
     }
 
     fn pause_all(&mut self, now_ms: u64) {
-        let until_ms = now_ms + self.backoff_ms;
-        for (_, state) in self.followed.values_mut().filter(|(_, state)| *state != State::Failed) {
-            *state = State::Paused(until_ms);
+        let ids: Vec<TopicIdPartition> = self.followed.keys().copied().collect();
+        ids.iter().for_each(|id| self.pause(id, now_ms));
+    }
+
+    /// Changes a partition's state, and keeps `due`, `pauses` and the session consistent with it.
+    fn set_state(&mut self, id: &TopicIdPartition, next: State) {
+        let Some((_, state)) = self.followed.get_mut(id) else { return };
+        if let State::Paused(until_ms) = std::mem::replace(state, next) {
+            self.pauses.remove(&(until_ms, *id));
+        }
+
+        if next == State::Fetching {
+            self.due.insert(*id);
+            return;
+        }
+
+        self.due.remove(id);
+        self.session.want(*id, None);
+        if let State::Paused(until_ms) = next {
+            self.pauses.insert((until_ms, *id));
         }
     }
 }

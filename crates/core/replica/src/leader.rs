@@ -174,6 +174,32 @@ impl Leader {
         true
     }
 
+    /// Whether another fetch with `progress` would only repeat that a member of the ISR is caught
+    /// up. Such fetches need not be recorded one by one, if [`Self::was_caught_up`] gets the time of
+    /// the last one as soon as this is no longer true or the log has grown.
+    #[must_use]
+    pub fn is_idle(&self, node: NodeId, progress: Progress) -> bool {
+        let is_recorded = |follower: &Follower| {
+            follower.end_offset == Some(progress.end_offset)
+                && follower.log_start_offset == progress.log_start_offset
+                && follower.broker_epoch == progress.broker_epoch
+                && !follower.defers_isr
+        };
+        progress.end_offset >= self.end_offset
+            && self.registration.isr.contains(&node)
+            && self.followers.get(&node).is_some_and(is_recorded)
+    }
+
+    /// Records that a follower was still [idle](Self::is_idle) when it fetched at `at_ms`. It has no
+    /// effect on a follower that has left the ISR since, which needs a new fetch to return.
+    pub fn was_caught_up(&mut self, node: NodeId, at_ms: i64) {
+        if let Some(follower) = self.followers.get_mut(&node)
+            && follower.end_offset.is_some()
+        {
+            follower.caught_up_ms = follower.caught_up_ms.max(at_ms);
+        }
+    }
+
     /// Applies a metadata change within the same leader epoch. A newer partition epoch discards the
     /// pending ISR proposal.
     pub fn registered(&mut self, registration: Registration, now_ms: i64) {

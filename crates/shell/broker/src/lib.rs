@@ -35,7 +35,8 @@
 //!   durable offset of any in-sync replica (`follower.rs`, `leader.rs`).
 //! - **Replication** (`replication`): one fetcher task per leader (`replica_fetcher.rs`), and one
 //!   task that sends ISR changes to the controller (`isr.rs`). `core/replica` decides. A replica
-//!   counts as having the records only on evidence (`docs/operate/failover.md`).
+//!   counts as having the records only on evidence (`docs/operate/failover.md`). Neither a fetcher
+//!   nor a session (`fetch_session`) visits idle partitions (decision 150).
 //! - **Share partitions** (`share`): the leader holds a machine of `core/share` for each group and
 //!   partition under a short lock, which requests step. A task for each loads it, writes its state
 //!   and dead letters, and expires locks. The share coordinator is called without a socket if it is
@@ -123,6 +124,7 @@ mod corrupt_batch;
 mod dead_brokers;
 pub mod faults;
 mod fetch_extension;
+pub mod fetch_session;
 mod inter_broker;
 mod lease;
 pub mod live_config;

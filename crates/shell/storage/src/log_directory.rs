@@ -283,6 +283,12 @@ impl LogDirectory {
         self.room.is_full()
     }
 
+    /// Whether even the reserve of a full directory is used up.
+    #[must_use]
+    pub fn is_used_up(&self) -> bool {
+        self.room.is_used_up()
+    }
+
     /// Completes when the directory is full.
     pub async fn filled(&self) {
         // The wait cannot fail, because `self` owns the channel's sender.

@@ -206,6 +206,8 @@ pub enum PlantedBug {
     /// Injected bug: a follower omits its last fetched epoch, so the leader cannot detect that its
     /// log has diverged.
     EpochUnsaid,
+    /// Injected bug: an idle partition does not tell its fetch sessions of a new high watermark.
+    MissedWakeUp,
     /// Logs keep no manifest of their files, so a lost segment is mistaken for retention or
     /// compaction, and transaction indexes have no checksum.
     NoManifest,

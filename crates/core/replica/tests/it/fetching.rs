@@ -68,27 +68,45 @@ fn play(seed: u64) {
     let mut sessions = Sessions::default();
     let mut fetcher = Fetcher::new(BACKOFF_MS);
     let (mut followed, mut ends) = (BTreeMap::new(), BTreeMap::new());
+    let mut paused: BTreeMap<TopicIdPartition, u64> = BTreeMap::new();
     let (mut now_ms, mut answers) = (0, 0);
 
     for _ in 0..300 {
         now_ms += random.below(40) as u64;
         let partition = id(random.below(5) as i32);
+        let before = followed.clone();
         match random.below(6) {
             0 => drop(followed.remove(&partition)),
             1 => {
                 *followed.entry(partition).or_insert(LeaderEpoch(0)) =
                     LeaderEpoch(random.below(3) as i32)
             }
-            2 => *ends.entry(partition).or_insert(0) += 1,
+            2 => {
+                *ends.entry(partition).or_insert(0) += 1;
+                fetcher.set_due(&partition);
+            }
             _ => {}
         }
+        if followed != before {
+            fetcher.assign(&followed);
+            paused.retain(|id, _| followed.get(id) == before.get(id));
+        }
 
-        fetcher.assign(&followed);
-        let ready = fetcher.ready(now_ms);
-        let wanted: BTreeMap<_, _> = ready
-            .map(|(id, epoch)| (id, position(epoch, ends.get(&id).copied().unwrap_or(0))))
-            .collect();
-        let Some(ask) = fetcher.ask(wanted.clone()) else {
+        let position_of = |id, epoch| position(epoch, ends.get(&id).copied().unwrap_or(0));
+        fetcher.end_pauses(now_ms);
+        for (id, epoch) in fetcher.due().collect::<Vec<_>>() {
+            fetcher.set_position(id, Some(position_of(id, epoch)));
+            if random.below(2) == 0 {
+                fetcher.set_idle(&id);
+            }
+        }
+
+        // The expected partitions come from a scan of all that are followed.
+        paused.retain(|_, until_ms| *until_ms > now_ms);
+        let ready = followed.iter().filter(|(id, _)| !paused.contains_key(*id));
+        let wanted: BTreeMap<_, _> =
+            ready.map(|(id, epoch)| (*id, position_of(*id, *epoch))).collect();
+        let Some(ask) = fetcher.ask() else {
             assert!(wanted.is_empty(), "seed {seed}: it does not ask for what it wants");
             continue;
         };
@@ -99,16 +117,20 @@ fn play(seed: u64) {
         let (error, session, about) = sessions.fetch(ask, random.below(8) > 0);
         if random.below(10) == 0 {
             fetcher.unanswered(now_ms);
-            assert!(fetcher.ready(now_ms).next().is_none(), "seed {seed}: it does not pause");
+            assert!(fetcher.due().next().is_none(), "seed {seed}: it does not pause");
+            paused = followed.keys().map(|id| (*id, now_ms + BACKOFF_MS)).collect();
         } else if fetcher.answered(error, session, now_ms) {
-            assert_eq!(about, wanted, "seed {seed}");
+            assert_eq!((&about, fetcher.positions()), (&wanted, &wanted), "seed {seed}");
             answers += 1;
-            let code =
-                if random.below(4) == 0 { ErrorCode::NotLeaderOrFollower } else { ErrorCode::None };
             if let Some(first) = about.keys().next() {
-                let expected = if code == ErrorCode::None { Step::Append } else { Step::Rest };
-                assert_eq!(fetcher.step(first, code, None, now_ms), expected);
+                assert_eq!(fetcher.step(first, ErrorCode::None, None, now_ms), Step::Append);
+                if random.below(4) == 0 {
+                    fetcher.pause(first, now_ms);
+                    paused.insert(*first, now_ms + BACKOFF_MS);
+                }
             }
+        } else if error != ErrorCode::FetchSessionIdNotFound {
+            paused = followed.keys().map(|id| (*id, now_ms + BACKOFF_MS)).collect();
         }
     }
 
@@ -131,24 +153,23 @@ fn a_partition_backs_off_according_to_its_error() {
         Step::Truncate(diverging)
     );
     assert_eq!(fetcher.step(&id(0), ErrorCode::OffsetOutOfRange, None, 0), Step::FindOffsets);
-    assert_eq!(fetcher.ready(0).count(), 1);
+    assert_eq!(fetcher.due().count(), 1);
     for ms in [10, 20, 40, 80, BACKOFF_MS, BACKOFF_MS] {
         assert_eq!(fetcher.step(&id(0), ErrorCode::UnknownTopicId, None, 0), Step::Rest);
-        assert_eq!((fetcher.ready(ms - 1).count(), fetcher.ready(ms).count()), (0, 1));
+        fetcher.end_pauses(ms - 1);
+        assert_eq!(fetcher.due().count(), 0);
         assert_eq!((fetcher.pause_ends_ms(), fetcher.max_wait_ms(500, ms - 3)), (Some(ms), 3));
         fetcher.end_pauses(ms);
+        assert_eq!(fetcher.due().count(), 1);
         assert_eq!((fetcher.pause_ends_ms(), fetcher.max_wait_ms(500, ms)), (None, 500));
     }
     assert_eq!(fetcher.step(&id(0), ErrorCode::FencedLeaderEpoch, None, 0), Step::Rest);
     fetcher.pause(&id(0), 0);
     fetcher.assign(&followed(1));
-    assert_eq!(
-        (fetcher.ready(u64::MAX).count(), fetcher.pause_ends_ms()),
-        (0, None),
-        "the metadata are old"
-    );
+    fetcher.end_pauses(u64::MAX);
+    assert_eq!((fetcher.due().count(), fetcher.pause_ends_ms()), (0, None), "the metadata are old");
     fetcher.assign(&followed(2));
-    assert_eq!(fetcher.ready(0).collect::<Vec<_>>(), [(id(0), LeaderEpoch(2))]);
+    assert_eq!(fetcher.due().collect::<Vec<_>>(), [(id(0), LeaderEpoch(2))]);
 }
 
 #[test]

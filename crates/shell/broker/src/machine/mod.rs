@@ -1,6 +1,5 @@
 //! The broker's own pure state machines, without clocks, tasks or locks.
 
 pub mod core_balancing;
-pub mod fetch_session;
 pub mod refusals;
 pub mod refused_peers;

@@ -14,6 +14,7 @@
 //! work for an older epoch.
 
 pub(crate) mod handover;
+mod idle_partitions;
 pub(crate) mod isr;
 mod leader_endpoint;
 mod partition_change;
@@ -50,9 +51,10 @@ struct Assignment {
 impl Assignment {
     /// Whether this assignment has a partition or leader epoch that `before` lacks.
     fn adds_to(&self, before: &Self) -> bool {
-        self.partitions.iter().any(|(id, (epoch, _))| {
-            before.partitions.get(id).is_none_or(|(known, _)| known != epoch)
-        })
+        !Arc::ptr_eq(&self.partitions, &before.partitions)
+            && self.partitions.iter().any(|(id, (epoch, _))| {
+                before.partitions.get(id).is_none_or(|(known, _)| known != epoch)
+            })
     }
 }
 

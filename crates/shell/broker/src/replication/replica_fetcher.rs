@@ -2,7 +2,7 @@
 //!
 //! Each round sends a Fetch request for all partitions whose previously fetched records are on
 //! disk, and ends when the new records are appended. [`Fetcher`] selects the partitions and
-//! interprets the responses.
+//! interprets the responses. A round does not visit the [idle partitions](IdlePartitions).
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -29,6 +29,7 @@ use headwater_storage::partition::{
 };
 
 use super::Assignment;
+use super::idle_partitions::IdlePartitions;
 use super::leader_endpoint::{Fetched, LeaderEndpoint, LeaderError, LogBound};
 use super::partition_change::{Change, PartitionChange};
 use super::remote_restart::{PartitionLeader, RemoteRestarts};
@@ -40,8 +41,6 @@ use crate::metrics::Counter;
 /// long poll and is abandoned.
 const FETCH_GRACE: Duration = Duration::from_millis(20);
 
-type Positions = BTreeMap<TopicIdPartition, Position>;
-
 pub(super) struct ReplicaFetcher {
     broker: Arc<Broker>,
     leader: NodeId,
@@ -50,6 +49,7 @@ pub(super) struct ReplicaFetcher {
     changes: watch::Receiver<Assignment>,
     assigned: Assignment,
     machine: Fetcher,
+    idle: IdlePartitions,
     wait: FetchWait,
     values: ReplicaFetchValues,
     /// The partitions that the current request fetches below their log end offset, each with the
@@ -84,6 +84,7 @@ impl ReplicaFetcher {
             changes,
             assigned,
             machine,
+            idle: IdlePartitions::default(),
             wait: FetchWait::default(),
             values,
             purposes: BTreeMap::new(),
@@ -95,6 +96,7 @@ impl ReplicaFetcher {
 
     /// Fetches until the task is ended.
     pub(super) async fn run(mut self) {
+        self.assign();
         loop {
             let before = std::mem::replace(&mut self.assigned, self.changes.get_and_update());
             if self.assigned.adds_to(&before) {
@@ -102,22 +104,19 @@ impl ReplicaFetcher {
                 // partition needs it again in a new leader epoch.
                 self.machine.given_up();
             }
-
+            if !Arc::ptr_eq(&self.assigned.partitions, &before.partitions) {
+                self.assign();
+            }
             self.endpoint.move_to(&self.assigned.leader);
-            let epochs =
-                self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
-            self.machine.assign(&epochs);
-            self.restarts.retain(|id, epoch| epochs.get(id) == Some(&epoch));
-            self.machine.end_pauses(self.now_ms());
 
-            let positions = self.positions().await;
-            let Some(ask) = self.machine.ask(positions.clone()) else {
+            self.update_positions().await;
+            let Some(ask) = self.machine.ask() else {
                 self.rest().await;
                 continue;
             };
 
-            let wait_ms =
-                self.wait.max_wait_ms(self.values.max_wait_ms, || self.idle_wait_ms(&positions));
+            self.idle.assert_unchanged(&self.broker, &self.assigned, &self.machine);
+            let wait_ms = self.wait.max_wait_ms(self.values.max_wait_ms, || self.idle_wait_ms());
             let outcome = self.fetch(ask, wait_ms).await;
             self.wait.record(match &outcome {
                 _ if self.purposes.values().any(|purpose| *purpose == Purpose::Repair) => {
@@ -134,7 +133,7 @@ impl ReplicaFetcher {
                     self.completed_fetches.add_shared(1);
                     let error = ErrorCode::from_code(fetched.response.error_code);
                     if self.machine.answered(error, fetched.response.session_id, now_ms) {
-                        self.take(fetched, &positions).await;
+                        self.take(fetched).await;
                     } else if error != ErrorCode::FetchSessionIdNotFound {
                         self.log_fetch_failure(error.name());
                     }
@@ -147,15 +146,22 @@ impl ReplicaFetcher {
         }
     }
 
+    /// Starts to follow the assigned partitions, and only those.
+    fn assign(&mut self) {
+        let epochs =
+            self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
+        self.machine.assign(&epochs);
+        self.restarts.retain(|id, epoch| epochs.get(id) == Some(&epoch));
+        self.idle = IdlePartitions::default();
+    }
+
     /// The maximum fetch wait of an idle follower. It stays at `replica.fetch.wait.max.ms` if the
     /// user has set that, or if records could arrive without completing the fetch.
-    fn idle_wait_ms(&self, positions: &Positions) -> i32 {
+    fn idle_wait_ms(&self) -> i32 {
         let config = self.broker.config.file();
-        let partitions = &self.assigned.partitions;
         if config.is_set("replica.fetch.wait.max.ms")
             || self.values.min_bytes > 1
-            || positions.len() < partitions.len()
-            || partitions.values().any(|(_, partition)| partition.lag().is_some_and(|lag| lag > 0))
+            || !self.machine.is_idle()
         {
             return self.values.max_wait_ms;
         }
@@ -197,46 +203,59 @@ impl ReplicaFetcher {
         None
     }
 
-    /// The fetch position of each partition. First waits for earlier appends to be synced, if
-    /// durability requires that.
-    async fn positions(&mut self) -> Positions {
+    /// Reads the fetch position of each partition that is not idle. First waits for earlier appends
+    /// to be synced, if durability requires that.
+    async fn update_positions(&mut self) {
         loop {
-            let mut positions = Positions::new();
+            self.machine.end_pauses(self.now_ms());
+            for id in self.idle.take_changed(&self.broker) {
+                self.machine.set_due(&id);
+            }
+
             let mut syncing = Vec::new();
             self.purposes.clear();
-            for (id, epoch) in self.machine.ready(self.now_ms()) {
-                let Some((_, partition)) = self.assigned.partitions.get(&id) else { continue };
-                match partition.following(epoch) {
+            for (id, epoch) in self.machine.due().collect::<Vec<_>>() {
+                let (_, partition) = &self.assigned.partitions[&id];
+                let mut is_idle = false;
+                let position = match partition.following(epoch) {
                     // A throttled partition is skipped until the replication rate drops.
                     Following::From(_)
                     | Following::Below(Refetch { purpose: Purpose::Rebuild, .. })
-                        if self.is_held_back(partition) => {}
+                        if self.is_held_back(partition) =>
+                    {
+                        None
+                    }
                     Following::From(position) => {
-                        let position = Position {
+                        is_idle = self.idle.watch(partition, epoch, position);
+                        Some(Position {
                             leader_epoch: epoch,
                             offset: position.log_end_offset,
                             last_epoch: position.last_epoch,
                             log_start_offset: position.log_start_offset,
-                        };
-                        positions.insert(id, position);
+                        })
                     }
                     Following::Below(Refetch { purpose, offset, log_start_offset }) => {
-                        let last_epoch = LeaderEpoch::NONE;
-                        positions.insert(
-                            id,
-                            Position { leader_epoch: epoch, offset, last_epoch, log_start_offset },
-                        );
                         self.purposes.insert(id, purpose);
+                        let last_epoch = LeaderEpoch::NONE;
+                        Some(Position { leader_epoch: epoch, offset, last_epoch, log_start_offset })
                     }
-                    Following::Syncing(synced) => syncing.push(synced),
+                    Following::Syncing(synced) => {
+                        syncing.push(synced);
+                        None
+                    }
                     // Skip a partition that is no longer a follower in this leader epoch; the
                     // fetcher's next assignment reflects that.
-                    Following::Ended => {}
+                    Following::Ended => None,
+                };
+
+                self.machine.set_position(id, position);
+                if is_idle {
+                    self.machine.set_idle(&id);
                 }
             }
 
             if syncing.is_empty() {
-                return positions;
+                return;
             }
             for synced in syncing {
                 // Ignore a failed sync: the partition then stops being a follower, and the next
@@ -266,14 +285,14 @@ impl ReplicaFetcher {
         select2(self.changes.changed(), pause).await;
     }
 
-    async fn take(&mut self, fetched: Fetched, positions: &Positions) {
+    async fn take(&mut self, fetched: Fetched) {
         let mut changes = Vec::new();
         for topic in fetched.response.responses {
             for data in topic.partitions {
                 let partition = PartitionIndex(data.partition_index);
                 let id = TopicIdPartition { topic_id: topic.topic_id, partition };
-                if let Some(position) = positions.get(&id)
-                    && let Some(change) = self.change(&id, position, data, &fetched.answer).await
+                if let Some(position) = self.machine.positions().get(&id).copied()
+                    && let Some(change) = self.change(&id, &position, data, &fetched.answer).await
                 {
                     changes.push(((id, position.offset), change));
                 }

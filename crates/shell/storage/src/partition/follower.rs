@@ -93,6 +93,30 @@ impl Partition {
         self.refetch(&state, epoch).unwrap_or(Following::From(position))
     }
 
+    /// The position of a follower that has nothing to do but wait for records: it has all committed
+    /// ones, needs no sync, and has nothing to fetch again now or later.
+    pub(super) fn idle_position(
+        &self,
+        state: &State,
+        epoch: LeaderEpoch,
+    ) -> Option<FollowerPosition> {
+        let log = &state.log;
+        let log_end_offset = log.log_end_offset();
+        let is_idle = state.check_follows(self, epoch).is_ok()
+            && !state.is_being_cut()
+            && state.lag().is_none_or(|lag| lag == 0)
+            && (log.durable_offset() >= log_end_offset || !self.settings.load().acks_on_disk())
+            && log.damage().is_empty()
+            && !log.has_stale_prefix()
+            && self.refetch(state, epoch).is_none();
+
+        is_idle.then(|| FollowerPosition {
+            log_start_offset: log.log_start_offset(),
+            log_end_offset,
+            last_epoch: log.latest_epoch().unwrap_or(LeaderEpoch::NONE),
+        })
+    }
+
     /// Number of committed records that this replica lacks; `None` if it is not a follower.
     #[must_use]
     pub fn lag(&self) -> Option<i64> {

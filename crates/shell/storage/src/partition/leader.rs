@@ -49,6 +49,16 @@ impl LeaderState {
         self.rules.high_watermark()
     }
 
+    /// See [`Leader::is_idle`].
+    pub(super) fn is_idle(&self, node: NodeId, progress: Progress) -> bool {
+        self.rules.is_idle(node, progress)
+    }
+
+    /// See [`Leader::was_caught_up`].
+    pub(super) fn was_caught_up(&mut self, node: NodeId, at_ms: i64) {
+        self.rules.was_caught_up(node, at_ms);
+    }
+
     pub(super) fn tombstones_needed_from(&self, now_ms: i64) -> Option<Offset> {
         self.rules.tombstones_needed_from(now_ms)
     }

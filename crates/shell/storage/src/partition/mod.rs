@@ -3,7 +3,8 @@
 //! A partition does not depend on requests or sockets. Producers and consumers call
 //! [`Partition::append`] (`append.rs`) and [`Partition::read`] (`read.rs`), the committer calls
 //! [`Partition::sync`] (`sync.rs`), and metadata changes call [`Partition::follow_registration`]
-//! (`role.rs`). Its only signal to upper layers is waking waiters on progress.
+//! (`role.rs`). Its only signal to upper layers is that it has changed: it wakes waiters
+//! (`waiters.rs`), and reports to the fetch sessions that skip it while it is idle (`watches.rs`).
 //!
 //! One briefly held lock protects all mutable state. If the log directory is slow, appends are
 //! queued, and an I/O thread runs them in arrival order (`append.rs`).
@@ -42,6 +43,7 @@ mod tiered;
 mod tombstones;
 mod transactions;
 mod waiters;
+mod watches;
 
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -77,6 +79,7 @@ pub use settings::{CompactionSettings, PartitionSettings};
 pub use tiered::{LogView, RollIntervals};
 pub use transactions::{TransactionalBatch, Verification};
 pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};
+pub use watches::{IdleFetch, Watch, WatchLink, Watcher};
 
 use append::AppendQueue;
 use handover::Handover;
@@ -87,6 +90,7 @@ use refetch::Reconciliation;
 use rejoin::Rejoin;
 use transactions::Verifications;
 use waiters::Waiters;
+use watches::{StateGuard, Watches};
 
 /// A replica of a partition on this node.
 pub struct Partition {
@@ -156,6 +160,7 @@ struct State {
     catch_up: Option<CatchUp>,
     rebuilds: Rebuilds,
     waiters: Waiters,
+    watches: Watches,
     /// Transactions that may begin in this partition once the coordinator has verified them.
     verifications: Verifications,
     sequence_gaps: SequenceGaps,
@@ -242,6 +247,7 @@ impl Partition {
             catch_up: None,
             rebuilds: Rebuilds::default(),
             waiters: Waiters::default(),
+            watches: Watches::default(),
             verifications: Verifications::default(),
             sequence_gaps: SequenceGaps::default(),
             reconciliation: Reconciliation::default(),
@@ -300,7 +306,7 @@ impl Partition {
     }
 
     /// Locks the partition's state. Any panic stops the process, so lock poisoning can be ignored.
-    fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
+    fn state(&self) -> StateGuard<'_> {
+        StateGuard::lock(self)
     }
 }

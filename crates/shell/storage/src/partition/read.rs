@@ -199,12 +199,7 @@ impl Partition {
                 state.waiters.park(fetch);
             }
 
-            let client_epoch = request.current_leader_epoch;
-            let allowed = match request.from_follower {
-                true => state.check_reads(self, client_epoch),
-                false => state.check_epoch(self, client_epoch).map(drop),
-            };
-            if let Err(error) = allowed {
+            if let Err(error) = state.check_read(self, request) {
                 return Ok(Some(PartitionRead::error(error)));
             }
 
@@ -479,6 +474,25 @@ impl Partition {
 }
 
 impl State {
+    /// Checks that this replica may serve a read.
+    fn check_read(&self, partition: &Partition, request: &ReadRequest) -> Result<(), ErrorCode> {
+        match request.from_follower {
+            true => self.check_reads(partition, request.current_leader_epoch),
+            false => self.check_epoch(partition, request.current_leader_epoch).map(drop),
+        }
+    }
+
+    /// Whether a read would succeed without records, and would not have to wait for a sync.
+    pub(super) fn reads_nothing(&self, partition: &Partition, request: &ReadRequest) -> bool {
+        self.check_read(partition, request).is_ok()
+            && self.plan(request).is_ok_and(|(read, plan)| {
+                plan.is_none()
+                    && read.error == ErrorCode::None
+                    && read.diverging.is_none()
+                    && !read.unsynced
+            })
+    }
+
     /// Validates a read request against the partition's offsets and plans the read. Locating the
     /// batches in the segment files is left to the caller.
     fn plan(&self, request: &ReadRequest) -> Result<(PartitionRead, Option<ReadPlan>), ReadError> {

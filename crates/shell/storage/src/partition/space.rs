@@ -37,6 +37,6 @@ impl Partition {
     pub(super) fn is_out_of_space(&self) -> bool {
         planted!(self.settings.load().planted, FullDiskStaysInIsr, return false);
         let directory = self.directory.load();
-        if self.may_use_reserve() { directory.room.is_used_up() } else { directory.is_full() }
+        if self.may_use_reserve() { directory.is_used_up() } else { directory.is_full() }
     }
 }

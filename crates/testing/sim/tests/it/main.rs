@@ -18,6 +18,7 @@ mod failure_rows;
 mod follower_moves;
 mod full_disks;
 mod gaps;
+mod idle_partitions;
 mod isolation;
 mod journal;
 mod late_registration;

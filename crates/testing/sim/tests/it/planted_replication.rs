@@ -79,6 +79,17 @@ fn followers_that_do_not_name_their_last_epoch() {
 }
 
 #[test]
+fn idle_partitions_that_miss_a_wake_up() {
+    // The broker's comparison of each fetch with a full scan is an assertion.
+    finds_with(&["no_panic"], PlantedBug::MissedWakeUp, |seed, planted| {
+        cluster::run_with(seed, |plan| {
+            only(Fault::SlowDisk, plan);
+            plan.ground.planted = planted;
+        })
+    });
+}
+
+#[test]
 fn restarts_that_truncate_to_their_high_watermark() {
     finds(REPLICAS, PlantedBug::TruncatesToWatermark, Fault::Blackout, |plan| {
         plan.ground.slow_job_one_in = 1;

@@ -21,7 +21,7 @@ use super::read::Reads;
 use crate::api::answer::Encoded;
 use crate::api::log_ranges::{COPY_ALL_BYTES, RecordPayload, carry, splice, warm};
 use crate::fetch_extension;
-use crate::machine::fetch_session::{PartitionKey, PartitionRequest, ResponseSummary};
+use crate::fetch_session::{PartitionRequest, ResponseSummary};
 use crate::request::Response;
 
 impl Fetch {
@@ -101,16 +101,18 @@ impl Fetch {
 
     fn encode(self, reads: &Reads, records: Vec<RecordPayload>) -> Response {
         let each = self.wanted.iter().zip(&reads.partitions).zip(&records);
-        let answers: Vec<(PartitionKey, ResponseSummary)> = each
-            .map(|((wanted, read), records)| (wanted.key.clone(), answered(read, records)))
-            .collect();
-        let carried = self.broker.fetch_sessions().finish(self.context, &answers);
+        let answers =
+            each.map(|((wanted, read), records)| (&wanted.key, self.summary(read, records)));
+        let outcomes = self.broker.fetch_sessions().finish(self.context, answers);
 
         let mut slices = Vec::new();
         let mut responses: Vec<FetchableTopicResponse> = Vec::new();
-        let each = self.wanted.iter().zip(&reads.partitions).zip(records).zip(carried);
-        for (((wanted, read), records), carried) in each {
-            if !carried {
+        let each = self.wanted.iter().zip(&reads.partitions).zip(records).zip(outcomes);
+        for (((wanted, read), records), outcome) in each {
+            if let Some(link) = outcome.watch {
+                self.watch(wanted, read, link);
+            }
+            if !outcome.is_included {
                 continue;
             }
 
@@ -176,15 +178,16 @@ impl Fetch {
             ..PartitionData::default()
         }
     }
-}
 
-fn answered(read: &PartitionRead, records: &RecordPayload) -> ResponseSummary {
-    ResponseSummary {
-        error_code: read.error.code(),
-        records_bytes: records.bytes() as usize,
-        high_watermark: read.high_watermark.0,
-        log_start_offset: read.log_start_offset.0,
-        redirects: read.diverging.is_some() || read.preferred_replica.is_some(),
+    fn summary(&self, read: &PartitionRead, records: &RecordPayload) -> ResponseSummary {
+        ResponseSummary {
+            error_code: read.error.code(),
+            records_bytes: records.bytes() as usize,
+            high_watermark: read.high_watermark.0,
+            log_start_offset: read.log_start_offset.0,
+            redirects: read.diverging.is_some() || read.preferred_replica.is_some(),
+            may_be_idle: self.may_be_idle(read),
+        }
     }
 }
 

@@ -15,6 +15,7 @@
 mod answer;
 mod aside;
 mod fillers;
+mod idle;
 mod read;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,7 +36,7 @@ use headwater_storage::partition::{FetchBound, ParkedFetch};
 
 use super::{ApiHandler, Close, Reply, Request, ResponseEncoder, Row};
 use crate::broker::Broker;
-use crate::machine::fetch_session::{self, Context, PartitionKey, PartitionRequest};
+use crate::fetch_session::{self, Context, PartitionKey, PartitionRequest, Reader};
 use crate::request::Response;
 use read::Reads;
 
@@ -57,6 +58,7 @@ struct Fetch {
     broker: Arc<Broker>,
     answerer: ResponseEncoder,
     context: Context,
+    /// The partitions to read: all that are requested, except the idle ones of a session.
     wanted: Vec<PartitionRequest>,
     /// The requested partitions that the client is not authorized to read, each with its error.
     denied: BTreeMap<PartitionKey, ErrorCode>,
@@ -147,7 +149,14 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
     let min_bytes = u64::try_from(message.min_bytes).unwrap_or(0).min(max_bytes);
 
     let nearby = if replica.is_none() { nearby(request, &message.rack_id) } else { None };
-    let session = session_request(message, uses_topic_ids);
+    let reader = (message.session_epoch > 0).then(|| Reader {
+        version: request.version,
+        bound,
+        replica,
+        nearby: nearby.clone(),
+        rights: idle::rights(request),
+    });
+    let session = session_request(message, uses_topic_ids, reader);
     let now_ms = broker.runtime.now().as_millis();
     let (context, wanted) =
         broker.fetch_sessions().begin(now_ms, broker.runtime.random_u64(), session)?;
@@ -155,7 +164,7 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
     let denied = wanted.iter().filter_map(|PartitionRequest { key, .. }| {
         check_read(request, replica.is_some(), key).err().map(|error| (key.clone(), error))
     });
-    Ok(Fetch {
+    let fetch = Fetch {
         denied: denied.collect(),
         broker: Arc::clone(broker),
         answerer: request.answerer,
@@ -166,7 +175,9 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
         min_bytes,
         replica,
         nearby,
-    })
+    };
+    fetch.assert_skips_nothing(Some(request));
+    Ok(fetch)
 }
 
 /// The reachable brokers in a consumer's rack, or `None` if consumers are configured to read only
@@ -200,7 +211,11 @@ fn check_read(
     }
 }
 
-fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session::Request {
+fn session_request(
+    message: FetchRequest,
+    uses_topic_ids: bool,
+    reader: Option<Reader>,
+) -> fetch_session::Request {
     let mut partitions = Vec::new();
     for topic in message.topics {
         let name: Arc<str> = topic.topic.into();
@@ -236,6 +251,7 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
         uses_topic_ids,
         partitions,
         forgotten,
+        reader,
     }
 }
 
@@ -253,7 +269,7 @@ impl Fetch {
         // downloaded, or its client would spin.
         there >= self.min_bytes.max(u64::from(reads.is_downloading))
             || reads.goes_on
-            || self.wanted.is_empty()
+            || (self.wanted.is_empty() && !self.is_incremental())
             || reads.urgent
     }
 
@@ -282,15 +298,17 @@ impl Fetch {
         let parked = Arc::new(ParkedFetch { of_replica, ..ParkedFetch::default() });
         let mut fetch = self;
         let reads = loop {
+            let is_superseded = !fetch.add_changed_partitions(Some(&parked));
             let reads;
             (fetch, reads) = fetch.look(Some(Arc::clone(&parked))).await;
             // Stop waiting once the fetch can complete. A fetch with a `max_wait` of zero waits
             // only for the pending disk sync.
-            if fetch.is_over(&reads, max_wait) {
+            if is_superseded || fetch.is_over(&reads, max_wait) {
                 break reads;
             }
             let progress = fetch.broker.runtime.timeout_at(deadline, parked.progress.notified());
             if progress.await.is_err() {
+                fetch.add_changed_partitions(None);
                 let reads;
                 (fetch, reads) = fetch.look(None).await;
                 break reads;

@@ -11,7 +11,7 @@ use headwater_storage::partition::{NotCached, ParkedFetch, Partition, PartitionR
 
 use super::fillers::MAX_FILTERED_BYTES;
 use super::{FOLLOWERS_FROM, Fetch, TOPIC_IDS_FROM};
-use crate::machine::fetch_session::{PartitionKey, PartitionRequest};
+use crate::fetch_session::{PartitionKey, PartitionRequest};
 
 /// The results of one pass over the partitions, in request order.
 pub(super) struct Reads {
@@ -129,7 +129,7 @@ impl Fetch {
         RemoteLogManager::read(self.broker.remote.as_deref(), partition, mode, request, park)
     }
 
-    fn request(&self, wanted: &PartitionRequest, left: u64, first: bool) -> ReadRequest {
+    pub(super) fn request(&self, wanted: &PartitionRequest, left: u64, first: bool) -> ReadRequest {
         ReadRequest {
             from: Offset(wanted.fetch_offset),
             max_bytes: limit_of(wanted).min(left),
@@ -223,7 +223,7 @@ impl Fetch {
     }
 }
 
-fn progress(wanted: &PartitionRequest, broker_epoch: i64) -> Progress {
+pub(super) fn progress(wanted: &PartitionRequest, broker_epoch: i64) -> Progress {
     let log_start_offset = Offset(wanted.log_start_offset);
     let end_offset = Offset(wanted.fetch_offset);
     Progress { broker_epoch, log_start_offset, end_offset }

@@ -13,15 +13,26 @@
 //! | (id, n > 0)         | ids ↔ names differ | FETCH_SESSION_TOPIC_ID_ERROR                                  |
 //! | (id, n > 0)         | epoch is n         | updated, epoch becomes n + 1; closed if nothing is left in it |
 //!
+//! A fetch reads only the *active* partitions of its session. A partition becomes *idle* when an
+//! incremental fetch finds nothing in it, and active again when the client lists it, when its
+//! [`Watch`] reports a change, or when the [`Reader`] is another.
+//!
+//! Invariants: a partition is either active or has a watch. Only the session's latest request
+//! takes changes and makes partitions idle.
+//!
 //! Limits: at most `slots` sessions. A full cache evicts a session that has been unused for the
 //! eviction time, or one that is older than that and smaller than the new one. Otherwise the
 //! request gets no session.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_base::Uuid;
 use headwater_base::error_code::ErrorCode;
+use headwater_base::{NodeId, Principal, Uuid};
+use headwater_metadata::ConfigsImage;
+use headwater_metadata::acls::AclsImage;
+use headwater_security::acl::Groups;
+use headwater_storage::partition::{FetchBound, ParkedFetch, Watch, WatchLink, Watcher};
 
 /// How long a session must be unused, or have lived, before it can be evicted
 /// (`MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
@@ -69,18 +80,54 @@ pub struct ResponseSummary {
     pub log_start_offset: i64,
     /// The response has a diverging epoch or a preferred read replica.
     pub redirects: bool,
+    /// The read has found nothing, so later fetches may skip the partition until it changes.
+    pub may_be_idle: bool,
 }
 
-#[derive(Clone, Debug)]
+/// What a response does with one partition.
+#[derive(Debug)]
+pub struct Outcome {
+    pub is_included: bool,
+    /// Set if the partition is now idle. The caller must give the link to the partition.
+    pub watch: Option<Arc<WatchLink>>,
+}
+
+/// Everything outside a partition that decides what a fetch gets from it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Reader {
+    pub version: i16,
+    pub bound: FetchBound,
+    /// The node and the broker epoch of a follower.
+    pub replica: Option<(NodeId, i64)>,
+    /// The brokers in a consumer's rack.
+    pub nearby: Option<BTreeSet<NodeId>>,
+    /// `None` if the client may do everything.
+    pub rights: Option<Rights>,
+}
+
+/// What the authorizer's decisions about a client depend on.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Rights {
+    pub principal: Principal,
+    pub groups: Groups,
+    pub host: Arc<str>,
+    pub acls: AclsImage,
+    /// A dynamic setting decides which topics a wildcard ACL covers.
+    pub configs: ConfigsImage,
+}
+
+#[derive(Debug)]
 struct Cached {
     wanted: PartitionRequest,
     high_watermark: i64,
     log_start_offset: i64,
+    /// Set while the partition is idle. Its token is the partition's place in the order.
+    watch: Option<Watch>,
 }
 
 impl Cached {
     fn new(wanted: PartitionRequest) -> Self {
-        Self { wanted, high_watermark: -1, log_start_offset: -1 }
+        Self { wanted, high_watermark: -1, log_start_offset: -1, watch: None }
     }
 
     /// Updates the cached offsets. Returns whether an incremental response must include the
@@ -108,12 +155,24 @@ struct Session {
     next_order: u64,
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<PartitionKey, u64>,
+    /// The places in `order` of the partitions that are not idle.
+    active: BTreeSet<u64>,
+    watcher: Arc<Watcher>,
+    /// The reader of the latest incremental fetch.
+    reader: Option<Reader>,
+}
+
+impl Drop for Session {
+    /// Wakes the waiting fetch, which would hear of no further changes.
+    fn drop(&mut self) {
+        self.watcher.take_changes(None);
+    }
 }
 
 impl Session {
     fn put(&mut self, wanted: PartitionRequest) {
-        if let Some(order) = self.index.get(&wanted.key) {
-            if let Some(cached) = self.order.get_mut(order) {
+        if let Some(&order) = self.index.get(&wanted.key) {
+            if let Some(cached) = self.activate(order) {
                 cached.wanted = wanted;
             }
             return;
@@ -122,12 +181,68 @@ impl Session {
         self.next_order += 1;
         self.index.insert(wanted.key.clone(), order);
         self.order.insert(order, Cached::new(wanted));
+        self.active.insert(order);
     }
 
     fn forget(&mut self, key: &PartitionKey) {
         if let Some(order) = self.index.remove(key) {
             self.order.remove(&order);
+            self.active.remove(&order);
         }
+    }
+
+    /// Makes the partition at a place active, unless it has been forgotten or has moved.
+    fn activate(&mut self, order: u64) -> Option<&mut Cached> {
+        let cached = self.order.get_mut(&order)?;
+        if cached.watch.take().is_some() {
+            self.active.insert(order);
+        }
+        Some(cached)
+    }
+
+    fn activate_all(&mut self) {
+        self.order.values_mut().for_each(|cached| cached.watch = None);
+        self.active = self.order.keys().copied().collect();
+    }
+
+    /// Makes the partitions active that have reported a change. The next report wakes `park`.
+    fn activate_changed(&mut self, park: Option<&Arc<ParkedFetch>>) {
+        for order in self.watcher.take_changes(park) {
+            self.activate(order);
+        }
+    }
+
+    /// Records a partition's part of a response.
+    fn answered(
+        &mut self,
+        key: &PartitionKey,
+        answer: ResponseSummary,
+        context: Context,
+    ) -> Outcome {
+        let mut outcome = Outcome { is_included: true, watch: None };
+        let Some(&order) = self.index.get(key) else { return outcome };
+        let is_latest = self.is_latest(context);
+        let watcher = Arc::clone(&self.watcher);
+        let cached = self.activate(order).expect("the index lists only cached partitions");
+
+        let has_news = cached.update(answer);
+        if !matches!(context, Context::Incremental { .. }) {
+            return outcome;
+        }
+
+        outcome.is_included = has_news;
+        if answer.records_bytes > 0 {
+            self.move_to_end(key);
+        } else if answer.may_be_idle && is_latest {
+            outcome.watch = Some(cached.watch.insert(watcher.watch(order)).link());
+            self.active.remove(&order);
+        }
+        outcome
+    }
+
+    /// Whether `context` belongs to an incremental fetch that no other has followed.
+    fn is_latest(&self, context: Context) -> bool {
+        matches!(context, Context::Incremental { next_epoch, .. } if next_epoch == self.epoch)
     }
 
     /// Moves a partition that returned data to the end, so that the longest-waiting partition is
@@ -135,15 +250,40 @@ impl Session {
     fn move_to_end(&mut self, key: &PartitionKey) {
         let Some(order) = self.index.get_mut(key) else { return };
         if let Some(cached) = self.order.remove(order) {
+            let was_active = self.active.remove(order);
+            debug_assert!(was_active && cached.watch.is_none(), "a watch names its place");
+
             *order = self.next_order;
             self.order.insert(self.next_order, cached);
+            self.active.insert(self.next_order);
             self.next_order += 1;
         }
     }
 
+    /// The active partitions, in the order in which they are read.
     fn wanted(&self) -> Vec<PartitionRequest> {
-        self.order.values().map(|cached| cached.wanted.clone()).collect()
+        self.active.iter().map(|order| self.order[order].wanted.clone()).collect()
     }
+}
+
+/// An idle partition of a session, with the offsets that the client has been sent.
+#[derive(Debug)]
+pub struct IdlePartition {
+    pub wanted: PartitionRequest,
+    pub high_watermark: i64,
+    pub log_start_offset: i64,
+    pub watch: Arc<WatchLink>,
+}
+
+/// The state of the session of a waiting fetch.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Refreshed {
+    /// No further partition is active.
+    Unchanged,
+    /// These partitions are active now. They include all that were.
+    Active(Vec<PartitionRequest>),
+    /// The session is closed or has had a later request, so the fetch would hear of no changes.
+    Superseded,
 }
 
 /// Whether a Fetch response is sessionless, opens a fetch session, or is incremental.
@@ -154,7 +294,11 @@ pub enum Context {
     /// A full response that opens the session with this id.
     Full(i32),
     /// A response with only the changed partitions.
-    Incremental(i32),
+    Incremental {
+        id: i32,
+        /// The epoch that the session's next request must have.
+        next_epoch: i32,
+    },
 }
 
 impl Context {
@@ -163,7 +307,7 @@ impl Context {
     pub const fn session_id(self) -> i32 {
         match self {
             Context::Sessionless => 0,
-            Context::Full(id) | Context::Incremental(id) => id,
+            Context::Full(id) | Context::Incremental { id, .. } => id,
         }
     }
 }
@@ -181,6 +325,8 @@ pub struct Request {
     pub partitions: Vec<PartitionRequest>,
     /// Partitions that leave the session.
     pub forgotten: Vec<PartitionKey>,
+    /// Who fetches, and how. Only an incremental fetch needs it.
+    pub reader: Option<Reader>,
 }
 
 /// The sessions of one broker.
@@ -216,7 +362,7 @@ impl FetchSessions {
     }
 
     /// Applies a Fetch request to the fetch session cache. Returns the kind of response to send,
-    /// such as full or incremental, and the partitions to read. `random` provides the id of a new
+    /// such as full or incremental, and the active partitions. `random` provides the id of a new
     /// session.
     ///
     /// # Errors
@@ -268,8 +414,52 @@ impl FetchSessions {
         self.by_last_use.insert((now_ms, id), ());
         session.epoch = if session.epoch == i32::MAX { 1 } else { session.epoch + 1 };
 
-        let wanted = session.wanted();
-        Ok((Context::Incremental(id), wanted))
+        if session.reader != request.reader {
+            session.activate_all();
+        }
+        session.reader = request.reader;
+        // This fetch covers the partitions that are still idle, and no others.
+        session.activate_changed(None);
+        session.watcher.fetched(now_ms.cast_signed());
+
+        Ok((Context::Incremental { id, next_epoch: session.epoch }, session.wanted()))
+    }
+
+    /// Takes the changes of idle partitions for a waiting fetch that has `known` partitions. The
+    /// next change wakes `park`.
+    pub fn refresh(
+        &mut self,
+        context: Context,
+        known: usize,
+        park: Option<&Arc<ParkedFetch>>,
+    ) -> Refreshed {
+        let session = self.sessions.get_mut(&context.session_id());
+        let Some(session) = session.filter(|session| session.is_latest(context)) else {
+            return Refreshed::Superseded;
+        };
+
+        session.activate_changed(park);
+        match session.active.len() == known {
+            true => Refreshed::Unchanged,
+            false => Refreshed::Active(session.wanted()),
+        }
+    }
+
+    /// The partitions that a fetch skips.
+    #[must_use]
+    pub fn idle_partitions(&self, context: Context) -> Vec<IdlePartition> {
+        let Some(session) = self.sessions.get(&context.session_id()) else { return Vec::new() };
+        let mut idle = Vec::new();
+        for (order, Cached { wanted, high_watermark, log_start_offset, watch }) in &session.order {
+            assert_ne!(session.active.contains(order), watch.is_some(), "{:?}", wanted.key);
+            idle.extend(watch.as_ref().map(|watch| IdlePartition {
+                wanted: wanted.clone(),
+                high_watermark: *high_watermark,
+                log_start_offset: *log_start_offset,
+                watch: watch.link(),
+            }));
+        }
+        idle
     }
 
     fn open(
@@ -297,6 +487,9 @@ impl FetchSessions {
             next_order: 0,
             order: BTreeMap::new(),
             index: BTreeMap::new(),
+            active: BTreeSet::new(),
+            watcher: Arc::default(),
+            reader: None,
         };
         for wanted in partitions {
             session.put(wanted.clone());
@@ -339,148 +532,22 @@ impl FetchSessions {
         }
     }
 
-    /// Updates the fetch session with a response, and returns for each partition whether to include
-    /// it. A full response includes all partitions, and an incremental one only those that changed.
-    pub fn finish(
+    /// Updates the fetch session with a response, and decides on each partition. A full response
+    /// includes all partitions, and an incremental one only those that changed.
+    pub fn finish<'a>(
         &mut self,
         context: Context,
-        answers: &[(PartitionKey, ResponseSummary)],
-    ) -> Vec<bool> {
-        let all = vec![true; answers.len()];
-        let (Context::Full(id) | Context::Incremental(id)) = context else { return all };
-        // If another request of the same client has closed the fetch session meanwhile, include all
-        // partitions.
-        let Some(session) = self.sessions.get_mut(&id) else { return all };
-        let incremental = matches!(context, Context::Incremental(_));
-        let mut carried = Vec::with_capacity(answers.len());
-        for (key, answer) in answers {
-            let cached = session.index.get(key).and_then(|order| session.order.get_mut(order));
-            let news = cached.is_none_or(|cached| cached.update(*answer));
-            if incremental && answer.records_bytes > 0 {
-                session.move_to_end(key);
+        answers: impl Iterator<Item = (&'a PartitionKey, ResponseSummary)>,
+    ) -> Vec<Outcome> {
+        match self.sessions.get_mut(&context.session_id()) {
+            Some(session) => {
+                answers.map(|(key, answer)| session.answered(key, answer, context)).collect()
             }
-            carried.push(news || !incremental);
+            // The request has no session, or another request of the same client has closed it.
+            None => answers.map(|_| Outcome { is_included: true, watch: None }).collect(),
         }
-        carried
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn key(partition: i32) -> PartitionKey {
-        PartitionKey { topic_id: Uuid(7), topic: "".into(), partition }
-    }
-
-    fn want(partition: i32, fetch_offset: i64) -> PartitionRequest {
-        PartitionRequest {
-            key: key(partition),
-            fetch_offset,
-            max_bytes: 1,
-            current_leader_epoch: -1,
-            last_fetched_epoch: -1,
-            log_start_offset: -1,
-        }
-    }
-
-    fn request(session_id: i32, epoch: i32, partitions: Vec<PartitionRequest>) -> Request {
-        Request { session_id, epoch, uses_topic_ids: true, partitions, forgotten: Vec::new() }
-    }
-
-    fn answer(records_bytes: usize, high_watermark: i64) -> ResponseSummary {
-        ResponseSummary {
-            error_code: 0,
-            records_bytes,
-            high_watermark,
-            log_start_offset: 0,
-            redirects: false,
-        }
-    }
-
-    #[test]
-    fn a_session_returns_only_changes_and_rotates_partitions() {
-        let mut sessions = FetchSessions::new(10);
-        let (context, wanted) =
-            sessions.begin(0, 5, request(0, 0, vec![want(0, 0), want(1, 0)])).expect("opens");
-        assert_eq!((context, wanted.len()), (Context::Full(5), 2));
-        let carried = sessions.finish(context, &[(key(0), answer(0, 0)), (key(1), answer(0, 0))]);
-        assert_eq!(carried, [true, true]);
-
-        let (context, _) = sessions.begin(1, 0, request(5, 1, vec![])).expect("epoch 1");
-        assert_eq!(context, Context::Incremental(5));
-        let carried = sessions.finish(context, &[(key(0), answer(10, 3)), (key(1), answer(0, 0))]);
-        assert_eq!(carried, [true, false]);
-
-        let (_, wanted) = sessions.begin(2, 0, request(5, 2, vec![want(0, 3)])).expect("epoch 2");
-        let order: Vec<_> = wanted.iter().map(|w| (w.key.partition, w.fetch_offset)).collect();
-        assert_eq!(order, [(1, 0), (0, 3)]);
-    }
-
-    #[test]
-    fn a_partition_is_included_once_its_error_clears() {
-        let mut sessions = FetchSessions::new(10);
-        let (context, _) = sessions.begin(0, 5, request(0, 0, vec![want(0, 0)])).expect("opens");
-        let failed = ResponseSummary { error_code: 3, ..answer(0, 9) };
-        sessions.finish(context, &[(key(0), failed)]);
-        let (context, _) = sessions.begin(0, 0, request(5, 1, vec![])).expect("epoch 1");
-        assert_eq!(sessions.finish(context, &[(key(0), answer(0, 9))]), [true]);
-        let (context, _) = sessions.begin(0, 0, request(5, 2, vec![])).expect("epoch 2");
-        assert_eq!(sessions.finish(context, &[(key(0), answer(0, 9))]), [false]);
-    }
-
-    #[test]
-    fn p13_forged_sessions_are_refused() {
-        let mut sessions = FetchSessions::new(10);
-        sessions.begin(0, 5, request(0, 0, vec![want(0, 0)])).expect("opens");
-        let refusal =
-            |sessions: &mut FetchSessions, r| sessions.begin(0, 0, r).expect_err("refused");
-        assert_eq!(
-            refusal(&mut sessions, request(6, 1, vec![])),
-            ErrorCode::FetchSessionIdNotFound
-        );
-        assert_eq!(
-            refusal(&mut sessions, request(5, 2, vec![])),
-            ErrorCode::InvalidFetchSessionEpoch
-        );
-        let by_name = Request { uses_topic_ids: false, ..request(5, 1, vec![]) };
-        assert_eq!(refusal(&mut sessions, by_name), ErrorCode::FetchSessionTopicIdError);
-    }
-
-    #[test]
-    fn p13_a_million_sessions_fit_their_slots() {
-        let mut sessions = FetchSessions::new(100);
-        for i in 0..1_000_000u64 {
-            let (context, _) = sessions
-                .begin(i / 100, i, request(0, 0, vec![want(0, 0)]))
-                .expect("never an error");
-            assert_eq!(context == Context::Sessionless, i >= 100, "{i}");
-        }
-        assert_eq!(sessions.len(), 100);
-        // Once the eviction time has passed, a new fetch session replaces the oldest one in the
-        // full cache.
-        let (context, _) = sessions
-            .begin(EVICTION_MS + 20_000, 1, request(0, 0, vec![want(0, 0)]))
-            .expect("opens");
-        assert!(matches!(context, Context::Full(_)));
-        assert_eq!(sessions.len(), 100);
-    }
-
-    #[test]
-    fn a_session_ends_with_its_last_partition() {
-        let mut sessions = FetchSessions::new(10);
-        sessions.begin(0, 5, request(0, 0, vec![want(0, 0)])).expect("opens");
-        let forget = Request { forgotten: vec![key(0)], ..request(5, 1, vec![]) };
-        assert_eq!(sessions.begin(0, 0, forget).expect("closes").0, Context::Sessionless);
-        assert!(sessions.is_empty());
-    }
-
-    #[test]
-    fn epochs_wrap_to_one() {
-        let mut sessions = FetchSessions::new(10);
-        sessions.begin(0, 5, request(0, 0, vec![want(0, 0)])).expect("opens");
-        sessions.sessions.get_mut(&5).expect("there").epoch = i32::MAX;
-        sessions.begin(0, 0, request(5, i32::MAX, vec![])).expect("last epoch");
-        assert_eq!(sessions.sessions[&5].epoch, 1);
-    }
-}
+mod tests;
