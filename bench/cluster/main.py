@@ -1,8 +1,8 @@
 """Figures of three nodes beside three of Apache Kafka, on one machine.
 
-    bench/run cluster [loads] [spread] [failures] [partitions] [--quick] [--docs] [--subjects kafka,headwater,under]
+    bench/run cluster [loads] [spread] [idle] [failures] [partitions] [--quick] [--docs] [--subjects kafka,headwater,under]
 
-Each part prints a table. `spread` alternates between the clusters; the others measure one after the other.
+Each part prints a table. `spread` and `idle` alternate between the clusters; the others measure one after the other.
 With --docs, `failures` also writes docs/reference/plots/failover.svg.
 
     --quick         shorter loads, and each failure once instead of three times
@@ -15,6 +15,7 @@ import sys
 import time
 from pathlib import Path
 
+import idle
 import parts
 import tables
 from brokers import ROOT, machine, say
@@ -40,6 +41,8 @@ def main() -> None:
         chosen = [parts.Subject(name, options.quick, options.scale) for name in subjects]
         if part == "spread":
             parts.spread(chosen)
+        elif part == "idle":
+            idle.measure(chosen)
         else:
             for subject in chosen:
                 say(f"{part}: {tables.SUBJECTS[subject.name]}")

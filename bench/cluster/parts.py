@@ -24,6 +24,7 @@ Figures = dict[str, list[float]]
 LOADS = {
     "batches": ("--connections 6 --in-flight 5 --records 1200 --feed", 2400),
     "single": ("--connections 48", 15000),
+    "serial": ("--connections 1", 2000),
     "paced": ("--connections 6 --rate 300", 600),
 }
 ROUNDS = 3

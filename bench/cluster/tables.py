@@ -18,10 +18,13 @@ class Row:
     most: float | None = None
     most_ratio: float | None = None
     least_ratio: float | None = None
+    least: float | None = None
 
     def verdict(self, ours: float, ratio: float) -> str:
         if self.most:
             target, reached = f"≤ {number(self.most)}", ours <= self.most
+        elif self.least:
+            target, reached = f"≥ {number(self.least)}", ours >= self.least
         elif self.most_ratio:
             target, reached = f"ratio ≤ {number(self.most_ratio)}", ratio <= self.most_ratio
         elif self.least_ratio:
@@ -58,7 +61,7 @@ LOADS = [
     Row("The same in memory: commits/s", "transactions memory requests_s"),
 ]
 SPREAD = [
-    Row("One record of 100 B a request, 48 connections, synced: requests/s", "spread synced requests_s", least_ratio=1.5),
+    Row("One record of 100 B a request, 48 connections, synced: requests/s", "spread synced requests_s", least_ratio=2.5),
     Row("… disk writes per request", "spread synced disk_writes", most=1),
     Row("… CPU per request, µs", "spread synced cpu_us"),
     Row("… p99, µs", "spread synced p99_us"),
@@ -67,6 +70,16 @@ SPREAD = [
     Row("… disk writes per request", "spread no-journal disk_writes"),
     Row("… CPU per request, µs", "spread no-journal cpu_us"),
     Row("… p99, µs", "spread no-journal p99_us"),
+]
+IDLE = [
+    Row("One producer, one record at a time: p50, µs", "alone p50_us"),
+    Row("… CPU per request, µs", "alone cpu_us"),
+    Row("The same beside 4,000 idle partitions: p50, µs", "beside p50_us"),
+    Row("… CPU per request, µs", "beside cpu_us"),
+    Row("… p50 as a multiple of that without them", "slowdown", most=1.25),
+    Row("One record a request, 48 connections, 120 partitions: requests/s", "narrow requests_s"),
+    Row("The same over 1,200 partitions: requests/s", "wide requests_s"),
+    Row("… as a share of the rate over 120", "share", least=0.7),
 ]
 FAILURES = [
     Row("Three freshly formatted nodes: from their start until each lists all three, ms", "fresh", 500),
@@ -93,6 +106,8 @@ PARTS = {
                "disk three times. CPU is that of the three brokers together.")),
     "spread": ("Single records over 120 partitions", SPREAD,
                "Kafka acknowledges from its page cache in all rows. Disk writes and CPU are those of the three brokers together."),
+    "idle": ("Thousands of partitions", IDLE,
+             "Headwater syncs each record on all replicas; Kafka does not. CPU is that of the three brokers together."),
     "failures": ("Failures", FAILURES,
                  ("A partition's pause is its longest time without an acknowledgement while a record is offered to every broker each 10 ms. "
                   "That of librdkafka includes its own back-off. To the other nodes a power loss or a network partition looks like a frozen broker. "
