@@ -221,11 +221,12 @@ impl Consumer {
             let message = format!("No current assignment for partition {unknown}");
             return Err(Error::new(ErrorKind::IllegalState, message));
         }
-        let all = partitions.is_empty();
-        for (key, it) in &mut state.partitions {
-            if all || partitions.contains(key) {
-                change(it);
-            }
+
+        if partitions.is_empty() {
+            state.partitions.values_mut().for_each(&change);
+        }
+        for key in partitions {
+            change(state.partitions.get_mut(key).expect("each partition is assigned"));
         }
         drop(state);
         self.core.wake.notify_one();
