@@ -1,22 +1,23 @@
 //! The SQL service, run by the service host: SQL on streams with ksqlDB's REST API, and its
 //! [`shell`] client.
 //!
+//! Each module imports only those that are listed below it.
+//!
 //! | Path | Job |
 //! | --- | --- |
-//! | `rest.rs` | ksqlDB's resources, and those for the shell and the console |
-//! | `ksql/` | the request and response bodies of ksqlDB's resources |
+//! | `http/` | the HTTP entrance: ksqlDB's resources, and those for the shell and the console |
 //! | `statements/` | one statement: authorization, its effects, and its result |
 //! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect |
+//! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
+//! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, replacement and cleanup |
+//! | `topics/` | creates topics, inspects their settings and offsets, and reads and samples ranges |
+//! | `engine/` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `server/` | the state that all requests share, including the running queries |
-//! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
-//! | `ownership.rs` | the user who created each stream, table, type and query |
-//! | `query_rights.rs`, `owner_acls.rs`, `owner_groups.rs` | pause or report a persistent query whose owner has lost a right |
-//! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
-//! | `views.rs`, `replacement/` | the checks of a materialized view, and the switch to its next query |
-//! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
-//! | `scan.rs` | reads and samples ranges of topics |
-//! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
-//! | `unusable.rs` | the policy for records that a query cannot use |
+//! | `catalog/` | streams, tables, types and plans, following the catalog topic |
+//! | `catalog/owners/` | the user who created each of them; pauses or reports a query whose owner has lost a right |
+//! | `diagnostics/` | the policy for records that a query cannot use, their log, and the counts of warnings |
+//! | `properties.rs`, `settings.rs`, `failure.rs` | a query's properties, the service's settings, and errors |
+//! | `ksql/` | the results of statements, and the other bodies of ksqlDB's resources |
 //!
 //! **Invariants.** A SQL command takes effect only on the catalog version against which it was
 //! planned and authorized. A transient query reads with its caller's credentials, and no faster
@@ -27,49 +28,30 @@
 //! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka
 //! client.
 
-mod acknowledgement;
 mod catalog;
-mod cleanup;
+mod diagnostics;
 mod engine;
 mod failure;
-mod keys;
+mod http;
 mod ksql;
-mod missed_keys;
 mod mutex;
-mod new_topics;
-mod offsets;
-mod owner_acls;
-mod owner_groups;
-mod ownership;
 mod persistent;
-mod processing_log;
 mod properties;
-mod query_rights;
-mod replacement;
-mod report;
-mod rest;
-mod scan;
-mod schemas;
 mod server;
-mod session_timeout;
 mod settings;
 pub mod shell;
-mod spill;
 mod statements;
-mod table_topics;
-mod topic_settings;
+mod topics;
 mod transient;
-mod unusable;
-mod views;
-mod warnings;
 
 use std::sync::Arc;
 
 use headwater_host::Service;
 use headwater_host::platform::sql as api;
 
-use catalog::CatalogLog;
+use catalog::{CatalogLog, owners};
 use ksql::{DELIMITED, V1_JSON};
+use persistent::{cleanup, replacement};
 use server::Server;
 
 /// The definition of the SQL service.
@@ -95,13 +77,13 @@ pub const SQL: Service = Service {
         // Exempt the HTTP requests from auditing, because each SQL statement in them is audited
         // separately.
         context.exempt_from_audit(|_, _| true);
-        rest::router(Server::start(context, spawn_catalog_tasks))
+        http::router(Server::start(context, spawn_catalog_tasks))
     })
 };
 
-fn spawn_catalog_tasks(server: &Arc<Server>, log: &CatalogLog) {
-    owner_groups::spawn(server);
-    let states = query_rights::subscribe(server, log);
+fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
+    owners::groups::spawn(&server.context, log);
+    let states = owners::rights::subscribe(&server.context, &server.denials, log);
     server
         .context
         .spawn("queries", |stop| persistent::reconcile(Arc::clone(server), states.clone(), stop));

@@ -7,11 +7,11 @@ use headwater_sql::limits::MAX_DURATION_MS;
 use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
 
 use crate::failure::{Failure, Result};
-use crate::offsets::ranges;
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
-use crate::table_topics;
-use crate::topic_settings::TopicSettings;
+use crate::topics::offsets::ranges;
+use crate::topics::table_topics;
+use crate::topics::topic_settings::TopicSettings;
 
 const GUARANTEE: &str = "ksql.streams.processing.guarantee";
 const EXACTLY_ONCE: &str = "exactly_once_v2";

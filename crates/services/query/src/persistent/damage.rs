@@ -12,13 +12,13 @@ use tokio::time::{Instant, timeout_at};
 
 use super::offsets::{CommittedOffsets, has_reached, input_ends, restored_ends};
 use crate::catalog::State;
+use crate::diagnostics::warnings::QueryWarning;
 use crate::engine::QueryHost;
 use crate::failure::Result;
 use crate::mutex::lock;
-use crate::scan::newest_record;
+use crate::persistent::views::{failed_rows, with_upstream_views};
 use crate::server::Server;
-use crate::views::{failed_rows, with_upstream_views};
-use crate::warnings::QueryWarning;
+use crate::topics::scan::newest_record;
 
 /// How long the result of comparing a query with its sources' schemas is used.
 const SCHEMA_CHECK_INTERVAL: Duration = Duration::from_secs(10);

@@ -11,13 +11,13 @@ use headwater_streams::{BadRecords, Connect as _, ErrorKind, Running};
 
 use super::chain::Chain;
 use super::{guarantee, offsets, stored_warnings};
+use crate::diagnostics::unusable::{Policy, dead_letter_topic};
 use crate::engine::QueryHost;
 use crate::failure::Failure;
 use crate::mutex::lock;
 use crate::properties::{self, OFFSET_RESET, Properties, STREAMS};
 use crate::server::Server;
-use crate::topic_settings::TopicSettings;
-use crate::unusable::{Policy, dead_letter_topic};
+use crate::topics::topic_settings::TopicSettings;
 
 /// The time to close a query, which must fit within the host's shutdown timeout.
 const CLOSE_TIMEOUT_MS: u64 = 8_000;

@@ -13,9 +13,9 @@ use tokio::sync::watch;
 
 use crate::catalog::State;
 use crate::failure::Result;
-use crate::offsets::{Range, partitions, ranges, skip_earlier_results};
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
+use crate::topics::offsets::{Range, partitions, ranges, skip_earlier_results};
 
 /// How often the offsets of inactive queries are committed again, so that they do not expire. This
 /// interval plus the commit interval of idle tasks must not exceed the lowest possible

@@ -7,7 +7,7 @@ use headwater_sql::WarningCode;
 use headwater_streams::topology::{CommittedWarning, OffsetMetadata};
 
 use super::offsets::CommittedOffsets;
-use crate::warnings::{QueryWarning, WarningCounts};
+use crate::diagnostics::warnings::{QueryWarning, WarningCounts};
 
 /// The time of a warning whose occurrences are not counted, such as one about ksqlDB's rules for
 /// NULL.

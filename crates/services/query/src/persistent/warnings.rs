@@ -10,10 +10,10 @@ use super::offsets::{CommittedOffsets, committed, left_out};
 use super::stored_warnings::StoredWarnings;
 use super::{damage, waits};
 use crate::catalog::State;
+use crate::diagnostics::warnings::QueryWarning;
 use crate::failure::Result;
 use crate::server::Server;
-use crate::table_topics;
-use crate::warnings::QueryWarning;
+use crate::topics::table_topics;
 
 /// The warnings that follow from a query's plan and from those of the queries that it reads.
 fn of_definition(server: &Server, catalog: &Catalog, query: &PersistentQuery) -> Vec<Warning> {

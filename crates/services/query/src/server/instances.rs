@@ -43,9 +43,9 @@ pub(crate) struct Instance {
     unusable_records: BTreeMap<Cause, u64>,
     pub bad_records: BadRecordHistory,
     /// The warnings since the query's last start.
-    pub warning_counts: Arc<crate::warnings::WarningCounts>,
-    pub written_schema_check: crate::warnings::SchemaCheck,
-    pub registered_schema_check: crate::warnings::SchemaCheck,
+    pub warning_counts: Arc<crate::diagnostics::warnings::WarningCounts>,
+    pub written_schema_check: crate::diagnostics::warnings::SchemaCheck,
+    pub registered_schema_check: crate::diagnostics::warnings::SchemaCheck,
 }
 
 /// The Streams instances of this server's persistent queries, by application id. An entry exists

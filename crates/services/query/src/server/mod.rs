@@ -19,10 +19,10 @@ use serde_json::Value;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
+use crate::catalog::owners::acls::Denials;
 use crate::catalog::{CatalogLog, State};
+use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
-use crate::owner_acls::Denials;
-use crate::processing_log::ProcessingLog;
 use instances::Instances;
 use transient_queries::TransientQueries;
 
@@ -35,17 +35,17 @@ const MAX_DEFAULT_THREADS: usize = 12;
 pub(crate) struct Server {
     pub context: Context,
     pub service_id: String,
-    pub catalog: OnceCell<CatalogLog>,
+    pub catalog: OnceCell<Arc<CatalogLog>>,
     /// A callback that runs when the SQL catalog is opened, and starts the background tasks that
     /// react to its changes.
-    on_catalog_open: fn(&Arc<Server>, &CatalogLog),
+    on_catalog_open: fn(&Arc<Server>, &Arc<CatalogLog>),
     pool: OnceCell<Pool>,
     pub persistent: Instances,
     /// By query id, why this server's last attempt to switch a view has failed.
     pub switch_errors: Mutex<BTreeMap<String, String>>,
     /// Held by the statement that changes a source or sink, for all its steps.
     pub connector_turn: tokio::sync::Mutex<()>,
-    pub denials: Denials,
+    pub denials: Arc<Denials>,
     pub transient: TransientQueries,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
@@ -63,7 +63,7 @@ pub(crate) struct Lookups {
 impl Server {
     pub(crate) fn start(
         context: Context,
-        on_catalog_open: fn(&Arc<Server>, &CatalogLog),
+        on_catalog_open: fn(&Arc<Server>, &Arc<CatalogLog>),
     ) -> Arc<Server> {
         let service_id = context.settings().text("service.id").unwrap_or_default().to_owned();
         let server = Arc::new(Server {
@@ -73,7 +73,7 @@ impl Server {
             persistent: Instances::default(),
             switch_errors: Mutex::default(),
             connector_turn: tokio::sync::Mutex::default(),
-            denials: Denials::default(),
+            denials: Arc::default(),
             transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
@@ -117,11 +117,11 @@ impl Server {
     /// queries.
     pub(crate) async fn catalog(self: &Arc<Self>) -> Result<&CatalogLog> {
         let open = async {
-            let log = CatalogLog::open(&self.context, &self.name("catalog")).await?;
+            let log = Arc::new(CatalogLog::open(&self.context, &self.name("catalog")).await?);
             (self.on_catalog_open)(self, &log);
             Ok(log)
         };
-        self.catalog.get_or_try_init(|| open).await
+        self.catalog.get_or_try_init(|| open).await.map(Arc::as_ref)
     }
 
     /// The threads and the state database of the persistent queries. The first call starts the

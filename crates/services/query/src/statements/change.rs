@@ -13,15 +13,17 @@ use headwater_sql::{
 use tokio::time::Instant;
 
 use super::{Execution, quoted_message, warning};
+use crate::catalog::owners::Owner;
 use crate::catalog::{Entry, MAX_ATTEMPTS, State, contention};
+use crate::diagnostics::processing_log;
+use crate::diagnostics::unusable::dead_letter_topic;
 use crate::engine::registry_access;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
-use crate::ownership::Owner;
+use crate::persistent::{self, cleanup, replacement};
 use crate::server::{Call, path_segment};
-use crate::unusable::dead_letter_topic;
-use crate::{cleanup, new_topics, offsets, persistent, processing_log, replacement, table_topics};
+use crate::topics::{new_topics, offsets, table_topics};
 
 /// How long a statement waits for the other servers to stop a query.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -97,7 +99,8 @@ impl Execution<'_> {
                 None => None,
             };
 
-            crate::views::check_creation(self.call, &state, &prepared, &*self.host).await?;
+            crate::persistent::views::check_creation(self.call, &state, &prepared, &*self.host)
+                .await?;
             self.prepare(&state, &after, &prepared).await?;
             if let Some(query) =
                 prepared.command.query_mut().filter(|it| state.catalog.query(&it.id).is_none())

@@ -13,9 +13,9 @@ use tokio::task::block_in_place;
 
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
-use crate::keys;
 use crate::ksql::InsertAck;
 use crate::server::Call;
+use crate::topics::keys;
 
 async fn writer(call: &Call, host: &Arc<QueryHost>, source: &Source) -> Result<RecordWriter> {
     call.require_writable()?;

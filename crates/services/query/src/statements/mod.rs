@@ -11,7 +11,6 @@ pub(crate) mod insert;
 pub(crate) mod inspect;
 mod managed;
 mod names;
-pub(crate) mod present;
 mod view;
 
 use std::collections::BTreeMap;
@@ -358,7 +357,7 @@ impl Execution<'_> {
         let properties =
             properties::effective(self.call.server.context.settings(), &self.properties);
         crate::mutex::lock(&self.host.diagnostics).policy =
-            crate::unusable::Policy::of(&properties);
+            crate::diagnostics::unusable::Policy::of(&properties);
         let host = Arc::clone(&self.host);
         let query =
             Query::print(self.call, host, self.text, topic, from_beginning, interval, limit)

@@ -18,17 +18,17 @@ use tokio::time::{Instant, timeout};
 
 use super::decode::ParallelDecoder;
 use super::pull::{StoreScan, Table};
-use super::{MAX_ROW_BYTES, Output, Survey, length, row_bytes};
+use super::{Header, MAX_ROW_BYTES, RowSink, Survey, length, row_bytes};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
-use crate::offsets::{self, Range};
 use crate::persistent::offsets::committed;
 use crate::persistent::{StoredWarnings, longer_topic_retention_ms, waits};
-use crate::scan::Scan;
 use crate::server::{Call, Server};
-use crate::table_topics::expired_rows;
+use crate::topics::offsets::{self, Range};
+use crate::topics::scan::Scan;
+use crate::topics::table_topics::expired_rows;
 
 /// The maximum time for which a query may delay its response header once its column types are
 /// known. The client needs the header to learn the query id.
@@ -84,7 +84,7 @@ impl Read {
         let source = &input.source;
         for writer in state.catalog.writers(&source.name) {
             warn_of_writer(&call.server, state, writer, input, host).await;
-            crate::views::warn_reader(&call.server, state, writer, host).await;
+            crate::persistent::views::warn_reader(&call.server, state, writer, host).await;
         }
 
         let query =
@@ -179,7 +179,7 @@ impl History {
         mut self,
         call: &Call,
         host: &mut Arc<QueryHost>,
-        output: &mut Output,
+        output: &mut dyn RowSink,
     ) -> Result<()> {
         if self.select.inputs.iter().any(|input| input.source.is_inferred()) {
             match self.attempt(call, host, true, output).await {
@@ -208,7 +208,7 @@ impl History {
         call: &Call,
         host: &Arc<QueryHost>,
         is_provisional: bool,
-        output: &mut Output,
+        output: &mut dyn RowSink,
     ) -> Result<()> {
         let select = if is_provisional { &self.select.provisional() } else { &*self.select };
         let max_bytes = call.server.context.settings().size("query.max.bytes");
@@ -320,7 +320,7 @@ fn is_misfit(failure: &Failure) -> bool {
 struct Response<'a> {
     select: &'a Select,
     host: &'a QueryHost,
-    output: &'a mut Output,
+    output: &'a mut dyn RowSink,
     is_provisional: bool,
     /// The rows that are held back until the response header is sent; `None` afterwards.
     held: Option<Vec<ResultRow>>,
@@ -360,9 +360,7 @@ impl Response<'_> {
         } else {
             self.host.warnings_so_far()
         });
-        self.output
-            .header(&self.host.query_id, &self.select.columns, &self.select.key_columns, false)
-            .await;
+        self.output.header(Header::of(&self.host.query_id, self.select)).await;
         self.output.rows(rows).await;
     }
 }

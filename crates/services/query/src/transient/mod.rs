@@ -6,9 +6,9 @@
 
 mod decode;
 mod history;
-mod output;
 pub(crate) mod pull;
 mod push;
+mod sink;
 mod survey;
 mod topics;
 
@@ -20,18 +20,18 @@ use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
 
 use crate::catalog::State;
+use crate::diagnostics::unusable::Policy;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
-use crate::offsets::{self, Range};
 use crate::properties::Properties;
-use crate::scan::Scan;
 use crate::server::Call;
 use crate::server::transient_queries::{QueryKind, Registration};
-use crate::unusable::Policy;
+use crate::topics::offsets::{self, Range};
+use crate::topics::scan::Scan;
 use history::{History, Read};
-pub(crate) use output::{Layout, Output};
 use push::Push;
+pub(crate) use sink::{Header, RowSink};
 pub(crate) use survey::Survey;
 
 /// The memory limit for a query's buffered result rows. When it is reached, the query pauses and
@@ -137,7 +137,7 @@ impl Query {
 
     /// Runs the query and writes its header and rows to `output`. Returns ksqlDB's final message,
     /// such as "Limit Reached" or "Query Completed".
-    pub(crate) async fn run(self, call: &Call, output: &mut Output) -> Result<&'static str> {
+    pub(crate) async fn run(self, call: &Call, output: &mut dyn RowSink) -> Result<&'static str> {
         let Query { registration, mut host, work } = self;
         let closed = output.until_closed();
         let rows = async {
@@ -168,8 +168,8 @@ impl Query {
         let ending = ending.map_err(|failure| host.explain(failure))?;
 
         output.warn(host.take_warnings());
-        output.is_incomplete = host.skipped_records.load(std::sync::atomic::Ordering::Relaxed) > 0;
-        output.end_result(ending);
+        let is_incomplete = host.skipped_records.load(std::sync::atomic::Ordering::Relaxed) > 0;
+        output.end_result(ending, is_incomplete);
         Ok(ending)
     }
 }
@@ -184,7 +184,7 @@ async fn print(
     host: &Arc<QueryHost>,
     ranges: Vec<Range>,
     (interval, mut limit): (u64, u64),
-    output: &mut Output,
+    output: &mut dyn RowSink,
 ) -> Result<&'static str> {
     let columns = [
         ("ROWTIME", Type::Timestamp),
@@ -192,7 +192,8 @@ async fn print(
         ("VALUE", Type::String),
         ("PARTITION", Type::Integer),
     ];
-    output.header(id, &columns.map(|(name, ty)| Field::new(name, ty)), &[], true).await;
+    let columns = &columns.map(|(name, ty)| Field::new(name, ty));
+    output.header(Header { query_id: id, columns, key_columns: &[], is_live: true }).await;
 
     let mut scan = Scan::open(call.caller.clients(), ranges, true).await?;
     let schemas = host.as_host();
@@ -201,7 +202,7 @@ async fn print(
         && let Some(records) = scan.next().await?
     {
         scan.report_gap(host)?;
-        output.warn_while_live(|| host.take_warnings());
+        output.warn_while_live(&|| host.take_warnings());
 
         let mut rows = Vec::new();
         block_in_place(|| {

@@ -8,14 +8,14 @@ use headwater_sql::{QueuedRecord, ResultRow, Run, Select, SourceKind};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
-use super::{MAX_ROW_BYTES, Output, row_bytes, skip_to_end};
+use super::{Header, MAX_ROW_BYTES, RowSink, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
-use crate::offsets::{self, Range};
 use crate::properties::{OFFSET_RESET, Properties};
-use crate::scan::Scan;
 use crate::server::Call;
+use crate::topics::offsets::{self, Range};
+use crate::topics::scan::Scan;
 
 /// How often a push query flushes its cached table updates to the client while it is still catching
 /// up. It equals ksqlDB's commit interval.
@@ -99,10 +99,10 @@ impl Push {
         mut self,
         call: &Call,
         host: &QueryHost,
-        output: &mut Output,
+        output: &mut dyn RowSink,
     ) -> Result<()> {
         output.warn(host.take_warnings());
-        output.header(&host.query_id, &self.select.columns, &self.select.key_columns, true).await;
+        output.header(Header::of(&host.query_id, &self.select)).await;
         if !self.preloaded.is_empty() {
             let scan =
                 Scan::open(call.caller.clients(), std::mem::take(&mut self.preloaded), false)
@@ -120,7 +120,7 @@ impl Push {
         &mut self,
         mut scan: Scan,
         host: &QueryHost,
-        output: &mut Output,
+        output: &mut dyn RowSink,
     ) -> Result<()> {
         let Push { select, run, .. } = self;
         let input_of = |record: QueuedRecord<'_>| {
@@ -156,7 +156,7 @@ impl Push {
             output.rows(run.take_rows()).await;
             if !run.is_done()
                 && Instant::now() >= warn_at
-                && output.warn_while_live(|| host.take_warnings())
+                && output.warn_while_live(&|| host.take_warnings())
             {
                 warn_at = Instant::now() + WARNING_INTERVAL;
             }

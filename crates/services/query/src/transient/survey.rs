@@ -13,16 +13,16 @@ use headwater_sql::{
 use headwater_streams::topology::RawRecord;
 use tokio::task::block_in_place;
 
-use super::{Output, length};
+use super::{RowSink, length};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
-use crate::offsets::{self, Range};
 use crate::properties::Properties;
-use crate::scan::Scan;
 use crate::server::Call;
 use crate::server::transient_queries::QueryKind;
+use crate::topics::offsets::{self, Range};
+use crate::topics::scan::Scan;
 
 /// If a query fails to plan with column types inferred from a sample, its topics are scanned for
 /// more columns and types. After this time the scan stops and the error is reported.
@@ -52,7 +52,7 @@ impl Survey {
         call: &Call,
         topic: &str,
         ranges: Vec<Range>,
-        mut output: Option<&mut Output>,
+        mut output: Option<&mut dyn RowSink>,
     ) -> Result<()> {
         let examples = self.examples.entry(topic.to_owned()).or_default();
         let mut room = call.server.context.settings().size("query.max.bytes");

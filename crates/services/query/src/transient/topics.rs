@@ -8,7 +8,7 @@ use headwater_streams::topology::RawRecord;
 use tokio::runtime::Handle;
 
 use crate::server::Call;
-use crate::{keys, scan};
+use crate::topics::{keys, scan};
 
 impl Topics for Call {
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, Error> {

@@ -207,7 +207,7 @@ impl Execution<'_> {
             return Ok(known.clone());
         }
 
-        crate::views::check_servers(self.call, state, &*self.host).await?;
+        crate::persistent::views::check_servers(self.call, state, &*self.host).await?;
         Ok(ManagedConnector {
             name: name.text.clone(),
             kind,

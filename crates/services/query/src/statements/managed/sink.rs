@@ -7,9 +7,9 @@ use super::{columns, require_ready, require_same_definition};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
-use crate::offsets::ranges;
 use crate::statements::Execution;
-use crate::table_topics::{expired_rows, expiring_rows, old_results};
+use crate::topics::offsets::ranges;
+use crate::topics::table_topics::{expired_rows, expiring_rows, old_results};
 
 impl Execution<'_> {
     pub(super) async fn create_sink(

@@ -17,9 +17,9 @@ use super::{columns, in_phase, put, require_ready, require_same_definition};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
-use crate::new_topics;
-use crate::offsets::ranges;
 use crate::statements::{Execution, unknown, warning};
+use crate::topics::new_topics;
+use crate::topics::offsets::ranges;
 
 /// How long the creation of a view waits for the present columns of its inputs.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(10);

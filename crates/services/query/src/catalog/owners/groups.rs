@@ -5,26 +5,26 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_host::Caller;
+use headwater_host::{Caller, Context};
 use tokio::sync::broadcast::error::RecvError;
 
+use crate::catalog::CatalogLog;
+use crate::catalog::owners::acls::owned_queries;
+use crate::catalog::owners::{Owner, OwnerUpdate};
 use crate::failure::Result;
-use crate::owner_acls::owned_queries;
-use crate::ownership::{Owner, OwnerUpdate};
-use crate::server::Server;
 
 /// How often unchanged groups are stored again, so that the time of their confirmation is known.
 const CONFIRMATION_INTERVAL_MS: i64 = 24 * 60 * 60 * 1_000;
 
-pub(crate) fn spawn(server: &Arc<Server>) {
-    let Some(mut logins) = server.context.token_logins() else { return };
-    let server = Arc::clone(server);
+pub(crate) fn spawn(context: &Context, log: &Arc<CatalogLog>) {
+    let Some(mut logins) = context.token_logins() else { return };
+    let log = Arc::clone(log);
 
-    server.context.clone().spawn("owner-groups", |stop| async move {
+    context.spawn("owner-groups", |stop| async move {
         let work = async {
             loop {
                 let error = match logins.recv().await {
-                    Ok(caller) => update(&server, &caller).await.err().map(|it| it.message),
+                    Ok(caller) => update(&log, &caller).await.err().map(|it| it.message),
                     Err(RecvError::Closed) => return,
                     Err(lag) => Some(lag.to_string()),
                 };
@@ -42,8 +42,7 @@ pub(crate) fn spawn(server: &Arc<Server>) {
     });
 }
 
-async fn update(server: &Arc<Server>, caller: &Caller) -> Result<()> {
-    let log = server.catalog().await?;
+async fn update(log: &CatalogLog, caller: &Caller) -> Result<()> {
     let is_needed = owned_queries(&log.current())
         .any(|it| it.user == caller.name() && is_outdated(it.owner, caller));
 

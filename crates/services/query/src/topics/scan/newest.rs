@@ -7,7 +7,7 @@ use headwater_streams::topology::RawRecord;
 
 use super::{Scan, to_raw};
 use crate::failure::Result;
-use crate::offsets::{self, Range};
+use crate::topics::offsets::{self, Range};
 
 /// The offsets that are first read at the end of each partition.
 const FIRST_WINDOW: i64 = 100;

@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn the_manual_has_every_code_with_its_severity() {
-        let page = include_str!("../../../../docs/reference/sql/server.md");
+        let page = include_str!("../../../../../docs/reference/sql/server.md");
         for code in WarningCode::ALL {
             let severity = format!("| {:?} |", code.severity()).to_lowercase();
             let name = format!("`{}`", code.name());

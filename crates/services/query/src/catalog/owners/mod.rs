@@ -1,6 +1,10 @@
 //! Tracks the owners of SQL streams, tables, types and queries. Ownership is derived from the catalog's
 //! records, each of which names the user who made the change.
 
+pub(crate) mod acls;
+pub(crate) mod groups;
+pub(crate) mod rights;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_host::{AclOperation, Caller, Resource};

@@ -13,14 +13,13 @@ use headwater_client::admin::{
     ResourceType,
 };
 use headwater_host::platform::{Problem, ProblemKind, Subject};
-use headwater_host::{AclOperation, CancellationToken, TaskResult};
+use headwater_host::{AclOperation, CancellationToken, Context, TaskResult};
 use headwater_sql::PersistentQuery;
 use tokio::sync::watch;
 
+use crate::catalog::owners::acls::{Denials, covers, owned_queries};
 use crate::catalog::{CatalogLog, State};
 use crate::failure::Result;
-use crate::owner_acls::{covers, owned_queries};
-use crate::server::Server;
 
 /// How often a server with persistent queries reads the DENY ACLs, and how long it waits for them.
 const INTERVAL: Duration = Duration::from_secs(3);
@@ -28,19 +27,24 @@ const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 
 /// Follows the catalog like [`CatalogLog::subscribe`], with the denied queries paused. No query
 /// appears before the ACLs have been read once.
-pub(crate) fn subscribe(server: &Arc<Server>, log: &CatalogLog) -> watch::Receiver<Arc<State>> {
-    if !server.context.authenticates() {
+pub(crate) fn subscribe(
+    context: &Context,
+    denials: &Arc<Denials>,
+    log: &CatalogLog,
+) -> watch::Receiver<Arc<State>> {
+    if !context.authenticates() {
         return log.subscribe();
     }
     let (sender, receiver) = watch::channel(Arc::default());
-    server
-        .context
-        .spawn("denials", |stop| follow(Arc::clone(server), log.subscribe(), sender, stop));
+    context.spawn("denials", |stop| {
+        follow(context.clone(), Arc::clone(denials), log.subscribe(), sender, stop)
+    });
     receiver
 }
 
 async fn follow(
-    server: Arc<Server>,
+    context: Context,
+    denials: Arc<Denials>,
     mut states: watch::Receiver<Arc<State>>,
     sender: watch::Sender<Arc<State>>,
     stop: CancellationToken,
@@ -52,14 +56,14 @@ async fn follow(
             let needs_acls = owned_queries(&state).next().is_some();
             // After a failure, the ACLs that were read last still apply.
             if needs_acls
-                && let Ok(Ok(acls)) = tokio::time::timeout(INTERVAL, pausing_acls(&server)).await
+                && let Ok(Ok(acls)) = tokio::time::timeout(INTERVAL, pausing_acls(&context)).await
             {
-                server.denials.replace(acls);
+                denials.replace(acls);
                 has_acls = true;
             }
 
             if has_acls || !needs_acls {
-                publish(&sender, server.denials.apply(state));
+                publish(&sender, denials.apply(state));
             }
             if let Ok(Err(_)) = tokio::time::timeout(INTERVAL, states.changed()).await {
                 return;
@@ -83,17 +87,17 @@ fn publish(sender: &watch::Sender<Arc<State>>, state: Arc<State>) {
 }
 
 /// Reads the DENY ACLs on topics, and the others too if one of them names a group.
-async fn pausing_acls(server: &Server) -> Result<Vec<AclBinding>> {
-    let mut acls = topic_acls(server, AclPermissionType::Deny).await?.unwrap_or_default();
+async fn pausing_acls(context: &Context) -> Result<Vec<AclBinding>> {
+    let mut acls = topic_acls(context, AclPermissionType::Deny).await?.unwrap_or_default();
     if acls.iter().any(|it| it.entry.principal.starts_with("Group:")) {
-        acls.extend(topic_acls(server, AclPermissionType::Allow).await?.unwrap_or_default());
+        acls.extend(topic_acls(context, AclPermissionType::Allow).await?.unwrap_or_default());
     }
     Ok(acls)
 }
 
 /// Reads the ACLs on topics; `None` without an authorizer, or if the services may not read them.
 async fn topic_acls(
-    server: &Server,
+    context: &Context,
     permission_type: AclPermissionType,
 ) -> Result<Option<Vec<AclBinding>>> {
     static WARNING: Once = Once::new();
@@ -107,7 +111,7 @@ async fn topic_acls(
         operation: AclOperation::Any,
         permission_type,
     };
-    let admin = server.context.clients().admin()?;
+    let admin = context.clients().admin()?;
     match admin.run(async move |admin| admin.describe_acls(&filter).await).await? {
         Ok(acls) => Ok(Some(acls)),
         Err(error) if error.retriable() => Err(error.into()),
@@ -128,13 +132,13 @@ async fn topic_acls(
 
 /// Reports the queries that a DENY pauses, and those whose owner has lost a credential or a right.
 pub(crate) async fn problems(
-    server: &Server,
+    context: &Context,
     state: &State,
     subject: fn(&PersistentQuery) -> Subject,
 ) -> Result<Vec<Problem>> {
     let mut problems = Vec::new();
     let mut running = Vec::new();
-    for it in owned_queries(state).filter(|_| server.context.authenticates()) {
+    for it in owned_queries(state).filter(|_| context.authenticates()) {
         if let Some(reason) = state.denied.get(&it.query.id) {
             let predicate = "is paused, because its owner is denied";
             problems.push(Problem::new(
@@ -151,10 +155,10 @@ pub(crate) async fn problems(
         return Ok(problems);
     }
 
-    let admin = server.context.clients().admin()?;
+    let admin = context.clients().admin()?;
     let users = admin.run(async |admin| admin.describe_user_scram_credentials(&[]).await).await?;
-    let allows = topic_acls(server, AclPermissionType::Allow).await?;
-    let allows_everyone = may_allow_everyone(server).await?;
+    let allows = topic_acls(context, AclPermissionType::Allow).await?;
+    let allows_everyone = may_allow_everyone(context).await?;
 
     for it in running {
         let is_deleted = it.owner.is_scram_user
@@ -184,8 +188,8 @@ pub(crate) async fn problems(
 
 /// Whether topics without ACLs may be open to all users. A broker hides the setting's value, but
 /// lists it only if it is set.
-async fn may_allow_everyone(server: &Server) -> Result<bool> {
-    let admin = server.context.clients().admin()?;
+async fn may_allow_everyone(context: &Context) -> Result<bool> {
+    let admin = context.clients().admin()?;
     let brokers = admin.describe_cluster().await?.brokers.into_iter().take(1);
     let wanted = Vec::from_iter(brokers.map(|broker| {
         let resource = ConfigResource::new(ResourceType::Broker, &broker.id.to_string());

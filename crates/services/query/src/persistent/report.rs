@@ -11,11 +11,12 @@ use headwater_sql::PersistentQuery;
 use tokio::time::Instant;
 
 use crate::catalog::State;
+use crate::catalog::owners::rights;
+use crate::diagnostics::unusable::dead_letter_topic;
 use crate::failure::Result;
 use crate::persistent::offsets::{committed, left_out, progress};
 use crate::persistent::{waits, warnings};
 use crate::server::{Server, address};
-use crate::unusable::dead_letter_topic;
 
 const SERVICE: &str = "sql";
 /// How long a report waits for the Schema Registry, for all queries together.
@@ -62,7 +63,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
         report.problems.extend(skipped_records(server, &state, application, query).await?);
         report.problems.extend(result_problems(server, &state, query, deadline).await?);
     }
-    report.problems.extend(crate::query_rights::problems(server, &state, subject).await?);
+    report.problems.extend(rights::problems(&server.context, &state, subject).await?);
 
     // Discover the SQL servers from the group of one running query, because every server is a
     // member of it.

@@ -14,14 +14,14 @@ use headwater_sql::{
 use tokio::time::timeout;
 
 use crate::catalog::State;
+use crate::diagnostics::warnings::QueryWarning;
 use crate::failure::{Failure, Result};
-use crate::new_topics;
-use crate::offsets::ranges;
-use crate::scan::newest_record;
 use crate::server::{Call, Server, address};
-use crate::table_topics::old_results;
-use crate::topic_settings::TopicSettings;
-use crate::warnings::QueryWarning;
+use crate::topics::new_topics;
+use crate::topics::offsets::ranges;
+use crate::topics::scan::newest_record;
+use crate::topics::table_topics::old_results;
+use crate::topics::topic_settings::TopicSettings;
 
 /// The internal HTTP path at which a server gives the highest command version that it can apply.
 pub(crate) const VERSION_PATH: &str = "/ksql/command-version";

@@ -1,6 +1,9 @@
 //! The SQL service's REST endpoints. The ksqlDB-compatible ones use ksqlDB's JSON formats;
 //! `headwater_platform::sql` defines the others.
 
+mod output;
+mod present;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,16 +24,18 @@ use crate::ksql::{
     CloseQuery, CommandStatus, CommandStatuses, DELIMITED, Health, HealthCheck, HealthDetails,
     InfoResponse, InsertArguments, SUCCESS, ServerInfo, V1_JSON,
 };
+use crate::persistent::{report, views};
 use crate::server::{Call, Server};
-use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, present};
-use crate::transient::{Layout, Output, pull};
+use crate::statements::{Accepted, Executed, Session, execute, insert, inspect};
+use crate::transient::{RowSink as _, pull};
+use output::{Layout, Output};
 
 /// The ksqlDB version that the REST API reports. Clients enable features based on it.
 const VERSION: &str = concat!("8.0.0+headwater.", env!("CARGO_PKG_VERSION"));
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) fn router(server: Arc<Server>) -> Router {
-    server.context.add_report("sql", &server, crate::report::collect);
+    server.context.add_report("sql", &server, report::collect);
     Router::new()
         .route("/", get(info))
         .route("/info", get(info))
@@ -45,7 +50,7 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route("/script", post(script))
         .route("/names", get(async |call: Call| inspect::names(&call).await.map(Json)))
         .route("/queries", get(async |call: Call| inspect::running_queries(&call).await.map(Json)))
-        .route(crate::views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
+        .route(views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
         .route(pull::STORE_PATH, post(pull::serve))
         .route(pull::PAGE_PATH, post(pull::serve_page))
         .with_state(server)

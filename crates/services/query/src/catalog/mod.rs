@@ -5,6 +5,9 @@
 //! at which it was planned. If another server's command took that number first, all servers skip
 //! it, and its writer plans it again.
 
+pub(crate) mod acknowledgement;
+pub(crate) mod owners;
+
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
@@ -17,9 +20,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio::sync::watch;
 
-use crate::acknowledgement::Acknowledgement;
+use crate::catalog::acknowledgement::Acknowledgement;
+use crate::catalog::owners::{Owner, OwnerUpdate, Owners};
 use crate::failure::{Failure, Result};
-use crate::ownership::{Owner, OwnerUpdate, Owners};
 
 /// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so
 /// that the error response can name the cause.
@@ -314,7 +317,7 @@ mod tests {
 
     /// Catalog topic records in query plan format 1, for compatibility tests: two sources, a join,
     /// an aggregation and a terminated query.
-    const VERSION_1: &str = include_str!("../testdata/catalog-v1.jsonl");
+    const VERSION_1: &str = include_str!("../../testdata/catalog-v1.jsonl");
 
     fn replay<'a>(lines: impl Iterator<Item = &'a str>) -> State {
         let mut state = State::default();
@@ -334,7 +337,7 @@ mod tests {
 
     #[test]
     fn warnings_plan_options_and_acknowledgements_are_read_as_stored() {
-        let state = replay(include_str!("../testdata/catalog-warnings.jsonl").lines());
+        let state = replay(include_str!("../../testdata/catalog-warnings.jsonl").lines());
         assert!(state.acknowledgements.contains_key(&state.application("CTAS_O_3")));
 
         let query = state.catalog.materializer("G").expect("a query");
@@ -347,7 +350,7 @@ mod tests {
     #[test]
     fn the_topics_that_a_name_may_hide_are_read_as_stored() {
         let sources =
-            replay(include_str!("../testdata/catalog-44d33d9.jsonl").lines()).owners.sources;
+            replay(include_str!("../../testdata/catalog-44d33d9.jsonl").lines()).owners.sources;
         assert_eq!(sources["PAYMENTS"].user, "ann");
         assert_eq!(sources["PAYMENTS"].may_hide, Some(vec!["payments".to_owned()]));
         assert_eq!(sources["OTHER"].may_hide, Some(Vec::new()));
@@ -356,7 +359,7 @@ mod tests {
 
     #[test]
     fn the_owner_of_a_query_is_read_as_stored_or_derived_from_an_earlier_command() {
-        let stored = include_str!("../testdata/catalog-owner.jsonl").lines();
+        let stored = include_str!("../../testdata/catalog-owner.jsonl").lines();
         let queries = replay(VERSION_1.lines().take(2).chain(stored)).owners.queries;
         let groups = Some(vec!["interns".to_owned()]);
         assert_eq!(queries["CSAS_PRICED_0"], Owner { groups, ..Owner::default() });
@@ -367,8 +370,8 @@ mod tests {
 
     #[test]
     fn the_stored_update_with_the_newest_token_describes_an_owner() {
-        let created = include_str!("../testdata/catalog-owner.jsonl").lines();
-        let updates = include_str!("../testdata/catalog-owner-updates.jsonl").lines();
+        let created = include_str!("../../testdata/catalog-owner.jsonl").lines();
+        let updates = include_str!("../../testdata/catalog-owner-updates.jsonl").lines();
         let state = replay(VERSION_1.lines().take(2).chain(created).chain(updates));
 
         let owner = state.owners.of_query("CSAS_PRICED_0", "ann").expect("an owner");
@@ -390,7 +393,7 @@ mod tests {
             operation: AclOperation::Read,
             permission_type: AclPermissionType::Deny,
         };
-        let denials = crate::owner_acls::Denials::default();
+        let denials = crate::catalog::owners::acls::Denials::default();
         denials.replace(vec![AclBinding { pattern, entry }]);
 
         let state = denials.apply(Arc::new(replay(VERSION_1.lines().take(3))));

@@ -5,9 +5,9 @@ use headwater_sql::ast::Statement;
 use headwater_sql::{Catalog, PersistentQuery, Source, SourceKind, Warning, WarningCode, parse};
 
 use crate::failure::Result;
-use crate::offsets::{Range, ranges};
 use crate::server::{Call, Server};
-use crate::topic_settings::TopicSettings;
+use crate::topics::offsets::{Range, ranges};
+use crate::topics::topic_settings::TopicSettings;
 
 /// The CLEANUP_POLICY in the statement that has created a stream or table.
 fn requested_policy(catalog: &Catalog, source: &Source) -> Option<String> {

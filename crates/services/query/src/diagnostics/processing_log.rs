@@ -17,8 +17,8 @@ use headwater_sql::{Catalog, ProcessingError, ProcessingErrorKind};
 use serde_json::json;
 use tokio::sync::mpsc;
 
+use crate::diagnostics::unusable::dead_letter_topic;
 use crate::mutex::lock;
-use crate::unusable::dead_letter_topic;
 
 const MAX_QUEUED: usize = 4_096;
 const MAX_MESSAGE_CHARS: usize = 1_000;

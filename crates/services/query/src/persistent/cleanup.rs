@@ -12,8 +12,8 @@ use tokio::sync::watch;
 
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
+use crate::persistent::session_timeout;
 use crate::server::Server;
-use crate::session_timeout;
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 

@@ -10,9 +10,9 @@ use headwater_host::Clients;
 use tokio::time::Instant;
 
 use crate::failure::{Failure, Result};
-use crate::offsets::Range;
-use crate::scan::Scan;
 use crate::server::Server;
+use crate::topics::offsets::Range;
+use crate::topics::scan::Scan;
 
 /// The most keys of one topic that are held in memory. A partition with more is copied in shards.
 const MAX_SHARD_KEYS: usize = 1 << 20;

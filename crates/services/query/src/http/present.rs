@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::output::Output;
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::ksql::description::{
     FieldInfo, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
 };
 use crate::ksql::entity::{ConnectorDescription, Entity, ManagedStatus, StatementResult};
-use crate::transient::Output;
 
 fn message(output: &mut Output, message: String) {
     output.event(&ScriptEvent::Message(message));
@@ -237,7 +237,7 @@ fn managed(
     }
 }
 
-pub(crate) fn present(result: &StatementResult, output: &mut Output) {
+pub(super) fn present(result: &StatementResult, output: &mut Output) {
     result.warnings.iter().for_each(|warning| message(output, warning.message.clone()));
 
     match &result.entity {

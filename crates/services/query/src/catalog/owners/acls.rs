@@ -8,10 +8,10 @@ use headwater_host::AclOperation;
 use headwater_sql::{Change, Command, PersistentQuery};
 
 use crate::catalog::State;
+use crate::catalog::owners::Owner;
+use crate::diagnostics::unusable::dead_letter_topic;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
-use crate::ownership::Owner;
-use crate::unusable::dead_letter_topic;
 
 /// A persistent query with its owner.
 pub(crate) struct OwnedQuery<'a> {

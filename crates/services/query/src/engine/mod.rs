@@ -1,6 +1,10 @@
 //! The blocking callbacks that the service provides to the planner and the queries of
 //! `headwater-sql`.
 
+mod missed_keys;
+mod schemas;
+mod spill;
+
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::ops::ControlFlow;
@@ -19,14 +23,14 @@ use headwater_streams::topology::UnusableRecord;
 use jiff::Timestamp;
 use tokio::runtime::Handle;
 
+use crate::diagnostics::unusable::Diagnostics;
+use crate::diagnostics::warnings::{WarningCounts, with_count};
+use crate::engine::missed_keys::MissedKeys;
+use crate::engine::schemas::{Schemas, registry_error};
+use crate::engine::spill::TemporaryFile;
 use crate::failure::Failure;
-use crate::missed_keys::MissedKeys;
 use crate::mutex::lock;
-use crate::schemas::{Schemas, registry_error};
 use crate::server::Server;
-use crate::spill::TemporaryFile;
-use crate::unusable::Diagnostics;
-use crate::warnings::{WarningCounts, with_count};
 
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())

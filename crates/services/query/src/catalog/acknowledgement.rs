@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use headwater_streams::topology::CommittedWarning;
 use serde::{Deserialize, Serialize};
 
-use crate::warnings::QueryWarning;
+use crate::diagnostics::warnings::QueryWarning;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

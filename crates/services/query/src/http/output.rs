@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
+use futures_util::future::BoxFuture;
 use headwater_sql::{Field, JsonStyle, ResultRow, write_json};
 use serde_json::Value;
 use tokio::sync::mpsc;
@@ -17,6 +18,7 @@ use tokio::time::Instant;
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::failure::Failure;
 use crate::ksql::{DELIMITED, FinalMessage, QueryItem, StreamHeader, V1_JSON};
+use crate::transient::{Header, RowSink};
 
 /// The maximum number of response chunks queued for a client. The query pauses while the queue is
 /// full.
@@ -28,7 +30,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Layout {
+pub(super) enum Layout {
     /// The response format of ksqlDB's `/query` endpoint: JSON objects with `header`, `row` or
     /// `finalMessage`.
     Objects {
@@ -55,8 +57,8 @@ impl futures_core::Stream for BodyChunks {
 }
 
 /// Writes a query's streaming response. After the client disconnects, writes are discarded;
-/// [`Output::until_closed`] detects that.
-pub(crate) struct Output {
+/// [`RowSink::until_closed`] detects that.
+pub(super) struct Output {
     layout: Layout,
     sender: mpsc::Sender<Vec<u8>>,
     /// Response bytes that are not sent yet. The buffer never ends inside an item.
@@ -65,7 +67,7 @@ pub(crate) struct Output {
     is_live: bool,
     has_items: bool,
     /// Whether the query's result is incomplete because records were skipped.
-    pub(super) is_incomplete: bool,
+    is_incomplete: bool,
     /// The warnings that have not been written to the response yet.
     warnings: Vec<String>,
     /// The warnings that a script has shown before the rows, and does not repeat after them.
@@ -74,7 +76,7 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    pub(crate) fn new(layout: Layout) -> (Output, Response) {
+    pub(super) fn new(layout: Layout) -> (Output, Response) {
         let content_type = match layout {
             Layout::Objects { is_delimited: false } => V1_JSON,
             Layout::Arrays { is_delimited: false } => "application/json",
@@ -98,15 +100,6 @@ impl Output {
             last_write: Instant::now(),
         };
         (output, (headers, Body::from_stream(BodyChunks(receiver))).into_response())
-    }
-
-    pub(crate) fn until_closed(&self) -> impl Future<Output = ()> + use<> {
-        let sender = self.sender.clone();
-        async move { sender.closed().await }
-    }
-
-    pub(super) fn is_live(&self) -> bool {
-        self.is_live
     }
 
     fn is_one_array(&self) -> bool {
@@ -139,7 +132,7 @@ impl Output {
     }
 
     /// Sends the buffered output. Cancelling this future loses no data.
-    pub(crate) async fn flush(&mut self) {
+    pub(super) async fn flush(&mut self) {
         if !self.buffer.is_empty() {
             let permit = self.sender.reserve().await;
             let piece = std::mem::take(&mut self.buffer);
@@ -152,31 +145,10 @@ impl Output {
 
     /// Writes an event of a SQL script, such as a message, progress or an error, as JSON. Does
     /// nothing unless the response has the format of the `/script` endpoint.
-    pub(crate) fn event(&mut self, event: &ScriptEvent) {
+    pub(super) fn event(&mut self, event: &ScriptEvent) {
         if self.layout == Layout::Script {
             self.json(event);
         }
-    }
-
-    /// Queues warnings for the query's response. They are sent in the `/query-stream` header if it
-    /// has not been written yet, and otherwise at the end of the result.
-    pub(super) fn warn(&mut self, warnings: Vec<String>) {
-        self.warnings.extend(warnings);
-    }
-
-    /// Writes pending warnings between rows, which only script responses and PRINT support. Returns
-    /// whether any were written.
-    pub(super) fn warn_while_live(&mut self, take: impl FnOnce() -> Vec<String>) -> bool {
-        match self.layout {
-            Layout::Script => self.warn(take()),
-            Layout::Text => {
-                let warnings = take();
-                warnings.iter().for_each(|it| _ = writeln!(self.buffer, "Warning: {it}"));
-                return !warnings.is_empty();
-            }
-            _ => {}
-        }
-        self.write_script_warnings()
     }
 
     fn write_script_warnings(&mut self) -> bool {
@@ -192,23 +164,13 @@ impl Output {
         has_any
     }
 
-    pub(super) fn end_result(&mut self, ending: &str) {
-        self.event(&ScriptEvent::End(ending.to_owned()));
-        self.write_script_warnings();
-    }
-
     /// Writes one row of a listing statement's result to a SQL script's response, as a JSON array.
-    pub(crate) fn listed_row(&mut self, cells: &[Value]) {
+    pub(super) fn listed_row(&mut self, cells: &[Value]) {
         self.json(&cells);
     }
 
-    pub(super) async fn header(
-        &mut self,
-        query_id: &str,
-        columns: &[Field],
-        key_columns: &[usize],
-        is_live: bool,
-    ) {
+    async fn write_header(&mut self, header: Header<'_>) {
+        let Header { query_id, columns, key_columns, is_live } = header;
         (self.columns, self.is_live) = (columns.to_vec(), is_live);
         let (names, types): (Vec<_>, Vec<_>) =
             columns.iter().map(|it| (it.name.clone(), it.ty.to_string())).unzip();
@@ -247,7 +209,7 @@ impl Output {
         self.flush().await;
     }
 
-    pub(super) async fn rows(&mut self, rows: Vec<ResultRow>) {
+    async fn write_rows(&mut self, rows: Vec<ResultRow>) {
         for row in rows {
             let (before, after) = match (self.layout, row.tombstone) {
                 (Layout::Objects { .. }, false) => (r#"{"row":{"columns":["#, "]}}"),
@@ -294,15 +256,8 @@ impl Output {
         self.flush().await;
     }
 
-    /// Queues a scan progress event for the client, if nothing has been sent to it for a while.
-    pub(super) fn progress(&mut self, read: u64, total: u64) {
-        if self.last_write.elapsed() > PROGRESS_INTERVAL {
-            self.event(&ScriptEvent::Progress { read, total });
-        }
-    }
-
     /// Ends the response of `/query` or `/query-stream`.
-    pub(crate) async fn finish(mut self, outcome: Result<&str, Failure>) {
+    pub(super) async fn finish(mut self, outcome: Result<&str, Failure>) {
         let warnings = std::mem::take(&mut self.warnings);
         // Clients of `/query-stream` treat any object after the header as an error, so trailing
         // warnings are sent only for an incomplete result.
@@ -329,5 +284,58 @@ impl Output {
             self.buffer.extend(b"]\n");
         }
         self.flush().await;
+    }
+}
+
+impl RowSink for Output {
+    fn until_closed(&self) -> BoxFuture<'static, ()> {
+        let sender = self.sender.clone();
+        Box::pin(async move { sender.closed().await })
+    }
+
+    fn header<'a>(&'a mut self, header: Header<'a>) -> BoxFuture<'a, ()> {
+        Box::pin(self.write_header(header))
+    }
+
+    fn is_live(&self) -> bool {
+        self.is_live
+    }
+
+    fn rows(&mut self, rows: Vec<ResultRow>) -> BoxFuture<'_, ()> {
+        Box::pin(self.write_rows(rows))
+    }
+
+    /// Queues warnings for the query's response. They are sent in the `/query-stream` header if it
+    /// has not been written yet, and otherwise at the end of the result.
+    fn warn(&mut self, warnings: Vec<String>) {
+        self.warnings.extend(warnings);
+    }
+
+    /// Writes pending warnings between rows, which only script responses and PRINT support. Returns
+    /// whether any were written.
+    fn warn_while_live(&mut self, take: &dyn Fn() -> Vec<String>) -> bool {
+        match self.layout {
+            Layout::Script => self.warn(take()),
+            Layout::Text => {
+                let warnings = take();
+                warnings.iter().for_each(|it| _ = writeln!(self.buffer, "Warning: {it}"));
+                return !warnings.is_empty();
+            }
+            _ => {}
+        }
+        self.write_script_warnings()
+    }
+
+    /// Queues a scan progress event for the client, if nothing has been sent to it for a while.
+    fn progress(&mut self, read: u64, total: u64) {
+        if self.last_write.elapsed() > PROGRESS_INTERVAL {
+            self.event(&ScriptEvent::Progress { read, total });
+        }
+    }
+
+    fn end_result(&mut self, ending: &str, is_incomplete: bool) {
+        self.is_incomplete = is_incomplete;
+        self.event(&ScriptEvent::End(ending.to_owned()));
+        self.write_script_warnings();
     }
 }

@@ -20,12 +20,13 @@ use crate::catalog::{Entry, State};
 use crate::engine::random;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
-use crate::offsets::{self, Range};
+use crate::persistent::cleanup;
 use crate::persistent::offsets::{has_reached, input_ends};
 use crate::persistent::staging_topic;
 use crate::server::Server;
-use crate::topic_settings::TopicSettings;
-use crate::{cleanup, new_topics};
+use crate::topics::new_topics;
+use crate::topics::offsets::{self, Range};
+use crate::topics::topic_settings::TopicSettings;
 
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(1);

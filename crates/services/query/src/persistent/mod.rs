@@ -2,11 +2,16 @@
 //! the query's streams group distributes the partitions among them.
 
 mod chain;
+pub(crate) mod cleanup;
 mod creation;
 mod damage;
 mod launch;
 pub(crate) mod offsets;
+pub(crate) mod replacement;
+pub(crate) mod report;
+mod session_timeout;
 mod stored_warnings;
+pub(crate) mod views;
 pub(crate) mod waits;
 pub(crate) mod warnings;
 
@@ -23,7 +28,6 @@ use tokio::time::Instant;
 
 use crate::catalog::State;
 use crate::server::Server;
-use crate::session_timeout;
 use chain::Chain;
 pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 pub(crate) use launch::staging_topic;

@@ -20,8 +20,8 @@ use tokio::time::Instant;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
-use crate::offsets::{self, Range};
 use crate::server::Call;
+use crate::topics::offsets::{self, Range};
 pub(crate) use newest::newest_record;
 
 const POLL_RECORDS: usize = 4_000;

@@ -1,0 +1,8 @@
+//! Creates, inspects and reads the topics of streams, tables and views.
+
+pub(crate) mod keys;
+pub(crate) mod new_topics;
+pub(crate) mod offsets;
+pub(crate) mod scan;
+pub(crate) mod table_topics;
+pub(crate) mod topic_settings;
