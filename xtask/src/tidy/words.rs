@@ -17,17 +17,18 @@ const UNFINISHED: &[(&str, &str)] = &[
     ("not yet", " implemented"),
 ];
 
-/// Parts of paths and of hosts that exist on one machine only.
-const LOCAL: &[(&str, &str)] = &[
-    ("/wo", "rk/"),
-    ("/ro", "ot/"),
-    ("/home", "/"),
-    ("/Us", "ers/"),
-    ("arti", "factory"),
-    ("jf", "rog"),
-    ("nexus", "."),
-    (".inter", "nal/"),
+/// The top-level directories whose contents belong to a user.
+const HOME_DIRECTORIES: &[&str] = &["home", "root", "Users"];
+
+/// The other top-level directories of the Filesystem Hierarchy Standard and of macOS, whose paths
+/// mean the same on every machine.
+const SYSTEM_DIRECTORIES: &[&str] = &[
+    "bin", "boot", "dev", "etc", "lib", "lib64", "media", "mnt", "opt", "proc", "run", "sbin",
+    "srv", "sys", "tmp", "usr", "var", "Library", "System", "private",
 ];
+
+/// The top-level domains of private networks (RFC 6762, appendix G).
+const PRIVATE_DOMAINS: &[&str] = &["corp", "home", "internal", "intranet", "lan", "private"];
 
 /// Pronouns that hide the subject of a sentence. The services were written without them and stay
 /// so.
@@ -81,12 +82,44 @@ fn check_text(path: &str, text: &str, findings: &mut Vec<Finding>) {
                 find("vague", format!("`{word}`: name the subject"));
             }
         }
-        for (left, right) in LOCAL {
-            if line.contains(&format!("{left}{right}")) {
-                find("machine", format!("`{left}{right}`: a name of somebody's machine"));
-            }
+        for directory in local_directories(line, Path::exists) {
+            find("machine", format!("`{directory}`: a path of one machine"));
+        }
+        for host in private_hosts(line) {
+            find("machine", format!("`{host}`: a host of a private network"));
         }
     }
+}
+
+/// The first two components of each absolute path that is in a home directory, or that exists on
+/// this machine outside the system's directories. Many paths of URLs look like those of files, so
+/// the text alone cannot tell.
+fn local_directories(line: &str, exists: impl Fn(&Path) -> bool) -> Vec<String> {
+    let is_in_path = |character: char| character.is_alphanumeric() || "/._-~}".contains(character);
+
+    let local_directory = |word: &str| {
+        let path = word.strip_prefix("///").or_else(|| word.strip_prefix('/'))?;
+        let mut components = path.split('/').take_while(|component| !component.is_empty());
+        let (top, below) = (components.next()?, components.next()?);
+        let directory = format!("/{top}/{below}");
+
+        let is_standard = SYSTEM_DIRECTORIES.contains(&top) || top.starts_with('.');
+        let is_local =
+            HOME_DIRECTORIES.contains(&top) || (!is_standard && exists(Path::new(&directory)));
+        is_local.then_some(directory)
+    };
+
+    line.split(|character| !is_in_path(character)).filter_map(local_directory).collect()
+}
+
+/// The hosts of the URLs that have a path on a private network, such as that of a package mirror.
+fn private_hosts(line: &str) -> impl Iterator<Item = &str> {
+    let authorities = line.split("://").skip(1).filter_map(|url| Some(url.split_once('/')?.0));
+    let hosts = authorities.filter_map(|authority| authority.rsplit('@').next()?.split(':').next());
+
+    hosts.filter(|host| {
+        host.rsplit_once('.').is_some_and(|(_, domain)| PRIVATE_DOMAINS.contains(&domain))
+    })
 }
 
 fn has_word(line: &str, word: &str) -> bool {
@@ -121,6 +154,36 @@ mod tests {
     }
 
     #[test]
+    fn paths_of_one_machine_are_found() {
+        let exists = |path: &Path| ["/builds/ann", "/usr/lib"].map(Path::new).contains(&path);
+        let cases = [
+            ("cd |builds|ann|target", 1),
+            ("file:|||builds|ann", 1),
+            ("PATH=|Users|ann|bin:|root|bin", 2),
+            ("|usr|lib|postgresql", 0),
+            ("GET |subjects|orders", 0),
+            ("${work}|home|ann and a|builds|ann", 0),
+        ];
+        for (text, expected) in cases {
+            // With slashes in the source, the rule would refuse this file.
+            let line = text.replace('|', "/");
+            assert_eq!(local_directories(&line, exists).len(), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn hosts_of_private_networks_are_found() {
+        let cases = [
+            ("ann:secret@packages.internal:8081/npm", Some("packages.internal")),
+            ("internal.example.com/lan.corp/", None),
+            ("localhost:9021/sql", None),
+        ];
+        for (url, expected) in cases {
+            assert_eq!(private_hosts(&format!("https://{url}")).next(), expected, "{url}");
+        }
+    }
+
+    #[test]
     fn planted_words_are_found() {
         let join = |(left, right): (&str, &str)| format!("// {left}{right}");
         let cases = [
@@ -128,7 +191,8 @@ mod tests {
             (join(("works for", " now.")), 1),
             (join(("a st", "ub")), 1),
             (join(("st", "ubborn")), 0),
-            (join(("see /ro", "ot/x")), 1),
+            (join(("see /", "home/ann")), 1),
+            (join(("see https:", "//mirror.corp/simple")), 1),
             ("nothing of the kind".to_owned(), 0),
         ];
         for (text, expected) in cases {
