@@ -1,4 +1,6 @@
-//! SQL on streams, compatible with ksqlDB: parser, types, functions, planner and row formats.
+//! SQL on streams: parsers, types, functions, planners and row formats. Streams and tables have
+//! ksqlDB's dialect, and materialized views have PostgreSQL's. `parser/choice.rs` chooses for a
+//! SELECT.
 //!
 //! [`parse`] turns SQL text into a [`Statement`](ast::Statement), from which a [`Planner`] builds
 //! either a catalog command or an in-memory query:
