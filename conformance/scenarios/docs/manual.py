@@ -6,6 +6,9 @@ import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
+# The pages that view_examples.py runs. The first has the sample data of all.
+VIEW_PAGES = [f"docs/reference/sql/view-{name}.md" for name in ("queries", "aggregates", "functions")]
+
 
 @dataclass(frozen=True)
 class Difference:

@@ -14,6 +14,8 @@ A page is read from its top to its end as one person would type it:
 - A page with a comment that begins "Runs only with" needs a server, and runs only if it is named.
 - `…` stands for any text, or, alone on a line, for any lines. What is different each time (`CHANGING`) is not compared.
 
+The examples of the pages on views are run by view_examples.py.
+
 Then links between all pages of the repository, and the table of APIs against what a node tells.
 
 With `--release`, the pages are those of that commit, and only their commands are checked. See manual.py.
@@ -38,7 +40,7 @@ import termios
 import threading
 import time
 
-from manual import Manual
+from manual import VIEW_PAGES, Manual
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BINARY = pathlib.Path(os.environ["HEADWATER_BINARY"])
@@ -329,6 +331,11 @@ def main():
             ran = subprocess.run([*alone, sys.executable, __file__, "--release", options.release, "--inside", page], stdout=subprocess.PIPE, text=True)
             print(ran.stdout, end="", flush=True)
             count(ran)
+    if set(VIEW_PAGES) & set(options.pages or pages):
+        examples = pathlib.Path(__file__).with_name("view_examples.py")
+        ran = subprocess.run([sys.executable, examples, "--release", options.release], stdout=subprocess.PIPE, text=True)
+        print(re.sub(r"(?m)^\d+ passed, .*\n", "", ran.stdout), end="", flush=True)
+        count(ran)
     print(f"{passed} passed, {failed} failed")
     sys.exit(1 if failed else 0)
 
