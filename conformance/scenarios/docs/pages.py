@@ -16,7 +16,7 @@ A page is read from its top to its end as one person would type it:
 
 The examples of the pages on views are run by view_examples.py.
 
-Then links between all pages of the repository, and the table of APIs against what a node tells.
+Then links between all pages of the repository, the Compose file of the page on containers, and the table of APIs against what a node tells.
 
 With `--release`, the pages are those of that commit, and only their commands are checked. See manual.py.
 """
@@ -275,6 +275,14 @@ def links():
     tell("the index names every page", ", ".join(sorted(there - indexed)) or None)
 
 
+def compose():
+    """The Compose file in docs/deploy/containers.md, against the one that the container tests start."""
+    [shown] = [lines for words, lines in blocks((ROOT / "docs/deploy/containers.md").read_text()) if words == ["yaml"]]
+    tested = (ROOT / "packaging/container/compose.yaml").read_text().splitlines()
+    missing = [line for line in tested if re.match(" +KAFKA_(?!CLUSTERS)", line) and line not in shown]
+    tell("the Compose file", "; ".join(line.strip() for line in [*missing, *(line for line in shown if line not in tested)]) or None)
+
+
 def apis():
     """The table of APIs in docs/reference/compatibility.md, against a node."""
     rows = re.findall(r"(?m)^\| (\w+) \| (\d+)(?:–(\d+))?(?: \||, advertised from (\d+))", (ROOT / "docs/reference/compatibility.md").read_text())
@@ -320,6 +328,7 @@ def main():
     asked = options.pages
     if not asked and not options.release:
         links()
+        compose()
         apis()
     alone = ["unshare", "--map-root-user", "--net"]
     if subprocess.run([*alone, "true"], capture_output=True).returncode:
