@@ -193,6 +193,11 @@ pub enum Warning {
     )]
     AmbiguousDecimal,
     #[error(
+        "has a decimal in quotes, which is read as its bytes because of the field's precision. If \
+         it is a number, remove the quotes."
+    )]
+    DigitsAsBytes,
+    #[error(
         "has a cell NULL or \\N, which is kept as text. If it means null, set it as the null \
          text."
     )]

@@ -387,7 +387,8 @@ impl Importer {
     /// Requires that a file writes all its decimals in one way. Otherwise a string that is valid in
     /// both could not be read correctly.
     fn check_decimals(&mut self, line: u64) -> Result<(), ErrorKind> {
-        let DecimalForms { has_digits, has_bytes, has_ambiguous } = self.decimals;
+        let DecimalForms { has_digits, has_bytes, has_ambiguous, has_digits_as_bytes } =
+            self.decimals;
         if self.is_avro_json {
             return Ok(());
         }
@@ -396,6 +397,9 @@ impl Importer {
         }
         if has_ambiguous && !has_digits {
             self.warnings.add(line, Warning::AmbiguousDecimal);
+        }
+        if has_digits_as_bytes {
+            self.warnings.add(line, Warning::DigitsAsBytes);
         }
         Ok(())
     }

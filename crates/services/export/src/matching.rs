@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_import::{SchemaDefinition, Schemas, checksum};
-use headwater_serdes::{Frame, JsonOptions, ResolvedSchema};
+use headwater_serdes::{Frame, JsonOptions, RecordCodec, ResolvedSchema, SchemaType};
 
 /// Whether `schema` and its references have the texts of the definition.
 pub(crate) fn has_definition(
@@ -32,12 +32,28 @@ pub(crate) fn gives_json(schema: &ResolvedSchema, frame: &Frame<'_>, json: &str)
         return false;
     };
 
-    [false, true].into_iter().any(|protobuf_declared_names| {
+    let prints_json = [false, true].into_iter().any(|protobuf_declared_names| {
         let options = JsonOptions { protobuf_declared_names, ..JsonOptions::default() };
         let mut own = String::new();
         codec.clone().with_options(options).to_json(record, &mut own).is_ok()
             && (own == json || checksum(&own, &[]) == checksum(json, &[]))
-    })
+    });
+    prints_json || has_former_form(schema, &codec, record, json)
+}
+
+/// Whether `json` is the record as releases up to 0.4.0 printed it, with some Avro decimals as bytes
+/// and some dates as numbers. Connect's converter has written all schemas with such types.
+fn has_former_form(
+    schema: &ResolvedSchema,
+    codec: &RecordCodec,
+    record: &[u8],
+    json: &str,
+) -> bool {
+    let mut encoded = Vec::new();
+    schema.format() == SchemaType::Avro
+        && schema.source().text.contains("\"connect.name\"")
+        && codec.from_json(json, &mut encoded).is_ok()
+        && encoded == record
 }
 
 /// Whether a key or value is valid. A JSON Schema also decodes records that are not.

@@ -56,13 +56,15 @@ pub(crate) struct UsedSchema {
 impl UsedSchema {
     fn encode(&self, json: &str, record: &mut Record, call: &Call) -> Result<Vec<u8>> {
         let codec = self.encoder.codec();
-        let mut is_ambiguous = false;
+        let mut has_digits_as_bytes = false;
         let bytes = self.encoder.frame(json.len(), &mut record.headers, |out| {
-            is_ambiguous = codec.encode_json(json, out)?.has_ambiguous;
+            let forms = codec.encode_json(json, out)?;
+            has_digits_as_bytes =
+                forms.has_digits_as_bytes || forms.has_ambiguous && has_quoted_decimal(codec, json);
             Ok(())
         })?;
 
-        if is_ambiguous && has_quoted_decimal(codec, json) {
+        if has_digits_as_bytes {
             // A refusal by default would break valid clients, because bytes can look like digits.
             if call.proxy.context.settings().boolean(REFUSE_QUOTED_DECIMALS) {
                 return Err(ErrorKind::Conversion.with(format!(
@@ -208,7 +210,7 @@ fn compact(json: &str) -> Result<Vec<u8>> {
 pub(crate) enum Deserializer {
     Binary,
     Json,
-    Schema(RegistryClient),
+    Schema(RegistryClient, AvroStyle),
 }
 
 impl Deserializer {
@@ -223,11 +225,12 @@ impl Deserializer {
         let json = match self {
             Deserializer::Binary => to_raw_value(&BASE64_STANDARD.encode(bytes)),
             Deserializer::Json => serde_json::from_slice(bytes),
-            Deserializer::Schema(registry) => {
+            Deserializer::Schema(registry, avro_style) => {
+                let options = JsonOptions { avro_style: *avro_style, ..json_options() };
                 let frame = Frame::read(id_header(part, &record.headers), bytes)
                     .map_err(headwater_serdes::Error::from)?;
                 RawValue::from_string(
-                    registry.decode_from(&record.topic, part, frame, json_options()).await?.json,
+                    registry.decode_from(&record.topic, part, frame, options).await?.json,
                 )
             }
         };

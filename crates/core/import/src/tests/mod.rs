@@ -356,6 +356,18 @@ fn a_file_writes_its_decimals_in_one_way() {
 }
 
 #[test]
+fn a_view_that_release_0_4_0_has_printed_keeps_its_values() {
+    let decimal = |precision| json!({"type": "bytes", "logicalType": "decimal", "precision": precision, "scale": 2});
+    let options = avro(json!({"price": decimal(9), "total": decimal(999)}));
+
+    let printed = [r#"{"price":1.50,"total":"\u0002\u008a"}"#, r#"{"price":2.00,"total":"10"}"#];
+    assert_eq!(
+        decoded(options, &printed.join("\n")),
+        [r#"{"price":1.50,"total":6.50}"#, r#"{"price":2.00,"total":125.92}"#, "2 DigitsAsBytes"]
+    );
+}
+
+#[test]
 fn the_exports_of_databases_are_read_as_they_are() {
     let options = avro(json!({
         "a": ["null", "string"],

@@ -46,6 +46,8 @@ struct Node {
     naming: Option<Box<Naming>>,
     /// Attributes that Avro does not define for this type, including those of logical types.
     properties: Object,
+    /// Set once the whole schema is parsed.
+    logical: Option<records::Logical>,
 }
 
 #[derive(Debug, PartialEq)]

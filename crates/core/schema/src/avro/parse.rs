@@ -45,6 +45,7 @@ pub(crate) fn parse(
         })
         .collect::<Result<_, _>>()?;
     let root = parser.document(text)?;
+    super::records::assign_logical_types(&mut parser.nodes, root);
     Ok(AvroSchema { nodes: parser.nodes, root, referenced, unresolvable: parser.unresolvable })
 }
 
@@ -118,7 +119,7 @@ impl Parser {
     }
 
     fn add(&mut self, shape: Shape, properties: Object) -> NodeId {
-        self.nodes.push(Node { shape, naming: None, properties });
+        self.nodes.push(Node { shape, naming: None, properties, logical: None });
         self.nodes.len() - 1
     }
 
@@ -203,7 +204,7 @@ impl Parser {
         let properties = properties(object, |name| {
             TYPE_ATTRIBUTES.contains(&name) || kind == "enum" && name == "default"
         });
-        let node = Node { shape, naming: Some(naming), properties };
+        let node = Node { shape, naming: Some(naming), properties, logical: None };
 
         if is_first {
             self.open.pop();

@@ -7,7 +7,7 @@ use super::parse;
 use crate::error::Quoted;
 use crate::record::fields::{FieldInfo, TimeField, Types};
 use crate::record::time::{self, SECOND};
-use crate::record::{Walked, ambiguous};
+use crate::record::{Walked, ambiguous, mismatch};
 use crate::value::Value;
 use crate::value::decimal::Decimal;
 
@@ -77,6 +77,11 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     {
         field.time.map_or(Ok(()), |time| time.check_number(&number))?;
         return Ok(json_number(&number));
+    }
+
+    // The encoder would take any other text for the bytes of the decimal.
+    if types.intersects(Types::BYTES) && !types.intersects(Types::STRING) {
+        return Err(mismatch("a decimal", &text.into()));
     }
 
     Ok(match text.to_ascii_lowercase().as_str() {

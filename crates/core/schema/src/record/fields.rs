@@ -19,7 +19,7 @@ impl Types {
     pub const STRING: Self = Self(16);
     pub const ARRAY: Self = Self(32);
     pub const OBJECT: Self = Self(64);
-    /// Set beside `STRING` if a string can only be Avro bytes.
+    /// A string can only be Avro bytes. Without `STRING`, they are those of a decimal.
     pub const BYTES: Self = Self(128);
     /// A Protobuf field of bytes, whose JSON is Base64.
     pub const BASE64: Self = Self(256);

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse as _, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::shared::ConsumerRecord;
 use headwater_host::{Abandoned, with_receipt};
-use headwater_serdes::Part;
+use headwater_serdes::{AvroStyle, Part};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -34,6 +34,9 @@ pub(super) struct Parameters {
     /// Whether to return leader epochs, for a client that stores its own positions.
     #[serde(default)]
     leader_epochs: bool,
+    /// Whether to return Avro records as `headwater consume` prints them, not in Avro's JSON encoding.
+    #[serde(default)]
+    plain_json: bool,
 }
 
 #[derive(Serialize)]
@@ -85,7 +88,8 @@ pub(super) async fn fetch(
     let deserializer = match instance.format {
         Format::Binary => Deserializer::Binary,
         Format::Json => Deserializer::Json,
-        _ => Deserializer::Schema(call.registry()?),
+        _ if parameters.plain_json => Deserializer::Schema(call.registry()?, AvroStyle::Plain),
+        _ => Deserializer::Schema(call.registry()?, AvroStyle::Standard),
     };
     let limit = call.proxy.context.settings().size("consumer.request.max.bytes");
     let max_bytes = parameters

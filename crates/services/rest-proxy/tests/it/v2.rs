@@ -292,6 +292,20 @@ fn a_decimal_in_quotes_is_counted_if_it_fits_the_precision_as_bytes() {
 }
 
 #[test]
+fn a_consumer_can_ask_for_the_plain_json_of_avro_records() {
+    let proxy = Proxy::start(&[]);
+    let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 999, "scale": 2});
+    let schema = json!(["null", decimal]).to_string();
+    let records = json!([{"value": 125.92}, {"value": {"bytes": "10"}}]);
+    proxy.send("POST /topics/t", "avro", json!({"value_schema": schema, "records": records}), 200);
+    assert_eq!(proxy.counter("ambiguous_decimals"), 1);
+
+    let values = |group, query| proxy.fetch(&proxy.subscribe(group, "avro"), query, "value");
+    assert_eq!(values("standard", ""), json!([{"bytes": "10"}, {"bytes": "10"}]));
+    assert_eq!(values("plain", "plain_json=true"), json!([125.92, 125.92]));
+}
+
+#[test]
 fn a_setting_refuses_a_decimal_in_quotes() {
     let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 18, "scale": 2});
     let body = |value| json!({"value_schema": decimal.to_string(), "records": [{"value": value}]});

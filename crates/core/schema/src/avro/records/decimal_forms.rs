@@ -1,9 +1,9 @@
 //! Tells how the decimals of a JSON record are written. Avro's JSON encoding has a string of a
 //! decimal's bytes where other JSON has its digits, and some strings are valid in both.
 
-use super::logical::Logical;
 use crate::avro::{Node, Primitive, Shape};
 use crate::value::Value;
+use crate::value::decimal::Decimal;
 
 /// The forms of the decimals in JSON that was read in the plain style.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,6 +14,8 @@ pub struct DecimalForms {
     pub has_bytes: bool,
     /// A string that was read as digits, although it can also be bytes: `"2"` is the byte 50.
     pub has_ambiguous: bool,
+    /// A string of digits that was read as bytes, which its type requires in every style.
+    pub has_digits_as_bytes: bool,
 }
 
 impl DecimalForms {
@@ -23,6 +25,7 @@ impl DecimalForms {
             has_digits: self.has_digits || other.has_digits,
             has_bytes: self.has_bytes || other.has_bytes,
             has_ambiguous: self.has_ambiguous || other.has_ambiguous,
+            has_digits_as_bytes: self.has_digits_as_bytes || other.has_digits_as_bytes,
         }
     }
 
@@ -33,9 +36,12 @@ impl DecimalForms {
             Shape::Fixed(size) => Some(size),
             _ => return,
         };
-        let Some(decimal) = Logical::of(node) else { return };
+        let Some(decimal) = node.logical else { return };
 
         match value {
+            Value::String(text) if decimal.reads_strings_as_bytes() => {
+                self.has_digits_as_bytes |= Decimal::parse(text).is_some();
+            }
             Value::String(text) if text.contains(char::is_control) => self.has_bytes = true,
             Value::String(text)
                 if size.is_none_or(|size| size == text.len())

@@ -1,27 +1,80 @@
 //! The logical types that have a more readable form than their underlying types: decimals, dates
 //! and times.
 
-use crate::avro::{Node, Primitive, Shape};
+use super::unscaled::{self, MAX_DIGITS};
+use crate::avro::{Node, NodeId, Primitive, Shape};
 use crate::record::time::{self, SECOND};
-use crate::value::decimal::Decimal;
 
-/// The maximum number of digits or bytes in a decimal. A longer one is treated as plain bytes,
-/// because conversion takes quadratic time.
-const MAX_DECIMAL_LENGTH: usize = 128;
+/// The highest precision of a decimal whose digits may be in a JSON string.
+const MAX_QUOTED_PRECISION: usize = 128;
+const CONNECT_DECIMAL: &str = "org.apache.kafka.connect.data.Decimal";
+const VARIABLE_DECIMAL: &str = "io.debezium.data.VariableScaleDecimal";
+/// The Connect parameter that a source of SQL gives each column.
+const COLUMN_NAME: &str = "__debezium.source.column.name";
 
 /// An Avro logical type. `unit` is the length of the type's time unit in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 pub enum Logical {
-    Decimal { precision: usize, scale: usize },
+    Decimal {
+        precision: usize,
+        scale: i64,
+    },
+    /// Debezium's record of a scale and an unscaled integer.
+    VariableDecimal,
     Date,
-    Time { unit: i128 },
-    Timestamp { unit: i128, is_local: bool },
+    Time {
+        unit: i128,
+    },
+    Timestamp {
+        unit: i128,
+        is_local: bool,
+    },
+}
+
+/// Sets the logical type of each node of a parsed schema.
+///
+/// Debezium's dates and times count only in the rows of a source. Scripts read the numbers in the
+/// change events of other connectors.
+pub fn assign(nodes: &mut [Node], root: NodeId) {
+    let is_source_row = is_source_row(nodes, root);
+
+    for id in 0..nodes.len() {
+        let node = &nodes[id];
+        nodes[id].logical = Logical::of_avro(node)
+            .or_else(|| is_variable_decimal(nodes, node).then_some(Logical::VariableDecimal))
+            .or_else(|| Logical::of_debezium(node).filter(|_| is_source_row));
+    }
+}
+
+fn is_source_row(nodes: &[Node], root: NodeId) -> bool {
+    let Shape::Record(record) = &nodes[root].shape else { return false };
+    let names_column = |id: &NodeId| {
+        let parameters = nodes[*id].properties.get("connect.parameters");
+        parameters.and_then(|it| it.as_object()?.get(COLUMN_NAME)).is_some()
+    };
+
+    record.fields.iter().any(|field| match &nodes[field.node].shape {
+        Shape::Union(branches) => branches.iter().any(names_column),
+        _ => names_column(&field.node),
+    })
+}
+
+fn is_variable_decimal(nodes: &[Node], node: &Node) -> bool {
+    let Shape::Record(record) = &node.shape else { return false };
+    let name = node.properties.get_str("connect.name").unwrap_or(node.branch_name());
+    let fields = record.fields.iter().map(|field| (field.name.as_str(), &nodes[field.node].shape));
+
+    name == VARIABLE_DECIMAL
+        && fields.eq([
+            ("scale", &Shape::Primitive(Primitive::Int)),
+            ("value", &Shape::Primitive(Primitive::Bytes)),
+        ])
 }
 
 impl Logical {
-    /// The logical type of a schema node. As the Avro specification requires, one that is invalid
+    /// The type that `logicalType` names. As the Avro specification requires, one that is invalid
     /// for its underlying type is ignored.
-    pub fn of(node: &Node) -> Option<Self> {
+    fn of_avro(node: &Node) -> Option<Self> {
         let name = node.properties.get_str("logicalType")?;
         let (family, unit) = match name.rsplit_once('-') {
             Some((family, "millis")) => (family, SECOND / 1000),
@@ -38,25 +91,58 @@ impl Logical {
             }
             (Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_), "decimal", 0) => {
                 let precision = node.properties.get("precision")?.as_integer()?;
-                let scale =
+                let scale: i32 =
                     node.properties.get("scale").map_or(Some(0), |scale| scale.as_integer())?;
-                let is_valid = (1..=MAX_DECIMAL_LENGTH).contains(&precision) && scale <= precision;
-                is_valid.then_some(Self::Decimal { precision, scale })
+
+                // Connect allows any scale, as in PostgreSQL's NUMERIC(5, -2) and NUMERIC(2, 5).
+                let is_valid_scale = is_within(scale.into(), precision)
+                    || node.properties.get_str("connect.name") == Some(CONNECT_DECIMAL);
+                (precision > 0 && is_valid_scale)
+                    .then_some(Self::Decimal { precision, scale: scale.into() })
             }
             _ => None,
         }
+    }
+
+    fn of_debezium(node: &Node) -> Option<Self> {
+        let name = node.properties.get_str("connect.name")?.strip_prefix("io.debezium.time.")?;
+        let Shape::Primitive(primitive) = node.shape else { return None };
+        let timestamp = |unit| Self::Timestamp { unit, is_local: true };
+
+        Some(match (primitive, name) {
+            (Primitive::Int, "Date") => Self::Date,
+            (Primitive::Int, "Time") => Self::Time { unit: SECOND / 1000 },
+            (Primitive::Long, "MicroTime") => Self::Time { unit: 1000 },
+            (Primitive::Long, "NanoTime") => Self::Time { unit: 1 },
+            (Primitive::Long, "Timestamp") => timestamp(SECOND / 1000),
+            (Primitive::Long, "MicroTimestamp") => timestamp(1000),
+            (Primitive::Long, "NanoTimestamp") => timestamp(1),
+            _ => return None,
+        })
+    }
+
+    /// Whether this is a decimal for which every JSON string is its bytes. Releases up to 0.4.0
+    /// printed the values of these types so, such as 125.92 as `"10"`, and their files must keep
+    /// their meaning.
+    pub fn reads_strings_as_bytes(self) -> bool {
+        matches!(self, Self::Decimal { precision, scale }
+            if precision > MAX_QUOTED_PRECISION || !is_within(scale, precision))
     }
 
     /// Describes the valid values of this logical type, for an error message.
     pub fn describe(self) -> String {
         let precision = |unit: i128| format!("with at most {} decimals", 9 - unit.ilog10());
         match self {
-            Self::Decimal { precision, scale } => {
+            Self::Decimal { precision, scale } if is_within(scale, precision.min(MAX_DIGITS)) => {
                 format!(
                     "a decimal with at most {} digits before the point and {scale} after it",
-                    precision - scale
+                    precision.min(MAX_DIGITS) as i64 - scale
                 )
             }
+            Self::Decimal { precision, scale } => {
+                format!("a decimal with the precision {precision} and the scale {scale}")
+            }
+            Self::VariableDecimal => format!("a decimal with at most {MAX_DIGITS} digits"),
             Self::Date => "a date such as 2024-01-31".to_owned(),
             Self::Time { unit } => format!("a time such as 23:59:59 {}", precision(unit)),
             Self::Timestamp { unit, is_local } => {
@@ -76,7 +162,7 @@ impl Logical {
             Self::Timestamp { unit, is_local } => {
                 Some(time::print_date_time(number * unit)? + if is_local { "" } else { "Z" })
             }
-            Self::Decimal { .. } => None,
+            Self::Decimal { .. } | Self::VariableDecimal => None,
         }
     }
 
@@ -89,7 +175,7 @@ impl Logical {
                 (_, Some(_)) if is_local => return None,
                 (written, offset) => (written - offset.unwrap_or(0), unit),
             },
-            Self::Decimal { .. } => return None,
+            Self::Decimal { .. } | Self::VariableDecimal => return None,
         };
         (amount % unit == 0).then_some(amount / unit)?.try_into().ok()
     }
@@ -98,29 +184,7 @@ impl Logical {
     /// the precision.
     pub fn print_decimal(self, bytes: &[u8]) -> Option<String> {
         let Self::Decimal { precision, scale } = self else { return None };
-        let is_negative = *bytes.first().filter(|_| bytes.len() <= MAX_DECIMAL_LENGTH)? >= 0x80;
-        let mut magnitude = bytes.to_vec();
-        if is_negative {
-            negate(&mut magnitude);
-        }
-        let mut reversed = Vec::new();
-        while magnitude.iter().any(|byte| *byte != 0) {
-            let mut remainder = 0;
-            for byte in &mut magnitude {
-                let current = remainder << 8 | u16::from(*byte);
-                (*byte, remainder) = ((current / 10) as u8, current % 10);
-            }
-            reversed.push(char::from(b'0' + remainder as u8));
-        }
-        if reversed.len() > precision {
-            return None;
-        }
-        reversed.resize(reversed.len().max(scale + 1), '0');
-        if scale > 0 {
-            reversed.insert(scale, '.');
-        }
-        reversed.extend(is_negative.then_some('-'));
-        Some(reversed.into_iter().rev().collect())
+        unscaled::print(bytes, scale, precision)
     }
 
     /// Encodes a decimal number's text as Avro's unscaled two's complement integer, in `size` bytes
@@ -128,36 +192,11 @@ impl Logical {
     /// of rounding.
     pub fn parse_decimal(self, text: &str, size: Option<usize>) -> Option<Vec<u8>> {
         let Self::Decimal { precision, scale } = self else { return None };
-        let number = Decimal::parse(text)?;
-        let zeros = if number.digits.is_empty() {
-            0
-        } else {
-            usize::try_from(number.exponent + scale as i64).ok()?
-        };
-        if number.digits.len() + zeros > precision || size > Some(MAX_DECIMAL_LENGTH) {
-            return None;
-        }
-        let mut bytes = vec![0; size.unwrap_or(0).max(precision / 2 + 2)];
-        for digit in number.digits.bytes().chain(std::iter::repeat_n(b'0', zeros)) {
-            let mut carry = u16::from(digit - b'0');
-            for byte in bytes.iter_mut().rev() {
-                carry += u16::from(*byte) * 10;
-                (*byte, carry) = (carry as u8, carry >> 8);
-            }
-        }
-        if number.is_negative {
-            negate(&mut bytes);
-        }
-        let is_padding = |pair: &&[u8]| matches!(pair, [0, 0..=0x7f] | [0xff, 0x80..=0xff]);
-        let needed = bytes.len() - bytes.windows(2).take_while(is_padding).count();
-        let size = Some(size.unwrap_or(needed)).filter(|size| *size >= needed)?;
-        Some(bytes.split_off(bytes.len() - size))
+        unscaled::parse(text, scale, precision, size)
     }
 }
 
-fn negate(bytes: &mut [u8]) {
-    let mut carry = true;
-    for byte in bytes.iter_mut().rev() {
-        (*byte, carry) = (!*byte).overflowing_add(carry.into());
-    }
+/// Whether a scale is valid in Avro.
+fn is_within(scale: i64, precision: usize) -> bool {
+    usize::try_from(scale).is_ok_and(|scale| scale <= precision)
 }

@@ -6,14 +6,15 @@ mod logical;
 mod read;
 mod resolve;
 mod union;
+mod unscaled;
 mod write;
 
 use super::{AvroSchema, Node, NodeId, Primitive, Shape};
 use crate::record::fields::{FieldInfo, Fields, TimeField, Types};
-use logical::Logical;
 
 pub use decimal_forms::DecimalForms;
 pub(crate) use edit::check_branches;
+pub(super) use logical::{Logical, assign as assign_logical_types};
 pub(crate) use read::{to_json, validate};
 pub(crate) use resolve::resolve;
 pub(crate) use write::{encode, needs_name};
@@ -49,11 +50,13 @@ impl AvroSchema {
             .iter()
             .map(|id| &self.nodes[*id])
             .filter(|node| node.cell_types().intersects(Types::NUMBER));
-        let time = numeric.next().and_then(Logical::of).and_then(|logical| match logical {
+        // The console's CSV of release 0.4.0 has Debezium's dates and times as numbers.
+        let checked = numeric.next().filter(|node| node.properties.get("logicalType").is_some());
+        let time = checked.and_then(|node| node.logical).and_then(|logical| match logical {
             Logical::Date => Some(TimeField::Date),
             Logical::Time { .. } => Some(TimeField::Time),
             Logical::Timestamp { unit, .. } => Some(TimeField::Timestamp { unit }),
-            Logical::Decimal { .. } => None,
+            Logical::Decimal { .. } | Logical::VariableDecimal => None,
         });
 
         let nodes = || alternatives.iter().map(|id| &self.nodes[*id]);
@@ -80,7 +83,11 @@ impl Node {
     /// The JSON types to which a CSV cell is converted for this Avro type.
     fn cell_types(&self) -> Types {
         match self.shape {
-            _ if Logical::of(self).is_some() => Types::NUMBER,
+            _ if self.logical.is_some_and(Logical::reads_strings_as_bytes) => {
+                Types::NUMBER | Types::BYTES
+            }
+            Shape::Record(_) if self.logical.is_some() => Types::NUMBER | Types::OBJECT,
+            _ if self.logical.is_some() => Types::NUMBER,
             Shape::Primitive(Primitive::Null) => Types::NULL,
             Shape::Primitive(Primitive::Boolean) => Types::BOOLEAN,
             Shape::Primitive(Primitive::Int | Primitive::Long) => Types::INTEGER,

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use super::logical::Logical;
-use super::needs_name;
+use super::{needs_name, unscaled};
 use crate::avro::{AvroSchema, Node, NodeId, Primitive, Record, Shape};
 use crate::binary::Strictness;
 use crate::binary::avro::{Blocks, Reader};
@@ -150,6 +150,7 @@ impl<'a, O: Output> Walker<'a, O> {
         let node = &self.schema.nodes[id];
         match &node.shape {
             Shape::Primitive(primitive) => self.primitive(node, *primitive)?,
+            Shape::Record(_) if self.logical(node).is_some() => self.variable_decimal()?,
             Shape::Record(record) => self.record(record)?,
             Shape::Union(branches) => self.union(branches)?,
             Shape::Array(items) => self.blocks(['[', ']'], |walker, index| {
@@ -202,6 +203,16 @@ impl<'a, O: Output> Walker<'a, O> {
         self.output.put(|| '}')
     }
 
+    fn variable_decimal(&mut self) -> Walked {
+        let scale = self.reader.int().map_err(|stop| stop.in_field("scale"))?;
+        let bytes = self.reader.bytes().map_err(|stop| stop.in_field("value"))?;
+
+        self.output.put(|| {
+            unscaled::print_with_scale(bytes, scale.into())
+                .unwrap_or_else(|| format!(r#"{{"scale":{scale},"value":{}}}"#, as_string(bytes)))
+        })
+    }
+
     fn union(&mut self, branches: &[NodeId]) -> Walked {
         let id = *self.reader.branch(branches)?;
         let branch = &self.schema.nodes[id];
@@ -248,7 +259,7 @@ impl<'a, O: Output> Walker<'a, O> {
     /// The Avro logical type of a schema node. Always `None` unless the output style is
     /// `AvroStyle::Plain`.
     fn logical(&self, node: &Node) -> Option<Logical> {
-        if self.output.style() == Some(AvroStyle::Plain) { Logical::of(node) } else { None }
+        if self.output.style() == Some(AvroStyle::Plain) { node.logical } else { None }
     }
 
     fn integer(&mut self, node: &Node, number: i64) -> Walked {
@@ -261,9 +272,11 @@ impl<'a, O: Output> Walker<'a, O> {
     fn bytes(&mut self, node: &Node, bytes: &[u8]) -> Walked {
         match self.logical(node).and_then(|logical| logical.print_decimal(bytes)) {
             Some(digits) => self.output.put(|| digits),
-            None => {
-                self.output.put(|| Value::String(bytes.iter().copied().map(char::from).collect()))
-            }
+            None => self.output.put(|| as_string(bytes)),
         }
     }
+}
+
+fn as_string(bytes: &[u8]) -> Value {
+    Value::String(bytes.iter().copied().map(char::from).collect())
 }

@@ -1,7 +1,6 @@
 //! Which branch of a union a bare JSON value belongs to. The printer and the encoder share these
 //! rules, so that a printed value is encoded with the branch that it came from.
 
-use super::logical::Logical;
 use crate::avro::{AvroSchema, Node, NodeId, Primitive, Shape};
 use crate::record::fields::Types;
 
@@ -27,7 +26,7 @@ impl Node {
     /// Whether a value of this Avro type can be a JSON number, a string or both.
     fn scalar_types(&self) -> Types {
         match self.shape {
-            _ if Logical::of(self).is_some() => Types::NUMBER | Types::STRING,
+            _ if self.logical.is_some() => Types::NUMBER | Types::STRING,
             Shape::Primitive(Primitive::Float | Primitive::Double) => Types::NUMBER | Types::STRING,
             Shape::Primitive(Primitive::Int | Primitive::Long) => Types::NUMBER,
             Shape::Primitive(Primitive::Bytes | Primitive::String)
@@ -55,6 +54,7 @@ impl AvroSchema {
             .filter(|(at, node)| *at != index && node.shape != Shape::Primitive(Primitive::Null));
         match &own.shape {
             Shape::Map(_) => others.next().is_some(),
+            Shape::Record(_) if own.logical.is_some() => others.next().is_some(),
             Shape::Record(record) => {
                 let names = || record.fields.iter().map(|field| field.name.as_str());
                 let looks_named = matches!(

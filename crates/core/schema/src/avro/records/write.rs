@@ -4,8 +4,7 @@
 //! further defaults. Both can take exponential time, so the encoder limits its total number of
 //! steps.
 
-use super::DecimalForms;
-use super::logical::Logical;
+use super::{DecimalForms, unscaled};
 use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
 use crate::binary::avro::{write_bytes, write_long};
 use crate::error::Quoted;
@@ -151,6 +150,13 @@ impl<'a> Encoder<'a> {
             (Shape::Enum { symbols, .. }, Value::String(text)) => {
                 self.long(symbols.iter().position(|symbol| symbol == text)? as i64);
             }
+            (Shape::Record(_), Value::Number(text) | Value::String(text))
+                if node.logical.is_some() =>
+            {
+                let (bytes, scale) = unscaled::parse_with_scale(text)?;
+                self.long(scale);
+                self.with_length(&bytes);
+            }
             _ => return None,
         }
         Some(())
@@ -167,8 +173,11 @@ impl<'a> Encoder<'a> {
                 text.chars().map(|c| u8::try_from(c).ok()).collect::<Option<_>>()?;
             size.is_none_or(|size| size == bytes.len()).then_some(bytes)
         };
-        match (value, Logical::of(node)) {
+        match (value, node.logical) {
             (Value::Number(digits), Some(decimal)) => decimal.parse_decimal(digits, size),
+            (Value::String(text), Some(decimal)) if decimal.reads_strings_as_bytes() => {
+                as_bytes(text)
+            }
             (Value::String(text), Some(decimal)) if is_plain && text.contains(char::is_control) => {
                 as_bytes(text).filter(|bytes| decimal.print_decimal(bytes).is_some())
             }
@@ -375,7 +384,7 @@ fn has_short_name(node: &Node, name: &str) -> bool {
 fn integer(node: &Node, value: &Value) -> Option<i64> {
     match value {
         Value::Number(digits) => Decimal::parse_integer(digits),
-        Value::String(text) => Logical::of(node)?.parse_time(text),
+        Value::String(text) => node.logical?.parse_time(text),
         _ => None,
     }
 }
@@ -394,13 +403,13 @@ fn has_form_of(node: &Node, value: &Value) -> bool {
         | (Shape::Array(_), Value::Array(_))
         | (Shape::Map(_) | Shape::Record(_), Value::Object(_)) => true,
         (Shape::Primitive(Float | Double), Value::String(_)) => as_float::<f64>(value).is_some(),
-        (_, Value::Number(_) | Value::String(_)) => Logical::of(node).is_some(),
+        (_, Value::Number(_) | Value::String(_)) => node.logical.is_some(),
         _ => false,
     }
 }
 
 fn expected(node: &Node) -> String {
-    match (&node.shape, Logical::of(node)) {
+    match (&node.shape, node.logical) {
         (_, Some(logical)) => logical.describe(),
         (Shape::Primitive(Primitive::Null), _) => "null".to_owned(),
         (Shape::Primitive(Primitive::Int), _) => "an int (a whole number of 32 bits)".to_owned(),

@@ -266,3 +266,87 @@ fn resolution_reorders_promotes_renames_skips_and_fills_in() {
         "old: the writer's null cannot be read as double"
     );
 }
+
+#[test]
+fn a_decimal_is_a_number_whatever_precision_its_type_declares() {
+    let decimal = |precision: u32, scale: i32| {
+        let text = format!(
+            r#"{{"type":"bytes","logicalType":"decimal","precision":{precision},"scale":{scale},
+            "connect.name":"org.apache.kafka.connect.data.Decimal"}}"#
+        );
+        codec(Avro, &format!(r#"["null",{text}]"#))
+    };
+
+    let total = decimal(1_000, 2);
+    assert_eq!(to_json(&total, &[2, 4, b'1', b'0']), Ok("125.92".to_owned()));
+    let longest = format!("-{}.99", "9".repeat(998));
+    assert_round_trips(&total, &[("6.5", "6.50"), ("0", "0.00"), (&longest, &longest)]);
+    assert!(from_json(&total, "1e998").is_err());
+
+    // Release 0.4.0 printed these strings.
+    assert_round_trips(&total, &[(r#""10""#, "125.92"), (r#""5""#, "0.53"), (r#""N ""#, "200.00")]);
+
+    // A value that is too long to convert stays a string of bytes.
+    let too_long = format!(r#""{}""#, "x".repeat(600));
+    assert_round_trips(&decimal(100_000, 0), &[("7", "7"), (&too_long, &too_long)]);
+
+    assert_round_trips(&decimal(5, -2), &[("-1200", "-1200"), ("0", "0"), (r#""\f""#, "1200")]);
+    assert!(from_json(&decimal(5, -2), "1250").is_err());
+    assert_round_trips(&decimal(2, 5), &[("0.00012", "0.00012")]);
+}
+
+#[test]
+fn a_decimal_with_its_own_scale_is_a_number() {
+    let record = r#"{"type":"record","name":"VariableScaleDecimal","namespace":"io.debezium.data",
+        "fields":[{"name":"scale","type":"int"},{"name":"value","type":"bytes"}]}"#;
+    let decimal = codec(Avro, &format!(r#"["null",{record}]"#));
+
+    let former = r#"{"scale":2,"value":"00"}"#;
+    let beyond_limit = r#"{"scale":1001,"value":"0"}"#;
+    assert_round_trips(
+        &decimal,
+        &[
+            (former, "123.36"),
+            ("1.50", "1.50"),
+            (r#""-7""#, "-7"),
+            ("1.2e3", "12e2"),
+            ("1e-3", "0.001"),
+            (beyond_limit, beyond_limit),
+            ("1e1001", ": expected a decimal with at most 1000 digits, found the number 1e1001"),
+        ],
+    );
+
+    let bytes = from_json(&decimal, "123.36").unwrap();
+    assert_eq!(
+        to_json(&in_style(&decimal, AvroStyle::Standard), &bytes),
+        Ok(format!(r#"{{"io.debezium.data.VariableScaleDecimal":{former}}}"#))
+    );
+
+    // The number alone would be read as the first branch.
+    let named = r#"{"io.debezium.data.VariableScaleDecimal":5}"#;
+    assert_round_trips(
+        &codec(Avro, &format!(r#"["int",{record}]"#)),
+        &[(named, named), ("5", "5")],
+    );
+}
+
+#[test]
+fn the_dates_and_times_of_debezium_are_text_only_in_the_rows_of_a_source() {
+    let row = |parameters: &str| {
+        let field = |name: &str, primitive: &str| {
+            format!(
+                r#"{{"name":"{name}","type":["null",{{"type":"{primitive}",
+                "connect.name":"io.debezium.time.{name}","connect.parameters":{{{parameters}}}}}]}}"#
+            )
+        };
+        let fields =
+            [field("Date", "int"), field("MicroTime", "long"), field("MicroTimestamp", "long")];
+        codec(Avro, &format!(r#"{{"type":"record","name":"R","fields":[{}]}}"#, fields.join(",")))
+    };
+
+    let numbers = r#"{"Date":19753,"MicroTime":1000001,"MicroTimestamp":1706745599000001}"#;
+    let texts = r#"{"Date":"2024-01-31","MicroTime":"00:00:01.000001","MicroTimestamp":"2024-01-31T23:59:59.000001"}"#;
+    let of_source = row(r#""__debezium.source.column.name":"c""#);
+    assert_round_trips(&of_source, &[(numbers, texts), (texts, texts)]);
+    assert_round_trips(&row(""), &[(numbers, numbers)]);
+}

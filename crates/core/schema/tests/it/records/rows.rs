@@ -173,3 +173,27 @@ fn a_row_of_data_is_not_taken_for_the_header() {
         ": no column matches a field, so the header row may be missing; the schema has 'id'";
     assert_rows(&codec(Json, r#"{"properties":{"id":{}}}"#), "1|Tea", &[("2|Milk", problem)]);
 }
+
+#[test]
+fn the_cells_of_sources_and_views_are_read_in_their_present_and_former_forms() {
+    let row = codec(
+        Avro,
+        r#"{"type":"record","name":"R","fields":[
+        {"name":"sum","type":{"type":"bytes","logicalType":"decimal","precision":999,"scale":2}},
+        {"name":"day","type":{"type":"int","connect.name":"io.debezium.time.Date",
+            "connect.parameters":{"__debezium.source.column.name":"day"}}},
+        {"name":"any","type":{"type":"record","name":"io.debezium.data.VariableScaleDecimal",
+            "fields":[{"name":"scale","type":"int"},{"name":"value","type":"bytes"}]}}]}"#,
+    );
+
+    let expected = r#"{"sum":125.92,"day":"2024-01-31","any":123.36}"#;
+    assert_rows(
+        &row,
+        "sum|day|any",
+        &[
+            ("125.92|2024-01-31|123.36", expected),
+            (r#"0x3130|19753|{"scale":2,"value":"00"}"#, expected),
+            ("n/a|2024-01-31|1", "sum: expected a decimal, found the string 'n/a'"),
+        ],
+    );
+}
