@@ -39,6 +39,13 @@ impl Partitioner {
     }
 }
 
+/// A key's hash by each partitioner. It stands for the key, which may be large.
+pub(crate) type Fingerprint = [u32; Partitioner::ALL.len()];
+
+pub(crate) fn fingerprint(key: &[u8]) -> Fingerprint {
+    Partitioner::ALL.map(|it| it.hash(key))
+}
+
 fn fnv1a(bytes: &[u8]) -> u32 {
     const OFFSET_BASIS: u32 = 0x811c_9dc5;
     const PRIME: u32 = 0x0100_0193;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::partitioner::{Fingerprint, fingerprint};
 use crate::{KeyFormat, Partitioner};
 
 /// A partitioner is identified if keys in arbitrary partitions would match it at most once in this
@@ -11,13 +12,6 @@ const MIN_ODDS: u64 = 100;
 const MIN_KEYS_IF_GROWN: usize = 10;
 /// The share of the keys that gives a topic its key format. Some integers look like text.
 const MIN_FORMAT_PERCENT: usize = 90;
-
-/// A key's hash by each partitioner. It stands for the key, which may be large.
-type Fingerprint = [u32; Partitioner::ALL.len()];
-
-fn fingerprint(key: &[u8]) -> Fingerprint {
-    Partitioner::ALL.map(|it| it.hash(key))
-}
 
 #[derive(Clone, Debug)]
 pub struct KeySample {
@@ -76,6 +70,15 @@ impl KeySample {
         self.partitions.contains_key(&fingerprint(key))
     }
 
+    /// Whether the key is in the sample, and only in this partition.
+    pub(crate) fn has_only_in(&self, key: &[u8], partition: i32) -> bool {
+        self.partitions.get(&fingerprint(key)).is_some_and(|it| it.iter().eq([&partition]))
+    }
+
+    pub fn partition_count(&self) -> i32 {
+        self.partition_count
+    }
+
     pub fn distinct_keys(&self) -> usize {
         self.partitions.len()
     }
@@ -112,13 +115,21 @@ impl KeySample {
         !self.agrees_with(Partitioner::Murmur2)
     }
 
-    /// The partition to which the topic's producers would send a key.
-    pub fn partition_for(&self, key: &[u8]) -> i32 {
-        self.partition_among(key, self.partition_count)
+    /// Whether the sample suggests a client with another partitioner than murmur2, so that a key
+    /// can be in the partition of either. Added partitions do not count, because all producers
+    /// then move the keys.
+    pub fn may_have_keys_elsewhere(&self) -> bool {
+        let has_grown = self.mixed_candidates.is_empty() && !self.grown_candidates.is_empty();
+        self.has_other_partitioner() && !has_grown
     }
 
-    /// Like [`Self::partition_for`], for a topic that may have grown since the sample.
-    pub fn partition_among(&self, key: &[u8], count: i32) -> i32 {
+    /// Whether the keys have several partitioners or an unknown one, or are too few to tell.
+    pub(crate) fn is_mixed(&self) -> bool {
+        self.may_have_keys_elsewhere() && self.partitioner().is_none()
+    }
+
+    /// The partition to which the topic's producers would send a key, among `count`.
+    pub(crate) fn partition_among(&self, key: &[u8], count: i32) -> i32 {
         if let Some(partitioner) = self.partitioner() {
             return partitioner.partition(key, count);
         }
@@ -147,6 +158,12 @@ impl KeySample {
 mod tests {
     use super::*;
     use crate::Partitioner::{Crc32, Murmur2};
+
+    impl KeySample {
+        fn partition_for(&self, key: &[u8]) -> i32 {
+            self.partition_among(key, self.partition_count)
+        }
+    }
 
     fn keys(numbers: std::ops::Range<i64>) -> impl Iterator<Item = [u8; 8]> {
         numbers.map(i64::to_be_bytes)

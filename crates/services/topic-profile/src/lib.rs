@@ -2,16 +2,20 @@
 //! commands, the console and SQL use this, so that a manual write fits the topic's other records.
 //!
 //! **Invariants.** Everything is read with the caller's own clients, and nothing is stored or
-//! committed. Memory does not depend on the size of the topic.
+//! committed. Memory has a bound that does not depend on the size of the topic.
 //!
 //! **Out of scope:** writing, and the decision whether the caller may read the topic.
 
+mod placer;
 mod ranges;
 mod sample;
 mod search;
 
-pub use headwater_keys::{KeyFormat, KeySample, Partitioner, encodes_integer, integer_key};
+pub use headwater_keys::{
+    Doubt, KeyFormat, KeySample, Partitioner, Placement, encodes_integer, integer_key,
+};
 use headwater_serdes::{Part, RegistryClient, SubjectVersion, Version, topic_subject};
+pub use placer::{Compaction, KeyPlacer, PlacedKeys, SEARCH_TIME, place_keys};
 pub use ranges::{CONSUMER_SETTINGS, RangeReader, Ranges, shared_consumer, whole_ranges};
 pub use sample::{SAMPLE_TIMEOUT, SampledEnds, sample_keys};
 pub use search::LiveKeys;

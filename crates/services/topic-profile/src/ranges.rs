@@ -74,21 +74,29 @@ impl<'a> RangeReader<'a> {
 
     /// Waits for further [`Self::records`]. Returns false once all ranges have been read.
     pub async fn advance(&mut self) -> Result<bool> {
-        let deadline = Instant::now() + STALL_TIMEOUT;
+        if self.advance_until(Instant::now() + STALL_TIMEOUT).await? {
+            return Ok(true);
+        }
 
-        while let Some((name, position)) = self.unfinished.first_key_value() {
-            if Instant::now() >= deadline {
-                let message =
-                    format!("No broker sends the records of {name} at offset {position}.");
-                return Err(Error::new(ErrorKind::Timeout, message));
-            }
+        let Some((name, position)) = self.unfinished.first_key_value() else { return Ok(false) };
+        let message = format!("No broker sends the records of {name} at offset {position}.");
+        Err(Error::new(ErrorKind::Timeout, message))
+    }
 
+    /// Like [`Self::advance`], but also returns false at the deadline.
+    pub(crate) async fn advance_until(&mut self, deadline: Instant) -> Result<bool> {
+        while !self.unfinished.is_empty() && Instant::now() < deadline {
             self.batch = self.consumer.poll(POLL_TIMEOUT).await?;
             if self.update_positions() || !self.batch.is_empty() {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    /// Whether a partition has been read to the end of its range.
+    pub(crate) fn has_read(&self, index: i32) -> bool {
+        self.unfinished.keys().all(|name| name.partition.0 != index)
     }
 
     /// The records that the last [`Self::advance`] has read. There may be none.

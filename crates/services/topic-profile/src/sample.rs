@@ -20,6 +20,8 @@ pub enum SampledEnds {
     /// Shows how the producers write now, and also before unless that is by murmur2. Partitions
     /// without a leader are left out.
     Newest,
+    /// Like `Newest`, but always with the oldest records. For topics without remote storage.
+    NewestAndOldest,
     /// Always shows whether they wrote differently before, and may read remote storage for that.
     Both,
 }

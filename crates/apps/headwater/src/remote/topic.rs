@@ -12,7 +12,7 @@ use headwater_client::config::Properties;
 use headwater_client::consumer::ConsumerConfig;
 use headwater_client::{Admin, Consumer, PartitionIndex, Runtime, TopicPartition};
 use headwater_topic_profile::{
-    CONSUMER_SETTINGS, KeySample, SAMPLE_TIMEOUT, SampledEnds, sample_keys,
+    CONSUMER_SETTINGS, Compaction, KeyPlacer, KeySample, SAMPLE_TIMEOUT, SampledEnds, sample_keys,
 };
 
 use super::admin::{READ_ALL, about_topic};
@@ -105,13 +105,40 @@ pub async fn newest_keys(
     given: &Properties,
     topic: &TopicDescription,
 ) -> Result<Option<KeySample>, Failure> {
+    let sample =
+        async |consumer: &Consumer| sample_keys(consumer, &topic.name, SampledEnds::Newest).await;
+    read_sample(runtime, given, topic, sample).await
+}
+
+/// Samples a topic's keys for a write; `None` if the user may not read them.
+pub async fn key_placer(
+    runtime: &Runtime,
+    given: &Properties,
+    admin: &Admin,
+    topic: &TopicDescription,
+) -> Result<Option<KeyPlacer>, Failure> {
+    let mut settings = TopicSettings::default();
+    if topic.partitions.len() > 1 && allows(topic, AclOperation::DescribeConfigs) {
+        settings = TopicSettings::request(admin, &topic.name).await.unwrap_or_default();
+    }
+
+    let compaction = Compaction::of(settings.get("cleanup.policy"));
+    let open = async |consumer: &Consumer| KeyPlacer::open(consumer, &topic.name, compaction).await;
+    read_sample(runtime, given, topic, open).await
+}
+
+async fn read_sample<T>(
+    runtime: &Runtime,
+    given: &Properties,
+    topic: &TopicDescription,
+    read: impl AsyncFnOnce(&Consumer) -> headwater_client::Result<T>,
+) -> Result<Option<T>, Failure> {
     if !allows(topic, AclOperation::Read) {
         return Ok(None);
     }
 
     let consumer = consumer(runtime, given, READ_ALL)?;
-    let sample = sample_keys(&consumer, &topic.name, SampledEnds::Newest);
-    let outcome = runtime.timeout_at(runtime.now() + SAMPLE_TIMEOUT, sample).await;
+    let outcome = runtime.timeout_at(runtime.now() + SAMPLE_TIMEOUT, read(&consumer)).await;
     consumer.close().await?;
 
     let too_slow =

@@ -3,25 +3,23 @@
 use std::time::{Duration, Instant};
 
 use headwater_base::AclOperation;
-use headwater_client::Consumer;
+use headwater_client::admin::{ConfigResource, ResourceType};
+use headwater_client::{Admin, Consumer};
 use headwater_topic_profile::{
-    KeySample, LiveKeys, RangeReader, SAMPLE_TIMEOUT, SampledEnds, sample_keys, shared_consumer,
-    whole_ranges,
+    Compaction, Doubt, LiveKeys, Partitioner, PlacedKeys, RangeReader, SAMPLE_TIMEOUT, SEARCH_TIME,
+    place_keys, shared_consumer, whole_ranges,
 };
 
 use crate::console::Call;
 use crate::kafka::{TopicMetadata, name_of};
-
-/// How long a topic is searched for a key. It is below the timeout of [`read`], so that a partial
-/// result is not lost.
-const SEARCH_TIME: Duration = Duration::from_secs(6);
 
 /// Whether keys can be in several partitions, and the user may find out in which.
 fn is_searchable(call: &Call, topic: &TopicMetadata) -> bool {
     topic.partitions.len() > 1 && call.kafka.require(topic, AclOperation::Read).is_ok()
 }
 
-/// `None` after a failure, which need not prevent a write.
+/// `None` after a failure, which need not prevent a write. The timeout is longer than a search, so
+/// that a partial result is not lost.
 async fn read<T: Send + 'static>(
     call: &Call,
     work: impl AsyncFnOnce(&Consumer) -> headwater_client::Result<T> + Send + 'static,
@@ -31,13 +29,40 @@ async fn read<T: Send + 'static>(
     tokio::time::timeout(SAMPLE_TIMEOUT, consumer.run(work)).await.ok()?.ok()?.ok()
 }
 
-/// The topic's newest keys. The sample is empty if they cannot be read.
-pub(super) async fn sample(call: &Call, topic: &TopicMetadata) -> KeySample {
-    let name = name_of(topic).to_owned();
-    let work = async move |it: &Consumer| sample_keys(it, &name, SampledEnds::Newest).await;
+async fn compaction(call: &Call, topic: &TopicMetadata) -> Compaction {
+    if call.kafka.require(topic, AclOperation::DescribeConfigs).is_err() {
+        return Compaction::Unknown;
+    }
 
-    let sample = if is_searchable(call, topic) { read(call, work).await } else { None };
-    sample.unwrap_or_else(|| KeySample::new(topic.partitions.len() as i32))
+    let wanted = vec![(ConfigResource::new(ResourceType::Topic, name_of(topic)), None)];
+    let describe = async move |admin: &Admin| {
+        admin.describe_configs(wanted, false, false).await.swap_remove(0).1
+    };
+    let settings = call.kafka.run(describe).await.unwrap_or_default();
+    let policy = settings.iter().find(|setting| setting.name == "cleanup.policy");
+    Compaction::of(policy.and_then(|setting| setting.value.as_deref()))
+}
+
+/// Places keys like the topic's other records, or by murmur2 if those cannot be read.
+pub(super) async fn place(
+    call: &Call,
+    topic: &TopicMetadata,
+    keys: Vec<Vec<u8>>,
+    search_time: Duration,
+) -> PlacedKeys {
+    let count = (topic.partitions.len() as i32).max(1);
+    let partitions = keys.iter().map(|key| Partitioner::Murmur2.partition(key, count)).collect();
+    if keys.is_empty() || !is_searchable(call, topic) {
+        return PlacedKeys { partitions, ..PlacedKeys::default() };
+    }
+
+    let name = name_of(topic).to_owned();
+    let compaction = compaction(call, topic).await;
+    let work = async move |consumer: &Consumer| {
+        place_keys(consumer, &name, compaction, &keys, search_time).await
+    };
+    let unread = || PlacedKeys { partitions, doubts: [Doubt::IncompleteSearch].into() };
+    read(call, work).await.unwrap_or_else(unread)
 }
 
 #[derive(Default)]

@@ -1,6 +1,7 @@
 //! The console's routes for producing records: entered in a form, imported from a file, or copied
 //! from existing records.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use axum::Json;
@@ -13,6 +14,7 @@ use headwater_export::{Mode, SchemaTranslator};
 use headwater_import::{RegisteredSchema, retention_warning};
 use headwater_schema::SchemaId;
 use headwater_serdes::{Part, topic_subject};
+use headwater_topic_profile::{Doubt, SEARCH_TIME};
 
 use super::keys;
 use super::records::sources;
@@ -28,6 +30,8 @@ const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 /// The producer's request size limit, raised from the default of 1 MiB so that the topic's
 /// `max.message.bytes` is the effective limit.
 const MAX_REQUEST_BYTES: usize = 16 << 20;
+/// How long a form that is being edited searches for its key.
+const PREVIEW_SEARCH_TIME: Duration = Duration::from_millis(500);
 const MAX_COPIES: usize = 1_000;
 const MAX_COPIED_BYTES: usize = 64 << 20;
 
@@ -35,7 +39,12 @@ const INCOMPLETE_SEARCH: &str = "The topic could not be searched to its end, so 
                                  still have this key. `headwater topics delete-key` has no time limit.";
 
 /// Checks the chosen partitions, and gives each other key the one that the topic's producers would.
-async fn place(call: &Call, topic: &TopicMetadata, records: &mut [Record]) -> Result<()> {
+async fn place(
+    call: &Call,
+    topic: &TopicMetadata,
+    records: &mut [Record],
+    search_time: Duration,
+) -> Result<BTreeSet<Doubt>> {
     let existing = 0..topic.partitions.len() as i32;
     if let Some(index) =
         records.iter().filter_map(|it| it.partition).find(|it| !existing.contains(it))
@@ -46,13 +55,19 @@ async fn place(call: &Call, topic: &TopicMetadata, records: &mut [Record]) -> Re
         )));
     }
 
-    if records.iter().any(|it| it.partition.is_none() && it.key.is_some()) {
-        let keys = keys::sample(call, topic).await;
-        for record in records.iter_mut().filter(|it| it.partition.is_none()) {
-            record.partition = record.key.as_ref().map(|key| keys.partition_for(key));
-        }
+    let unplaced =
+        Vec::from_iter(records.iter_mut().filter(|it| it.partition.is_none() && it.key.is_some()));
+    let keys = unplaced.iter().filter_map(|record| record.key.clone()).collect();
+    let placed = keys::place(call, topic, keys, search_time).await;
+
+    for (record, partition) in unplaced.into_iter().zip(placed.partitions) {
+        record.partition = Some(partition);
     }
-    Ok(())
+    Ok(placed.doubts)
+}
+
+fn messages(doubts: &BTreeSet<Doubt>) -> Vec<String> {
+    doubts.iter().map(|doubt| doubt.message().to_owned()).collect()
 }
 
 async fn encode_headers(call: &Call, record: &NewRecord) -> Result<Vec<(String, Option<Vec<u8>>)>> {
@@ -82,10 +97,10 @@ pub(super) async fn check(
         key: key.clone().unwrap_or_default(),
         ..Record::default()
     }];
-    place(&call, &topic, &mut trial).await?;
+    let doubts = place(&call, &topic, &mut trial, PREVIEW_SEARCH_TIME).await?;
 
     Ok(Json(RecordCheck {
-        partition: trial[0].partition,
+        partition: trial[0].partition.filter(|_| !doubts.contains(&Doubt::IncompleteSearch)),
         key_error: key.err().map(|error| error.message),
         value_error: encode(|| call.registry(), &topic_subject(&name, Part::Value), &record.value)
             .await
@@ -120,6 +135,7 @@ pub(super) async fn produce(
     };
 
     let outcome = send(&call, &name, records).await?;
+    let warning = warning.or_else(|| outcome.warnings.into_iter().next());
     let last = outcome.last.expect("a send without any success is an error");
     outcome.error.map_or(Ok(Json(Produced { warning, ..last })), Err)
 }
@@ -219,11 +235,17 @@ pub(super) async fn import(
     if let Some(oldest_ms) = records.iter().filter_map(|record| record.timestamp).min() {
         warnings.extend(check_retention(&call, &name, oldest_ms).await?);
     }
-    let outcome = if only_validates {
-        ProducedMany { records: records.len(), ..ProducedMany::default() }
+    let mut outcome = if only_validates {
+        // The page shows the warnings of this trial, before anything is written.
+        let mut unplaced = records;
+        let count = unplaced.len();
+        unplaced.retain(|record| record.partition.is_none());
+        let doubts = place(&call, &topic, &mut unplaced, SEARCH_TIME).await?;
+        ProducedMany { records: count, warnings: messages(&doubts), ..ProducedMany::default() }
     } else {
         send(&call, &name, records).await?
     };
+    warnings.append(&mut outcome.warnings);
     Ok(Json(ProducedMany { format, warnings, preview, ..outcome }))
 }
 
@@ -259,7 +281,7 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     let topic = call.kafka.topic(name).await?;
     call.kafka.require(&topic, AclOperation::Write)?;
 
-    place(call, &topic, &mut records).await?;
+    let warnings = messages(&place(call, &topic, &mut records, SEARCH_TIME).await?);
     for record in &mut records {
         record.topic = name.to_owned();
     }
@@ -269,7 +291,7 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     let producer =
         builder.set("max.request.size", MAX_REQUEST_BYTES).set("max.block.ms", 5_000).build()?;
 
-    let mut outcome = ProducedMany { records: records.len(), ..ProducedMany::default() };
+    let mut outcome = ProducedMany { records: records.len(), warnings, ..ProducedMany::default() };
     let mut deliveries = Vec::new();
     let mut failure = None;
     for record in records {

@@ -1,5 +1,6 @@
 //! INSERT VALUES and `/inserts-stream`. Both produce with the caller's credentials.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_client::Record;
@@ -7,7 +8,7 @@ use headwater_host::AclOperation;
 use headwater_sql::{
     ColumnRole, Field, Insert, RecordWriter, Source, SourceKind, Type, Value, read_json,
 };
-use headwater_topic_profile::KeySample;
+use headwater_topic_profile::Doubt;
 use serde_json::value::RawValue;
 use tokio::task::block_in_place;
 
@@ -40,21 +41,28 @@ fn record(
     Ok(Record { topic: source.topic.clone(), key, value, timestamp, ..Record::default() })
 }
 
-async fn sample_if_keyed(call: &Call, source: &Source) -> Option<KeySample> {
-    source.columns.iter().find(|it| it.role == ColumnRole::Key)?;
-    keys::for_insert(call, &source.topic).await
-}
+/// Gives each record the partition that has its key, or that the topic's producers would choose.
+async fn place(call: &Call, source: &Source, records: &mut [Record]) -> BTreeSet<Doubt> {
+    let keys = Vec::from_iter(records.iter().filter_map(|record| record.key.clone()));
+    if keys.is_empty() {
+        return BTreeSet::new();
+    }
 
-/// Gives a record the partition that the topic's producers would choose.
-fn placed(record: Record, keys: Option<&KeySample>) -> Record {
-    let partition = keys.zip(record.key.as_ref()).map(|(keys, key)| keys.partition_for(key));
-    Record { partition, ..record }
+    let placed = keys::for_insert(call, &source.topic, keys).await;
+    let keyed = records.iter_mut().filter(|record| record.key.is_some());
+    for (record, partition) in keyed.zip(placed.partitions) {
+        record.partition = Some(partition);
+    }
+    placed.doubts
 }
 
 pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -> Result<()> {
     let writer = writer(call, host, &insert.source).await?;
-    let record = record(&writer, &insert.source, &insert.row, insert.timestamp)?;
-    let record = placed(record, sample_if_keyed(call, &insert.source).await.as_ref());
+    let mut record = record(&writer, &insert.source, &insert.row, insert.timestamp)?;
+
+    for doubt in place(call, &insert.source, std::slice::from_mut(&mut record)).await {
+        host.as_host().warn(doubt.message().to_owned());
+    }
     Ok(call.producer().await?.send(record).await.map(drop)?)
 }
 
@@ -82,9 +90,8 @@ pub(crate) async fn objects(
         source.columns.iter().map(|column| Field::new(&column.name, column.ty.clone())).collect(),
     );
     let producer = call.producer().await?;
-    let keys = sample_if_keyed(call, source).await;
 
-    let mut deliveries = Vec::new();
+    let mut records = Vec::new();
     let mut refusal = None;
     let convert = |object: &RawValue| {
         let row = read_json(object.get(), &ty).map_err(headwater_sql::Error::from)?;
@@ -102,12 +109,26 @@ pub(crate) async fn objects(
 
     for object in objects {
         match convert(object) {
-            Ok(record) => deliveries.push(producer.enqueue(placed(record, keys.as_ref())).await?),
+            Ok(record) => records.push(record),
             Err(failure) => {
                 refusal = Some(failure);
                 break;
             }
         }
+    }
+
+    // ksqlDB's acknowledgements have no place for a warning.
+    for doubt in place(call, source, &mut records).await {
+        tracing::warn!(
+            topic = source.topic,
+            doubt = doubt.message(),
+            "inserted keys may have moved"
+        );
+    }
+
+    let mut deliveries = Vec::new();
+    for record in records {
+        deliveries.push(producer.enqueue(record).await?);
     }
 
     let error = |seq: usize, it: Failure| InsertAck {

@@ -1,13 +1,14 @@
 //! Makes the records of `produce` fit those that the topic has: it follows their partitioner, and
 //! warns before the first record that their readers could not decode.
 
+use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use std::sync::mpsc;
 use std::time::Duration;
 
 use headwater_client::Record;
 use headwater_serdes::{Frame, Part, block_on, id_header};
-use headwater_topic_profile::{KeyFormat, KeySample, Partitioner, latest_schema};
+use headwater_topic_profile::{Doubt, KeyFormat, KeyPlacer, Partitioner, Placement, latest_schema};
 
 use super::ProduceArguments;
 use super::writer::Writer;
@@ -25,7 +26,8 @@ pub struct Conventions<'a> {
     has_key_subject: bool,
     has_sampled: bool,
     announces_partitioner: bool,
-    keys: Option<KeySample>,
+    placer: Option<KeyPlacer>,
+    reported_doubts: BTreeSet<Doubt>,
 }
 
 impl<'a> Conventions<'a> {
@@ -43,7 +45,8 @@ impl<'a> Conventions<'a> {
             has_key_subject: false,
             has_sampled: false,
             announces_partitioner: std::io::stderr().is_terminal(),
-            keys: None,
+            placer: None,
+            reported_doubts: BTreeSet::new(),
         }
     }
 
@@ -68,7 +71,7 @@ impl<'a> Conventions<'a> {
 
         self.check_schemas(&record);
         if record.partition.is_none() {
-            record.partition = self.partition(writer, record.key.as_deref()).await?;
+            record.partition = self.partition(writer, line, record.key.as_deref()).await?;
         }
         writer.send(line, record).await
     }
@@ -77,6 +80,7 @@ impl<'a> Conventions<'a> {
     async fn partition(
         &mut self,
         writer: &mut Writer<'_>,
+        line: u64,
         key: Option<&[u8]>,
     ) -> Result<Option<i32>, Failure> {
         let Some(key) = key else {
@@ -88,7 +92,7 @@ impl<'a> Conventions<'a> {
         };
 
         if !std::mem::replace(&mut self.has_sampled, true) {
-            self.keys = writer.newest_keys().await?;
+            self.placer = writer.key_placer().await?;
             self.check_key_format(key);
         }
 
@@ -96,17 +100,30 @@ impl<'a> Conventions<'a> {
             return Ok(Some(partitioner.partition(key, writer.current_partition_count().await?)));
         }
 
-        let keys = self
-            .keys
-            .as_ref()
-            .filter(|it| it.has_other_partitioner() && !writer.has_own_partitioner());
-        let Some(keys) = keys else { return Ok(None) };
+        let placer = self
+            .placer
+            .as_mut()
+            .filter(|it| it.sample().has_other_partitioner() && !writer.has_own_partitioner());
+        let Some(placer) = placer else { return Ok(None) };
+        if placer.needs_search(key) {
+            writer.search(placer, key).await?;
+        }
+
         let count = writer.current_partition_count().await?;
-        let partition = keys.partition_among(key, count);
+        let Placement { partition, doubt } = placer.place(key, count);
+        if let Some(doubt) = doubt
+            && self.reported_doubts.insert(doubt)
+        {
+            let advice = match doubt {
+                Doubt::SeveralPartitions => "",
+                _ => " --partitioner chooses the partitions without this check.",
+            };
+            eprintln!("Warning: line {line}: {}{advice}", doubt.message());
+        }
 
         // A key that the sample lacks may have been written with murmur2 before.
         if self.announces_partitioner
-            && !keys.contains(key)
+            && !placer.sample().contains(key)
             && partition != Partitioner::Murmur2.partition(key, count)
         {
             self.announces_partitioner = false;
@@ -124,7 +141,7 @@ impl<'a> Conventions<'a> {
             return;
         }
 
-        let (found, flag) = match self.keys.as_ref().and_then(KeySample::format) {
+        let (found, flag) = match self.placer.as_ref().and_then(|it| it.sample().format()) {
             Some(KeyFormat::Int32) => ("are binary integers", "--key-format int32"),
             Some(KeyFormat::Int64) => ("are binary integers", "--key-format int64"),
             Some(KeyFormat::Schema) => ("have a schema id", "--key-schema SUBJECT"),

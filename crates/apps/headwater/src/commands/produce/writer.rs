@@ -10,9 +10,10 @@ use headwater_client::{Admin, Error, ErrorCode, ErrorKind, Producer, Record, Run
 use headwater_records::Codec;
 use headwater_runtime::Tick;
 use headwater_tools::diagnosis::Topics;
-use headwater_topic_profile::KeySample;
+use headwater_topic_profile::{KeyPlacer, SAMPLE_TIMEOUT};
 
 use crate::failure::Failure;
+use crate::remote::admin::READ_ALL;
 use crate::remote::topic::{self, TopicSettings};
 use crate::remote::watch::Watch;
 
@@ -176,10 +177,10 @@ impl<'a> Writer<'a> {
 
     /// Samples the topic's keys; `None` if they cannot be read. Any fault that also prevents the
     /// write is left for the producer to report.
-    pub async fn newest_keys(&self) -> Result<Option<KeySample>, Failure> {
+    pub async fn key_placer(&self) -> Result<Option<KeyPlacer>, Failure> {
         self.administer(async |admin| {
             let Ok(topic) = topic::describe(admin, self.topic).await else { return Ok(None) };
-            let sample = topic::newest_keys(&self.runtime, &self.given, &topic).await;
+            let sample = topic::key_placer(&self.runtime, &self.given, admin, &topic).await;
 
             if let Err(failure) = &sample
                 && topic.partitions.len() > 1
@@ -191,6 +192,14 @@ impl<'a> Writer<'a> {
             Ok(sample.unwrap_or_default())
         })
         .await
+    }
+
+    /// Searches the topic for a key. The placer reports a failure as an incomplete search.
+    pub async fn search(&self, placer: &mut KeyPlacer, key: &[u8]) -> Result<(), Failure> {
+        let consumer = topic::consumer(&self.runtime, &self.given, READ_ALL)?;
+        let deadline = self.runtime.now() + SAMPLE_TIMEOUT;
+        _ = self.runtime.timeout_at(deadline, placer.search(&consumer, key)).await;
+        Ok(consumer.close().await?)
     }
 
     /// Whether the user's properties decide where a key goes.

@@ -82,6 +82,57 @@ fn a_key_keeps_its_partition_after_another_client_has_written_many_records() {
 }
 
 #[test]
+fn a_key_of_a_compacted_topic_stays_in_its_partition_although_no_sample_has_it() {
+    let cluster = Cluster::start();
+    let lines = |prefix: &str, numbers: std::ops::Range<i32>| {
+        String::from_iter(numbers.map(|number| format!("{prefix}-{number}={{}}\n")))
+    };
+    let fill = |topic: &str, partitioner: &str, text: String| {
+        cluster.produce(&format!("{topic} --key-separator = --partitioner {partitioner}"), &text);
+    };
+
+    // In the first topic only the middle has keys of murmur2, and in the second only the end.
+    cluster.0.ok("topics create middle:6 tail:6 -c cleanup.policy=compact");
+    fill("middle", "crc32", lines("app", 0..1_500));
+    fill("middle", "murmur2", lines("cfg", 0..24));
+    fill("middle", "crc32", lines("app", 1_500..3_000));
+    fill("tail", "crc32", lines("app", 0..1_500) + &lines("cfg", 0..24) + &lines("b", 0..1_500));
+    fill("tail", "murmur2", lines("tool", 0..1_500));
+
+    for topic in ["middle", "tail"] {
+        let before = cluster.live_keys(topic);
+        let command = format!("produce {topic} --key-separator =");
+        assert_eq!(cluster.pipe(&command, &lines("cfg", 0..8)), (true, String::new()));
+
+        let mut script = format!(
+            "CREATE TABLE {topic}_rows (k STRING PRIMARY KEY, n INT) \
+             WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='JSON');"
+        );
+        for number in 8..16 {
+            script += &format!("INSERT INTO {topic}_rows VALUES ('cfg-{number}', 1);");
+            let value = json!({"type": "text", "text": "{}"});
+            cluster.produce_in_console(topic, &format!("cfg-{}", number + 8), &value);
+        }
+        cluster.sql(&script);
+
+        let moved = Vec::from_iter(cluster.live_keys(topic).difference(&before).cloned());
+        assert_eq!(moved, [], "{topic}");
+    }
+
+    // No partition is certain for a new key of a mixed topic.
+    let doubt = "do not identify one partitioner";
+    assert!(cluster.pipe("produce tail --key ann", "{}").1.contains(doubt));
+    let mut insert = cluster.0.command("sql");
+    let insert = insert.arg("INSERT INTO tail_rows VALUES ('bob', 1);").spawn().unwrap();
+    assert!(succeeded(insert).contains(doubt));
+    let record =
+        json!({"key": {"type": "text", "text": "eve"}, "value": {"type": "text", "text": ""}});
+    assert!(
+        cluster.http("POST", "/api/topics/tail/records", &record.to_string()).1.contains(doubt)
+    );
+}
+
+#[test]
 fn keys_and_values_in_another_encoding_are_found_and_warned_of() {
     let cluster = Cluster::start();
     cluster.produce("longs --key 1001 --key-format int64", "x");
