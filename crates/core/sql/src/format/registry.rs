@@ -83,13 +83,7 @@ impl WriterSchema {
     /// contains itself is left out.
     pub(crate) fn to_type(&self, message: Option<&str>) -> Result<Type> {
         let expansion = &mut Expansion::default();
-        let ty = match &self.0 {
-            Model::Avro(layout) => layout.root_type(expansion),
-            Model::Json(root) => json_schema::to_type(root, root, expansion),
-            Model::Protobuf(layout, _) => {
-                self.message(message)?.and_then(|(_, id)| layout.message_type(id, expansion))
-            }
-        };
+        let ty = self.expand(message, expansion)?;
         let ty = ty.filter(|_| expansion.steps <= Expansion::MAX_STEPS);
         let ty = ty.ok_or_else(|| {
             Error::new(
@@ -97,6 +91,30 @@ impl WriterSchema {
             )
         })?;
         ty.check_size().map(|()| ty)
+    }
+
+    /// A warning if [`Self::to_type`] leaves out a field, because its type contains itself.
+    pub(crate) fn recursion_warning(&self, message: Option<&str>, topic: &str) -> Option<String> {
+        let expansion = &mut Expansion::default();
+        self.expand(message, expansion).ok()?;
+
+        expansion.has_recursion.then(|| {
+            format!(
+                "The schema of the topic {topic} has a type that contains itself, as Protobuf's \
+                 Struct does. SQL leaves out the nested values of that type. `headwater consume` \
+                 shows them."
+            )
+        })
+    }
+
+    fn expand(&self, message: Option<&str>, expansion: &mut Expansion) -> Result<Option<Type>> {
+        Ok(match &self.0 {
+            Model::Avro(layout) => layout.root_type(expansion),
+            Model::Json(root) => json_schema::to_type(root, root, expansion),
+            Model::Protobuf(layout, _) => {
+                self.message(message)?.and_then(|(_, id)| layout.message_type(id, expansion))
+            }
+        })
     }
 }
 
@@ -106,6 +124,7 @@ impl WriterSchema {
 pub(super) struct Expansion {
     open: Vec<usize>,
     steps: usize,
+    has_recursion: bool,
 }
 
 impl Expansion {
@@ -117,9 +136,9 @@ impl Expansion {
         walk: impl FnOnce(&mut Expansion) -> Option<Type>,
     ) -> Option<Type> {
         self.steps += 1;
-        if self.open.contains(&id)
-            || self.open.len() > 3 * MAX_TYPE_DEPTH
-            || self.steps > Expansion::MAX_STEPS
+        let is_recursive = self.open.contains(&id);
+        self.has_recursion |= is_recursive;
+        if is_recursive || self.open.len() > 3 * MAX_TYPE_DEPTH || self.steps > Expansion::MAX_STEPS
         {
             return None;
         }

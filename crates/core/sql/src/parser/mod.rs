@@ -86,7 +86,8 @@ fn parse_with<T>(
 /// Splits SQL text into tokens, dropping whitespace and comments. Appends an EOF token with a
 /// position in the text.
 fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
-    let found = Tokenizer::new(dialect, text).tokenize_with_location().map_err(|error| {
+    let blanked = script::blank_carriage_return_comments(text);
+    let found = Tokenizer::new(dialect, &blanked).tokenize_with_location().map_err(|error| {
         let position = Position {
             line: error.location.line as u32,
             column: error.location.column as u32,

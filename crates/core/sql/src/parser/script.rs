@@ -1,5 +1,6 @@
 //! Splits a SQL script into statements, and substitutes `${name}` variables.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use crate::error::{Error, Result, suggestion};
@@ -16,7 +17,7 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
         let until = |from: usize, end: &str| rest[from..].find(end).map(|at| from + at + end.len());
         let (length, is_blank) = match first {
             '\'' | '"' | '`' => (until(1, &rest[..1]), false),
-            '-' if rest.starts_with("--") => (until(2, "\n"), true),
+            '-' if rest.starts_with("--") => (rest.find(['\n', '\r']).map(|at| at + 1), true),
             // Treat an unterminated `/*` comment as statement text, so that parsing reports the
             // error.
             '/' if rest.starts_with("/*") => (until(2, "*/"), until(2, "*/").is_some()),
@@ -25,6 +26,24 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
         offset += length.unwrap_or(rest.len());
         Some((start, &text[start..offset], is_blank))
     })
+}
+
+/// Replaces each `--` comment that ends at a carriage return with spaces, because the tokenizer ends
+/// such a comment only at a line feed. Every other character keeps its position.
+pub(super) fn blank_carriage_return_comments(text: &str) -> Cow<'_, str> {
+    if !text.contains('\r') {
+        return Cow::Borrowed(text);
+    }
+
+    let mut blanked = String::with_capacity(text.len());
+    for (_, piece, _) in pieces(text) {
+        if piece.starts_with("--") && piece.ends_with('\r') {
+            blanked.extend(piece.chars().map(|_| ' '));
+        } else {
+            blanked.push_str(piece);
+        }
+    }
+    Cow::Owned(blanked)
 }
 
 /// The statements of a script, each with its semicolon and without the comments before it. The last
@@ -108,6 +127,16 @@ mod tests {
                 && !is_complete("a ';")
                 && !is_complete("a; /* b")
                 && !is_complete("")
+        );
+    }
+
+    #[test]
+    fn a_carriage_return_ends_a_comment() {
+        let script = "-- a\rSHOW -- é\rTOPICS;\rSELECT '--\r';";
+        assert_eq!(split(script), ["SHOW -- é\rTOPICS;", "SELECT '--\r';"]);
+        assert_eq!(
+            blank_carriage_return_comments(script),
+            "     SHOW      TOPICS;\rSELECT '--\r';"
         );
     }
 

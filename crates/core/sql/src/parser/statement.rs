@@ -224,7 +224,7 @@ impl Cursor<'_, '_> {
     }
 
     fn drop_statement(&mut self) -> Result<Statement> {
-        if self.take("MATERIALIZED VIEW") {
+        if self.take("MATERIALIZED VIEW") || self.take("VIEW") {
             return self.drop_view();
         } else if let Some(kind) = self.connector_kind() {
             return self.drop_managed(kind);

@@ -182,11 +182,15 @@ impl Planner<'_> {
             }
             _ if is_declared => {}
             (Some(id), _) => {
-                inferred = Some(self.schema_type(&spec, &*self.schema_by_id(&subject, id)?)?)
+                inferred =
+                    Some(self.inferred_type(source, &spec, &*self.schema_by_id(&subject, id)?)?)
             }
             (None, Some((id, schema))) => {
-                inferred =
-                    Some(infer::upper_case(&self.schema_type(&spec, &WriterSchema::new(schema)?)?));
+                inferred = Some(infer::upper_case(&self.inferred_type(
+                    source,
+                    &spec,
+                    &WriterSchema::new(schema)?,
+                )?));
                 spec.schema_id = Some(*id);
             }
             (None, None)
@@ -246,6 +250,19 @@ impl Planner<'_> {
     pub(super) fn schema_by_id(&self, subject: &str, id: i32) -> Result<Arc<WriterSchema>> {
         let schema = self.host.schema(subject, SchemaId::Id(id))?;
         schema.ok_or_else(|| Error::new(format!("The registry has no schema with the id {id}.")))
+    }
+
+    fn inferred_type(
+        &self,
+        source: &Source,
+        spec: &FormatSpec,
+        schema: &WriterSchema,
+    ) -> Result<Type> {
+        if let Some(warning) = schema.recursion_warning(spec.schema_name.as_deref(), &source.topic)
+        {
+            self.host.warn(warning);
+        }
+        self.schema_type(spec, schema)
     }
 
     pub(super) fn schema_type(&self, spec: &FormatSpec, schema: &WriterSchema) -> Result<Type> {

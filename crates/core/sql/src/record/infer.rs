@@ -100,6 +100,9 @@ pub(crate) fn from_sample(
         if bytes.len() != 8
             || super::RowReader::new(&spec, columns.clone(), host)?.read(*field, bytes).is_ok()
         {
+            if let Some(warning) = schema.recursion_warning(None, topic) {
+                host.warn(warning);
+            }
             return Ok(Some((spec, columns)));
         }
     }
