@@ -329,15 +329,8 @@ impl Reader<'_> {
             }
 
             let lines = self.format(&batch).await?;
-            let arrived = output
-                .write(&lines.text, &lines.ends)
-                .map_err(|error| Failure::about("standard output", error))?;
-            if let Some(group) = self.arguments.group.as_ref().filter(|_| arrived > 0) {
-                let mut offsets = Offsets::new();
-                offsets.extend(lines.next_offsets.into_iter().take(arrived));
-                self.watch.run(commit(self.admin, group, offsets)).await?;
-            }
-            if arrived < lines.ends.len() {
+            self.deliver(&lines, &mut output).await?;
+            if output.is_closed() {
                 self.left = 0;
             }
         }
@@ -353,6 +346,25 @@ impl Reader<'_> {
                  cannot restore them. --null-marker or --export keeps them.",
                 self.tombstones
             );
+        }
+        Ok(())
+    }
+
+    /// Writes the lines, and with `--group` commits those that have arrived.
+    async fn deliver(&self, lines: &Lines, output: &mut Output<io::Stdout>) -> Result<(), Failure> {
+        let mut first = 0;
+
+        while first < lines.ends.len() && !output.is_closed() {
+            let next = output
+                .write(&lines.text, &lines.ends, first)
+                .map_err(|error| Failure::about("standard output", error))?;
+
+            if let Some(group) = self.arguments.group.as_ref().filter(|_| next > first) {
+                let mut offsets = Offsets::new();
+                offsets.extend(lines.next_offsets[first..next].iter().cloned());
+                self.watch.run(commit(self.admin, group, offsets)).await?;
+            }
+            first = next;
         }
         Ok(())
     }

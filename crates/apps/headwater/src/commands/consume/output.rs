@@ -1,8 +1,9 @@
 //! Writes the lines of `consume`, and finds out how many of them a pipe's reader has taken.
 //!
 //! A pipe accepts many lines that its reader may never use, as with `consume --group g | head -1`.
-//! So that those are not committed, the first lines are written one at a time, each after the
-//! reader has taken the one before.
+//! So that those are not committed, lines count only once the pipe is empty again. Most readers take
+//! all that the pipe has, so the first lines, and all lines of a slow reader, are written one at a
+//! time.
 
 use std::io::{self, Write};
 use std::os::fd::AsFd;
@@ -10,85 +11,175 @@ use std::time::{Duration, Instant};
 
 use headwater_runtime::{PipeState, pipe_state};
 
-/// The number of lines that are written one at a time.
-const CONFIRMED_LINES: usize = 1_000;
-/// A reader that takes longer for a line may be waiting for the command to end.
-const PATIENCE: Duration = Duration::from_millis(500);
-const POLL_INTERVAL: Duration = Duration::from_micros(50);
+/// The number of lines that even a fast reader gets one at a time.
+const SINGLE_LINES: usize = 1_000;
+/// The most lines that a fast reader gets at once.
+const MAX_LINES_PER_WRITE: usize = 512;
+/// A reader that needs longer for each line is slow.
+const FAST_LINE_TIME: Duration = Duration::from_millis(1);
+/// A reader that has not taken its first line by then may be waiting for the command to end.
+const FIRST_LINE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long lines are written before the caller can commit them.
+const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
+const MIN_POLL_INTERVAL: Duration = Duration::from_micros(50);
+const MAX_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 pub struct Output<W> {
     out: W,
-    lines_to_confirm: usize,
-    patience: Duration,
+    confirms_lines: bool,
+    confirmed_lines: usize,
+    lines_per_write: usize,
+    first_line_timeout: Duration,
+    is_closed: bool,
 }
 
 impl<W: Write + AsFd> Output<W> {
     pub fn new(out: W, confirms_lines: bool) -> Self {
-        let lines_to_confirm = if confirms_lines { CONFIRMED_LINES } else { 0 };
-        Self { out, lines_to_confirm, patience: PATIENCE }
-    }
-
-    /// Writes `text`, whose lines end at `line_ends`. Returns the number of lines that have
-    /// arrived, which is smaller if the reader has closed the pipe.
-    pub fn write(&mut self, text: &[u8], line_ends: &[usize]) -> io::Result<usize> {
-        let (mut lines, mut start) = (0, 0);
-
-        while self.lines_to_confirm > 0 && lines < line_ends.len() {
-            self.lines_to_confirm -= 1;
-            if !self.send(&text[start..line_ends[lines]])? || !self.wait_for_reader() {
-                return Ok(lines);
-            }
-            start = line_ends[lines];
-            lines += 1;
+        Self {
+            confirms_lines: confirms_lines && pipe_state(out.as_fd()).is_some(),
+            out,
+            confirmed_lines: 0,
+            lines_per_write: 1,
+            first_line_timeout: FIRST_LINE_TIMEOUT,
+            is_closed: false,
         }
-        Ok(if self.send(&text[start..])? { line_ends.len() } else { lines })
     }
 
-    /// Returns false if the pipe is closed, which is not an error.
-    fn send(&mut self, bytes: &[u8]) -> io::Result<bool> {
+    /// Whether the reader has closed the pipe, which is not an error.
+    pub fn is_closed(&self) -> bool {
+        self.is_closed
+    }
+
+    /// Writes `text`, whose lines end at `line_ends`, from the line `first` on. Returns the index
+    /// of the first line that has not arrived. For a slow reader, the call returns before the end.
+    pub fn write(&mut self, text: &[u8], line_ends: &[usize], first: usize) -> io::Result<usize> {
+        let commit_at = Instant::now() + COMMIT_INTERVAL;
+        let mut next = first;
+
+        while next < line_ends.len() && (next == first || Instant::now() < commit_at) {
+            let left = line_ends.len() - next;
+            let count = if self.confirms_lines { left.min(self.lines_per_write) } else { left };
+            let start = next.checked_sub(1).map_or(0, |previous| line_ends[previous]);
+
+            let sent_at = Instant::now();
+            self.send(&text[start..line_ends[next + count - 1]])?;
+            self.wait_for_reader(sent_at);
+            if self.is_closed {
+                break;
+            }
+
+            next += count;
+            self.adapt_to_reader(count, sent_at.elapsed());
+        }
+        Ok(next)
+    }
+
+    fn send(&mut self, bytes: &[u8]) -> io::Result<()> {
         match self.out.write_all(bytes).and_then(|()| self.out.flush()) {
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
-            outcome => outcome.map(|()| true),
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => self.is_closed = true,
+            outcome => outcome?,
         }
+        Ok(())
     }
 
-    /// Returns false if the reader has left without the last line.
-    fn wait_for_reader(&mut self) -> bool {
-        let deadline = Instant::now() + self.patience;
-        loop {
+    fn wait_for_reader(&mut self, sent_at: Instant) {
+        while self.confirms_lines && !self.is_closed {
+            let waited = sent_at.elapsed();
             match pipe_state(self.out.as_fd()) {
-                Some(PipeState::Empty) => return true,
-                Some(PipeState::Abandoned) => return false,
-                Some(PipeState::Unread) if Instant::now() < deadline => {
-                    std::thread::sleep(POLL_INTERVAL)
+                Some(PipeState::Empty) | None => return,
+                Some(PipeState::Abandoned) => self.is_closed = true,
+                Some(PipeState::Unread)
+                    if self.confirmed_lines == 0 && waited >= self.first_line_timeout =>
+                {
+                    self.confirms_lines = false;
+                    eprintln!(
+                        "Warning: the pipe's reader has not taken the first record within {} \
+                         seconds. From now on, records are committed as soon as they are written.",
+                        waited.as_secs()
+                    );
                 }
-                Some(PipeState::Unread) | None => {
-                    self.lines_to_confirm = 0;
-                    return true;
+                Some(PipeState::Unread) => {
+                    std::thread::sleep((waited / 8).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL));
                 }
             }
         }
+    }
+
+    fn adapt_to_reader(&mut self, lines: usize, elapsed: Duration) {
+        self.confirmed_lines += lines;
+
+        let is_fast = elapsed <= FAST_LINE_TIME * lines as u32;
+        self.lines_per_write = if is_fast && self.confirmed_lines >= SINGLE_LINES {
+            (2 * self.lines_per_write).min(MAX_LINES_PER_WRITE)
+        } else {
+            1
+        };
     }
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
-    use std::io::{BufRead as _, BufReader};
+    use std::io::{BufRead as _, BufReader, PipeWriter, Read as _};
 
     use super::*;
 
+    /// Writes lines of two bytes, and returns how many have arrived.
+    fn write_lines(output: &mut Output<PipeWriter>, count: usize) -> usize {
+        let ends = Vec::from_iter((1..=count).map(|line| 2 * line));
+        let mut arrived = 0;
+        while arrived < count && !output.is_closed() {
+            arrived = output.write(&b"a\n".repeat(count), &ends, arrived).expect("written");
+        }
+        arrived
+    }
+
+    fn patient(writer: PipeWriter) -> Output<PipeWriter> {
+        Output { first_line_timeout: Duration::MAX, ..Output::new(writer, true) }
+    }
+
     #[test]
-    #[cfg_attr(not(target_os = "linux"), ignore = "other systems report no unread bytes")]
     fn only_the_lines_that_a_reader_takes_have_arrived() {
         for wanted in 0..=3 {
             let (reader, writer) = io::pipe().expect("a pipe");
             let head =
                 std::thread::spawn(move || BufReader::new(reader).lines().take(wanted).count());
-            let mut output =
-                Output { patience: Duration::from_secs(600), ..Output::new(writer, true) };
 
-            assert_eq!(output.write(b"a\nb\nc\n", &[2, 4, 6]).expect("written"), wanted);
+            assert_eq!(write_lines(&mut patient(writer), 3), wanted);
             assert_eq!(head.join().expect("read"), wanted);
         }
+    }
+
+    #[test]
+    fn a_reader_may_take_any_time_after_its_first_line() {
+        let (reader, writer) = io::pipe().expect("a pipe");
+        let slow = std::thread::spawn(move || {
+            let lines = BufReader::new(reader).lines().take(3);
+            lines.for_each(|_| std::thread::sleep(Duration::from_millis(600)));
+        });
+
+        let mut output = patient(writer);
+        assert_eq!(write_lines(&mut output, 1), 1);
+        output.first_line_timeout = Duration::ZERO;
+        assert_eq!(write_lines(&mut output, 300), 2);
+        slow.join().expect("read");
+    }
+
+    #[test]
+    fn lines_that_stay_in_the_pipe_never_count() {
+        let (mut reader, writer) = io::pipe().expect("a pipe");
+        let taken = 3 * SINGLE_LINES;
+        let head = std::thread::spawn(move || reader.read_exact(&mut vec![0; 2 * taken]));
+
+        let arrived = write_lines(&mut patient(writer), 2 * taken);
+        assert!((taken - MAX_LINES_PER_WRITE..=taken).contains(&arrived), "{arrived}");
+        head.join().expect("no panic").expect("read");
+    }
+
+    #[test]
+    fn a_reader_that_waits_for_the_end_of_the_command_gets_all_lines() {
+        let (_reader, writer) = io::pipe().expect("a pipe");
+        let mut output = Output { first_line_timeout: Duration::ZERO, ..patient(writer) };
+        assert_eq!(write_lines(&mut output, 3), 3);
     }
 }
