@@ -1,14 +1,16 @@
 //! Line editing: history, completion, and statements of several lines.
 
+use std::borrow::Cow;
 use std::path::Path;
 
 use rustyline::completion::Completer;
 use rustyline::highlight::Highlighter;
-use rustyline::hint::Hinter;
+use rustyline::hint::{Hint, Hinter};
 use rustyline::history::FileHistory;
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{CompletionType, Config, Context, Helper};
 
+use super::commands::local_command;
 use crate::api::Names;
 
 const HISTORY_ENTRIES: usize = 1_000;
@@ -42,25 +44,6 @@ pub(super) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) 
     {
         let _ = editor.add_history_entry(text);
         let _ = history.map(|file| editor.append_history(file));
-    }
-}
-
-/// A command that the SQL shell handles without the server.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum LocalCommand<'a> {
-    Exit,
-    Help,
-    RunScript(&'a str),
-}
-
-pub(super) fn local_command(text: &str) -> Option<LocalCommand<'_>> {
-    let text = text.trim().trim_end_matches(';').trim_end();
-    let (words, file) = text.split_once('\'').unwrap_or((text, ""));
-    match &words.to_lowercase().split_whitespace().collect::<Vec<_>>()[..] {
-        ["exit" | "quit" | "\\q"] => Some(LocalCommand::Exit),
-        ["help" | "?"] => Some(LocalCommand::Help),
-        ["run", "script"] => file.strip_suffix('\'').map(LocalCommand::RunScript),
-        _ => None,
     }
 }
 
@@ -158,11 +141,34 @@ impl Validator for SqlHelper {
     }
 }
 
-impl Hinter for SqlHelper {
-    type Hint = String;
+/// Fills an empty line that continues a statement. It is a hint and not a prompt, so that all lines
+/// of the statement stay in one buffer and can be edited.
+pub(super) struct ContinuationPrompt;
+
+impl Hint for ContinuationPrompt {
+    fn display(&self) -> &str {
+        "...> end the statement with ; or cancel it with Ctrl-C"
+    }
+
+    fn completion(&self) -> Option<&str> {
+        None
+    }
 }
 
-impl Highlighter for SqlHelper {}
+impl Hinter for SqlHelper {
+    type Hint = ContinuationPrompt;
+
+    fn hint(&self, text: &str, position: usize, _: &Context<'_>) -> Option<ContinuationPrompt> {
+        let is_on_empty_line = position == text.len() && text.ends_with('\n');
+        (is_on_empty_line && !is_complete(text)).then_some(ContinuationPrompt)
+    }
+}
+
+impl Highlighter for SqlHelper {
+    fn highlight_hint<'h>(&self, hint: &'h str) -> Cow<'h, str> {
+        Cow::Owned(format!("\u{1b}[2m{hint}\u{1b}[0m"))
+    }
+}
 
 impl Helper for SqlHelper {}
 
@@ -179,10 +185,6 @@ mod tests {
         for text in ["a", "a ';", "a -- ;", "a /* ; */", "a; b", "a; /*", "a; 'b'", "`;`"] {
             assert!(!is_complete(text), "{text}");
         }
-        assert_eq!(
-            local_command(" Run  SCRIPT 'a b.sql';"),
-            Some(LocalCommand::RunScript("a b.sql"))
-        );
     }
 
     #[test]

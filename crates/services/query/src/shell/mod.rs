@@ -1,14 +1,16 @@
 //! The `headwater sql` shell, which sends statements to the query service's `/script` endpoint,
 //! either interactively or from a script.
 
+mod commands;
 mod connection;
 mod editor;
 mod output;
+mod pager;
 mod table;
 
 use std::io::{self, Write as _};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use axum::http::HeaderValue;
 use headwater_client::config::Properties;
@@ -16,22 +18,17 @@ use rustyline::error::ReadlineError;
 use serde_json::{Map, Value};
 
 use crate::api::{ScriptEvent, Statements};
+use commands::{HELP, LocalCommand, Switch, local_command};
 use connection::Connection;
 pub use output::Format;
-use output::Output;
+use output::{Output, Style};
+use pager::Paging;
 
 /// How long the SQL shell collects the rows of a streaming result before it formats and prints them
 /// together.
 const LIVE_DELAY: Duration = Duration::from_millis(100);
 const GREETING: &str =
     "End a statement with ; and press Tab to complete a name. `help` shows examples.";
-const HELP: &str = "\
-SHOW TOPICS;  SHOW STREAMS;  SHOW TABLES;  SHOW QUERIES;  SHOW FUNCTIONS;
-DESCRIBE name;  DESCRIBE FUNCTION name;  PRINT topic FROM BEGINNING LIMIT 5;
-SELECT item, COUNT(*) FROM orders GROUP BY item;          the records that exist now
-SELECT * FROM orders EMIT CHANGES;                        new records, until Ctrl-C
-CREATE TABLE sales AS SELECT item, COUNT(*) FROM orders GROUP BY item;
-RUN SCRIPT 'file';  exit";
 
 /// The SQL shell's settings: the service URL and credentials, the initial variables, and the output
 /// format.
@@ -84,6 +81,43 @@ struct Session<'a> {
     request: Statements,
 }
 
+/// What the user has chosen with `\x`, `\timing` and `\pset`.
+struct Switches {
+    is_expanded: bool,
+    shows_time: bool,
+    uses_pager: bool,
+}
+
+impl Switches {
+    /// Returns a sentence with the new state.
+    fn set(&mut self, switch: Switch, value: Option<bool>) -> String {
+        let (name, is_on) = match switch {
+            Switch::Expanded => ("Expanded display", &mut self.is_expanded),
+            Switch::Timing => ("Timing", &mut self.shows_time),
+            Switch::Pager => ("The pager", &mut self.uses_pager),
+        };
+
+        *is_on = value.unwrap_or(!*is_on);
+        format!("{name} is {}.", if *is_on { "on" } else { "off" })
+    }
+
+    /// `height` is that of the terminal, unless the output is redirected.
+    fn style(&self, script: &str, height: Option<usize>) -> Style {
+        let paging = pager::command().zip(height).map(|(command, height)| Paging {
+            command,
+            height,
+            ends_script: headwater_sql::split(script).len() == 1,
+        });
+
+        Style {
+            is_interactive: height.is_some(),
+            is_expanded: self.is_expanded,
+            shows_time: self.shows_time,
+            paging: paging.filter(|_| self.uses_pager),
+        }
+    }
+}
+
 impl Shell {
     /// Runs a script, or without one reads statements from the terminal.
     pub fn run(&self, script: Option<&str>) -> Outcome {
@@ -95,7 +129,7 @@ impl Shell {
             };
             let mut session = Session { shell: self, connection: Connection::new(self)?, request };
             match script {
-                Some(script) => Ok(runtime.block_on(session.execute(script))),
+                Some(script) => Ok(runtime.block_on(session.execute(script, Style::default()))),
                 None => session.interact(&runtime),
             }
         };
@@ -124,6 +158,7 @@ impl Session<'_> {
         let mut editor = editor::open(names, history).map_err(no_terminal)?;
         writeln!(io::stdout(), "Connected to {}\n{GREETING}", self.shell.url)?;
 
+        let mut switches = Switches { is_expanded: false, shows_time: false, uses_pager: true };
         loop {
             let text = match editor.readline("sql> ") {
                 Ok(text) => text,
@@ -133,18 +168,31 @@ impl Session<'_> {
             };
             editor::remember(&mut editor, &text, history);
 
-            let script = match editor::local_command(&text) {
-                Some(editor::LocalCommand::Exit) => return Ok(Outcome::Succeeded),
-                Some(editor::LocalCommand::Help) => {
+            let script = match local_command(&text) {
+                Some(LocalCommand::Exit) => return Ok(Outcome::Succeeded),
+                Some(LocalCommand::Help) => {
                     writeln!(io::stdout(), "{HELP}")?;
                     continue;
                 }
-                Some(editor::LocalCommand::RunScript(file)) => (self.shell.read_script)(file),
+                Some(LocalCommand::Set(switch, value)) => {
+                    writeln!(io::stdout(), "{}", switches.set(switch, value))?;
+                    continue;
+                }
+                Some(LocalCommand::Unknown) => {
+                    eprintln!("There is no such command. \\? lists the commands.");
+                    continue;
+                }
+                Some(LocalCommand::RunScript(file)) => (self.shell.read_script)(file),
+                Some(LocalCommand::Statements(statements)) => Ok(statements),
                 None if text.trim().is_empty() => continue,
                 None => Ok(text),
             };
+
             match script {
-                Ok(script) => _ = runtime.block_on(self.execute(&script)),
+                Ok(script) => {
+                    let height = editor.dimensions().map(|(_, lines)| usize::from(lines));
+                    runtime.block_on(self.execute(&script, switches.style(&script, height)));
+                }
                 Err(error) => eprintln!("{error}"),
             }
 
@@ -159,16 +207,23 @@ impl Session<'_> {
 
     /// Runs a SQL script and prints its results. Ctrl-C closes the connection, which cancels the
     /// running statement on the server.
-    async fn execute(&mut self, script: &str) -> Outcome {
-        let mut output = Output::new(self.shell.format, (self.shell.columns)());
+    async fn execute(&mut self, script: &str, style: Style) -> Outcome {
+        let started = style.shows_time.then(Instant::now);
+        let mut output = Output::new(self.shell.format, (self.shell.columns)(), style);
         let outcome = tokio::select! {
             outcome = self.follow(script, &mut output) => outcome,
             Ok(()) = tokio::signal::ctrl_c() => Err(
                 ScriptExit(Outcome::Interrupted, "\nThe query was stopped.".to_owned())
             ),
         };
-        let flushed = output.flush().map_err(ScriptExit::from);
-        outcome.and(flushed).map_or_else(report, |()| Outcome::Succeeded)
+        let flushed = output.close_result().map_err(ScriptExit::from);
+        let outcome = outcome.and(flushed).map_or_else(report, |()| Outcome::Succeeded);
+
+        if let Some(started) = started {
+            let elapsed = started.elapsed().saturating_sub(output.time_in_pager());
+            eprintln!("Time: {:.1} ms", elapsed.as_secs_f64() * 1e3);
+        }
+        outcome
     }
 
     async fn follow(&mut self, script: &str, output: &mut Output) -> Result<(), ScriptExit> {

@@ -1,10 +1,12 @@
 //! Prints results as tables, JSON lines or CSV. With the last two, standard output has only rows.
 
 use std::io::{self, BufWriter, IsTerminal as _, Stdout, Write as _};
+use std::time::Duration;
 
 use serde_json::value::RawValue;
 
-use super::table::{Layout, printable, printable_lines};
+use super::pager::{PagedOutput, Paging};
+use super::table::{Layout, expanded, printable, printable_lines};
 use crate::api::ColumnInfo;
 
 /// The number of result rows from which a table's column widths are computed.
@@ -22,10 +24,21 @@ pub enum Format {
     Csv,
 }
 
+/// How the output of the interactive shell differs from that of a script.
+#[derive(Clone, Default)]
+pub(super) struct Style {
+    pub is_interactive: bool,
+    pub is_expanded: bool,
+    pub shows_time: bool,
+    pub paging: Option<Paging>,
+}
+
 pub(super) struct Output {
     format: Format,
+    is_interactive: bool,
+    is_expanded: bool,
     screen: Option<usize>,
-    out: BufWriter<Stdout>,
+    out: BufWriter<PagedOutput<Stdout>>,
     columns: Vec<ColumnInfo>,
     is_live: bool,
     /// The header and first rows of a result table, buffered until there are enough to choose the
@@ -54,11 +67,13 @@ fn csv_line(cells: impl Iterator<Item = Option<String>>) -> String {
 }
 
 impl Output {
-    pub(super) fn new(format: Format, screen: Option<u16>) -> Output {
+    pub(super) fn new(format: Format, screen: Option<u16>, style: Style) -> Output {
         Output {
             format,
+            is_interactive: style.is_interactive,
+            is_expanded: style.is_expanded,
             screen: screen.map(usize::from),
-            out: BufWriter::new(io::stdout()),
+            out: BufWriter::new(PagedOutput::new(io::stdout(), style.paging)),
             columns: Vec::new(),
             is_live: false,
             waiting: Vec::new(),
@@ -80,8 +95,13 @@ impl Output {
 
     pub(super) fn begin(&mut self, columns: Vec<ColumnInfo>, is_live: bool) -> io::Result<()> {
         self.erase_progress();
+        if !is_live {
+            self.out.get_mut().begin_result();
+        }
+
         let names = columns.iter().map(|column| &column.name);
         match self.format {
+            Format::Table if self.is_expanded => {}
             Format::Table => self.waiting = vec![names.map(|name| printable(name)).collect()],
             Format::Csv => writeln!(self.out, "{}", csv_line(names.cloned().map(Some)))?,
             Format::Json => {}
@@ -94,7 +114,7 @@ impl Output {
     }
 
     pub(super) fn row(&mut self, cells: Vec<Box<RawValue>>, is_deleted: bool) -> io::Result<()> {
-        if self.format != Format::Table {
+        if self.format != Format::Table || self.is_expanded {
             self.erase_progress();
         }
         (self.rows, self.has_unflushed_rows) = (self.rows + 1, true);
@@ -115,23 +135,36 @@ impl Output {
                 )
             }
             Format::Table => {
-                let null = if is_deleted { "<deleted>" } else { "null" };
+                let null = match (is_deleted, self.is_interactive) {
+                    (true, _) => "<deleted>",
+                    (false, true) => "NULL",
+                    (false, false) => "null",
+                };
                 let cells: Vec<_> =
                     texts.map(|text| printable(text.as_deref().unwrap_or(null))).collect();
 
-                let Some(layout) = &self.layout else {
-                    self.waiting.push(cells);
-                    let is_enough =
-                        self.waiting.len() > if self.is_live { 20 } else { LAYOUT_ROWS };
-                    return if is_enough { self.flush() } else { Ok(()) };
-                };
-                self.out.write_all(layout.lines(&cells).as_bytes())
+                self.table_row(cells)
             }
         }?;
 
         // Flush each row of a live result: the caller flushes only after a pause, which a steady
         // stream of rows never has.
         if self.is_live { self.out.flush() } else { Ok(()) }
+    }
+
+    fn table_row(&mut self, cells: Vec<String>) -> io::Result<()> {
+        if self.is_expanded {
+            let names = Vec::from_iter(self.columns.iter().map(|column| printable(&column.name)));
+            return self.out.write_all(expanded(self.rows, &names, &cells, self.screen).as_bytes());
+        }
+
+        if let Some(layout) = &self.layout {
+            return self.out.write_all(layout.lines(&cells).as_bytes());
+        }
+
+        self.waiting.push(cells);
+        let is_enough = self.waiting.len() > if self.is_live { 20 } else { LAYOUT_ROWS };
+        if is_enough { self.flush() } else { Ok(()) }
     }
 
     pub(super) fn has_live_rows(&self) -> bool {
@@ -141,7 +174,7 @@ impl Output {
     pub(super) fn progress(&mut self, read: u64, total: u64) {
         if io::stderr().is_terminal()
             && self.layout.is_none()
-            && (self.rows == 0 || self.format == Format::Table)
+            && (self.rows == 0 || self.format == Format::Table && !self.is_expanded)
         {
             eprint!(
                 "\r\u{1b}[K{} % of {total} records read. Ctrl-C stops the query.",
@@ -157,7 +190,17 @@ impl Output {
         if self.format == Format::Table {
             writeln!(self.out, "{} {}", self.rows, if self.rows == 1 { "row" } else { "rows" })?;
         }
-        self.out.flush()
+        self.close_result()
+    }
+
+    /// Shows all rows so far, also those of a result that has failed, and waits for the pager.
+    pub(super) fn close_result(&mut self) -> io::Result<()> {
+        let flushed = self.flush();
+        self.out.get_mut().end_result().and(flushed)
+    }
+
+    pub(super) fn time_in_pager(&self) -> Duration {
+        self.out.get_ref().time_in_pager
     }
 
     fn erase_progress(&mut self) {

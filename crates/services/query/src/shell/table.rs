@@ -29,7 +29,8 @@ pub(super) struct Layout {
 
 impl Layout {
     /// Lays out a table. Each column starts as wide as its widest cell, with a minimum width of
-    /// `least`. The widest columns are then narrowed until the table fits the screen.
+    /// `least`. The widest columns are then narrowed until the table fits the screen, except
+    /// those of numbers, which would be misread on two lines.
     pub(super) fn new(
         rows: &[Vec<String>],
         is_right_aligned: Vec<bool>,
@@ -43,10 +44,15 @@ impl Layout {
             (0..is_right_aligned.len()).map(|it| natural(it).unwrap_or(0).max(least)).collect();
         if let Some(screen) = screen {
             let room = screen.saturating_sub(GAP.len() * widths.len().saturating_sub(1));
-            let fits =
-                |limit: &usize| widths.iter().map(|width| *width.min(limit)).sum::<usize>() <= room;
+            let narrowed = |limit: usize| {
+                let columns = widths.iter().zip(&is_right_aligned);
+                columns.map(
+                    move |(width, is_number)| if *is_number { *width } else { limit.min(*width) },
+                )
+            };
+            let fits = |limit: &usize| narrowed(*limit).sum::<usize>() <= room;
             let limit = (MIN_WIDTH..=screen).rev().find(fits).unwrap_or(MIN_WIDTH);
-            widths.iter_mut().for_each(|width| *width = limit.min(*width));
+            widths = narrowed(limit).collect();
         }
         Layout { widths, is_right_aligned, wraps: screen.is_some() }
     }
@@ -63,8 +69,11 @@ impl Layout {
             for ((rest, width), is_right) in
                 rests.iter_mut().zip(&self.widths).zip(&self.is_right_aligned)
             {
-                let (piece, after) =
-                    rest.split_at(if self.wraps { line_end(rest, *width) } else { rest.len() });
+                let (piece, after) = rest.split_at(if self.wraps && !is_right {
+                    line_end(rest, *width)
+                } else {
+                    rest.len()
+                });
                 let padding = " ".repeat(width.saturating_sub(piece.width()));
                 line.extend(if *is_right {
                     [&padding, piece, GAP]
@@ -79,6 +88,26 @@ impl Layout {
             }
         }
     }
+}
+
+/// A row with each column on a line of its own, as after `\x` in `psql`.
+pub(super) fn expanded(
+    number: u64,
+    names: &[String],
+    cells: &[String],
+    screen: Option<usize>,
+) -> String {
+    let name_width = names.iter().map(|name| name.width()).max().unwrap_or(0);
+    let cell_width =
+        screen.map_or(0, |it| it.saturating_sub(name_width + GAP.len()).max(MIN_WIDTH));
+    let layout = Layout {
+        widths: vec![name_width, cell_width],
+        is_right_aligned: vec![false; 2],
+        wraps: screen.is_some(),
+    };
+
+    let line = |(name, cell): (&String, &String)| layout.lines(&[name.clone(), cell.clone()]);
+    format!("── Row {number} ──\n{}", String::from_iter(names.iter().zip(cells).map(line)))
 }
 
 /// Returns the byte index at which to wrap `text` to `width` columns: after a whole word if
@@ -105,5 +134,20 @@ mod tests {
         let text = layout.lines(&rows[0]) + &layout.rule() + &layout.lines(&rows[1]);
         assert_eq!(text, " N  TEXT\n──  ────────\n10  one two\n    三四五六\n    七\n");
         assert_eq!(printable("a\u{1b}[2J\n"), "a\\u{1b}[2J\\n");
+    }
+
+    #[test]
+    fn a_number_is_never_wrapped() {
+        let rows = [["1234567890123456", "one two three"].map(str::to_owned).to_vec()];
+        let layout = Layout::new(&rows, vec![true, false], 0, Some(26));
+        assert_eq!(layout.lines(&rows[0]), format!("1234567890123456  one two\n{:18}three\n", ""));
+    }
+
+    #[test]
+    fn an_expanded_row_has_a_line_for_each_column() {
+        let [names, cells] =
+            [["ID", "TEXT"], ["7", "one two three"]].map(|it| it.map(str::to_owned));
+        let text = expanded(2, &names, &cells, Some(15));
+        assert_eq!(text, "── Row 2 ──\nID    7\nTEXT  one two\n      three\n");
     }
 }
