@@ -95,7 +95,7 @@ pub(crate) struct Call {
     pub(crate) caller: Caller,
     /// The Kafka client that has the caller's permissions.
     pub(crate) kafka: Kafka,
-    authorization: Option<HeaderValue>,
+    pub(crate) authorization: Option<HeaderValue>,
 }
 
 impl Call {

@@ -10,6 +10,20 @@ pub const OWNER: &str = "headwater.owner";
 /// The connector setting with the id of the only Kafka cluster in which the connector runs.
 pub const OWNER_CLUSTER: &str = "headwater.owner.cluster";
 
+/// If a source or sink of SQL owns a connector, sentences that name it and its statements. `info`
+/// is the response to `GET /connectors/NAME`.
+pub fn explain_owner(info: &serde_json::Value) -> Option<String> {
+    info["config"].get(OWNER)?;
+    let name = info["name"].as_str()?;
+    let (kind, keyword) =
+        if info["type"] == "sink" { ("sink", "SINK") } else { ("source", "SOURCE") };
+
+    Some(format!(
+        "The connector {name} belongs to a {kind} of SQL. Change it with `ALTER {keyword} {name}`, \
+         or remove it with `DROP {keyword} {name}`."
+    ))
+}
+
 /// The body of `POST /provisioning/source`.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct SourceRequest {

@@ -6,6 +6,7 @@
 //! | `POST /script` | [`Statements`] | one line for each [`ScriptEvent`] or row |
 //! | `GET /names` | | [`Names`] |
 //! | `GET /queries` | | [`RunningQuery`]`[]` |
+//! | `GET /owned-topics` | | [`OwnedTopic`]`[]` |
 
 use std::collections::BTreeMap;
 
@@ -106,6 +107,14 @@ pub struct SourceNames {
     pub types: Vec<String>,
     /// `STREAM` or `TABLE`.
     pub kind: String,
+}
+
+/// A topic that only a source or a materialized view may change.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct OwnedTopic {
+    pub topic: String,
+    /// Sentences that name the owner, and the statement that removes the topic.
+    pub explanation: String,
 }
 
 /// A persistent query.

@@ -131,6 +131,13 @@ impl ConfigArguments {
         !self.changes().is_empty()
     }
 
+    pub fn may_end_compaction(&self) -> bool {
+        let is_other_policy = |change: &AlterConfig| {
+            change.name == "cleanup.policy" && change.value.as_deref() != Some("compact")
+        };
+        self.changes().iter().any(is_other_policy)
+    }
+
     fn changes(&self) -> Vec<AlterConfig> {
         let set = self
             .settings

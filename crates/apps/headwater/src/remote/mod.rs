@@ -5,6 +5,7 @@ pub mod connect;
 pub mod credentials;
 mod endpoint;
 pub mod open_transactions;
+pub mod ownership;
 pub mod platform;
 pub mod registry;
 pub mod servers;

@@ -7,7 +7,8 @@ use std::time::Duration;
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
 use headwater_platform::Report;
-use headwater_serdes::{RegistryClient, block_on};
+use headwater_platform::sql::OwnedTopic;
+use headwater_serdes::{JsonClient, RegistryClient, block_on};
 use serde::Deserialize;
 
 use super::{credentials, registry};
@@ -141,6 +142,22 @@ impl Sources {
         ))
     }
 
+    /// The topics of sources and views, from the first SQL service that responds.
+    pub fn owned_topics(&self) -> Result<Vec<OwnedTopic>, Failure> {
+        let ask = |source: &Source| {
+            let client = source.connect(TIMEOUT)?;
+            let body = block_on(client.call("GET", &["sql", "owned-topics"], "", None))?;
+            serde_json::from_value(body).map_err(|error| Failure::about("the response", error))
+        };
+
+        let mut outcome = Err(Failure::of("no services were found"));
+        for source in &self.0 {
+            outcome =
+                outcome.or_else(|_| ask(source).map_err(|it| Failure::about(&source.url, it)));
+        }
+        outcome
+    }
+
     /// Requests the platform status report from all service processes in parallel, and merges the
     /// results. Blocks until each has responded or timed out.
     pub fn read(&self, timeout: Duration) -> Platform {
@@ -198,7 +215,7 @@ impl Source {
         }
     }
 
-    fn read(&self, timeout: Duration) -> Result<Report, Failure> {
+    fn connect(&self, timeout: Duration) -> Result<JsonClient, Failure> {
         let mut properties =
             self.client_file.as_deref().map(settings::read_client).transpose()?.unwrap_or_default();
         if self.expected_cluster.is_some() {
@@ -234,7 +251,11 @@ impl Source {
                 return Err(Failure("it belongs to another cluster".to_owned()));
             }
         }
+        Ok(client)
+    }
 
+    fn read(&self, timeout: Duration) -> Result<Report, Failure> {
+        let client = self.connect(timeout)?;
         let body = block_on(client.call("GET", &["platform"], "", None))?;
         let parse = |body| {
             serde_json::from_value::<Report>(body).map_err(|it| Failure::about("the response", it))

@@ -1,15 +1,19 @@
 //! Kafka Connect's REST API on the console's origin, with the caller's credentials and without
 //! passwords.
 
-use axum::body::Bytes;
+use axum::body::{Bytes, to_bytes};
 use axum::extract::OriginalUri;
 use axum::http::{HeaderMap, Method, Request, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
+use headwater_host::platform::provisioning::explain_owner;
 
 use super::refuse_dot_segments;
 use crate::api::{ApiError, ErrorKind};
 use crate::console::Call;
 use crate::error::Result;
+
+/// The limit of a connector's description.
+const MAX_INFO_BYTES: usize = 8 << 20;
 
 pub(super) async fn forward(
     call: Call,
@@ -26,10 +30,36 @@ pub(super) async fn forward(
     if method != Method::GET {
         call.console.require_writable()?;
     }
+
+    let deletes_connector = method == Method::DELETE
+        && path.strip_prefix("/connectors/").is_some_and(|name| !name.contains('/'));
+    if deletes_connector {
+        require_no_owner(&call, path, &headers).await?;
+    }
+    send(&call, method, path, uri.query().unwrap_or_default(), &headers, body).await
+}
+
+/// Refuses the connector of a source or a sink. A failure is left for the deletion to report.
+async fn require_no_owner(call: &Call, path: &str, headers: &HeaderMap) -> Result<()> {
+    let response = send(call, Method::GET, path, "", headers, Bytes::new()).await?;
+    let body = to_bytes(response.into_body(), MAX_INFO_BYTES).await.unwrap_or_default();
+
+    match explain_owner(&serde_json::from_slice(&body).unwrap_or_default()) {
+        Some(explanation) => Err(ApiError::new(ErrorKind::Conflict, explanation)),
+        None => Ok(()),
+    }
+}
+
+async fn send(
+    call: &Call,
+    method: Method,
+    path: &str,
+    query: &str,
+    headers: &HeaderMap,
+    body: Bytes,
+) -> Result<Response> {
     if let Some(connect) = &call.console.external_connect {
-        return connect
-            .forward(&call.caller, method, path, uri.query().unwrap_or_default(), body)
-            .await;
+        return connect.forward(&call.caller, method, path, query, body).await;
     }
 
     let context = &call.console.context;
@@ -44,7 +74,7 @@ pub(super) async fn forward(
 
     // Put `redact=true` first so that the caller cannot override it: the worker uses the first of
     // repeated parameters.
-    let url = format!("{url}{path}?redact=true&{}", uri.query().unwrap_or_default());
+    let url = format!("{url}{path}?redact=true&{query}");
     let mut request =
         Request::builder().method(method).uri(url).header(header::CONTENT_TYPE, "application/json");
     if let Some(authorization) =

@@ -18,6 +18,7 @@ use headwater_topic_profile::{Doubt, SEARCH_TIME};
 
 use super::keys;
 use super::records::sources;
+use super::sql::require_no_owner;
 use crate::api::*;
 use crate::clock::now_ms;
 use crate::console::Call;
@@ -216,6 +217,7 @@ pub(super) async fn import(
     if !only_validates {
         // An import may register schemas before it produces.
         call.kafka.require(&topic, AclOperation::Write)?;
+        require_no_owner(&call, &name).await?;
     }
 
     let translator = (query.keep_schema_ids != Some(true)).then(|| {
@@ -280,6 +282,7 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     // Check that the topic exists, because the producer would auto-create it.
     let topic = call.kafka.topic(name).await?;
     call.kafka.require(&topic, AclOperation::Write)?;
+    require_no_owner(call, name).await?;
 
     let warnings = messages(&place(call, &topic, &mut records, SEARCH_TIME).await?);
     for record in &mut records {

@@ -1,10 +1,13 @@
 //! Proxies the SQL service's API under the console's own origin, forwarding the caller's
 //! credentials.
 
+use std::time::Duration;
+
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::{HeaderMap, Method, Request, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
+use headwater_host::platform::sql::OwnedTopic;
 
 use crate::api::{ApiError, ErrorKind};
 use crate::console::Call;
@@ -13,6 +16,35 @@ use crate::error::Result;
 const RESOURCES: [&str; 3] = ["names", "queries", "script"];
 /// With this header the SQL service refuses statements that change anything.
 const READ_ONLY: &str = "x-headwater-read-only";
+const OWNER_TIMEOUT: Duration = Duration::from_secs(5);
+
+fn url(call: &Call) -> Option<String> {
+    let context = &call.console.context;
+    let configured = context.settings().text("sql.url").filter(|url| !url.is_empty());
+    configured.map(|url| url.trim_end_matches('/').to_owned()).or_else(|| context.url_of("sql"))
+}
+
+/// Refuses to change the topic of a source or a view. A SQL service that does not respond must not
+/// block the changes of all other topics, so it refuses nothing.
+pub(super) async fn require_no_owner(call: &Call, topic: &str) -> Result<()> {
+    let owned = tokio::time::timeout(OWNER_TIMEOUT, owned_topics(call)).await.ok().flatten();
+
+    match owned.into_iter().flatten().find(|owned| owned.topic == topic) {
+        Some(owned) => Err(ApiError::new(ErrorKind::Conflict, owned.explanation)),
+        None => Ok(()),
+    }
+}
+
+async fn owned_topics(call: &Call) -> Option<Vec<OwnedTopic>> {
+    let mut request = Request::get(format!("{}/owned-topics", url(call)?));
+    if let Some(authorization) = &call.authorization {
+        request = request.header(header::AUTHORIZATION, authorization);
+    }
+
+    let response =
+        call.console.context.peers().send(request.body(Bytes::new()).ok()?).await.ok()?;
+    serde_json::from_slice(response.body()).ok()
+}
 
 pub(super) async fn forward(
     call: Call,
@@ -26,10 +58,7 @@ pub(super) async fn forward(
     }
 
     let context = &call.console.context;
-    let configured = context.settings().text("sql.url").filter(|url| !url.is_empty());
-    let url = configured
-        .map(|url| url.trim_end_matches('/').to_owned())
-        .or_else(|| context.url_of("sql"));
+    let url = url(&call);
     let absent = || {
         ApiError::new(
             ErrorKind::Unsupported,

@@ -8,6 +8,7 @@ use headwater_client::Admin;
 use headwater_client::admin::{NewPartitions, NewTopic};
 
 use super::DONE;
+use super::sql::require_no_owner;
 use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
@@ -60,6 +61,8 @@ async fn wait_for(call: &Call, name: &str, is_visible: impl Fn(Option<TopicMetad
 }
 
 pub(super) async fn delete(call: Call, Path(name): Path<String>) -> Result<StatusCode> {
+    require_no_owner(&call, &name).await?;
+
     let names = [name.clone()];
     let work = async move |admin: &Admin| all(admin.delete_topics(&names).await?);
     call.kafka.run_as((AclOperation::Delete, Resource::Topic(&name)), work).await?;
@@ -72,6 +75,8 @@ pub(super) async fn add_partitions(
     Path(name): Path<String>,
     Json(request): Json<AddPartitions>,
 ) -> Result<StatusCode> {
+    require_no_owner(&call, &name).await?;
+
     let partitions = NewPartitions { topic: name.clone(), total: request.total, assignments: None };
     let work =
         async move |admin: &Admin| all(admin.create_partitions(vec![partitions], false).await?);
@@ -89,6 +94,8 @@ pub(super) async fn empty(
     Json(request): Json<EmptyTopic>,
 ) -> Result<StatusCode> {
     let topic = call.kafka.topic(&name).await?;
+    require_no_owner(&call, &name).await?;
+
     let mut partitions: Vec<_> = partitions_of(&topic).collect();
     if let Some(chosen) = request.partitions {
         if let Some(absent) =

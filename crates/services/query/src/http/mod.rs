@@ -26,7 +26,7 @@ use crate::ksql::{
 };
 use crate::persistent::{report, views};
 use crate::server::{Call, Server};
-use crate::statements::{Accepted, Executed, Session, execute, insert, inspect};
+use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, owned_topics};
 use crate::transient::{RowSink as _, pull};
 use output::{Layout, Output};
 
@@ -50,6 +50,7 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route("/script", post(script))
         .route("/names", get(async |call: Call| inspect::names(&call).await.map(Json)))
         .route("/queries", get(async |call: Call| inspect::running_queries(&call).await.map(Json)))
+        .route("/owned-topics", get(async |call: Call| owned_topics::list(&call).await.map(Json)))
         .route(views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
         .route(pull::STORE_PATH, post(pull::serve))
         .route(pull::PAGE_PATH, post(pull::serve_page))

@@ -514,7 +514,7 @@ pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result
 
 /// Formats a name for use in SQL, adding backticks if needed. Unquoted names are converted to upper
 /// case, except topic names.
-fn spelled(name: &str, is_topic: bool) -> String {
+pub(super) fn spelled(name: &str, is_topic: bool) -> String {
     let is_letter =
         |it: char| it == '_' || it.is_ascii_uppercase() || is_topic && it.is_ascii_lowercase();
     let is_plain =

@@ -11,6 +11,7 @@ pub(crate) mod insert;
 pub(crate) mod inspect;
 mod managed;
 mod names;
+pub(crate) mod owned_topics;
 mod view;
 
 use std::collections::BTreeMap;

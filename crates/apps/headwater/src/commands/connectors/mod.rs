@@ -13,12 +13,14 @@ use headwater_platform::connect::{
     ConnectorStatus, CreateConnector, Listing, RunState, ValidationResult,
 };
 use headwater_platform::json::from_object;
+use headwater_platform::provisioning::{OWNER, explain_owner};
 use headwater_serdes::{Error, JsonClient, block_on};
 use serde_json::{Value, json};
 
 use super::arguments::refuse_name_before_verb;
 use crate::failure::Failure;
 use crate::remote::connect;
+use crate::remote::ownership::{ForceOption, refusal};
 use crate::remote::servers::ServerOption;
 use crate::services;
 use crate::terminal::{self, OutputFormat};
@@ -67,6 +69,8 @@ pub enum ConnectorsCommand {
         /// Only validate, also against the external system.
         #[arg(long)]
         check: bool,
+        #[command(flatten)]
+        force: ForceOption,
     },
     /// Print a connector's settings as JSON, without passwords.
     Config { name: String },
@@ -126,7 +130,11 @@ pub enum ConnectorsCommand {
     /// --execute save and remove them. The exit code is 1 if a table is refused.
     Prune(prune::PruneArguments),
     /// Delete a connector. Its offsets, and what it has created in other systems, stay.
-    Delete { name: String },
+    Delete {
+        name: String,
+        #[command(flatten)]
+        force: ForceOption,
+    },
     /// List the connector classes of the worker.
     Plugins,
 }
@@ -159,9 +167,9 @@ fn execute(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
             format.print(&text::list(&parse(&connectors)?), &connectors)?;
         }
         ConnectorsCommand::Status { name } => is_healthy = worker.show_status(name, None)?,
-        ConnectorsCommand::Apply { files, check } => {
+        ConnectorsCommand::Apply { files, check, force } => {
             for file in files {
-                is_healthy &= worker.apply(file, *check)?;
+                is_healthy &= worker.apply(file, *check, force)?;
             }
         }
         ConnectorsCommand::Config { name } => {
@@ -194,7 +202,10 @@ fn execute(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
             gaps::acknowledge(&worker, name, gaps)?
         }
         ConnectorsCommand::Prune(arguments) => is_healthy = prune::run(&worker, arguments)?,
-        ConnectorsCommand::Delete { name } => worker.change("DELETE", &[name], "", "Deleted")?,
+        ConnectorsCommand::Delete { name, force } => {
+            worker.require_no_owner(name, force)?;
+            worker.change("DELETE", &[name], "", "Deleted")?;
+        }
         ConnectorsCommand::Plugins => {
             let plugins = worker.get(&["connector-plugins"], "")?;
             format.print(&text::plugins(parse(&plugins)?), &plugins)?;
@@ -232,6 +243,16 @@ impl Worker {
         self.call("GET", path, query, None)
     }
 
+    /// Refuses the connector of a source or a sink. A failure is left for the change to report.
+    fn require_no_owner(&self, name: &str, option: &ForceOption) -> Result<(), Failure> {
+        if option.force {
+            return Ok(());
+        }
+
+        let info = self.get(&["connectors", name], "?redact=true").unwrap_or_default();
+        explain_owner(&info).map_or(Ok(()), |explanation| Err(refusal(&explanation)))
+    }
+
     /// Sends a request that changes a connector. `path` is relative to `/connectors`, and begins
     /// with the connector's name.
     fn change(&self, method: &str, path: &[&str], query: &str, done: &str) -> Result<(), Failure> {
@@ -260,7 +281,7 @@ impl Worker {
 
     /// Validates the connector in `file` and, unless `only_checks` is set, creates or updates it.
     /// Returns false if the connector is invalid or has failed.
-    fn apply(&self, file: &Path, only_checks: bool) -> Result<bool, Failure> {
+    fn apply(&self, file: &Path, only_checks: bool, force: &ForceOption) -> Result<bool, Failure> {
         let request: Value = serde_json::from_str(&services::read_connector_file(file)?)
             .map_err(|error| Failure::about(file.display(), error))?;
         let connector: CreateConnector = from_object(&request).unwrap_or_default();
@@ -295,6 +316,11 @@ impl Worker {
         }
 
         let existing: Vec<String> = parse(&self.get(&["connectors"], "")?).unwrap_or_default();
+        // Settings that keep the owner's token only tune its connector.
+        if existing.iter().any(|it| it == name) && config.get(OWNER).is_none() {
+            self.require_no_owner(name, force)?;
+        }
+
         let outcome = match existing.iter().any(|it| it == name) {
             false => self
                 .call("POST", &["connectors"], "", Some(&request))

@@ -58,6 +58,10 @@ impl<'a> Conventions<'a> {
         mut record: Record,
     ) -> Result<(), Failure> {
         let arguments = self.arguments;
+        if writer.lines == 0 && !arguments.force.force {
+            writer.require_no_owner(&arguments.server).await?;
+        }
+
         record.headers.extend_from_slice(&arguments.headers);
         record.partition = arguments.partition.or(record.partition);
         record.key = self.fixed_key.clone().or(record.key);

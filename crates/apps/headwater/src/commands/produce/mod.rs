@@ -19,6 +19,7 @@ use serde_json::json;
 
 use super::arguments::TopicArgument;
 use crate::failure::Failure;
+use crate::remote::ownership::ForceOption;
 use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::terminal::OutputFormat;
@@ -75,6 +76,8 @@ pub struct ProduceArguments {
     /// Write to this partition, not to that of the key.
     #[arg(long, short, value_parser = clap::value_parser!(i32).range(0..))]
     pub partition: Option<i32>,
+    #[command(flatten)]
+    pub force: ForceOption,
     #[command(flatten)]
     pub registry: RegistryOption,
     /// The output format. JSON reports the number of records; text reports nothing.
@@ -232,6 +235,7 @@ mod tests {
             partitioner: None,
             headers: Vec::new(),
             partition: None,
+            force: ForceOption::default(),
             schema: SchemaArguments::default(),
             registry: RegistryOption::default(),
         };

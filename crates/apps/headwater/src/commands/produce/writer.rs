@@ -14,6 +14,8 @@ use headwater_topic_profile::{KeyPlacer, SAMPLE_TIMEOUT};
 
 use crate::failure::Failure;
 use crate::remote::admin::READ_ALL;
+use crate::remote::ownership::{OwnerLookup, Ownership, refusal};
+use crate::remote::servers::ServerOption;
 use crate::remote::topic::{self, TopicSettings};
 use crate::remote::watch::Watch;
 
@@ -31,6 +33,8 @@ const MAX_UNCOMPRESSED_BYTES: usize = 100 << 20;
 const MAX_COUNT_AGE: Duration = Duration::from_secs(5);
 /// How long a broker may take to learn of a new topic.
 const PROPAGATION_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the first record waits for the settings that show whether its topic has an owner.
+const OWNER_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A producer that fails fast if records cannot be written, and accepts records as large as the
@@ -124,6 +128,24 @@ impl<'a> Writer<'a> {
                  message.timestamp.* are missing."
             ))
         })
+    }
+
+    /// Refuses the topic of a source or a view. An unknown owner only causes a warning, because an
+    /// export carries the settings of such a topic to clusters without SQL.
+    pub async fn require_no_owner(&self, server: &ServerOption) -> Result<(), Failure> {
+        let Self { runtime, given, topic, .. } = self;
+
+        self.administer(async |admin| {
+            let lookup = OwnerLookup { runtime, given, admin, server };
+            match runtime.timeout_at(runtime.now() + OWNER_TIMEOUT, lookup.by_settings(topic)).await
+            {
+                Ok(Ownership::Owned(explanation)) => return Err(refusal(&explanation)),
+                Ok(Ownership::Unknown(explanation)) => eprintln!("Warning: {explanation}"),
+                Ok(Ownership::Free) | Err(_) => {}
+            }
+            Ok(())
+        })
+        .await
     }
 
     pub async fn is_topic_missing(&self) -> Result<bool, Failure> {

@@ -8,6 +8,7 @@ use headwater_topic_profile::{Ranges, whole_ranges};
 
 use crate::failure::Failure;
 use crate::remote::open_transactions::hidden_records;
+use crate::remote::ownership::{ForceOption, OwnerLookup};
 use crate::remote::servers::ServerOption;
 use crate::remote::topic;
 use crate::remote::watch::Watch;
@@ -25,6 +26,12 @@ impl Context<'_> {
     /// A watchdog for requests that need the leaders of a topic.
     pub fn watch(&self, name: &str) -> Result<Watch, Failure> {
         Watch::new(&self.runtime, &self.given, Topics::Named(vec![name.to_owned()]))
+    }
+
+    /// Refuses the topic of a source or a view, unless the user insists.
+    pub async fn require_no_owner(&self, name: &str, force: &ForceOption) -> Result<(), Failure> {
+        let Self { runtime, given, admin, server, .. } = self;
+        OwnerLookup { runtime, given, admin, server }.require_free(name, force).await
     }
 
     /// A consumer, and the offsets that it can read of a topic now.

@@ -15,6 +15,7 @@ use crate::commands::consume::Decoder;
 use crate::commands::produce::{KeyEncoding, Writer};
 use crate::failure::Failure;
 use crate::remote::admin::READ_ALL;
+use crate::remote::ownership::ForceOption;
 use crate::remote::registry::RegistryOption;
 use crate::remote::topic::{self, TopicSettings};
 use crate::terminal::Confirmation;
@@ -32,6 +33,8 @@ pub struct DeleteKeyArguments {
     registry: RegistryOption,
     #[command(flatten)]
     confirmation: Confirmation,
+    #[command(flatten)]
+    force: ForceOption,
 }
 
 impl DeleteKeyArguments {
@@ -39,6 +42,7 @@ impl DeleteKeyArguments {
         let Self { name, key, .. } = self;
         let topic = topic::describe(&context.admin, name).await?;
         topic::require(&topic, &[AclOperation::Write], "A tombstone")?;
+        context.require_no_owner(name, &self.force).await?;
         if !topic::allows(&topic, AclOperation::Read) {
             return Err(Failure(format!(
                 "Finding the key's partitions needs READ on the topic {name}. `headwater produce \

@@ -27,6 +27,7 @@ use super::outcomes;
 use crate::failure::Failure;
 use crate::launch::first_topics::{self, FirstTopic};
 use crate::remote::admin::{READ_ALL, about_topic};
+use crate::remote::ownership::ForceOption;
 use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::topic;
@@ -102,6 +103,8 @@ pub enum TopicsCommand {
             value_parser = clap::value_parser!(i32).range(1..)
         )]
         partitions: Option<i32>,
+        #[command(flatten)]
+        force: ForceOption,
     },
     /// Show the leader, the replicas and the ISR of each partition.
     #[command(visible_alias = "show")]
@@ -132,6 +135,8 @@ pub enum TopicsCommand {
         /// Their names.
         #[arg(required = true)]
         names: Vec<String>,
+        #[command(flatten)]
+        force: ForceOption,
     },
 }
 
@@ -165,7 +170,10 @@ async fn execute(command: &TopicsCommand, context: &Context<'_>) -> Result<ExitC
     let (admin, format) = (&context.admin, context.format);
     match command {
         TopicsCommand::List { all } => list(admin, context.server, *all, format).await,
-        TopicsCommand::Config { config, partitions } => {
+        TopicsCommand::Config { config, partitions, force } => {
+            if partitions.is_some() || config.may_end_compaction() {
+                context.require_no_owner(&config.name, force).await?;
+            }
             if let Some(total) = *partitions {
                 // Partitions cannot be removed again.
                 if config.has_changes() {
@@ -218,7 +226,10 @@ async fn execute(command: &TopicsCommand, context: &Context<'_>) -> Result<ExitC
         TopicsCommand::Replicate(arguments) => arguments.run(context).await,
         TopicsCommand::Purge(arguments) => arguments.run(context).await,
         TopicsCommand::DeleteKey(arguments) => arguments.run(context).await,
-        TopicsCommand::Delete { names } => {
+        TopicsCommand::Delete { names, force } => {
+            for name in names {
+                context.require_no_owner(name, force).await?;
+            }
             report_outcomes("Deleted", format, admin.delete_topics(names).await?.into_iter())
         }
     }

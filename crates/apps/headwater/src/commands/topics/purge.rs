@@ -12,6 +12,7 @@ use serde_json::json;
 use super::context::Context;
 use crate::commands::time;
 use crate::failure::Failure;
+use crate::remote::ownership::ForceOption;
 use crate::remote::topic::{self, Offsets, TopicSettings};
 use crate::services::state::Owners;
 use crate::terminal::Confirmation;
@@ -43,6 +44,8 @@ pub struct PurgeArguments {
     before_offset: Option<i64>,
     #[command(flatten)]
     confirmation: Confirmation,
+    #[command(flatten)]
+    force: ForceOption,
 }
 
 impl PurgeArguments {
@@ -50,6 +53,7 @@ impl PurgeArguments {
         let name = &self.name;
         let topic = topic::describe(&context.admin, name).await?;
         topic::require(&topic, &[AclOperation::Delete], "A purge")?;
+        context.require_no_owner(name, &self.force).await?;
 
         // Records that arrive while the user decides are not deleted.
         let (new_starts, count) = context.watch(name)?.run(self.plan(context, &topic)).await?;

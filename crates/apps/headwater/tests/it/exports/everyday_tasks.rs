@@ -321,3 +321,64 @@ fn a_wrong_advertised_address_is_named() {
     user.refused("consume t -s HOST:9092", ":9099, which cannot be reached from here");
     assert!(user.ok("status -s HOST:9092").contains(":9099, which the cluster advertises"));
 }
+
+#[test]
+fn the_topic_of_a_view_shows_its_sums_and_is_protected_from_the_commands() {
+    let cluster = Cluster::start();
+    cluster.sql(
+        "CREATE TABLE pay (id INT PRIMARY KEY, amount DECIMAL(9, 2)) \
+         WITH (KAFKA_TOPIC='pay', PARTITIONS=1, VALUE_FORMAT='AVRO'); \
+         INSERT INTO pay VALUES (1, 125.92); \
+         CREATE MATERIALIZED VIEW v AS SELECT SUM(amount) AS total FROM pay;",
+    );
+    headwater_testkit::wait_until("the view has its row", || {
+        let found = cluster.0.ok("consume V --decode --filter value.TOTAL>5");
+        found.contains(r#""TOTAL":125.92"#)
+    });
+    assert!(cluster.http("GET", "/api/topics/V/download?format=csv", "").1.contains("125.92"));
+
+    let statement = "DROP MATERIALIZED VIEW V DELETE TOPIC";
+    for command in [
+        "topics purge V --yes",
+        "topics delete-key V 1 --yes",
+        "topics config V --partitions 9",
+        "topics config V cleanup.policy=delete",
+        "topics delete pay V",
+    ] {
+        cluster.0.refused(command, statement);
+    }
+    let (is_ok, output) = cluster.pipe("produce V", "x");
+    assert!(!is_ok && output.contains(statement), "{output}");
+
+    let record = json!({"key": {"type": "null"}, "value": {"type": "null"}}).to_string();
+    for (method, path, body) in
+        [("DELETE", "/api/topics/V", ""), ("POST", "/api/topics/V/records", &record)]
+    {
+        let (is_ok, response) = cluster.http(method, path, body);
+        assert!(!is_ok && response.contains(statement), "{response}");
+    }
+
+    assert!(cluster.0.ok("topics purge V --yes --force").starts_with("Deleted"));
+    cluster.sql("DROP VIEW v;");
+    cluster.0.ok("topics delete pay V");
+}
+
+#[test]
+fn the_connector_of_a_source_is_only_deleted_by_force() {
+    let cluster = Cluster::start();
+    let config =
+        json!({"connector.class": "DatagenConnector", "kafka.topic": "t", "quickstart": "users"});
+    let mut request = json!({"name": "shop", "config": config, "initial_state": "STOPPED"});
+    let file = cluster.0.folder.path().join("shop.json");
+    std::fs::write(&file, request.to_string()).unwrap();
+
+    request["config"]["headwater.owner"] = json!("token");
+    let (_, created) = cluster.http("POST", "/connect/connectors", &request.to_string());
+    assert!(created.contains("token"), "{created}");
+
+    cluster.0.refused("connectors delete shop", "DROP SOURCE shop");
+    cluster.0.refused(&format!("connectors apply {}", file.display()), "DROP SOURCE shop");
+    let (is_ok, response) = cluster.http("DELETE", "/api/connect/connectors/shop", "");
+    assert!(!is_ok && response.contains("DROP SOURCE shop"), "{response}");
+    cluster.0.ok("connectors delete shop --force");
+}

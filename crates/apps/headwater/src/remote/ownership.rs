@@ -1,0 +1,103 @@
+//! Keeps commands from changing the topics of sources and materialized views.
+//!
+//! Only the SQL service knows the owner of a topic. If it cannot be asked, the settings that it
+//! gives these topics still show that there may be one.
+
+use headwater_base::AclOperation;
+use headwater_client::config::Properties;
+use headwater_client::{Admin, Runtime};
+
+use super::platform::{ServicesOption, Sources};
+use super::servers::ServerOption;
+use super::topic::{self, TopicSettings};
+use crate::failure::Failure;
+
+/// The `delete.retention.ms` of the topics that sources and views create, which is 100 years.
+const OWNED_TOMBSTONE_RETENTION_MS: &str = "3153600000000";
+
+#[derive(Debug, Default, clap::Args)]
+pub struct ForceOption {
+    /// Go ahead even if a source, view or sink of SQL owns what is changed.
+    #[arg(long)]
+    pub force: bool,
+}
+
+/// The failure of a command that needs `--force`.
+pub fn refusal(explanation: &str) -> Failure {
+    Failure(format!("{explanation}\nNothing was changed. --force goes ahead anyway."))
+}
+
+pub enum Ownership {
+    Free,
+    /// With the sentences that explain it.
+    Owned(String),
+    /// The topic has the settings of an owned one, and no SQL service has responded.
+    Unknown(String),
+}
+
+pub struct OwnerLookup<'a> {
+    pub runtime: &'a Runtime,
+    pub given: &'a Properties,
+    pub admin: &'a Admin,
+    pub server: &'a ServerOption,
+}
+
+impl OwnerLookup<'_> {
+    /// Fails unless the topic is known to have no owner, or the user insists.
+    pub async fn require_free(&self, name: &str, option: &ForceOption) -> Result<(), Failure> {
+        if option.force {
+            return Ok(());
+        }
+
+        // A view can also write to a topic that existed before it, with other settings.
+        match self.ask_services(name, self.has_owned_settings(name).await).await {
+            Ownership::Free => Ok(()),
+            Ownership::Owned(text) | Ownership::Unknown(text) => Err(refusal(&text)),
+        }
+    }
+
+    /// For a write, which must not depend on the services unless its topic looks owned.
+    pub async fn by_settings(&self, name: &str) -> Ownership {
+        if self.has_owned_settings(name).await {
+            self.ask_services(name, true).await
+        } else {
+            Ownership::Free
+        }
+    }
+
+    /// A failure is left for the command itself to report.
+    async fn has_owned_settings(&self, name: &str) -> bool {
+        let described = topic::describe(self.admin, name).await;
+        if !described.is_ok_and(|topic| topic::allows(&topic, AclOperation::DescribeConfigs)) {
+            return false;
+        }
+
+        let settings = TopicSettings::request(self.admin, name).await.unwrap_or_default();
+        settings.get("delete.retention.ms") == Some(OWNED_TOMBSTONE_RETENTION_MS)
+    }
+
+    async fn ask_services(&self, name: &str, has_owned_settings: bool) -> Ownership {
+        let file = self.server.command_config.as_deref();
+        let mut sources =
+            ServicesOption::default().of_servers(&self.given["bootstrap.servers"], file);
+        if has_owned_settings
+            && sources.is_empty()
+            && let Ok(at_brokers) = Sources::at_brokers(self.runtime, self.given, file).await
+        {
+            sources = at_brokers;
+        }
+
+        match sources.owned_topics() {
+            Ok(owned) => {
+                let found = owned.into_iter().find(|it| it.topic == name);
+                found.map_or(Ownership::Free, |topic| Ownership::Owned(topic.explanation))
+            }
+            Err(failure) if has_owned_settings => Ownership::Unknown(format!(
+                "The topic {name} has the settings of a source's table or a materialized view, \
+                 which only SQL statements should change. The SQL service could not be asked: \
+                 {failure}"
+            )),
+            Err(_) => Ownership::Free,
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Tells the commands and the console which topics belong to a source or a view, so that they do
+//! not damage them.
+
+use headwater_client::ErrorCode;
+use headwater_sql::{Catalog, Source};
+
+use super::inspect::spelled;
+use crate::api::OwnedTopic;
+use crate::failure::Result;
+use crate::server::Call;
+
+/// The owned topics that the caller may describe.
+pub(crate) async fn list(call: &Call) -> Result<Vec<OwnedTopic>> {
+    // Reading the catalog would create its topic in a cluster that has never used SQL.
+    let server = &call.server;
+    if !server.catalog.initialized() {
+        match server.context.clients().admin()?.describe_topic(&server.name("catalog")).await {
+            Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(Vec::new()),
+            outcome => drop(outcome?),
+        }
+    }
+
+    let state = call.state().await?;
+    let visible = call.visible_topics(&state).await?;
+    let sources = state.catalog.sources().filter(|source| visible.contains(&source.topic));
+
+    let owned = |source: &Source| {
+        let explanation = explain(&state.catalog, source)?;
+        Some(OwnedTopic { topic: source.topic.clone(), explanation })
+    };
+    Ok(sources.filter_map(owned).collect())
+}
+
+fn explain(catalog: &Catalog, source: &Source) -> Option<String> {
+    let topic = &source.topic;
+    let name = spelled(&source.name, false);
+
+    if source.is_view {
+        return Some(format!(
+            "The topic {topic} holds the view {name}, which changes only with its inputs. `DROP \
+             MATERIALIZED VIEW {name} DELETE TOPIC` removes it."
+        ));
+    }
+
+    let owner = spelled(&catalog.capturer(&source.name)?.name, false);
+    Some(format!(
+        "The topic {topic} holds the table {name} of the source {owner}, which changes only with \
+         its database. `ALTER SOURCE {owner} DROP TABLES ({name}) DELETE TOPICS` removes it."
+    ))
+}
