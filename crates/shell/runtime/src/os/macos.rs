@@ -77,6 +77,12 @@ pub fn descriptor_path(file: BorrowedFd<'_>) -> Option<PathBuf> {
     Some(OsString::from_vec(rustix::fs::getpath(file).ok()?.into_bytes()).into())
 }
 
+/// Always false. macOS reports no unread bytes to a pipe's writer, so no writer waits for its reader.
+#[must_use]
+pub fn is_pipe_read_by_ancestor(_pipe: BorrowedFd<'_>) -> bool {
+    false
+}
+
 /// A value that distinguishes a process from later ones with the same id; `None` once it has
 /// exited.
 #[must_use]

@@ -27,7 +27,9 @@ pub(crate) use self::file::FileRef;
 pub(crate) use self::linux::native;
 #[cfg(target_os = "macos")]
 pub(crate) use self::macos as native;
-pub use self::native::{allow_volatile_syncs, descriptor_path, process_start_time};
+pub use self::native::{
+    allow_volatile_syncs, descriptor_path, is_pipe_read_by_ancestor, process_start_time,
+};
 
 /// Blocks until a process has exited.
 type WaitForExit = Box<dyn FnOnce() + Send>;

@@ -2,6 +2,7 @@
 
 pub(crate) mod native;
 mod page_cache;
+mod pipe_reader;
 
 use std::io;
 use std::os::fd::BorrowedFd;

@@ -10,6 +10,7 @@ use rustix::io::Errno;
 use rustix::time::{ClockId, clock_gettime};
 
 pub(crate) use super::page_cache::read_uncached;
+pub use super::pipe_reader::is_pipe_read_by_ancestor;
 use crate::usage::{DiskTraffic, ProcessUsage};
 
 /// Linux-specific `accept` errors that affect only one pending connection, not the listener.
