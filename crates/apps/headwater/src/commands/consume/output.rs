@@ -9,6 +9,7 @@ use std::io::{self, Write};
 use std::os::fd::AsFd;
 use std::time::{Duration, Instant};
 
+use headwater_runtime::os::is_pipe_read_by_ancestor;
 use headwater_runtime::{PipeState, pipe_state};
 
 /// The number of lines that even a fast reader gets one at a time.
@@ -19,6 +20,9 @@ const MAX_LINES_PER_WRITE: usize = 512;
 const FAST_LINE_TIME: Duration = Duration::from_millis(1);
 /// A reader that has not taken its first line by then may be waiting for the command to end.
 const FIRST_LINE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The same for the program that has started the command, for which that is a usual way to work.
+/// The next command of a shell's pipeline cannot wait so.
+const PARENT_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long lines are written before the caller can commit them.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 const MIN_POLL_INTERVAL: Duration = Duration::from_micros(50);
@@ -83,11 +87,17 @@ impl<W: Write + AsFd> Output<W> {
     }
 
     fn wait_for_reader(&mut self, sent_at: Instant) {
+        let mut is_reader_unknown = self.confirmed_lines == 0;
+
         while self.confirms_lines && !self.is_closed {
             let waited = sent_at.elapsed();
             match pipe_state(self.out.as_fd()) {
                 Some(PipeState::Empty) | None => return,
                 Some(PipeState::Abandoned) => self.is_closed = true,
+                Some(PipeState::Unread) if is_reader_unknown && waited >= PARENT_TIMEOUT => {
+                    is_reader_unknown = false;
+                    self.confirms_lines = !is_pipe_read_by_ancestor(self.out.as_fd());
+                }
                 Some(PipeState::Unread)
                     if self.confirmed_lines == 0 && waited >= self.first_line_timeout =>
                 {
