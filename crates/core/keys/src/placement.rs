@@ -40,9 +40,9 @@ impl KeySample {
     /// grown since.
     pub fn place(&self, key: &[u8], count: i32) -> Placement {
         let partition = self.partition_among(key, count);
-        let has_choice = Partitioner::ALL.iter().any(|it| it.partition(key, count) != partition);
-
-        let is_guess = has_choice && self.is_mixed() && !self.has_only_in(key, partition);
+        let is_guess = self.is_mixed()
+            && Partitioner::ALL.iter().any(|it| it.partition(key, count) != partition)
+            && !self.has_only_in(key, partition);
         Placement { partition, doubt: is_guess.then_some(Doubt::UnknownPartitioner) }
     }
 

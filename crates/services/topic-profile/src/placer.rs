@@ -72,7 +72,8 @@ impl KeyPlacer {
 
     /// Whether [`Self::search`] must be called before [`Self::place`].
     pub fn needs_search(&self, key: &[u8]) -> bool {
-        self.locations.as_ref().is_some_and(|locations| {
+        let has_unread = self.searched.len() < self.sample.partition_count() as usize;
+        self.locations.as_ref().filter(|_| has_unread).is_some_and(|locations| {
             locations.candidates(key).iter().any(|it| !self.searched.contains_key(it))
         })
     }
