@@ -126,6 +126,9 @@ pub fn describe_bytes(
         };
         let columns = infer::columns(schema.to_type(None).ok()?, spec.unwrapped, "").ok()?;
         let ty = spec.record_type(&columns);
+        if let Some(warning) = schema.recursion_warning(None, topic) {
+            host.warn(warning);
+        }
 
         let mut row = RowReader::new(&spec, columns, host)
             .ok()?
