@@ -145,13 +145,13 @@ mod tests {
 
     #[test]
     fn only_a_result_that_is_higher_than_the_terminal_is_paged() {
-        let file = std::env::temp_dir().join(format!("headwater-pager-{}", std::process::id()));
+        let directory = headwater_testkit::TempDir::new("pager");
+        let file = directory.join("paged");
         let pager = format!("dd status=none of={}", file.display());
 
         assert_eq!(unpaged(&pager, true, "a\nb\n").unwrap(), "a\nb\n");
         assert_eq!(unpaged(&pager, true, "a\nb\nc\nd\n").unwrap(), "");
         assert_eq!(std::fs::read_to_string(&file).unwrap(), "a\nb\nc\nd\n");
-        std::fs::remove_file(file).unwrap();
 
         assert_eq!(unpaged("no-such-pager", true, "a\nb\nc\nd\n").unwrap(), "a\nb\nc\nd\n");
     }
