@@ -105,7 +105,7 @@ pub struct SourceNames {
     pub columns: Vec<String>,
     /// The type of each column.
     pub types: Vec<String>,
-    /// `STREAM` or `TABLE`.
+    /// `STREAM`, `TABLE` or `VIEW`.
     pub kind: String,
 }
 
@@ -132,6 +132,10 @@ pub struct RunningQuery {
     pub group: String,
     pub source_topics: Vec<String>,
     pub sink_topic: Option<String>,
+    /// The materialized view that the query maintains, quoted where SQL requires it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub view: Option<String>,
     /// The lag of the query's consumer group on its source topics, in offsets.
     pub lag: Option<i64>,
     /// The number of records that the query has skipped because it could not process them, summed

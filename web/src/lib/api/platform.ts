@@ -269,7 +269,7 @@ export type SourceNames = { name: string, columns: Array<string>,
  */
 types: Array<string>,
 /**
- * `STREAM` or `TABLE`.
+ * `STREAM`, `TABLE` or `VIEW`.
  */
 kind: string, };
 
@@ -281,6 +281,10 @@ export type RunningQuery = { id: string, statement: string,
  * The query's state on this server.
  */
 state: 'RUNNING' | 'PAUSED' | 'ERROR', error: string | null, createdBy: string, group: string, sourceTopics: Array<string>, sinkTopic: string | null,
+/**
+ * The materialized view that the query maintains, quoted where SQL requires it.
+ */
+view?: string,
 /**
  * The lag of the query's consumer group on its source topics, in offsets.
  */

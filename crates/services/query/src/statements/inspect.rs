@@ -85,6 +85,9 @@ fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -
             .map(|origin| origin.user.clone())
             .unwrap_or_default(),
         group: call.server.name(&application),
+        view: (query.plan.sink.as_ref())
+            .filter(|sink| sink.is_view && query.replacement.is_none())
+            .map(|view| spelled(&view.name, false)),
         source_topics: query
             .plan
             .sources()
@@ -531,7 +534,7 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
         name: spelled(&it.name, false),
         columns: it.columns.iter().map(|it| spelled(&it.name, false)).collect(),
         types: it.columns.iter().map(|it| it.ty.to_string()).collect(),
-        kind: kind_name(it.kind).to_owned(),
+        kind: if it.is_view { "VIEW" } else { kind_name(it.kind) }.to_owned(),
     };
     Ok(Names {
         sources: state

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
   import { base } from '$app/paths'
-  import { groupAddress, parameter, setParameters } from '$lib/address'
+  import { groupAddress, parameter, setParameters, withQuery } from '$lib/address'
   import { connect } from '$lib/api/connect'
   import type { ConnectorGap } from '$lib/api/platform'
   import { Action, Resource } from '$lib/api/resource.svelte'
@@ -36,6 +36,9 @@
   const forbidden = $derived(frame.forbidden('ALTER'))
   const isHalted = $derived(status?.connector.state === 'PAUSED' || status?.connector.state === 'STOPPED')
   const hasFailed = $derived(!!status && describeConnector(status).tone === 'bad')
+  // The words by which statements name the source or sink that owns the connector.
+  const sqlObject = $derived(status && config.data?.['headwater.owner'] ? `${status.type.toUpperCase()} ${name}` : undefined)
+  const inEditor = (statement: string) => withQuery(`${base}/queries`, { sql: statement })
 
   let deleting = $state(false)
   const action = new Action()
@@ -91,7 +94,9 @@
       items={[
         { label: 'Restart', forbidden, run: () => act(() => api.restart(false), 'Restarting') },
         { label: 'Stop and close its connections', forbidden, run: () => act(() => api.set('stop'), 'Stopping') },
-        { label: 'Delete the connector…', danger: true, divided: true, forbidden, run: () => (deleting = true) },
+        sqlObject
+          ? { label: 'Drop it in SQL…', danger: true, divided: true, forbidden, run: () => goto(inEditor(`DROP ${sqlObject};`)) }
+          : { label: 'Delete the connector…', danger: true, divided: true, forbidden, run: () => (deleting = true) },
       ]}
     />
   {/if}
@@ -104,6 +109,12 @@
       {const { text, tone } = $derived(describeConnector(status))}
       <div class="summary">
         <h2 class="lead {tone === 'muted' ? '' : tone}">{text}</h2>
+        {#if sqlObject}
+          <p class="muted">
+            SQL owns this connector as <a href={inEditor(`DESCRIBE ${sqlObject};`)}><Text text={sqlObject} /></a>. Change it with
+            ALTER, and remove it with DROP.
+          </p>
+        {/if}
         {#if status.lag !== null}
           <p class="muted">
             {plural(status.lag, 'record')} left to write.

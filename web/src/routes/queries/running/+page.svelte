@@ -58,8 +58,10 @@
     { title: 'Actions', width: 60, right: true, untitled: true },
   ]
 
-  async function change(verb: string, { id }: RunningQuery, done: string) {
-    await execute(`${verb} \`${id.replaceAll('`', '``')}\`;`)
+  const change = (verb: string, { id }: RunningQuery, done: string) => submit(`${verb} \`${id.replaceAll('`', '``')}\`;`, done)
+
+  async function submit(statement: string, done: string) {
+    await execute(statement)
     showToast(done)
     terminating = undefined
     await Promise.all([queries.refresh(), frame.report.refresh()])
@@ -75,7 +77,13 @@
       query.state === 'PAUSED'
         ? { label: 'Resume', forbidden, run: () => action.run(() => change('RESUME', query, 'Resumed the query')) }
         : { label: 'Pause', forbidden, run: () => action.run(() => change('PAUSE', query, 'Paused the query')) },
-      { label: 'Terminate', forbidden, danger: true, divided: true, run: () => (terminating = query) },
+      {
+        label: query.view ? 'Drop the view' : 'Terminate',
+        forbidden,
+        danger: true,
+        divided: true,
+        run: () => (terminating = query),
+      },
     ]
   }
 </script>
@@ -117,7 +125,18 @@
   </Load>
 </div>
 
-{#if terminating}
+{#if terminating?.view}
+  {const view = $derived(terminating.view)}
+  <Confirm
+    title="Drop the view {view}?"
+    verb="Drop"
+    name={view}
+    onconfirm={() => submit(`DROP MATERIALIZED VIEW ${view};`, 'Dropped the view')}
+    onclose={() => (terminating = undefined)}
+  >
+    <p>This removes the view, and the state and offsets of its query. Its topic stays.</p>
+  </Confirm>
+{:else if terminating}
   {const query = $derived(terminating)}
   <Confirm
     title="Terminate {query.id}?"
