@@ -81,6 +81,13 @@ pub async fn offsets(
     listed.map(|(partition, it)| Ok((partition, it?.offset))).collect()
 }
 
+pub async fn committed_offsets(admin: &Admin, group: &str) -> Result<Offsets, Failure> {
+    let found = admin.list_group_offsets(group, None, false).await?.into_iter();
+    found
+        .filter_map(|(partition, it)| it.transpose().map(|it| Ok((partition, it?.offset))))
+        .collect()
+}
+
 /// A consumer for the functions of `headwater_topic_profile`.
 pub fn consumer(
     runtime: &Runtime,

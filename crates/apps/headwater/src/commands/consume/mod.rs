@@ -23,7 +23,7 @@ use crate::failure::Failure;
 use crate::remote::open_transactions::hidden_records;
 use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
-use crate::remote::topic::{self, Offsets, Settings, TopicSettings};
+use crate::remote::topic::{self, Offsets, Settings, TopicSettings, committed_offsets};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
 pub use decoder::Decoder;
@@ -493,13 +493,6 @@ impl Reader<'_> {
         }
         Ok(())
     }
-}
-
-async fn committed_offsets(admin: &Admin, group: &str) -> Result<Offsets, Failure> {
-    let found = admin.list_group_offsets(group, None, false).await?.into_iter();
-    found
-        .filter_map(|(partition, it)| it.transpose().map(|it| Ok((partition, it?.offset))))
-        .collect()
 }
 
 async fn commit(admin: &Admin, group: &str, offsets: Offsets) -> Result<(), Failure> {

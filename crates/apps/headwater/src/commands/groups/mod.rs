@@ -1,5 +1,6 @@
 //! `headwater groups`: shows the offsets and the lag of groups.
 
+mod members;
 mod reset;
 mod uncommitted;
 
@@ -69,7 +70,12 @@ pub enum GroupsCommand {
     },
     /// Show a group's offset and lag in each partition.
     #[command(visible_alias = "show")]
-    Describe { name: String },
+    Describe {
+        name: String,
+        /// Show the members of a consumer group with their partitions instead.
+        #[arg(long)]
+        members: bool,
+    },
     /// Show or change the settings of a group, such as those of a queue. The group need not exist
     /// yet.
     Config(ConfigArguments),
@@ -79,6 +85,9 @@ pub enum GroupsCommand {
     Delete {
         #[arg(required = true)]
         names: Vec<String>,
+        /// Delete only the offsets of this topic, which no member may be subscribed to.
+        #[arg(long)]
+        topic: Option<String>,
     },
 }
 
@@ -169,13 +178,19 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 Some(GroupsCommand::Config(config)) => {
                     return config.run(&admin, ResourceType::Group, format).await;
                 }
-                Some(GroupsCommand::Delete { names }) => {
+                Some(GroupsCommand::Delete { names, topic: None }) => {
                     return delete(&admin, names, format).await;
+                }
+                Some(GroupsCommand::Delete { names, topic: Some(topic) }) => {
+                    return delete_offsets(&admin, names, topic, format).await;
+                }
+                Some(GroupsCommand::Describe { name, members: true }) => {
+                    return members::show(&admin, name, format).await;
                 }
                 Some(GroupsCommand::Reset(reset)) => {
                     return reset.run(&admin, runtime.wall_clock_ms(), format).await;
                 }
-                Some(GroupsCommand::Describe { name }) => (Some(name), true),
+                Some(GroupsCommand::Describe { name, .. }) => (Some(name), true),
                 Some(GroupsCommand::List { all }) => (None, *all || arguments.all),
                 None => (named, arguments.all),
             };
@@ -192,6 +207,10 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 eprintln!(
                     "These are all groups. `headwater groups --group list` shows the group list."
                 );
+            }
+
+            if let (Some(_), [lag]) = (named, &groups[..]) {
+                warn_of_deleted_records(&admin, lag).await;
             }
 
             if matches!(format, OutputFormat::Text) && !std::io::stdout().is_terminal() {
@@ -257,6 +276,59 @@ async fn delete(
         (name, outcome)
     });
     outcomes::report("Deleted", "group", format, deleted)
+}
+
+async fn delete_offsets(
+    admin: &Admin,
+    names: &[String],
+    topic: &str,
+    format: OutputFormat,
+) -> Result<ExitCode, Failure> {
+    let delete = async |name: &String| {
+        let about_group = |error: headwater_client::Error| match error.code() {
+            Some(ErrorCode::GroupSubscribedToTopic) => {
+                Failure(format!("Group {name} has members that read {topic}. Stop them first."))
+            }
+            _ => Failure::about(format!("group {name}"), error),
+        };
+
+        let committed = admin.list_group_offsets(name, None, false).await.map_err(about_group)?;
+        let partitions = committed.into_iter().map(|(partition, _)| partition);
+        let partitions = Vec::from_iter(partitions.filter(|partition| partition.topic == topic));
+        if partitions.is_empty() {
+            return Err(Failure(format!("Group {name} has no offsets of the topic {topic}.")));
+        }
+
+        let deleted = admin.delete_group_offsets(name, &partitions).await.map_err(about_group)?;
+        deleted.into_iter().try_for_each(|(_, outcome)| outcome).map_err(about_group)
+    };
+
+    let mut deleted = Vec::new();
+    for name in names {
+        deleted.push((name.clone(), delete(name).await));
+    }
+    let done = format!("Deleted the offsets of the topic {topic} from");
+    outcomes::report(&done, "group", format, deleted)
+}
+
+/// The lag counts from the committed offset, as in Kafka's tools, also if that record is gone.
+async fn warn_of_deleted_records(admin: &Admin, lag: &GroupLag) {
+    let behind = || lag.positions.iter().filter(|position| position.lag > 0);
+    let asked = behind().map(|it| (it.partition.clone(), OffsetSpec::Earliest)).collect();
+    let starts = BTreeMap::from_iter(admin.list_offsets(asked, READ_ALL).await);
+
+    let deleted_of = |position: &Position| {
+        let start = starts.get(&position.partition)?.as_ref().ok()?.offset;
+        Some((start - position.committed).clamp(0, position.lag))
+    };
+    let deleted: i64 = behind().filter_map(deleted_of).sum();
+    if deleted > 0 {
+        eprintln!(
+            "Warning: {deleted} offsets of this lag were deleted before the group read them, so {} \
+             remain.",
+            total_lag(&lag.positions) - deleted
+        );
+    }
 }
 
 /// Reads the offsets and lag of the group `named`, or of all groups if it is `None`.

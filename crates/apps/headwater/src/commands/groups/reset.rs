@@ -1,5 +1,6 @@
 //! `headwater groups reset`: moves the committed offsets of a group.
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use headwater_client::admin::{CommittedOffset, OffsetSpec};
@@ -10,12 +11,12 @@ use serde_json::json;
 use crate::commands::time;
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
-use crate::remote::topic::{self, Offsets};
+use crate::remote::topic::{self, Offsets, committed_offsets};
 use crate::terminal::OutputFormat;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    group(clap::ArgGroup::new("position").args(["to", "to_offset", "shift_by"]).required(true))
+    group(clap::ArgGroup::new("position").args(["to", "to_offset", "shift_by", "to_group"]).required(true))
 )]
 pub struct ResetArguments {
     name: String,
@@ -28,6 +29,9 @@ pub struct ResetArguments {
     /// Skip this many offsets, or with a negative count go back, at most to the partition's end.
     #[arg(long, allow_negative_numbers = true, value_name = "COUNT")]
     shift_by: Option<i64>,
+    /// Copy the committed offsets of this group.
+    #[arg(long, value_name = "GROUP")]
+    to_group: Option<String>,
     /// Only these partitions, such as 0,3.
     #[arg(long = "partition", short, value_delimiter = ',', value_name = "PARTITION")]
     partitions: Vec<i32>,
@@ -47,24 +51,11 @@ impl ResetArguments {
         now_ms: i64,
         format: OutputFormat,
     ) -> Result<ExitCode, Failure> {
-        let mut old = Offsets::new();
-        for (partition, committed) in admin.list_group_offsets(&self.name, None, false).await? {
-            old.extend(committed?.map(|it| (partition, it.offset)));
-        }
-
-        let partitions = self.partitions(admin, &old).await?;
-        let mut new = topic::offsets(admin, &partitions, OffsetSpec::Latest).await?;
-        match self.to.as_deref() {
-            Some(position) => {
-                // A partition without a record from that time on stays at its end.
-                let found = topic::offsets(admin, &partitions, spec_of(position, now_ms)?).await?;
-                new.extend(found.into_iter().filter(|(_, offset)| *offset >= 0));
-            }
-            None => {
-                let starts = topic::offsets(admin, &partitions, OffsetSpec::Earliest).await?;
-                new = self.by_number(&old, &starts, &new)?;
-            }
-        }
+        let old = committed_offsets(admin, &self.name).await?;
+        let new = match &self.to_group {
+            Some(other) => self.offsets_of(admin, other).await?,
+            None => self.by_position(admin, &old, now_ms).await?,
+        };
 
         if self.execute {
             self.commit(admin, &new).await?;
@@ -72,6 +63,40 @@ impl ResetArguments {
             eprintln!("Nothing was changed. --execute commits these offsets.");
         }
         print(&old, &new, format)
+    }
+
+    /// The offsets of another group in the selected partitions.
+    async fn offsets_of(&self, admin: &Admin, other: &str) -> Result<Offsets, Failure> {
+        let mut offsets = committed_offsets(admin, other).await?;
+        if !offsets.is_empty() {
+            let selected = BTreeSet::from_iter(self.partitions(admin, &offsets).await?);
+            offsets.retain(|partition, _| selected.contains(partition));
+        }
+
+        if offsets.is_empty() {
+            return Err(Failure(format!("Group {other} has no committed offset to copy.")));
+        }
+        Ok(offsets)
+    }
+
+    async fn by_position(
+        &self,
+        admin: &Admin,
+        old: &Offsets,
+        now_ms: i64,
+    ) -> Result<Offsets, Failure> {
+        let partitions = self.partitions(admin, old).await?;
+        let mut ends = topic::offsets(admin, &partitions, OffsetSpec::Latest).await?;
+
+        let Some(position) = &self.to else {
+            let starts = topic::offsets(admin, &partitions, OffsetSpec::Earliest).await?;
+            return self.by_number(old, &starts, &ends);
+        };
+
+        // A partition without a record from that time on stays at its end.
+        let found = topic::offsets(admin, &partitions, spec_of(position, now_ms)?).await?;
+        ends.extend(found.into_iter().filter(|(_, offset)| *offset >= 0));
+        Ok(ends)
     }
 
     /// The new offsets for `--to-offset` and `--shift-by`.

@@ -63,6 +63,7 @@ impl<'a> Conventions<'a> {
         }
 
         record.headers.extend_from_slice(&arguments.headers);
+        record.headers.extend(arguments.null_headers.iter().map(|name| (name.clone(), None)));
         record.partition = arguments.partition.or(record.partition);
         record.key = self.fixed_key.clone().or(record.key);
 

@@ -73,6 +73,9 @@ pub struct ProduceArguments {
     /// Add a header to each record. Can be repeated.
     #[arg(long = "header", short = 'H', value_name = "NAME=VALUE", value_parser = parse_header)]
     pub headers: Vec<Header>,
+    /// Add a header without a value to each record. Can be repeated.
+    #[arg(long = "null-header", value_name = "NAME")]
+    pub null_headers: Vec<String>,
     /// Write to this partition, not to that of the key.
     #[arg(long, short, value_parser = clap::value_parser!(i32).range(0..))]
     pub partition: Option<i32>,
@@ -234,6 +237,7 @@ mod tests {
             round_robin: false,
             partitioner: None,
             headers: Vec::new(),
+            null_headers: Vec::new(),
             partition: None,
             force: ForceOption::default(),
             schema: SchemaArguments::default(),

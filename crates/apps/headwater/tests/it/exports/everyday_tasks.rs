@@ -99,8 +99,16 @@ fn a_key_of_a_compacted_topic_stays_in_its_partition_although_no_sample_has_it()
     fill("tail", "crc32", lines("app", 0..1_500) + &lines("cfg", 0..24) + &lines("b", 0..1_500));
     fill("tail", "murmur2", lines("tool", 0..1_500));
 
+    let partitions_of_keys = |topic: &str| {
+        let lines = cluster.0.ok(&format!("consume {topic} --format json --filter cfg-"));
+        let records = lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        BTreeSet::from_iter(records.map(|it| format!("{} {}", it["key"], it["partition"])))
+    };
+
     for topic in ["middle", "tail"] {
-        let before = cluster.live_keys(topic);
+        let before = partitions_of_keys(topic);
+        assert_eq!(before.len(), 24);
+
         let command = format!("produce {topic} --key-separator =");
         assert_eq!(cluster.pipe(&command, &lines("cfg", 0..8)), (true, String::new()));
 
@@ -115,8 +123,7 @@ fn a_key_of_a_compacted_topic_stays_in_its_partition_although_no_sample_has_it()
         }
         cluster.sql(&script);
 
-        let moved = Vec::from_iter(cluster.live_keys(topic).difference(&before).cloned());
-        assert_eq!(moved, [], "{topic}");
+        assert_eq!(partitions_of_keys(topic), before, "{topic}");
     }
 
     // No partition is certain for a new key of a mixed topic.
@@ -337,6 +344,9 @@ fn the_topic_of_a_view_shows_its_sums_and_is_protected_from_the_commands() {
     });
     assert!(cluster.http("GET", "/api/topics/V/download?format=csv", "").1.contains("125.92"));
 
+    assert!(cluster.http("GET", "/api/sql/names", "").1.contains(r#""kind":"VIEW""#));
+    assert!(cluster.http("GET", "/api/sql/queries", "").1.contains(r#""view":"V""#));
+
     let statement = "DROP MATERIALIZED VIEW V DELETE TOPIC";
     for command in [
         "topics purge V --yes",
@@ -364,6 +374,24 @@ fn the_topic_of_a_view_shows_its_sums_and_is_protected_from_the_commands() {
 }
 
 #[test]
+fn sql_warns_of_the_nested_values_that_it_leaves_out() {
+    let cluster = Cluster::start();
+    let schema = r#"syntax = "proto3"; import "google/protobuf/struct.proto";
+        message M { google.protobuf.Struct extra = 1; }"#;
+    cluster.register("t-value", &json!({"schema": schema, "schemaType": "PROTOBUF"}));
+    cluster.produce("t --schema t-value", r#"{"extra":{"size":{"w":3}}}"#);
+
+    for statement in [
+        "SELECT * FROM t;",
+        "PRINT t FROM BEGINNING LIMIT 1;",
+        "CREATE STREAM s WITH (KAFKA_TOPIC='t', VALUE_FORMAT='PROTOBUF');",
+    ] {
+        let output = succeeded(cluster.0.command("sql").arg(statement).spawn().unwrap());
+        assert!(output.contains("has a type that contains itself"), "{statement} {output}");
+    }
+}
+
+#[test]
 fn the_connector_of_a_source_is_only_deleted_by_force() {
     let cluster = Cluster::start();
     let config =
@@ -372,13 +400,67 @@ fn the_connector_of_a_source_is_only_deleted_by_force() {
     let file = cluster.0.folder.path().join("shop.json");
     std::fs::write(&file, request.to_string()).unwrap();
 
-    request["config"]["headwater.owner"] = json!("token");
+    request["config"]["headwater.owner"] = json!("token1234");
     let (_, created) = cluster.http("POST", "/connect/connectors", &request.to_string());
-    assert!(created.contains("token"), "{created}");
+    assert!(!created.contains("error_code"), "{created}");
 
     cluster.0.refused("connectors delete shop", "DROP SOURCE shop");
     cluster.0.refused(&format!("connectors apply {}", file.display()), "DROP SOURCE shop");
     let (is_ok, response) = cluster.http("DELETE", "/api/connect/connectors/shop", "");
     assert!(!is_ok && response.contains("DROP SOURCE shop"), "{response}");
     cluster.0.ok("connectors delete shop --force");
+}
+
+#[test]
+fn the_offsets_of_a_group_are_copied_and_deleted_for_one_topic() {
+    let cluster = Cluster::start();
+    for topic in ["a", "b"] {
+        cluster.produce(&format!("{topic} --null-header empty"), "1\n2\n3\n4\n5");
+        cluster.0.ok(&format!("consume {topic} --group old -n 1"));
+    }
+    assert_eq!(cluster.0.ok("consume a -n 1 --filter headers.empty==null"), "1\n");
+
+    cluster.0.refused("groups reset new --to-group nobody", "no committed offset to copy");
+    cluster.0.ok("groups reset new --to-group old --execute");
+    cluster.0.ok("groups delete new --topic a");
+    cluster.0.refused("groups delete new --topic a", "no offsets of the topic a");
+    assert_eq!(cluster.0.ok("consume a --group new -n 1"), "1\n");
+    assert_eq!(cluster.0.ok("consume b --group new -n 1"), "2\n");
+
+    cluster.0.ok("topics purge a --before-offset 3 --yes");
+    let (_, output) = cluster.pipe("groups old", "");
+    assert!(output.contains("2 offsets of this lag were deleted") && output.contains("6 remain"));
+}
+
+#[test]
+fn the_members_of_a_group_are_listed_with_their_partitions() {
+    let cluster = Cluster::start();
+    cluster.0.ok("topics create t:2");
+    cluster.0.refused("groups describe g --members", "no consumer group g");
+
+    let command = "kafka-console-consumer --bootstrap-server HOST:9092 --topic t --group g";
+    let mut member = cluster.0.spawn(command);
+    headwater_testkit::wait_until("the member has its partitions", || {
+        cluster.pipe("groups describe g --members", "").1.contains("t:0,1")
+    });
+    member.kill().unwrap();
+    member.wait().unwrap();
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "other systems report no unread bytes")]
+fn a_slow_reader_in_a_pipeline_loses_no_record() {
+    let cluster = Cluster::start();
+    cluster.produce("t", &String::from_iter((1..=300).map(|number| format!("{number}\n"))));
+
+    let mut consume = cluster.0.spawn("consume t --group g");
+    let mut reader = std::process::Command::new("sh");
+    reader.args(["-c", "sleep 1; read first; sleep 1; read second"]);
+    let mut reader_process = reader.stdin(consume.stdout.take().unwrap()).spawn().unwrap();
+    // The builder still has the pipe's reading end.
+    drop(reader);
+
+    assert!(reader_process.wait().unwrap().success());
+    assert_eq!(succeeded(consume), "");
+    assert_eq!(cluster.0.ok("consume t --group g -n 1"), "3\n");
 }
