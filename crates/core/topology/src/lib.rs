@@ -72,6 +72,8 @@ pub use operator::Suppressed;
 pub use output::{OutputRecord, Partitioning};
 #[doc(hidden)]
 pub use planted::KafkaStreamsBug;
+#[doc(hidden)]
+pub use processor::RecordContext;
 pub use processor::{
     KeyValueStore, Processor, ProcessorContext, SessionStore, StoreHandle, WindowStore,
 };

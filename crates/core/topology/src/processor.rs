@@ -4,7 +4,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::dataflow::{AnyProcessor, Clock, Context, Event, Node, Operator, Schedule};
+use crate::dataflow::{AnyProcessor, Clock, Context, Event, Node, Operator, Provenance, Schedule};
 use crate::error::{Error, Result};
 use crate::id::StoreId;
 use crate::operator::Emitter;
@@ -46,6 +46,16 @@ pub trait Processor<K, V>: Send + 'static {
         Ok(())
     }
 
+    /// Runs before each commit, so that the processor finishes the work that it has deferred. The
+    /// records that it forwards may reach state stores, and later processors are drained after it.
+    #[doc(hidden)]
+    fn drain(
+        &mut self,
+        _cx: &mut ProcessorContext<'_, '_, Self::Key, Self::Value>,
+    ) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Runs before each commit. The caches have been flushed, so the records that it forwards must
     /// not reach a state store of this task.
     #[doc(hidden)]
@@ -55,6 +65,14 @@ pub trait Processor<K, V>: Send + 'static {
     ) -> Result<(), Error> {
         Ok(())
     }
+}
+
+/// The timestamp and source position of a record, which a processor keeps with deferred work.
+#[doc(hidden)]
+pub struct RecordContext {
+    timestamp: i64,
+    origin: Origin,
+    provenance: Option<Provenance>,
 }
 
 /// A [`Processor`]'s access to its task. The processor forwards keys `K` and values `V`.
@@ -112,6 +130,35 @@ impl<K, V> ProcessorContext<'_, '_, K, V> {
     /// The topic and offset of the input record that caused the current one.
     pub fn source(&self) -> Option<(&str, i64)> {
         self.origin.topic.map(|topic| (self.cx.plan.topic(topic), self.origin.offset))
+    }
+
+    /// The context of the current record or punctuation.
+    #[doc(hidden)]
+    pub fn record_context(&self) -> RecordContext {
+        let provenance = self.cx.task.current.clone();
+        RecordContext { timestamp: self.timestamp, origin: self.origin, provenance }
+    }
+
+    /// Runs `work` as part of an earlier record, to which its writes and forwarded records are
+    /// attributed.
+    #[doc(hidden)]
+    pub fn with_record_context<T>(
+        &mut self,
+        context: RecordContext,
+        work: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let own = self.replace_record_context(context);
+        let result = work(self);
+        self.replace_record_context(own);
+        result
+    }
+
+    fn replace_record_context(&mut self, context: RecordContext) -> RecordContext {
+        RecordContext {
+            timestamp: std::mem::replace(&mut self.timestamp, context.timestamp),
+            origin: std::mem::replace(&mut self.origin, context.origin),
+            provenance: std::mem::replace(&mut self.cx.task.current, context.provenance),
+        }
     }
 
     fn connected(&mut self, store: StoreId) -> Result<&mut State> {
@@ -379,7 +426,7 @@ pub(crate) struct Typed<K, V, P>(pub P, pub PhantomData<fn(K, V)>);
 impl<K: Data, V: Data, P: Processor<K, V>> AnyProcessor for Typed<K, V, P> {
     fn handle(&mut self, cx: &mut Context<'_>, node: &Node, event: Event) -> Result<()> {
         let (timestamp, origin) = match &event {
-            Event::Init | Event::Flush => (cx.task.stream_time, Origin::NONE),
+            Event::Init | Event::Drain | Event::Flush => (cx.task.stream_time, Origin::NONE),
             Event::Record(record) => (record.timestamp, record.origin),
             Event::Punctuation(_, time) => (*time, Origin::NONE),
         };
@@ -388,6 +435,7 @@ impl<K: Data, V: Data, P: Processor<K, V>> AnyProcessor for Typed<K, V, P> {
             Event::Init => self.0.init(cx),
             Event::Record(record) => self.0.process(cx, record.into_typed()),
             Event::Punctuation(schedule, _) => self.0.punctuate(cx, schedule),
+            Event::Drain => self.0.drain(cx),
             Event::Flush => self.0.flush(cx),
         }
     }
@@ -404,6 +452,10 @@ impl Operator for ProcessorSupplier {
     fn start(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
         cx.node(node.id).processor = Some(self.0());
         cx.call_processor(node, Event::Init)
+    }
+
+    fn drain(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        cx.call_processor(node, Event::Drain)
     }
 
     fn flush(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {

@@ -115,6 +115,12 @@ pub(crate) trait Operator: Send + Sync {
         Ok(false)
     }
 
+    /// Called on the operator before each commit, before the state store caches are flushed, and
+    /// after the operators that precede it.
+    fn drain(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
+        Ok(())
+    }
+
     /// Called on the operator before each commit, after the state store caches have been flushed.
     /// It must not forward records that reach a state store.
     fn flush(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
@@ -126,6 +132,7 @@ pub(crate) enum Event {
     Init,
     Record(AnyRecord),
     Punctuation(Schedule, i64),
+    Drain,
     Flush,
 }
 

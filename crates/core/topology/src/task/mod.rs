@@ -300,10 +300,22 @@ impl Task {
         self.state.schedules.next_due_ms(Clock::WallClock)
     }
 
+    /// Finishes the work that processors have deferred until the commit. [`Task::flush`] begins with
+    /// this, so a runtime calls it only to measure it.
+    #[doc(hidden)]
+    pub fn drain(&mut self, env: Environment<'_>) -> Result<()> {
+        self.start(env)?;
+        let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
+        for node in self.nodes.iter().map(|node| cx.plan.node(*node)) {
+            node.operator.drain(cx, node)?;
+        }
+        Ok(())
+    }
+
     /// Flushes the task's cached and buffered updates to its state stores, changelogs and
     /// downstream operators, and removes expired windows. Must precede each commit.
     pub fn flush(&mut self, env: Environment<'_>) -> Result<()> {
-        self.start(env)?;
+        self.drain(env)?;
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
         for node in self.nodes.iter().map(|node| cx.plan.node(*node)) {
             if std::mem::take(&mut cx.node(node.id).has_deferred_output) {
