@@ -5,6 +5,7 @@
 
 use bigdecimal::BigDecimal;
 use bigdecimal::num_bigint::Sign;
+use md5::{Digest as _, Md5};
 
 use crate::ast::Direction;
 use crate::value::Value;
@@ -12,6 +13,8 @@ use crate::value::Value;
 const NULL_FIRST: u8 = 0;
 const NOT_NULL: u8 = 1;
 const NULL_LAST: u8 = 2;
+
+pub(crate) const DIGEST_BYTES: usize = 16;
 
 pub(crate) const ASCENDING: Direction = Direction { descending: false, nulls_first: false };
 
@@ -27,6 +30,16 @@ pub(crate) fn prefix(values: &[Value]) -> Vec<u8> {
     let mut bytes = key_buffer(&[]);
     values.iter().for_each(|value| write(value, ASCENDING, &mut bytes));
     bytes
+}
+
+/// A digest that is the same for equal values, such as decimals with different scales.
+pub(crate) fn digest(values: &[Value]) -> [u8; DIGEST_BYTES] {
+    Md5::digest(prefix(values)).into()
+}
+
+/// The ROWID of the first row of a view whose identifying columns have this digest.
+pub(crate) fn row_id(digest: [u8; DIGEST_BYTES]) -> String {
+    format!("{:032x}", u128::from_be_bytes(digest))
 }
 
 /// A key that sorts after `prefix` followed by any value, and before every later prefix.

@@ -217,6 +217,25 @@ impl Plan {
 }
 
 impl View {
+    /// Whether the rows of the operator `index` reach a later one that satisfies `test`.
+    pub fn is_read_by(&self, mut index: usize, test: impl Fn(&Operator) -> bool) -> bool {
+        while let Some(reader) = self.operators.iter().position(|it| it.inputs().contains(&index)) {
+            if test(&self.operators[reader]) {
+                return true;
+            }
+            index = reader;
+        }
+        false
+    }
+
+    /// Whether one row of the operator `index` can depend on many rows of one input.
+    pub fn summarizes_rows(&self, index: usize) -> bool {
+        match &self.operators[index] {
+            Operator::Aggregate(..) | Operator::Top(..) | Operator::Window(..) => true,
+            operator => operator.inputs().iter().any(|input| self.summarizes_rows(*input)),
+        }
+    }
+
     pub(super) fn explain(&self, f: &mut fmt::Formatter<'_>, pipeline: &Pipeline) -> fmt::Result {
         self.other_inputs.iter().try_for_each(|input| input.explain(f, ""))?;
 

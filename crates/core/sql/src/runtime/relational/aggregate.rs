@@ -58,6 +58,15 @@ impl AggregateCall {
         matches!(self.function, AggregateFunction::Min | AggregateFunction::Max)
     }
 
+    /// Whether the time to compute the result grows with the number of arguments.
+    pub(crate) fn reads_all_members(&self) -> bool {
+        use AggregateFunction::{ArrayAgg, Mode, PercentileCont, PercentileDisc, StringAgg};
+        matches!(
+            self.function,
+            StringAgg(_) | ArrayAgg(_) | PercentileCont(_) | PercentileDisc(_) | Mode(_)
+        )
+    }
+
     pub(crate) fn add_to_sum(&self, sum: &mut Value, value: &Value, count: i64) {
         match self.function {
             AggregateFunction::Sum if self.ty == Type::Double => {

@@ -3,6 +3,7 @@
 mod captured;
 mod expressions;
 mod generator;
+mod growth;
 mod limits;
 mod oracle;
 mod queries;

@@ -7,8 +7,8 @@ use super::oracle::{FAILED, Oracle, database, sorted};
 use super::view::{View, record, select, world};
 use super::{generator, lines};
 
-const TABLES: &str = include_str!("../../../testdata/views/tables.sql");
-const LISTED: &str = include_str!("../../../testdata/views/queries.sql");
+pub const TABLES: &str = include_str!("../../../testdata/views/tables.sql");
+pub const LISTED: &str = include_str!("../../../testdata/views/queries.sql");
 
 pub fn listed_plans() -> impl Iterator<Item = String> {
     let world = world(lines(TABLES), 1);

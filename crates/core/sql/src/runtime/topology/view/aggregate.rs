@@ -1,23 +1,43 @@
 //! The aggregation of a view, which also computes DISTINCT.
 //!
 //! A group has one store entry with its number of rows, and a count and a sum for each function.
-//! Functions that sort or have DISTINCT also keep their arguments as a multiset.
+//! Functions that sort or have DISTINCT also keep their arguments as a multiset. A group's entry
+//! and result are written once for all its changes before a commit.
 
 use std::collections::BTreeMap;
 
 use super::changes::{Context, Failure, Outcome, Output, sum};
+use super::deferred::Deferred;
 use super::multiset::{self, Bucket, Scan, Store, sorted_key};
-use super::operator::Operator;
-use crate::plan::view::Aggregate;
-use crate::value::{Row, Value};
+use super::operator::KeyedOperator;
+use crate::plan::view::{Aggregate, AggregateCall};
+use crate::value::{Row, Value, row_bytes};
 
 // The first byte of a store key.
 const GROUP: u8 = 0;
 const ARGUMENTS: u8 = 1;
 
+/// The number of rows from which a result that reads all rows of its group is always deferred.
+const LARGE_GROUP_ROWS: i64 = 16;
+
 pub(super) struct Grouping {
     pub plan: Aggregate,
     pub store: Store,
+    /// Whether a later operator of the task can turn one result into many rows.
+    pub precedes_fan_out: bool,
+}
+
+/// A group whose multisets have changed, but whose store entry and result have not yet.
+pub(super) struct ChangedGroup {
+    /// The values of GROUP BY.
+    columns: Row,
+    /// The result that the next operator has.
+    old: Option<Result<Row, Failure>>,
+    state: Row,
+}
+
+fn group_key(key: &[u8]) -> Vec<u8> {
+    [&[GROUP], key].concat()
 }
 
 fn arguments_prefix(key: &[u8], call: usize) -> Vec<u8> {
@@ -33,6 +53,14 @@ fn members(buckets: impl Iterator<Item = Bucket>) -> impl Iterator<Item = (Row, 
 }
 
 impl Grouping {
+    /// A task cannot commit between the deferred groups, so it would keep the fan-out of all in
+    /// memory. A join knows its fan-out, and therefore combines such results itself.
+    fn may_defer(&self, group: &ChangedGroup) -> bool {
+        let is_costly = count_of(&group.state[0]) >= LARGE_GROUP_ROWS
+            && self.plan.calls.iter().any(AggregateCall::reads_all_members);
+        !self.precedes_fan_out || self.plan.key_count == 0 || is_costly
+    }
+
     /// Adds a row to the state of its group, or retracts it.
     fn add(
         &self,
@@ -97,32 +125,57 @@ impl Grouping {
     }
 }
 
-impl Operator for Grouping {
+impl KeyedOperator for Grouping {
+    type Work = ChangedGroup;
+
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
         key: &[u8],
         rows: BTreeMap<Row, i64>,
+        deferred: &mut Deferred<ChangedGroup>,
         out: &mut Output,
     ) -> Outcome {
-        let group = rows.keys().next().map_or(&[][..], |row| &row[..self.plan.key_count]);
-        let group_key = [&[GROUP], key].concat();
-
-        let stored = self.store.get(cx, &group_key)?;
-        let old = stored.as_ref().map(|state| self.result(cx, (key, state), group)).transpose()?;
-        let mut state = stored.unwrap_or_else(|| vec![Value::Null; 1 + 2 * self.plan.calls.len()]);
-        for (row, count) in &rows {
-            self.add(cx, (key, &mut state), (row, *count), out)?;
+        let mut add_rows = |cx: &mut Context<'_, '_>, state: &mut [Value]| {
+            rows.iter().try_for_each(|(row, count)| self.add(cx, (key, state), (row, *count), out))
+        };
+        if let Some(group) = deferred.get_mut(cx, key) {
+            return add_rows(cx, &mut group.state);
         }
 
+        let columns = rows.keys().next().map_or(&[][..], |row| &row[..self.plan.key_count]);
+        let stored = self.store.get(cx, &group_key(key))?;
+        let old =
+            stored.as_ref().map(|state| self.result(cx, (key, state), columns)).transpose()?;
+        let mut state = stored.unwrap_or_else(|| vec![Value::Null; 1 + 2 * self.plan.calls.len()]);
+        add_rows(cx, &mut state)?;
+
+        let group = ChangedGroup { columns: columns.to_vec(), old, state };
+        if deferred.is_full() || !self.may_defer(&group) {
+            return self.finish(cx, key, group, out);
+        }
+
+        let old_bytes = group.old.iter().flatten().map(|row| row_bytes(row)).sum::<usize>();
+        let bytes = old_bytes + row_bytes(&group.columns) + row_bytes(&group.state);
+        deferred.insert(cx, key, group, bytes);
+        Ok(())
+    }
+
+    fn finish(
+        &self,
+        cx: &mut Context<'_, '_>,
+        key: &[u8],
+        ChangedGroup { columns, old, state }: ChangedGroup,
+        out: &mut Output,
+    ) -> Outcome {
         // A retraction takes the same path as its row, so no count is ever negative, and a group
         // without rows has no other state.
         let mut new = None;
         if count_of(&state[0]) != 0 || self.starts_itself() {
-            new = Some(self.result(cx, (key, &state), group)?);
-            self.store.put(cx, &group_key, state)?;
-        } else {
-            self.store.delete(cx, &group_key)?;
+            new = Some(self.result(cx, (key, &state), &columns)?);
+            self.store.put(cx, &group_key(key), state)?;
+        } else if old.is_some() {
+            self.store.delete(cx, &group_key(key))?;
         }
 
         out.replace(cx, old, new)

@@ -71,7 +71,7 @@ fn size_of_row(row: &[Value]) -> usize {
     row_bytes(row).max(max_size(row))
 }
 
-fn add_count(counts: &mut BTreeMap<Row, i64>, row: Row, count: i64) -> Outcome {
+pub(super) fn add_count(counts: &mut BTreeMap<Row, i64>, row: Row, count: i64) -> Outcome {
     match counts.entry(row) {
         _ if count == 0 => {}
         Entry::Vacant(entry) => _ = entry.insert(count),

@@ -7,6 +7,7 @@
 mod aggregate;
 mod changes;
 mod combiner;
+mod deferred;
 mod failures;
 mod join;
 mod multiset;
@@ -22,7 +23,7 @@ use super::{Builder, Rows, with_formats};
 use crate::error::Result;
 use crate::expr::eval::Program;
 use crate::format::internal::Internal;
-use crate::plan::view::{Join, Operator, View};
+use crate::plan::view::{Join, Matching, Operator, View};
 use crate::plan::{KeyEncoding, Pipeline};
 use crate::runtime::source::TopicFormat;
 use crate::source::SourceKind;
@@ -47,8 +48,8 @@ impl Builder {
         let inputs = pipeline.all().enumerate().map(|(index, input)| self.view_input(input, index));
         let inputs = inputs.collect::<Result<Vec<_>>>()?;
         let mut flows = Vec::new();
-        for operator in &view.operators {
-            flows.push(self.view_operator(operator, &inputs, &flows)?);
+        while flows.len() < view.operators.len() {
+            flows.push(self.view_operator(view, &inputs, &flows)?);
         }
         let result = flows.last().expect("a view has an operator");
 
@@ -88,14 +89,15 @@ impl Builder {
     }
 
     /// Adds the next operator. `flows` has the results of the earlier ones.
-    fn view_operator(
-        &mut self,
-        operator: &Operator,
-        inputs: &[Flow],
-        flows: &[Flow],
-    ) -> Result<Flow> {
+    fn view_operator(&mut self, view: &View, inputs: &[Flow], flows: &[Flow]) -> Result<Flow> {
         let name = |kind: &str| format!("{kind}-{}", flows.len());
-        Ok(match operator {
+        // With several partitions, a repartition topic precedes each join.
+        let precedes_fan_out = view.is_read_by(flows.len(), |later| match later {
+            Operator::Join(..) => !self.is_partitioned(),
+            later => matches!(later, Operator::Unnest(_)),
+        });
+
+        Ok(match &view.operators[flows.len()] {
             Operator::Read(input) => inputs[*input].clone(),
             Operator::Filter(input, condition) => {
                 let filter = Filter(Program::new(condition, &self.host)?);
@@ -128,28 +130,35 @@ impl Builder {
                 self.graph.merge(&left, &right)
             }
             Operator::Join(sides, join) => {
-                self.view_join(sides.map(|side| &flows[side]), join, &name("join"))?
+                // The right side of a mark join has only the compared columns, so it has duplicates.
+                let mut repeats = sides.map(|side| view.summarizes_rows(side));
+                repeats[1] |= join.kind == Matching::Mark;
+                self.view_join(sides.map(|side| &flows[side]), repeats, join, &name("join"))?
             }
             Operator::Aggregate(input, plan) => {
                 let name = name("aggregate");
                 let grouped = self.group(&flows[*input], plan.key_count, &name);
                 let store = self.view_store(self.options(&name));
-                self.run(&grouped, Some(store), Runner::new(Grouping { plan: plan.clone(), store }))
+                let grouping = Grouping { plan: plan.clone(), store, precedes_fan_out };
+                self.run(&grouped, Some(store), Runner::new(grouping))
             }
             Operator::Top(input, plan) => {
                 let name = name("top");
                 let grouped = self.group(&flows[*input], plan.key_count, &name);
                 let store = self.view_store(self.options(&name).without_cache());
-                self.run(
-                    &grouped,
-                    Some(store),
-                    Runner::new(FirstRows { plan: plan.clone(), store }),
-                )
+                let first_rows = FirstRows { plan: plan.clone(), store, precedes_fan_out };
+                self.run(&grouped, Some(store), Runner::new(first_rows))
             }
         })
     }
 
-    fn view_join(&mut self, sides: [&Flow; 2], plan: &Join, name: &str) -> Result<Flow> {
+    fn view_join(
+        &mut self,
+        sides: [&Flow; 2],
+        has_repeated_changes: [bool; 2],
+        plan: &Join,
+        name: &str,
+    ) -> Result<Flow> {
         let store = self.view_store(self.options(name).without_cache());
 
         let mut results = Vec::new();
@@ -157,8 +166,13 @@ impl Builder {
             let key = Exchange::Prefix(plan.key_count);
             let changes = self.exchange(sides[side], key, &format!("{name}-{label}"));
             let condition = plan.condition.as_ref().map(|it| Program::new(it, &self.host));
-            let join =
-                JoinSide { side, plan: plan.clone(), condition: condition.transpose()?, store };
+            let join = JoinSide {
+                side,
+                plan: plan.clone(),
+                condition: condition.transpose()?,
+                store,
+                has_repeated_changes: has_repeated_changes[side],
+            };
             results.push(self.run(&changes, Some(store), Runner::new(join)));
         }
         Ok(self.graph.merge(&results[0], &results[1]))

@@ -7,21 +7,19 @@
 use std::sync::Arc;
 
 use headwater_topology::{Error, FirstEntries, KeyValueStore, ProcessorContext};
-use md5::{Digest as _, Md5};
 
 use super::changes::{Failure, Outcome, sum};
 use crate::ast::Direction;
 use crate::limits::MAX_VIEW_KEY_BYTES;
 use crate::runtime::relational::sort_key;
 use crate::runtime::topology::stored_row;
-use crate::sortable;
+use crate::sortable::{DIGEST_BYTES, digest};
 use crate::value::{Row, Value};
 
 pub(super) type Store = KeyValueStore<Vec<u8>, Row>;
 
 /// The number of store entries that a scan has in memory.
 const PAGE_ENTRIES: usize = 64;
-const DIGEST_BYTES: usize = 16;
 
 #[derive(Clone)]
 pub(super) struct Member {
@@ -35,10 +33,6 @@ pub(super) struct Member {
 pub(super) struct Bucket {
     key: Vec<u8>,
     pub members: Vec<Member>,
-}
-
-pub(super) fn digest(row: &[Value]) -> [u8; DIGEST_BYTES] {
-    Md5::digest(sortable::prefix(row)).into()
 }
 
 /// Appends values to a store key, so that the keys sort as the values do.
@@ -172,6 +166,11 @@ impl Scan {
             page_entries: PAGE_ENTRIES,
             page: Vec::new().into_iter(),
         })
+    }
+
+    /// Whether all entries that the scan has yet to return are in memory.
+    pub fn is_in_memory(&self) -> bool {
+        self.from.is_none()
     }
 
     /// Skips the entries before `key`.

@@ -1,24 +1,51 @@
 //! What the operators of a view share, and those that need little or no state.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use headwater_topology::{Clock, Error, Processor, Record, Schedule, millis};
 
 use super::changes::{Changes, Context, Failure, Outcome, Output};
-use super::multiset::{Store, digest, sorted_key};
+use super::deferred::Deferred;
+use super::multiset::{Store, sorted_key};
 use crate::expr::eval::Program;
 use crate::limits::MAX_FAN_OUT_BYTES;
 use crate::runtime::relational::unnested;
+use crate::sortable::digest;
 use crate::value::{Row, Value};
 
+/// An operator whose results for a row do not depend on other rows.
 pub(super) trait Operator: Send + Sync + 'static {
-    /// Applies changes of the input. After an [`Exchange`], all rows have the key `key`.
+    /// Applies changes of the input.
+    fn apply(
+        &self,
+        cx: &mut Context<'_, '_>,
+        rows: BTreeMap<Row, i64>,
+        out: &mut Output,
+    ) -> Outcome;
+}
+
+/// An operator that follows an [`Exchange`], and can combine the changes of a key until the commit.
+pub(super) trait KeyedOperator: Send + Sync + 'static {
+    /// What remains to be done for one key.
+    type Work: Send + Sync;
+
+    /// Applies changes of the input whose rows have the key `key`, or defers that.
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
         key: &[u8],
         rows: BTreeMap<Row, i64>,
+        deferred: &mut Deferred<Self::Work>,
+        out: &mut Output,
+    ) -> Outcome;
+
+    fn finish(
+        &self,
+        cx: &mut Context<'_, '_>,
+        key: &[u8],
+        work: Self::Work,
         out: &mut Output,
     ) -> Outcome;
 
@@ -28,17 +55,53 @@ pub(super) trait Operator: Send + Sync + 'static {
     }
 }
 
-/// Runs an [`Operator`] in a task, and passes failures by it.
-#[derive(Clone)]
-pub(super) struct Runner {
-    operator: Arc<dyn Operator>,
+impl<O: Operator> KeyedOperator for O {
+    type Work = Infallible;
+
+    fn apply(
+        &self,
+        cx: &mut Context<'_, '_>,
+        _: &[u8],
+        rows: BTreeMap<Row, i64>,
+        _: &mut Deferred<Infallible>,
+        out: &mut Output,
+    ) -> Outcome {
+        Operator::apply(self, cx, rows, out)
+    }
+
+    fn finish(
+        &self,
+        _: &mut Context<'_, '_>,
+        _: &[u8],
+        work: Infallible,
+        _: &mut Output,
+    ) -> Outcome {
+        match work {}
+    }
+}
+
+/// Runs an operator in a task, and passes failures by it.
+pub(super) struct Runner<O: KeyedOperator> {
+    operator: Arc<O>,
+    deferred: Deferred<O::Work>,
     /// The offset and time of the current input record, and the size of its results so far.
     fan_out: ((Option<i64>, i64), usize),
 }
 
-impl Runner {
-    pub fn new(operator: impl Operator) -> Runner {
-        Runner { operator: Arc::new(operator), fan_out: ((None, 0), 0) }
+/// A clone is the runner of another task, so it shares only the operator.
+impl<O: KeyedOperator> Clone for Runner<O> {
+    fn clone(&self) -> Runner<O> {
+        Runner::sharing(Arc::clone(&self.operator))
+    }
+}
+
+impl<O: KeyedOperator> Runner<O> {
+    pub fn new(operator: O) -> Runner<O> {
+        Runner::sharing(Arc::new(operator))
+    }
+
+    fn sharing(operator: Arc<O>) -> Runner<O> {
+        Runner { operator, deferred: Deferred::new(), fan_out: ((None, 0), 0) }
     }
 
     fn apply(&mut self, cx: &mut Context<'_, '_>, key: &[u8], rows: BTreeMap<Row, i64>) -> Outcome {
@@ -48,7 +111,7 @@ impl Runner {
             out.total_bytes = self.fan_out.1;
         }
 
-        self.operator.apply(cx, key, rows, &mut out)?;
+        self.operator.apply(cx, key, rows, &mut self.deferred, &mut out)?;
         self.fan_out = (record, out.total_bytes);
         out.flush(cx)
     }
@@ -66,7 +129,7 @@ pub(super) fn check_fan_out(bytes: usize) -> Outcome {
     Ok(())
 }
 
-impl Processor<Vec<u8>, Changes> for Runner {
+impl<O: KeyedOperator> Processor<Vec<u8>, Changes> for Runner<O> {
     type Key = Vec<u8>;
     type Value = Changes;
 
@@ -89,6 +152,14 @@ impl Processor<Vec<u8>, Changes> for Runner {
         }
         if rows.is_empty() { Ok(()) } else { self.apply(cx, &record.key.unwrap_or_default(), rows) }
     }
+
+    fn drain(&mut self, cx: &mut Context<'_, '_>) -> Outcome {
+        self.deferred.drain(cx, |cx, key, work| {
+            let mut out = Output::default();
+            self.operator.finish(cx, key, work, &mut out)?;
+            out.flush(cx)
+        })
+    }
 }
 
 pub(super) fn evaluate(program: &Program, row: &[Value]) -> Result<Value, Failure> {
@@ -105,7 +176,6 @@ impl Operator for Filter {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
-        _: &[u8],
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome {
@@ -122,7 +192,6 @@ impl Operator for Project {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
-        _: &[u8],
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome {
@@ -138,7 +207,6 @@ impl Operator for Unnest {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
-        _: &[u8],
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome {
@@ -176,7 +244,6 @@ impl Operator for Exchange {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
-        _: &[u8],
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome {

@@ -11,6 +11,7 @@ use super::changes::{Changes, Outcome};
 use super::multiset::{Bucket, Member, Store};
 use super::operator::check_fan_out;
 use crate::format::microseconds::written;
+use crate::sortable::row_id;
 use crate::value::{Row, row_bytes};
 
 #[derive(Clone)]
@@ -41,7 +42,7 @@ impl Processor<Vec<u8>, Changes> for RowIds {
         let Ok(digest) = <[u8; 16]>::try_from(record.key.unwrap_or_default()) else {
             return Ok(());
         };
-        let id = format!("{:032x}", u128::from_be_bytes(digest));
+        let id = row_id(digest);
         // A broker refuses a timestamp that is far in the future.
         let timestamp = record.timestamp.min(cx.now_ms());
 

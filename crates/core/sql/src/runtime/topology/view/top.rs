@@ -9,17 +9,26 @@ use std::sync::Arc;
 use headwater_topology::FirstEntries;
 
 use super::changes::{Changes, Context, Outcome, Output};
+use super::deferred::Deferred;
 use super::multiset::{self, Bucket, Store, sorted_key};
-use super::operator::Operator;
+use super::operator::KeyedOperator;
 use crate::plan::view::Top;
 use crate::value::{Row, Value};
 
 pub(super) struct FirstRows {
     pub plan: Top,
     pub store: Store,
+    /// Whether a later operator of the task can turn one result into many rows. The results are then
+    /// not deferred, because the task would keep the fan-out of all in memory.
+    pub precedes_fan_out: bool,
 }
 
 impl FirstRows {
+    /// A retraction follows its row, so each entry has at least one row.
+    fn first_entries(&self, cx: &mut Context<'_, '_>, key: &[u8]) -> Outcome<Arc<FirstEntries>> {
+        self.store.first_entries(cx, key, (self.plan.offset + self.plan.limit) as usize)
+    }
+
     /// Adds the result for a partition to `changes`, with the count `sign`.
     fn add_result(&self, first: &FirstEntries, sign: i64, changes: &mut Changes) -> Outcome {
         let Top { offset, limit, is_numbered, .. } = self.plan;
@@ -35,19 +44,22 @@ impl FirstRows {
     }
 }
 
-impl Operator for FirstRows {
+impl KeyedOperator for FirstRows {
+    /// The first entries of which the next operator has the result.
+    type Work = Arc<FirstEntries>;
+
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
         key: &[u8],
         rows: BTreeMap<Row, i64>,
+        deferred: &mut Deferred<Arc<FirstEntries>>,
         out: &mut Output,
     ) -> Outcome {
-        // A retraction follows its row, so each entry has at least one row.
-        let Top { key_count, order, offset, limit, .. } = &self.plan;
-        let entry_count = (offset + limit) as usize;
-        let before = self.store.first_entries(cx, key, entry_count)?;
+        let is_deferred = deferred.get_mut(cx, key).is_some();
+        let before = (!is_deferred).then(|| self.first_entries(cx, key)).transpose()?;
 
+        let Top { key_count, order, .. } = &self.plan;
         for (row, count) in rows {
             let (sort_values, passed) = row[*key_count..].split_at(order.len());
             match sorted_key(key, sort_values, order) {
@@ -56,7 +68,24 @@ impl Operator for FirstRows {
             }
         }
 
-        let after = self.store.first_entries(cx, key, entry_count)?;
+        let Some(before) = before else { return Ok(()) };
+        if self.precedes_fan_out || deferred.is_full() {
+            return self.finish(cx, key, before, out);
+        }
+
+        let bytes = before.iter().map(|(key, value)| key.len() + value.len()).sum();
+        deferred.insert(cx, key, before, bytes);
+        Ok(())
+    }
+
+    fn finish(
+        &self,
+        cx: &mut Context<'_, '_>,
+        key: &[u8],
+        before: Arc<FirstEntries>,
+        out: &mut Output,
+    ) -> Outcome {
+        let after = self.first_entries(cx, key)?;
         if Arc::ptr_eq(&before, &after) {
             return Ok(());
         }
