@@ -35,6 +35,8 @@ const MAX_STEP_RECORDS: usize = 256;
 /// The maximum bytes buffered for one input partition. At this size the partition is no longer
 /// polled, even if it has buffered only a few records.
 const BUFFERED_BYTES: usize = 1 << 20;
+/// The longest [`ActiveTask::backlog_interval`]. It is well below the default transaction timeout.
+const MAX_BACKLOG_INTERVAL: Duration = Duration::from_secs(3);
 
 struct Input {
     partition: TopicPartition,
@@ -75,6 +77,8 @@ pub(super) struct ActiveTask {
     /// then, so that it never has state without committed offsets.
     awaits_first_commit: bool,
     has_run: bool,
+    /// How long the processors' deferred work took before the last commit.
+    drain_time: Duration,
     /// Input records that were rejected by checks outside the topology's operators, and that still
     /// await error handling.
     unusable: Vec<UnusableRecord>,
@@ -180,6 +184,7 @@ impl ActiveTask {
             id,
             must_recommit: true,
             has_run: false,
+            drain_time: Duration::ZERO,
             awaits_first_commit,
             unusable: Vec::new(),
             reported: task.metrics(),
@@ -568,6 +573,13 @@ impl ActiveTask {
             || self.must_recommit && self.has_offsets()
     }
 
+    /// The least time between two commits while the task lags. The work that a view defers until the
+    /// commit can grow with its state, so at a fixed interval a backlog would take quadratic time.
+    pub(super) fn backlog_interval(&self) -> Duration {
+        let has_backlog = self.lag().is_some_and(|lag| lag > 0);
+        if has_backlog { MAX_BACKLOG_INTERVAL.min(2 * self.drain_time) } else { Duration::ZERO }
+    }
+
     pub(super) fn requests_commit(&self) -> bool {
         self.task.commit_requested()
             || self.failed_at.is_some()
@@ -585,6 +597,10 @@ impl ActiveTask {
         // Do not flush a task that has not run yet: flushing starts its processors, which may write
         // state or need a global table.
         if self.has_run {
+            let began = instance.runtime.now();
+            guarded(self.id, || self.task.drain(environment))?;
+            self.drain_time = instance.runtime.now() - began;
+
             guarded(self.id, || self.task.flush(environment))?;
             self.send_output(instance, output).await?;
         }

@@ -172,15 +172,15 @@ impl Worker {
         let link = &instance.threads[self.index];
         let consumer = Rc::clone(&self.consumer);
         let restore_consumer = Rc::clone(&self.opening.consumer);
-        let commit_at = runtime.now() + instance.config.commit_interval;
-        self.clean_at = runtime.now();
+        let began = runtime.now();
+        self.clean_at = began;
 
         while !self.must_pause()? {
             let fetched = consumer.next_fetch();
             let restore_fetched = restore_consumer.next_fetch();
 
             let has_progressed = self.restore()?
-                | self.run_turns(output, commit_at).await?
+                | self.run_turns(output, self.commit_at(began)).await?
                 | self.watermarks.advance(&mut self.active)?;
             if runtime.now() >= self.recommit_at {
                 self.recommit_at = runtime.now() + RECOMMIT_INTERVAL;
@@ -190,6 +190,7 @@ impl Worker {
 
             let is_dormant = self.update_dormancy(has_progressed);
             let needs_commit = self.active.iter().any(ActiveTask::needs_commit);
+            let commit_at = self.commit_at(began);
             if self.must_commit_early() || (needs_commit && runtime.now() >= commit_at) {
                 break;
             }
@@ -219,6 +220,12 @@ impl Worker {
         }
 
         Ok(())
+    }
+
+    /// When the work since `began` is due to be committed.
+    fn commit_at(&self, began: Tick) -> Tick {
+        let intervals = self.active.iter().map(ActiveTask::backlog_interval);
+        began + intervals.fold(self.instance.config.commit_interval, Duration::max)
     }
 
     /// Whether the thread has to commit because it stops or has a new assignment.
