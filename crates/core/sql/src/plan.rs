@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::ast::{JoinKind, Window, Within};
 use crate::expr::{Expr, Op, joined};
 use crate::format::FormatSpec;
-use crate::source::{KeyWindow, Source, SourceKind};
+use crate::source::{ColumnRole, KeyWindow, Source, SourceKind};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
 pub(crate) use compared::ComparedColumns;
@@ -270,7 +270,11 @@ impl Plan {
 
     /// Whether the query has a state store.
     pub fn is_stateful(&self) -> bool {
-        self.pipeline.steps.iter().any(|step| {
+        self.last_stateful_step().is_some()
+    }
+
+    fn last_stateful_step(&self) -> Option<&Step> {
+        self.pipeline.steps.iter().rfind(|step| {
             matches!(
                 step,
                 Step::ToTable
@@ -281,6 +285,26 @@ impl Plan {
                     | Step::View(_)
             )
         })
+    }
+
+    /// Whether the query's last state store yields the rows of its table's topic. A store has no
+    /// headers, and with EMIT FINAL it has results that are not final. Filters and projections are
+    /// applied again to the stored rows, so they must be deterministic.
+    pub(crate) fn serves_pull_queries(&self) -> bool {
+        let table = self.sink.as_ref().unwrap_or(&self.pipeline.source);
+        let has_headers =
+            table.columns.iter().any(|it| !matches!(it.role, ColumnRole::Key | ColumnRole::Value));
+        let is_volatile = self.pipeline.steps.iter().any(|step| match step {
+            Step::Filter(condition) => condition.is_volatile(),
+            Step::Project(columns) => columns.iter().any(Expr::is_volatile),
+            _ => false,
+        });
+        let stores_results = match self.last_stateful_step() {
+            Some(Step::Aggregate(aggregate)) => !aggregate.emit_final,
+            step => step.is_some(),
+        };
+
+        stores_results && !has_headers && !is_volatile
     }
 
     /// Whether the query emits some results only when their window closes, as with EMIT FINAL.

@@ -51,18 +51,6 @@ impl Bounds {
         let is_stream = source.kind == SourceKind::Stream;
 
         let key_count = source.fields(Part::Key).len();
-        let keys = (first_key..first_key + key_count).try_fold(vec![Row::new()], |keys, column| {
-            let values = values(column).filter(|values| keys.len() * values.len() <= MAX_KEYS)?;
-            Some(
-                keys.iter()
-                    .flat_map(|key| {
-                        values
-                            .iter()
-                            .map(move |value| [&key[..], std::slice::from_ref(value)].concat())
-                    })
-                    .collect(),
-            )
-        });
 
         Bounds {
             time: if is_stream && source.timestamp.is_none() { range(0) } else { ALL },
@@ -72,9 +60,23 @@ impl Bounds {
             window_end: range(4),
             partitions: values(first_pseudo + 1)
                 .map(|it| it.iter().filter_map(|value| value.as_i64()?.try_into().ok()).collect()),
-            keys: keys.filter(|_| key_count > 0),
+            keys: combinations((first_key..first_key + key_count).map(values)),
         }
     }
+}
+
+/// All keys whose columns have the listed values; `None` if a column has no list, if there is no
+/// column, or if the keys are too many. They are sorted if the lists are.
+pub(super) fn combinations(columns: impl Iterator<Item = Option<Vec<Value>>>) -> Option<Vec<Row>> {
+    let mut columns = columns.peekable();
+    columns.peek()?;
+
+    columns.try_fold(vec![Row::new()], |keys, values| {
+        let values = values.filter(|values| keys.len() * values.len() <= MAX_KEYS)?;
+        let extended =
+            keys.iter().flat_map(|key| values.chunks(1).map(move |value| [key, value].concat()));
+        Some(extended.collect())
+    })
 }
 
 /// Derives from a condition the sorted list of values that a column can have in matching rows.

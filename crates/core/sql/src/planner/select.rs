@@ -61,6 +61,15 @@ pub struct Input {
     /// Whether the query uses ROWPARTITION or ROWOFFSET, which are available only when reading the
     /// topic itself.
     pub reads_positions: bool,
+    /// Whether a persistent query has the source's rows in a state store.
+    has_state: bool,
+}
+
+impl Input {
+    /// The number of keys that the query looks up in a state store; `None` if it scans the source.
+    fn lookup_count(&self) -> Option<usize> {
+        self.bounds.keys.as_ref().filter(|_| self.has_state && !self.reads_positions).map(Vec::len)
+    }
 }
 
 impl Select {
@@ -104,6 +113,20 @@ fn with_one_group(query: &Query) -> Option<Query> {
 }
 
 impl Planner<'_> {
+    /// `used` tells which of the source's columns and pseudo columns the query reads.
+    pub(super) fn input(&self, source: &Source, used: &[bool], bounds: Bounds) -> Input {
+        Input {
+            source: source.clone(),
+            bounds,
+            reads_positions: used[source.columns.len()..][1..3].contains(&true),
+            has_state: source.kind == SourceKind::Table
+                && self
+                    .catalog
+                    .materializer(&source.name)
+                    .is_some_and(|it| it.plan.serves_pull_queries()),
+        }
+    }
+
     fn inputs(
         &self,
         pipeline: &Pipeline,
@@ -121,11 +144,10 @@ impl Planner<'_> {
                 Some(branches) => {
                     inputs.extend(branches.iter().flat_map(|branch| branch.inputs.clone()))
                 }
-                None => inputs.push(Input {
-                    source: source.clone(),
-                    bounds: Bounds::new(source, offset, filter, self.host),
-                    reads_positions: used[source.columns.len()..][1..3].contains(&true),
-                }),
+                None => {
+                    let bounds = Bounds::new(source, offset, filter, self.host);
+                    inputs.push(self.input(source, used, bounds));
+                }
             }
         }
         inputs
@@ -209,20 +231,40 @@ impl Planner<'_> {
 
 impl fmt::Display for Select {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for branch in self.subqueries.iter().flatten().flatten() {
-            writeln!(f, "Subquery")?;
-            branch.to_string().lines().try_for_each(|line| writeln!(f, "    {line}"))?;
+        Steps(self).fmt(f)?;
+
+        for input in self.inputs.iter().filter(|_| !self.is_push) {
+            let name = &input.source.name;
+            match input.lookup_count() {
+                Some(1) => writeln!(f, "Access to {name}: lookup of 1 key")?,
+                Some(count) => writeln!(f, "Access to {name}: lookup of {count} keys")?,
+                None => writeln!(f, "Access to {name}: scan")?,
+            }
         }
-        self.pipeline.explain(f, "")?;
-        if self.distinct {
+        Ok(())
+    }
+}
+
+/// Explains the steps of a query or of one of its subqueries.
+struct Steps<'a>(&'a Select);
+
+impl fmt::Display for Steps<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Steps(select) = self;
+        for branch in select.subqueries.iter().flatten().flatten() {
+            writeln!(f, "Subquery")?;
+            Steps(branch).to_string().lines().try_for_each(|line| writeln!(f, "    {line}"))?;
+        }
+        select.pipeline.explain(f, "")?;
+        if select.distinct {
             writeln!(f, "Remove duplicates")?;
         }
-        if !self.order.is_empty() {
-            writeln!(f, "Sort by the last {} of these", self.order.len())?;
+        if !select.order.is_empty() {
+            writeln!(f, "Sort by the last {} of these", select.order.len())?;
         }
-        if self.offset > 0 {
-            writeln!(f, "Skip {} rows", self.offset)?;
+        if select.offset > 0 {
+            writeln!(f, "Skip {} rows", select.offset)?;
         }
-        self.limit.iter().try_for_each(|limit| writeln!(f, "Stop after {limit} rows"))
+        select.limit.iter().try_for_each(|limit| writeln!(f, "Stop after {limit} rows"))
     }
 }

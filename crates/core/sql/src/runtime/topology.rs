@@ -28,7 +28,7 @@ use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::{ComparedColumns, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
 use crate::record::migration::{MigrationCheck, Verdict};
-use crate::source::{ColumnRole, SourceKind};
+use crate::source::SourceKind;
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 use crate::warning::WarningCode;
@@ -115,22 +115,9 @@ impl Plan {
         }
 
         let topology = builder.graph.build()?;
-        let has_headers = target
-            .columns
-            .iter()
-            .any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
-
-        // Let pull queries use the state store only if the filters and projections are
-        // deterministic, because they are reapplied to the stored rows and must give the same rows
-        // as the sink topic.
-        let is_volatile = self.pipeline.steps.iter().any(|step| match step {
-            Step::Filter(condition) => condition.is_volatile(),
-            Step::Project(columns) => columns.iter().any(Expr::is_volatile),
-            _ => false,
-        });
         let spec = rows
             .store
-            .filter(|_| !has_headers && !is_volatile)
+            .filter(|_| self.serves_pull_queries())
             .and_then(|name| topology.store(&name).cloned());
         let is_hashed = |spec: &headwater_topology::StoreSpec| {
             let mut sources = spec

@@ -96,14 +96,14 @@ impl Planner<'_> {
     ) -> Input {
         let reads = (0..operators.len()).filter(|it| operators[*it] == Operator::Read(index));
         let filter = match Vec::from_iter(reads)[..] {
-            [read] => Operator::filter_of(operators, read).map(for_bounds),
+            [read] => Operator::filter_of(operators, read),
             _ => None,
         };
 
-        Input {
-            source: source.clone(),
-            bounds: Bounds::new(source, 0, filter.as_ref(), self.host),
-            reads_positions: used[source.columns.len()..][1..3].contains(&true),
-        }
+        let bounds = Bounds {
+            keys: filter.and_then(|condition| self.matching_keys(source, condition)),
+            ..Bounds::new(source, 0, filter.map(for_bounds).as_ref(), self.host)
+        };
+        self.input(source, used, bounds)
     }
 }

@@ -14,6 +14,7 @@ mod history;
 mod input;
 mod json_numbers;
 mod lateral;
+mod lookup;
 mod lower;
 mod operators;
 mod output;

@@ -18,7 +18,7 @@ const TYPES: [(&str, PostgresType); 9] = [
     ("Z", PostgresType::TimestampTz),
 ];
 
-const ROWS: [&str; 3] = [
+pub const ROWS: [&str; 3] = [
     r#"{"id":0,"r":9.800000190734863,"i":"P0Y0M0DT9H0M0S","j":{"a":1},"c":"ab  ","x":"Ann","e":"low"}"#,
     r#"{"id":1,"r":0.15000000596046448,"i":"P0Y0M0DT10H0M0.5S","c":"    ","x":"bob","e":"high"}"#,
     r#"{"id":2,"z":"2024-01-01T00:00:00Z","u":"a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11","a":"10.0.0.1"}"#,
@@ -39,7 +39,7 @@ const QUERIES: [&str; 12] = [
     "SELECT count(*) FROM (SELECT i + '15 hours' FROM t UNION SELECT '1 day') x",
 ];
 
-fn with_captured_table() -> World {
+pub fn with_captured_table() -> World {
     with_types(&TYPES)
 }
 

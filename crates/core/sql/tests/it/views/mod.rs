@@ -5,6 +5,7 @@ mod expressions;
 mod generator;
 mod growth;
 mod limits;
+mod lookups;
 mod oracle;
 mod queries;
 mod tpch;
