@@ -22,10 +22,12 @@ use crate::types::Type;
 const SUBQUERY: &str = "A correlated subquery, or any subquery outside FROM,";
 pub(super) const IS_NOT_DISTINCT_FROM: &str = "IS NOT DISTINCT FROM";
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct StreamDialect {
     /// The custom types defined by CREATE TYPE.
     pub types: Arc<BTreeMap<String, Type>>,
+    /// The schema with which each view was created, if the statement can name a view by its schema.
+    pub view_schemas: BTreeMap<String, String>,
 }
 
 /// Tags for the SQL constructs that [`Expr`] has no variant for. Each such construct is stored as a

@@ -11,6 +11,7 @@ mod dialect;
 mod managed;
 mod passwords;
 mod query;
+mod schemas;
 mod script;
 mod standard;
 mod statement;
@@ -31,6 +32,7 @@ use dialect::StreamDialect;
 
 pub(crate) use cursor::quoted;
 pub use passwords::{may_have_password, without_password};
+pub(crate) use schemas::schema_of;
 pub use script::{is_complete, split, substitute};
 
 /// The words of the language, for completion and for suggestions.
@@ -69,8 +71,12 @@ fn parse_with<T>(
             "The statement has {length} bytes; the limit is {MAX_STATEMENT_BYTES}."
         )));
     }
-    let dialect = StreamDialect { types: catalog.shared_types() };
+    let mut dialect = StreamDialect { types: catalog.shared_types(), ..StreamDialect::default() };
     let tokens = tokenize(&dialect, text)?;
+    if schemas::of_named_view(&tokens).is_some() {
+        dialect.view_schemas = schemas::of_views(catalog);
+    }
+
     let mut parser = Parser::new(&dialect)
         .with_recursion_limit(MAX_NESTING + 1)
         .with_tokens_with_locations(tokens);

@@ -18,7 +18,7 @@ use crate::ast::view::{
     Alias, Body, FromItem, InputName, Query, Select, SelectItem, SetOperator, SortKey,
     TableFunction, ViewDefinition,
 };
-use crate::ast::{Create, JoinKind, Name, Statement};
+use crate::ast::{Create, JoinKind, Name, Statement, default_sql_name};
 use crate::error::{Error, Result};
 use crate::expr::postgres::refusal;
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
@@ -132,18 +132,27 @@ impl Cursor<'_, '_> {
         Ok(name)
     }
 
+    /// Parses the name of a view. `hr.totals` is TOTALS, unless that is the view of another schema.
+    /// It is then HR_TOTALS, which a query also reads as `hr.totals`.
     fn view_name(&mut self) -> Result<Name> {
-        self.skip_schema()?;
-        self.folded(Cursor::name).map(without_spaces)
+        let schema = self.skip_schema()?;
+        let name = self.folded(Cursor::name).map(without_spaces)?;
+        let Some(schema) = schema else { return Ok(name) };
+
+        let qualified = default_sql_name(&format!("{schema}_{}", name.text));
+        let schemas = &self.dialect.view_schemas;
+        let is_qualified = schemas.get(&qualified) == Some(&schema)
+            || schemas.get(&name.text).is_some_and(|other| *other != schema);
+        Ok(if is_qualified { Name { text: qualified, ..name } } else { name })
     }
 
-    /// Skips the schema that pg_dump writes before each name.
-    fn skip_schema(&mut self) -> Result<()> {
+    /// Skips the schema that pg_dump writes before each name, and returns it.
+    fn skip_schema(&mut self) -> Result<Option<String>> {
         if *self.peek(1) != Token::Period {
-            return Ok(());
+            return Ok(None);
         }
-        self.any_name()?;
-        self.expect_token(&Token::Period)
+        let schema = self.any_name()?;
+        self.expect_token(&Token::Period).map(|()| Some(schema.text.to_uppercase()))
     }
 }
 

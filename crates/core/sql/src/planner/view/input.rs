@@ -9,6 +9,7 @@ use crate::ast::{self, Name};
 use crate::error::{Error, Result};
 use crate::expr::postgres::{TEXTUAL, is_timestamp};
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
+use crate::parser::schema_of;
 use crate::plan::Pipeline;
 use crate::planner::Planner;
 use crate::planner::query::Mode;
@@ -105,16 +106,15 @@ impl Binder<'_> {
         Ok(source.clone())
     }
 
-    /// Refuses a table that is known to be of another schema: by the name of its topic, such as
-    /// `shop.public.orders`, or because the query has already used it for another one.
+    /// Refuses a table or view that is known to be of another schema, also because the query has
+    /// already used it for another one. Every view is in `public` too.
     fn check_schema(&mut self, source: &Source, schema: &str) -> Result<()> {
         let name = &source.name;
-        let captured = match Vec::from_iter(source.topic.split('.'))[..] {
-            [_, .., schema, table] if table.eq_ignore_ascii_case(name) => schema,
-            _ => schema,
-        };
+        let is_public_view = source.is_view && schema.eq_ignore_ascii_case("PUBLIC");
+        let own = schema_of(source).filter(|_| !is_public_view);
 
-        let known = self.schemas.entry(name.clone()).or_insert_with(|| captured.to_uppercase());
+        let known = self.schemas.entry(name.clone());
+        let known = known.or_insert_with(|| own.unwrap_or_else(|| schema.to_uppercase()));
         if !known.eq_ignore_ascii_case(schema) {
             return Err(Error::new(format!(
                 "{name} is of the schema {known}. Declare that of {schema} as {schema}_{name}."

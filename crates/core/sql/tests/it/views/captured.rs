@@ -1,6 +1,7 @@
 //! Compares views with PostgreSQL for the column types that only a source's table has.
 
-use headwater_sql::{Capture, Change, Command, PostgresType, Source};
+use headwater_sql::ast::Statement;
+use headwater_sql::{Capture, Change, Command, PostgresType, Source, parse};
 
 use super::oracle::{Oracle, sorted};
 use super::view::{View, record, select, world};
@@ -83,6 +84,27 @@ fn columns_have_the_types_of_their_database() {
         assert_eq!(selected, rows, "{query}");
     }
     oracle.check("captured.digests");
+}
+
+#[test]
+fn a_select_names_a_captured_table_with_its_schema() {
+    let mut world = with_captured_table();
+    for (name, topic) in [("ORDERS", "shop.sales.orders"), ("HR_ORDERS", "shop.hr.orders")] {
+        let table = world.catalog.source("T").expect("the table").clone();
+        let table = Source { name: name.to_owned(), topic: topic.to_owned(), ..table };
+        let change = Change::Create { source: table.into(), query: None, replace: false };
+        world.catalog.apply(&Command::from(change)).expect("the name is free");
+        world.produce(topic, record(name.len(), Some("{}"))).unwrap();
+    }
+
+    let ids = |name: &str| select(&world, &format!("SELECT id FROM {name}"), usize::MAX);
+    assert_eq!(ids("sales.orders").unwrap(), [r#"{"ID":6}"#]);
+    assert_eq!(ids("hr.orders").unwrap(), [r#"{"ID":9}"#]);
+    assert!(ids("other.orders").unwrap_err().message.contains("There is no"));
+
+    // The topic itself keeps ksqlDB's rules.
+    let of_topic = parse("SELECT * FROM shop.sales.orders", &world.catalog);
+    assert!(matches!(of_topic, Ok(Statement::Select(_))));
 }
 
 #[test]
