@@ -1,6 +1,8 @@
 //! The function reference: the definitions of the built-in functions, and a way to run their
 //! examples.
 
+mod reference;
+
 use std::sync::Arc;
 
 use crate::aggregation::Aggregation;
@@ -16,6 +18,7 @@ use crate::plan::Aggregate;
 use crate::types::Type;
 pub use crate::value::Outcome;
 use crate::value::Value;
+pub use reference::{Kind, Reference, ksqldb_reference, postgres_reference};
 
 /// The names under which the plans of materialized views call functions and operators.
 pub fn of_views() -> impl Iterator<Item = &'static str> {

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use headwater_sql::functions::Reference;
 use headwater_sql::{ErrorKind, Host, ValueError, ValueErrorKind, evaluate, functions};
 
 use crate::world::Registry;
@@ -103,6 +104,7 @@ const INTRODUCTION: &str = "\
 
 The functions of [SQL](sql.md). `DESCRIBE FUNCTION name;` shows the same. This page is generated from the functions' definitions, and a
 test runs every example: `UPDATE=1 cargo test -p headwater-sql functions`.
+Materialized views and the SELECTs that read them have [PostgreSQL's functions](view-functions.md).
 
 - Unless its description says otherwise, a scalar function returns NULL if an argument is NULL.
 - If a function fails for a record, its column is NULL and the cause goes to the processing log.
@@ -113,22 +115,31 @@ test runs every example: `UPDATE=1 cargo test -p headwater-sql functions`.
 
 #[test]
 fn the_reference_is_generated_from_the_rows() {
-    let mut page = INTRODUCTION.to_owned();
-    for (title, rows) in functions::families() {
+    let path = "../../../docs/process/sql-functions.md";
+    check_page(path, INTRODUCTION, &functions::ksqldb_reference());
+}
+
+/// Compares a page of the manual with the functions, or with `UPDATE=1` writes it. The path is
+/// relative to the crate.
+pub fn check_page(path: &str, introduction: &str, functions: &[Reference]) {
+    let mut page = introduction.to_owned();
+    for family in functions.chunk_by(|a, b| a.family == b.family) {
+        let title = family[0].family;
         page += &format!("\n## {title}\n\n| Function | Result | Example |\n| --- | --- | --- |\n");
-        for function in rows {
-            let signatures: Vec<_> =
-                function.signatures.iter().map(|it| format!("`{}{it}`", function.name)).collect();
+        for function in family {
+            let (name, synonyms) = function.names.split_first().expect("a name");
+            let signatures = function.signatures.iter().map(|it| format!("`{name}{it}`"));
+            let synonyms = synonyms.iter().map(|it| format!("also `{it}`"));
             let (expression, result) = function.example;
             let cells = [
-                signatures.join("<br>"),
+                Vec::from_iter(signatures.chain(synonyms)).join("<br>"),
                 function.description.to_owned(),
                 format!("`{expression}` is `{result}`"),
             ];
             page += &format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "));
         }
     }
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/process/sql-functions.md");
+    let path = &format!("{}/{path}", env!("CARGO_MANIFEST_DIR"));
     if std::env::var_os("UPDATE").is_some() {
         std::fs::write(path, &page).expect("a writable page");
     }

@@ -2,6 +2,7 @@
 
 mod captured;
 mod expressions;
+mod functions;
 mod generator;
 mod growth;
 mod limits;
