@@ -155,7 +155,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/streams",
         ours: &["base", "records", "topology", "runtime", "client", "serdes"],
-        others: &["fjall", "thiserror", "tokio", "tracing"],
+        others: &["fjall", "lsm-tree", "thiserror", "tokio", "tracing"],
     },
     Row {
         folder: "crates/services/connector-api",

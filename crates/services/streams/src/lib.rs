@@ -81,7 +81,7 @@ pub use machine::commit::unusable_records;
 pub use machine::route::Upstream;
 pub use metrics::{Metrics, TaskState, TaskStatus};
 pub use pool::Pool;
-pub use query::{Location, Query, StoreReader, TableReader, WindowedValue};
+pub use query::{Location, Query, StoreReader, StoreSnapshot, TableReader, WindowedValue};
 #[cfg(feature = "registry")]
 pub use registry::RegistryFormat;
 pub use running::Running;

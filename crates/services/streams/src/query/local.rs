@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_topology::{Entry, StoreSpec};
+use headwater_topology::{Entry, ReadStore, StoreSpec};
 
 use super::wire::{Query, Request};
 use crate::error::{Error, ErrorKind, Result};
@@ -47,13 +47,17 @@ pub(super) fn execute(instance: &Instance, request: &Request) -> Result<Vec<Entr
     let Request { store: name, partition, allows_standby, query } = request;
     let spec = spec(instance, name)?;
     let store = open(instance, name, *partition, *allows_standby)?;
+    run(spec, &*store, query)
+}
+
+pub(super) fn run(spec: &StoreSpec, store: &dyn ReadStore, query: &Query) -> Result<Vec<Entry>> {
     Ok(match query {
-        Query::Get { key } => spec.get(&*store, key)?.into_iter().collect(),
+        Query::Get { key } => spec.get(store, key)?.into_iter().collect(),
         Query::Range { from, to, limit } => {
-            spec.range(&*store, from.as_deref(), to.as_deref(), *limit)?
+            spec.range(store, from.as_deref(), to.as_deref(), *limit)?
         }
         Query::Windows { key, from_ms, to_ms } => {
-            spec.windows(&*store, key.as_deref(), *from_ms, *to_ms)?
+            spec.windows(store, key.as_deref(), *from_ms, *to_ms)?
         }
     })
 }

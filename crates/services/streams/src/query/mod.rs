@@ -4,6 +4,7 @@
 mod local;
 mod remote;
 pub(crate) mod server;
+mod snapshot;
 mod typed;
 mod wire;
 
@@ -16,6 +17,7 @@ use headwater_runtime::Tick;
 use headwater_runtime::sync::{Either, lock, oneshot, select2};
 use headwater_topology::{Entry, Page, StoreSpec};
 
+pub use snapshot::StoreSnapshot;
 pub use typed::{TableReader, WindowedValue};
 pub use wire::Query;
 use wire::Request;
@@ -126,7 +128,8 @@ impl StoreReader {
     }
 
     /// Reads about `max_bytes` of entries from a local partition of the store. Pass an empty
-    /// `cursor` for the first page. Each page reflects the commits made before it is read.
+    /// `cursor` for the first page. Each page reflects the commits made before it is read; the
+    /// pages of a [`StoreReader::snapshot`] all have the same state.
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`] if the partition is elsewhere or is being restored.
@@ -136,6 +139,22 @@ impl StoreReader {
         }
         let store = local::open(&self.instance, &self.spec.name, partition, self.allows_standby)?;
         Ok(self.spec.page(&*store, cursor, max_bytes)?)
+    }
+
+    /// The last committed state of a local partition of the store.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`] if the partition is elsewhere or is being restored.
+    pub fn snapshot(&self, partition: i32) -> Result<StoreSnapshot> {
+        if self.instance.is_stopping() {
+            return Err(Error::stopped());
+        }
+
+        let open = || local::open(&self.instance, &self.spec.name, partition, self.allows_standby);
+        let contents = open()?.snapshot();
+        // A restore that has begun meanwhile may have cleared the store.
+        open()?;
+        Ok(StoreSnapshot { spec: Arc::clone(&self.spec), contents })
     }
 
     fn partitions(&self, key: Option<&[u8]>) -> Result<Vec<i32>> {

@@ -8,7 +8,7 @@ use fjall::Slice;
 use headwater_topology::{KeyFilter, Order, ReadStore, Store, StoreError, StoreSpec, WindowFilter};
 
 use super::checkpoint::Checkpoint;
-use super::committed::key_range;
+use super::snapshot::key_range;
 use super::{Lease, StoreStatus};
 
 /// The memory of a buffered write beyond its key and value: two allocations and its share of a tree

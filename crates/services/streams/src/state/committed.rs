@@ -1,8 +1,6 @@
 //! The committed contents of one store partition, which any thread may read.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
-use std::ops::Bound;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
@@ -11,12 +9,11 @@ use headwater_topology::{Order, ReadStore, StoreError};
 
 use super::checkpoint::Checkpoint;
 use super::disk::{Disk, MAX_KEY_BYTES};
+use super::snapshot::{Entries, Snapshot, scan_entries};
 use super::{Changes, StoreId};
 
-type Entries = BTreeMap<Box<[u8]>, fjall::Slice>;
-
 enum Backend {
-    Memory(RwLock<Entries>),
+    Memory(RwLock<Arc<Entries>>),
     Disk { disk: Arc<Disk>, number: AtomicU32 },
 }
 
@@ -24,13 +21,9 @@ pub(crate) struct CommittedStore {
     pub(super) id: StoreId,
     backend: Backend,
     checkpoint: Mutex<Checkpoint>,
-}
-
-pub(super) fn key_range<'a>(
-    from: &'a [u8],
-    to: Option<&'a [u8]>,
-) -> (Bound<&'a [u8]>, Bound<&'a [u8]>) {
-    (Bound::Included(from), to.map_or(Bound::Unbounded, Bound::Excluded))
+    /// The contents on disk before the change that is being written. A change becomes visible entry
+    /// by entry, so a reader gets this snapshot meanwhile, and neither waits for the other.
+    before_change: Mutex<Option<Snapshot>>,
 }
 
 impl CommittedStore {
@@ -39,6 +32,7 @@ impl CommittedStore {
             id,
             backend: Backend::Memory(RwLock::default()),
             checkpoint: Mutex::default(),
+            before_change: Mutex::default(),
         }
     }
 
@@ -49,7 +43,7 @@ impl CommittedStore {
         checkpoint: Checkpoint,
     ) -> CommittedStore {
         let backend = Backend::Disk { disk: Arc::clone(disk), number: number.into() };
-        CommittedStore { id, backend, checkpoint: Mutex::new(checkpoint) }
+        CommittedStore { id, backend, checkpoint: Mutex::new(checkpoint), before_change: Mutex::default() }
     }
 
     pub(super) fn is_on_disk(&self) -> bool {
@@ -64,6 +58,31 @@ impl CommittedStore {
         lock(&self.checkpoint).clone()
     }
 
+    pub(crate) fn snapshot(&self) -> Snapshot {
+        // The lock keeps a change from beginning during the capture.
+        let before_change = lock(&self.before_change);
+        before_change.clone().unwrap_or_else(|| self.capture())
+    }
+
+    fn capture(&self) -> Snapshot {
+        match &self.backend {
+            Backend::Disk { disk, number } => {
+                Snapshot::Disk(disk.version(number.load(Ordering::Acquire)))
+            }
+            Backend::Memory(entries) => {
+                Snapshot::Memory(Arc::clone(&entries.read().unwrap_or_else(PoisonError::into_inner)))
+            }
+        }
+    }
+
+    /// Makes `change` atomic for snapshots.
+    fn change_disk(&self, change: impl FnOnce() -> Result<(), StoreError>) -> Result<(), StoreError> {
+        lock(&self.before_change).get_or_insert_with(|| self.capture());
+        change()?;
+        *lock(&self.before_change) = None;
+        Ok(())
+    }
+
     pub(super) fn commit(
         &self,
         changes: Changes,
@@ -71,10 +90,12 @@ impl CommittedStore {
     ) -> Result<(), StoreError> {
         match &self.backend {
             Backend::Disk { disk, number } => {
-                disk.commit(&self.id, number.load(Ordering::Acquire), changes, checkpoint)?;
+                let number = number.load(Ordering::Acquire);
+                self.change_disk(|| disk.commit(&self.id, number, changes, checkpoint))?;
             }
             Backend::Memory(entries) => {
                 let mut entries = entries.write().unwrap_or_else(PoisonError::into_inner);
+                let entries = Arc::make_mut(&mut entries);
                 for (from, to) in changes.deleted_ranges {
                     entries.extract_if(from..to, |_, _| true).for_each(drop);
                 }
@@ -94,10 +115,10 @@ impl CommittedStore {
     pub(super) fn clear(&self) -> Result<(), StoreError> {
         match &self.backend {
             Backend::Disk { disk, number } => {
-                disk.remove(&self.id, number.swap(disk.allocate(), Ordering::AcqRel))?
+                self.change_disk(|| disk.remove(&self.id, number.swap(disk.allocate(), Ordering::AcqRel)))?
             }
             Backend::Memory(entries) => {
-                entries.write().unwrap_or_else(PoisonError::into_inner).clear()
+                *entries.write().unwrap_or_else(PoisonError::into_inner) = Arc::default()
             }
         }
         *lock(&self.checkpoint) = Checkpoint::default();
@@ -131,11 +152,7 @@ impl ReadStore for CommittedStore {
             }
             Backend::Memory(entries) => {
                 let entries = entries.read().unwrap_or_else(PoisonError::into_inner);
-                let mut range = entries.range::<[u8], _>(key_range(from, to));
-                match order {
-                    Order::Ascending => range.all(|(key, value)| visit(key, value)),
-                    Order::Descending => range.rev().all(|(key, value)| visit(key, value)),
-                };
+                scan_entries(&entries, (from, to), order, visit);
                 Ok(())
             }
         }

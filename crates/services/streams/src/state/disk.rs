@@ -66,6 +66,42 @@ pub(super) struct Disk {
     memtable_seen: Mutex<Option<(u64, u64)>>,
 }
 
+type Bounds = (Bound<Vec<u8>>, Bound<Vec<u8>>);
+type TreeEntries = Box<dyn DoubleEndedIterator<Item = lsm_tree::Result<lsm_tree::InternalValue>>>;
+
+/// One store in one version of the LSM tree. It retains the memtables and table files of that
+/// version, and nothing that is written later. A snapshot of fjall would retain every later version
+/// of all keyspaces, so a slow reader could fill the memory.
+#[derive(Clone)]
+pub(crate) struct DiskVersion {
+    number: u32,
+    /// A closure, because the library does not export the version's type.
+    range: Arc<dyn Fn(Bounds) -> TreeEntries + Send + Sync>,
+}
+
+impl DiskVersion {
+    pub(super) fn scan(
+        &self,
+        (from, to): (&[u8], Option<&[u8]>),
+        order: Order,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
+    ) -> Result<(), StoreError> {
+        let entries = (self.range)(bounds(self.number, from, to));
+        let entries = match order {
+            Order::Ascending => entries,
+            Order::Descending => Box::new(entries.rev()),
+        };
+
+        for entry in entries {
+            let entry = entry.map_err(failed)?;
+            if !visit(&entry.key.user_key[4..], &entry.value) {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
 #[derive(Default)]
 struct Numbers {
     highest: u32,
@@ -141,7 +177,7 @@ fn decode_store(key: &[u8], value: &[u8]) -> Option<ExistingStore> {
 
 /// Converts a store's key range to database bounds. fjall rejects a bound above the maximum key
 /// size, so it is truncated to the largest valid key before it.
-fn bounds(number: u32, from: &[u8], to: Option<&[u8]>) -> (Bound<Vec<u8>>, Bound<Vec<u8>>) {
+fn bounds(number: u32, from: &[u8], to: Option<&[u8]>) -> Bounds {
     let cut = |key: &[u8]| {
         key.get(..MAX_KEY_BYTES).filter(|it| it.len() < key.len()).map(|it| prefixed(number, it))
     };
@@ -276,6 +312,16 @@ impl Disk {
                 return Ok(());
             }
         }
+    }
+
+    /// The present contents of a store, which must not be changed during this call.
+    pub(super) fn version(&self, number: u32) -> DiskVersion {
+        let sequence = self.database.fjall.snapshot().seqno();
+        let version = self.keyspace.tree.get_version_history_lock().latest_version();
+        let range = move |bounds: Bounds| -> TreeEntries {
+            Box::new(lsm_tree::Tree::create_internal_range(version.clone(), &bounds, sequence, None))
+        };
+        DiskVersion { number, range: Arc::new(range) }
     }
 
     /// Writes a store's changes and checkpoint to disk. Range deletions are written first, in

@@ -13,6 +13,7 @@ mod committed;
 mod directory;
 mod disk;
 mod shared;
+mod snapshot;
 #[cfg(test)]
 mod tests;
 
@@ -31,6 +32,7 @@ pub(crate) use committed::CommittedStore;
 use directory::Directory;
 use disk::{Database, Disk, open_or_replace};
 pub(crate) use shared::SharedDatabase;
+pub(crate) use snapshot::Snapshot;
 
 use crate::error::Result;
 
