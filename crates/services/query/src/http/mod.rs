@@ -27,6 +27,7 @@ use crate::ksql::{
 use crate::persistent::{report, views};
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, owned_topics};
+use crate::transient::pull::snapshot;
 use crate::transient::{RowSink as _, pull};
 use output::{Layout, Output};
 
@@ -54,6 +55,8 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route(views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
         .route(pull::STORE_PATH, post(pull::serve))
         .route(pull::PAGE_PATH, post(pull::serve_page))
+        .route(snapshot::OPEN_PATH, post(snapshot::serve_open))
+        .route(snapshot::READ_PATH, post(snapshot::serve_read))
         .with_state(server)
 }
 

@@ -1,6 +1,7 @@
 //! The state that all requests share, and what a handler knows of its request.
 
 mod instances;
+pub(crate) mod snapshots;
 pub(crate) mod transient_queries;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +25,7 @@ use crate::catalog::{CatalogLog, State};
 use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
 use instances::Instances;
+use snapshots::Leases;
 use transient_queries::TransientQueries;
 
 /// The HTTP request header that makes the server reject statements that change anything. A
@@ -49,6 +51,7 @@ pub(crate) struct Server {
     pub transient: TransientQueries,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
+    pub leases: Leases,
 }
 
 /// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
@@ -77,6 +80,7 @@ impl Server {
             transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
+            leases: Leases::default(),
             service_id,
             context,
         });
@@ -153,6 +157,28 @@ impl Server {
         error.or_else(|| crate::mutex::lock(&self.switch_errors).get(id).cloned())
     }
 
+    /// Sends an HTTP request to another service or query server.
+    pub(crate) async fn send_as(
+        &self,
+        authorization: Option<&HeaderValue>,
+        method: Method,
+        url: &str,
+        body: Option<Value>,
+    ) -> Result<(StatusCode, Value)> {
+        let mut request = Request::builder()
+            .method(method)
+            .uri(url)
+            .header(header::CONTENT_TYPE, "application/json");
+        if let Some(authorization) = authorization {
+            request = request.header(header::AUTHORIZATION, authorization);
+        }
+        let request = request.body(body.map(|body| body.to_string().into()).unwrap_or_default());
+        let request = request
+            .map_err(|error| Failure::unavailable(format!("The URL {url} is invalid: {error}")))?;
+        let response = self.context.peers().send(request).await?;
+        Ok((response.status(), serde_json::from_slice(response.body()).unwrap_or_default()))
+    }
+
     fn write_metrics(&self, text: &mut Text) {
         const LOOKUPS: &str = "headwater_sql_key_lookups_total";
         self.processing_log.write_metrics(text);
@@ -161,6 +187,12 @@ impl Server {
             Kind::Gauge,
             "Running push and history queries.",
             self.transient.count(),
+        );
+        text.single(
+            "headwater_sql_snapshot_leases",
+            Kind::Gauge,
+            "Snapshots of local state that queries on other servers are reading.",
+            self.leases.count(),
         );
         text.family(LOOKUPS, Kind::Counter, "Keys of pull queries, by where they were read.");
         let Lookups { local, forwarded, scanned } = &self.lookups;
@@ -269,28 +301,7 @@ impl Call {
         url: &str,
         body: Option<Value>,
     ) -> Result<(StatusCode, Value)> {
-        self.send_as(self.authorization.as_ref(), method, url, body).await
-    }
-
-    pub(crate) async fn send_as(
-        &self,
-        authorization: Option<&HeaderValue>,
-        method: Method,
-        url: &str,
-        body: Option<Value>,
-    ) -> Result<(StatusCode, Value)> {
-        let mut request = Request::builder()
-            .method(method)
-            .uri(url)
-            .header(header::CONTENT_TYPE, "application/json");
-        if let Some(authorization) = authorization {
-            request = request.header(header::AUTHORIZATION, authorization);
-        }
-        let request = request.body(body.map(|body| body.to_string().into()).unwrap_or_default());
-        let request = request
-            .map_err(|error| Failure::unavailable(format!("The URL {url} is invalid: {error}")))?;
-        let response = self.server.context.peers().send(request).await?;
-        Ok((response.status(), serde_json::from_slice(response.body()).unwrap_or_default()))
+        self.server.send_as(self.authorization.as_ref(), method, url, body).await
     }
 }
 

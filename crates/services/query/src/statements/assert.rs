@@ -91,18 +91,19 @@ pub(super) async fn schema(
 
     let deadline = deadline(timeout_ms);
     loop {
-        let is_found = match call.send_as(authorization.as_ref(), Method::GET, &url, None).await? {
-            (StatusCode::OK, list) => id.and(subject).is_none_or(|subject| {
-                list.as_array().is_some_and(|it| it.contains(&subject.into()))
-            }),
-            (StatusCode::NOT_FOUND, _) => false,
-            (status, body) => {
-                return Err(Failure::http(
-                    status,
-                    format!("The registry refused the request: {}", quoted_message(&body)),
-                ));
-            }
-        };
+        let is_found =
+            match call.server.send_as(authorization.as_ref(), Method::GET, &url, None).await? {
+                (StatusCode::OK, list) => id.and(subject).is_none_or(|subject| {
+                    list.as_array().is_some_and(|it| it.contains(&subject.into()))
+                }),
+                (StatusCode::NOT_FOUND, _) => false,
+                (status, body) => {
+                    return Err(Failure::http(
+                        status,
+                        format!("The registry refused the request: {}", quoted_message(&body)),
+                    ));
+                }
+            };
 
         if is_found == exists {
             return Ok(Entity::AssertSchema { subject: subject.map(str::to_owned), id, exists });

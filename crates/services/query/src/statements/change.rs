@@ -315,8 +315,11 @@ impl Execution<'_> {
         for (part, format) in [("key", &source.key_format), ("value", &source.value_format)] {
             if ["AVRO", "PROTOBUF", "JSON_SR"].contains(&format.format.name()) {
                 let url = format!("{url}/subjects/{}-{part}", path_segment(topic));
-                let (status, body) =
-                    self.call.send_as(authorization.as_ref(), Method::DELETE, &url, None).await?;
+                let (status, body) = self
+                    .call
+                    .server
+                    .send_as(authorization.as_ref(), Method::DELETE, &url, None)
+                    .await?;
                 if !status.is_success() && status.as_u16() != 404 {
                     return Err(Failure::http(
                         status,

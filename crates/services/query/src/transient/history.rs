@@ -4,12 +4,13 @@
 //! The start of the HTTP response is buffered. Until it is sent, the query can restart with wider
 //! inferred column types, and warnings can still be added to the response header.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_sql::{
-    ErrorKind, Host as _, Input, Next, PersistentQuery, ResultRow, Run, Select, SourceKind,
+    Bounds, ErrorKind, Host as _, Input, Next, PersistentQuery, ResultRow, Run, Select, SourceKind,
     WarningCode,
 };
 use headwater_streams::topology::{InputRecord, RawRecord};
@@ -17,7 +18,8 @@ use tokio::task::block_in_place;
 use tokio::time::{Instant, timeout};
 
 use super::decode::ParallelDecoder;
-use super::pull::{StoreScan, Table};
+use super::pull::Table;
+use super::pull::snapshot::StoreScan;
 use super::{Header, MAX_ROW_BYTES, RowSink, Survey, length, row_bytes};
 use crate::catalog::State;
 use crate::engine::QueryHost;
@@ -35,6 +37,7 @@ use crate::topics::table_topics::expired_rows;
 const MAX_HOLD_TIME: Duration = Duration::from_secs(1);
 
 /// Where the records of one input come from.
+#[derive(Clone)]
 pub(super) enum Read {
     Topic(Vec<Range>),
     /// The input consists of table rows that were already looked up by key, each with its
@@ -74,13 +77,54 @@ async fn warn_of_writer(
     }
 }
 
+/// An input that has the rows of both `first` and `second`, which read the same table. Each use of
+/// the table still applies its own conditions.
+fn combined(mut first: Input, second: &Input) -> Input {
+    let all = || i64::MIN..=i64::MAX;
+    let keys = first.bounds.keys.take().zip(second.bounds.keys.clone());
+    first.bounds = Bounds {
+        time: all(),
+        offset: all(),
+        partition: all(),
+        window_start: all(),
+        window_end: all(),
+        partitions: None,
+        keys: keys.map(|(first, second)| [first, second].concat()),
+    };
+    first.reads_positions |= second.reads_positions;
+    first
+}
+
 impl Read {
-    pub(super) async fn choose(
+    /// Chooses the records of each input. All uses of one table get the same state of it.
+    pub(super) async fn choose_all(
         call: &Call,
         state: &State,
-        input: &Input,
+        inputs: &[Input],
         host: &QueryHost,
-    ) -> Result<Read> {
+    ) -> Result<Vec<Read>> {
+        let mut reads = Vec::<Read>::new();
+        for (index, input) in inputs.iter().enumerate() {
+            let is_same_table = |other: &&Input| {
+                input.source.kind == SourceKind::Table && other.source.name == input.source.name
+            };
+
+            let read = match inputs[..index].iter().position(|other| is_same_table(&other)) {
+                Some(earlier) => reads[earlier].clone(),
+                None => {
+                    let later = inputs[index + 1..].iter().filter(is_same_table);
+                    let input = later.fold(Cow::Borrowed(input), |first, second| {
+                        Cow::Owned(combined(first.into_owned(), second))
+                    });
+                    Read::choose(call, state, &input, host).await?
+                }
+            };
+            reads.push(read);
+        }
+        Ok(reads)
+    }
+
+    async fn choose(call: &Call, state: &State, input: &Input, host: &QueryHost) -> Result<Read> {
         let source = &input.source;
         for writer in state.catalog.writers(&source.name) {
             warn_of_writer(&call.server, state, writer, input, host).await;

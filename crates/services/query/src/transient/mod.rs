@@ -81,10 +81,7 @@ impl Query {
             )
         } else {
             lock(&host.diagnostics).warns_of_nonstandard_results = true;
-            let mut reads = Vec::new();
-            for input in &select.inputs {
-                reads.push(Read::choose(call, state, input, &host).await?);
-            }
+            let reads = Read::choose_all(call, state, &select.inputs, &host).await?;
             let kind = if reads.iter().all(|read| matches!(read, Read::Found(_))) {
                 QueryKind::Lookup
             } else {

@@ -1,6 +1,9 @@
 //! Executes pull queries. A table is read from the state store of the persistent query that
 //! maintains it, either locally or on the SQL server that hosts the partition.
 
+pub(crate) mod snapshot;
+
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -11,13 +14,14 @@ use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
 use headwater_sql::{Input, TableStore};
 use headwater_streams::topology::{Entry, RawRecord};
-use headwater_streams::{Location, Query, StoreReader};
+use headwater_streams::{Location, Query, StoreReader, StoreSnapshot};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
-use crate::server::Call;
+use crate::server::{Call, address};
+use snapshot::{StoreScan, TableSnapshot};
 
 /// The internal HTTP paths through which one SQL server reads another server's state stores.
 pub(crate) const STORE_PATH: &str = "/ksql/store";
@@ -72,16 +76,19 @@ fn from_wire(records: Vec<WireRecord>) -> Option<Vec<RawRecord>> {
     records.into_iter().map(record).collect()
 }
 
+/// The URL of the server that has a partition's active task.
+fn owner_url(call: &Call, location: &Location) -> Option<String> {
+    let owner = location.active.as_ref()?;
+    Some(format!("{}://{}", call.server.context.scheme(), address(&owner.host, owner.port)))
+}
+
 async fn forward<T: DeserializeOwned>(
     call: &Call,
-    to: &Location,
+    server_url: &str,
     path: &str,
     request: serde_json::Value,
 ) -> Option<T> {
-    let owner = to.active.as_ref()?;
-    let host =
-        if owner.host.contains(':') { format!("[{}]", owner.host) } else { owner.host.clone() };
-    let url = format!("{}://{host}:{}{path}", call.server.context.scheme(), owner.port);
+    let url = format!("{server_url}{path}");
     let (_, body) =
         tokio::time::timeout(FORWARD_TIMEOUT, call.send(Method::POST, &url, Some(request)))
             .await
@@ -90,48 +97,75 @@ async fn forward<T: DeserializeOwned>(
     serde_json::from_value(body).ok()
 }
 
+fn records(store: &TableStore, entries: &[Entry]) -> Option<Vec<RawRecord>> {
+    let records = entries
+        .iter()
+        .filter_map(|it| store.record(&it.key, it.window, &it.value, it.timestamp).transpose());
+    tokio::task::block_in_place(|| records.collect::<std::result::Result<_, _>>().ok())
+}
+
+fn store_query(store: &TableStore, lookup: &Lookup) -> Option<Query> {
+    let key = BASE64_STANDARD.decode(&lookup.key).ok()?;
+    Some(match store.is_windowed() {
+        true => Query::Windows {
+            key: Some(key),
+            from_ms: lookup.from_ms.max(0),
+            to_ms: lookup.to_ms.max(0),
+        },
+        false => Query::Get { key },
+    })
+}
+
+fn find_in(
+    store: &TableStore,
+    snapshot: &StoreSnapshot,
+    lookup: &Lookup,
+) -> Option<Vec<RawRecord>> {
+    records(store, &snapshot.query(&store_query(store, lookup)?).ok()?)
+}
+
 /// Serves pull queries from the state store of a table whose persistent query runs on this server.
 /// Its methods return `None` if a partition is being restored or moved.
 #[derive(Clone)]
 pub(super) struct Table {
     name: String,
+    topic: String,
+    application: String,
     reader: StoreReader,
     store: TableStore,
 }
 
 impl Table {
     pub(super) fn of(call: &Call, state: &State, name: &str) -> Option<Table> {
-        let instance = call
-            .server
-            .persistent
-            .get(&state.application(&state.catalog.materializer(name)?.id))?;
+        let application = state.application(&state.catalog.materializer(name)?.id);
+        let instance = call.server.persistent.get(&application)?;
         let store = instance.table?;
         Some(Table {
             name: name.to_owned(),
+            topic: state.catalog.source(name)?.topic.clone(),
+            application,
             reader: instance.running?.store(store.name()).ok()?.local(),
             store,
         })
     }
 
-    fn records(&self, entries: &[Entry]) -> Option<Vec<RawRecord>> {
-        let records = entries.iter().filter_map(|it| {
-            self.store.record(&it.key, it.window, &it.value, it.timestamp).transpose()
-        });
-        tokio::task::block_in_place(|| records.collect::<std::result::Result<_, _>>().ok())
+    /// Looks up a table for another server's request, and requires READ on its topic. That server
+    /// forwards the original caller's credentials.
+    async fn authorized(call: &Call, name: &str) -> Result<Table> {
+        let state = call.server.catalog().await?.current();
+        let source = state.catalog.source(name).ok_or_else(absent)?;
+        call.require(AclOperation::Read, &source.topic).await?;
+        Table::of(call, &state, name).ok_or_else(absent)
     }
 
     async fn find_here(&self, lookup: &Lookup) -> Option<Vec<RawRecord>> {
-        let key = BASE64_STANDARD.decode(&lookup.key).ok()?;
-        let query = match self.store.is_windowed() {
-            true => Query::Windows {
-                key: Some(key),
-                from_ms: lookup.from_ms.max(0),
-                to_ms: lookup.to_ms.max(0),
-            },
-            false => Query::Get { key },
-        };
+        // The windows of a key are several entries, which a commit does not change at once.
+        if let Some(partition) = lookup.partition.filter(|_| self.store.is_windowed()) {
+            return find_in(&self.store, &self.reader.snapshot(partition).ok()?, lookup);
+        }
+
         let reader = lookup.partition.into_iter().fold(self.reader.clone(), StoreReader::partition);
-        self.records(&reader.query(query).await.ok()?)
+        records(&self.store, &reader.query(store_query(&self.store, lookup)?).await.ok()?)
     }
 
     /// Looks up the query's keys in the table's state stores, and returns their records with their
@@ -143,7 +177,7 @@ impl Table {
         keys.dedup();
         let (from_ms, to_ms) = input.bounds.window_start.clone().into_inner();
 
-        let mut found = Vec::new();
+        let mut searches = Vec::new();
         for key in &keys {
             let key = tokio::task::block_in_place(|| self.store.key(key)).ok()?;
             let locations = match self.store.is_hashed {
@@ -154,7 +188,20 @@ impl Table {
                     .ok()
                     .filter(|all| all.len() * keys.len() <= MAX_SEARCHES)?,
             };
+            searches.push((key, locations));
+        }
 
+        // A commit between two lookups would mix two states.
+        let mut snapshot = None;
+        if keys.len() > 1 {
+            let locations = searches.iter().flat_map(|(_, locations)| locations);
+            let partitions = BTreeSet::from_iter(locations.map(|location| location.partition));
+            let is_searched = |partition| partitions.contains(&partition);
+            snapshot = Some(TableSnapshot::open(call, self, is_searched).await?);
+        }
+
+        let mut found = Vec::new();
+        for (key, locations) in searches {
             let before = found.len();
             let mut counter = &call.server.lookups.local;
             for location in locations {
@@ -165,12 +212,17 @@ impl Table {
                     to_ms,
                     partition: Some(location.partition),
                 };
-                let records = match self.find_here(&lookup).await {
-                    Some(records) => records,
-                    None => {
+                let records = if let Some(snapshot) = &snapshot {
+                    if !snapshot.is_local(location.partition) {
                         counter = &call.server.lookups.forwarded;
-                        from_wire(forward(call, &location, STORE_PATH, to_sorted(&lookup)).await?)?
                     }
+                    snapshot.find(call, lookup).await?
+                } else if let Some(records) = self.find_here(&lookup).await {
+                    records
+                } else {
+                    counter = &call.server.lookups.forwarded;
+                    let url = owner_url(call, &location)?;
+                    from_wire(forward(call, &url, STORE_PATH, to_sorted(&lookup)).await?)?
                 };
 
                 if found.len() > before && !records.is_empty() {
@@ -189,68 +241,11 @@ impl Table {
             self.reader.page(request.partition, &request.cursor, request.max_bytes.min(PAGE_BYTES))
         })
         .ok()?;
-        Some(Page { records: self.records(&page.entries)?, next: page.next })
-    }
-
-    async fn page(
-        &self,
-        call: &Call,
-        location: &Location,
-        cursor: Vec<u8>,
-        max_bytes: usize,
-    ) -> Option<Page<RawRecord>> {
-        let request = PageRequest {
-            table: self.name.clone(),
-            partition: location.partition,
-            cursor,
-            max_bytes,
-        };
-        if let Some(page) = self.page_here(&request) {
-            return Some(page);
-        }
-        let Page { records, next } =
-            forward(call, location, PAGE_PATH, to_sorted(&request)).await?;
-        Some(Page { records: from_wire(records)?, next })
+        Some(Page { records: records(&self.store, &page.entries)?, next: page.next })
     }
 
     pub(super) async fn scan(self, call: &Call) -> Option<StoreScan> {
-        let remaining = self.reader.locations().ok()?;
-        for location in &remaining {
-            self.page(call, location, Vec::new(), 0).await?;
-        }
-        Some(StoreScan { table: self, remaining, cursor: Vec::new() })
-    }
-}
-
-/// Reads all partitions of a store.
-#[derive(Clone)]
-pub(super) struct StoreScan {
-    table: Table,
-    remaining: Vec<Location>,
-    /// The paging cursor within the store partition being scanned, which is the last one in
-    /// `remaining`.
-    cursor: Vec<u8>,
-}
-
-impl StoreScan {
-    /// The next records with their partition; `None` at the end.
-    pub(super) async fn next(&mut self, call: &Call) -> Result<Option<(i32, Vec<RawRecord>)>> {
-        let Some(location) = self.remaining.last() else { return Ok(None) };
-        let partition = location.partition;
-        let page =
-            self.table.page(call, location, std::mem::take(&mut self.cursor), PAGE_BYTES).await;
-        let moved = || {
-            Failure::unavailable(format!(
-                "Partition {partition} of the table {} has moved during the query. Try again.",
-                self.table.name
-            ))
-        };
-        let Page { records, next } = page.ok_or_else(moved)?;
-        match next {
-            Some(cursor) => self.cursor = cursor,
-            None => _ = self.remaining.pop(),
-        }
-        Ok(Some((partition, records)))
+        Some(TableSnapshot::open(call, &self, |_| true).await?.scan())
     }
 }
 
@@ -258,26 +253,19 @@ fn absent() -> Failure {
     Failure::unavailable("The partition is not active on this server.")
 }
 
-/// Looks up a table for another server's request, and requires READ on its topic. That server
-/// forwards the original caller's credentials.
-async fn authorized_table(call: &Call, name: &str) -> Result<Table> {
-    let state = call.server.catalog().await?.current();
-    call.require(AclOperation::Read, &state.catalog.source(name).ok_or_else(absent)?.topic).await?;
-    Table::of(call, &state, name).ok_or_else(absent)
-}
-
 /// Serves another server's key lookup in a local state store, at [`STORE_PATH`].
 pub(crate) async fn serve(call: Call, Json(lookup): Json<Lookup>) -> Result<Json<Vec<WireRecord>>> {
-    let table = authorized_table(&call, &lookup.table).await?;
+    let table = Table::authorized(&call, &lookup.table).await?;
     Ok(Json(to_wire(table.find_here(&lookup).await.ok_or_else(absent)?)))
 }
 
-/// Serves one page of another server's scan of a local state store, at [`PAGE_PATH`].
+/// Serves one page of another server's scan of a local state store, at [`PAGE_PATH`]. Only
+/// releases up to 0.4.0 scan without a snapshot.
 pub(crate) async fn serve_page(
     call: Call,
     Json(request): Json<PageRequest>,
 ) -> Result<Json<Page<WireRecord>>> {
     let Page { records, next } =
-        authorized_table(&call, &request.table).await?.page_here(&request).ok_or_else(absent)?;
+        Table::authorized(&call, &request.table).await?.page_here(&request).ok_or_else(absent)?;
     Ok(Json(Page { records: to_wire(records), next }))
 }
