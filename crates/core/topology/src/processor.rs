@@ -97,6 +97,14 @@ impl<K, V> ProcessorContext<'_, '_, K, V> {
         self.cx.task.schedules.add(self.node.id, clock, to_ms(interval).max(1), self.cx.env.now_ms)
     }
 
+    /// Schedules a wall-clock punctuation on which no result depends, so that a drain of the task
+    /// does not wait for its cancellation.
+    #[doc(hidden)]
+    pub fn schedule_maintenance(&mut self, interval: Duration) {
+        let schedule = self.schedule(interval, Clock::WallClock);
+        self.cx.task.schedules.mark_as_maintenance(schedule);
+    }
+
     /// Cancels a scheduled punctuation.
     pub fn cancel(&mut self, schedule: Schedule) {
         self.cx.task.schedules.cancel(schedule);

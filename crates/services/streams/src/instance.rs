@@ -10,7 +10,7 @@ use headwater_client::messages::streams_group_heartbeat_request::{
 };
 use headwater_client::{Admin, Runtime, TopicPartition};
 use headwater_runtime::Incoming;
-use headwater_runtime::sync::{Notify, lock, watch};
+use headwater_runtime::sync::{Notify, lock, oneshot, watch};
 use headwater_topology::Topology;
 
 use crate::config::{Config, with_client_id};
@@ -51,11 +51,32 @@ pub(crate) struct ThreadLink {
     pub(crate) wake_thread: Notify,
     pub(crate) wake_member: Notify,
     is_running: AtomicBool,
+    /// The callers of [`Running::drain`](crate::Running::drain) who wait for this thread.
+    drains: Mutex<Vec<oneshot::Sender<Vec<TopicPartition>>>>,
 }
 
 impl ThreadLink {
     pub(crate) fn member(&self) -> MutexGuard<'_, Member> {
         lock(&self.member)
+    }
+
+    pub(crate) fn request_drain(&self) -> oneshot::Receiver<Vec<TopicPartition>> {
+        let (sender, receiver) = oneshot::channel();
+        let mut drains = lock(&self.drains);
+        drains.retain(|earlier| !earlier.is_closed());
+        drains.push(sender);
+        self.wake_thread.notify_one();
+        receiver
+    }
+
+    pub(crate) fn is_draining(&self) -> bool {
+        lock(&self.drains).iter().any(|caller| !caller.is_closed())
+    }
+
+    pub(crate) fn complete_drain(&self, partitions: &[TopicPartition]) {
+        for caller in std::mem::take(&mut *lock(&self.drains)) {
+            let _ = caller.send(partitions.to_vec());
+        }
     }
 
     /// Updates the stream thread's group member state, and wakes its heartbeat task to act on the
@@ -127,6 +148,7 @@ impl Instance {
                 wake_thread: Notify::new(),
                 wake_member: Notify::new(),
                 is_running: AtomicBool::new(false),
+                drains: Mutex::default(),
             }
         };
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_client::TopicPartition;
 use headwater_runtime::sync::{Either, select2};
 use headwater_topology::Data;
 
@@ -63,6 +64,34 @@ impl Running {
     /// The topology has no store of this name.
     pub fn store(&self, name: &str) -> Result<StoreReader> {
         StoreReader::new(&self.instance, name)
+    }
+
+    /// The input topics of each subtopology, including its repartition topics.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn input_topics(&self) -> Vec<Vec<String>> {
+        let subtopologies = self.instance.topology.subtopologies().iter();
+        subtopologies.map(|subtopology| subtopology.inputs.clone()).collect()
+    }
+
+    /// Waits until the results of all records that this instance has processed are committed, and
+    /// are in its stores. Returns the input partitions of the tasks to which that applies.
+    ///
+    /// The tasks process no further record until their wall-clock punctuations are cancelled, or
+    /// this future is dropped. So it suits only topologies that schedule them for deferred work.
+    ///
+    /// # Errors
+    /// The instance has stopped.
+    #[doc(hidden)]
+    pub async fn drain(&self) -> Result<Vec<TopicPartition>> {
+        let mut partitions = Vec::new();
+        for thread in &self.instance.threads {
+            match select2(thread.request_drain(), self.instance.stopping()).await {
+                Either::First(Ok(drained)) => partitions.extend(drained),
+                _ => return Err(Error::stopped()),
+            }
+        }
+        Ok(partitions)
     }
 
     /// Waits until the status is [`Status::Running`].

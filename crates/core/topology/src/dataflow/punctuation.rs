@@ -68,6 +68,8 @@ pub(crate) struct Schedules {
     /// The scheduled punctuations, in one queue for each [`Clock`].
     queues: [Queue; 2],
     count: u64,
+    /// The punctuations on which no result depends.
+    maintenance: Vec<Schedule>,
 }
 
 impl Schedules {
@@ -91,6 +93,15 @@ impl Schedules {
         for queue in &mut self.queues {
             queue.rebuild(|entries| entries.retain(|entry| entry.schedule != schedule));
         }
+    }
+
+    pub fn mark_as_maintenance(&mut self, schedule: Schedule) {
+        self.maintenance.push(schedule);
+    }
+
+    pub fn has_deferred_work(&self) -> bool {
+        let entries = &self.queues[Clock::WallClock as usize].0;
+        entries.iter().any(|entry| !self.maintenance.contains(&entry.schedule))
     }
 
     pub fn next_due_ms(&self, clock: Clock) -> Option<i64> {

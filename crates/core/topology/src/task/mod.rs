@@ -295,6 +295,12 @@ impl Task {
         cx.evict(self.config.cache_bytes)
     }
 
+    /// Whether a wall-clock punctuation is scheduled that can still emit results.
+    #[doc(hidden)]
+    pub fn has_deferred_work(&self) -> bool {
+        self.state.schedules.has_deferred_work()
+    }
+
     /// When the next wall-clock punctuation is due.
     pub fn next_punctuation_ms(&self) -> Option<i64> {
         self.state.schedules.next_due_ms(Clock::WallClock)

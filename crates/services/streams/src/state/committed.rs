@@ -43,7 +43,12 @@ impl CommittedStore {
         checkpoint: Checkpoint,
     ) -> CommittedStore {
         let backend = Backend::Disk { disk: Arc::clone(disk), number: number.into() };
-        CommittedStore { id, backend, checkpoint: Mutex::new(checkpoint), before_change: Mutex::default() }
+        CommittedStore {
+            id,
+            backend,
+            checkpoint: Mutex::new(checkpoint),
+            before_change: Mutex::default(),
+        }
     }
 
     pub(super) fn is_on_disk(&self) -> bool {
@@ -69,14 +74,17 @@ impl CommittedStore {
             Backend::Disk { disk, number } => {
                 Snapshot::Disk(disk.version(number.load(Ordering::Acquire)))
             }
-            Backend::Memory(entries) => {
-                Snapshot::Memory(Arc::clone(&entries.read().unwrap_or_else(PoisonError::into_inner)))
-            }
+            Backend::Memory(entries) => Snapshot::Memory(Arc::clone(
+                &entries.read().unwrap_or_else(PoisonError::into_inner),
+            )),
         }
     }
 
     /// Makes `change` atomic for snapshots.
-    fn change_disk(&self, change: impl FnOnce() -> Result<(), StoreError>) -> Result<(), StoreError> {
+    fn change_disk(
+        &self,
+        change: impl FnOnce() -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
         lock(&self.before_change).get_or_insert_with(|| self.capture());
         change()?;
         *lock(&self.before_change) = None;
@@ -114,9 +122,9 @@ impl CommittedStore {
     /// Deletes all entries and the checkpoint.
     pub(super) fn clear(&self) -> Result<(), StoreError> {
         match &self.backend {
-            Backend::Disk { disk, number } => {
-                self.change_disk(|| disk.remove(&self.id, number.swap(disk.allocate(), Ordering::AcqRel)))?
-            }
+            Backend::Disk { disk, number } => self.change_disk(|| {
+                disk.remove(&self.id, number.swap(disk.allocate(), Ordering::AcqRel))
+            })?,
             Backend::Memory(entries) => {
                 *entries.write().unwrap_or_else(PoisonError::into_inner) = Arc::default()
             }

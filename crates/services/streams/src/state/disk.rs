@@ -319,7 +319,12 @@ impl Disk {
         let sequence = self.database.fjall.snapshot().seqno();
         let version = self.keyspace.tree.get_version_history_lock().latest_version();
         let range = move |bounds: Bounds| -> TreeEntries {
-            Box::new(lsm_tree::Tree::create_internal_range(version.clone(), &bounds, sequence, None))
+            Box::new(lsm_tree::Tree::create_internal_range(
+                version.clone(),
+                &bounds,
+                sequence,
+                None,
+            ))
         };
         DiskVersion { number, range: Arc::new(range) }
     }

@@ -329,3 +329,51 @@ fn only_a_memtable_that_fills_slowly_is_flushed_early() {
         assert!(expected_peak_kib.contains(&peak_kib), "{peak_kib} KiB at {interval_ms} ms");
     }
 }
+
+/// Sets all keys of a store to one value, in one commit.
+fn overwrite(store: &mut BufferedStore, value: &[u8]) {
+    (0..500_u16).for_each(|key| store.put(&key.to_be_bytes(), value).unwrap());
+    store.commit().unwrap();
+}
+
+#[test]
+fn a_snapshot_has_one_commit_whatever_is_written_later() {
+    let directory = StateDir::new("snapshot");
+    for state in [State::in_memory(Uuid(1)), directory.open(1)] {
+        let mut store = acquire(&state, "s");
+        overwrite(&mut store, b"first");
+        let (committed, _) = state.read(&id("s")).unwrap();
+        let (first, expected) = (committed.snapshot(), all(&store));
+
+        // These commits fill several memtables.
+        std::thread::scope(|scope| {
+            let writer =
+                scope.spawn(|| (0..60).for_each(|round| overwrite(&mut store, &[round; 1_000])));
+            while !writer.is_finished() {
+                let entries = all(&committed.snapshot());
+                assert_eq!(entries.len(), expected.len());
+                assert!(entries.iter().all(|[_, value]| *value == entries[0][1]));
+            }
+        });
+        store.clear().unwrap();
+        while state.collect_garbage().unwrap() {}
+
+        assert_eq!(all(&first), expected);
+        assert_eq!(first.get(&[0, 7]).unwrap().as_deref(), Some(&b"first"[..]));
+        assert_eq!(first.get(&[0]).unwrap(), None);
+        assert_eq!(scan(&first, &[], None, Order::Descending, 1), expected[499..]);
+        assert!(all(&committed.snapshot()).is_empty());
+    }
+}
+
+#[test]
+fn a_snapshot_keeps_no_later_versions_of_the_database() {
+    let directory = StateDir::new("retention");
+    let state = directory.open(1);
+    let mut store = acquire(&state, "s");
+    overwrite(&mut store, b"first");
+
+    let _snapshot = state.read(&id("s")).unwrap().0.snapshot();
+    let disk = lock(&state.registry).disk.clone().unwrap();
+    assert_eq!(disk.database.fjall.supervisor.snapshot_tracker.open_snapshots(), 0);
+}

@@ -76,7 +76,7 @@ pub(super) struct ActiveTask {
     /// Whether a stateful task still awaits its first offset commit. It processes nothing until
     /// then, so that it never has state without committed offsets.
     awaits_first_commit: bool,
-    has_run: bool,
+    pub(super) has_run: bool,
     /// How long the processors' deferred work took before the last commit.
     drain_time: Duration,
     /// Input records that were rejected by checks outside the topology's operators, and that still
@@ -381,13 +381,14 @@ impl ActiveTask {
     }
 
     /// Processes the task's buffered records for one scheduling turn. Returns whether any were
-    /// consumed.
+    /// consumed. A draining task only runs its punctuations.
     pub(super) async fn run_turn(
         &mut self,
         instance: &Instance,
         consumer: &Consumer,
         environment: Environment<'_>,
         output: &mut Output<'_>,
+        is_draining: bool,
     ) -> Result<bool> {
         // Produce no output until the task has an input offset to commit, because only the offset
         // commit can fence a zombie member.
@@ -403,7 +404,8 @@ impl ActiveTask {
         // Check the clock after 1 record, then 2, 4 and so on, so that slow user code is noticed
         // early and fast code rarely reads the clock.
         let mut step = 1;
-        while began >= self.schema_wait.retry_at
+        while !is_draining
+            && began >= self.schema_wait.retry_at
             && (self.has_buffered_records() || self.task.has_due_watermark())
             && self.failed_at.is_none()
         {
@@ -438,7 +440,7 @@ impl ActiveTask {
             }
         }
 
-        if !has_consumed {
+        if !has_consumed && !is_draining {
             self.pause_buffered_inputs(consumer)?;
         }
 
@@ -578,6 +580,10 @@ impl ActiveTask {
     pub(super) fn backlog_interval(&self) -> Duration {
         let has_backlog = self.lag().is_some_and(|lag| lag > 0);
         if has_backlog { MAX_BACKLOG_INTERVAL.min(2 * self.drain_time) } else { Duration::ZERO }
+    }
+
+    pub(super) fn is_dirty(&mut self) -> bool {
+        self.needs_commit() || self.requests_commit() || self.uncommitted_bytes() > 0
     }
 
     pub(super) fn requests_commit(&self) -> bool {

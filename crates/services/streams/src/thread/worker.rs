@@ -179,14 +179,26 @@ impl Worker {
             let fetched = consumer.next_fetch();
             let restore_fetched = restore_consumer.next_fetch();
 
+            let is_draining = link.is_draining();
             let has_progressed = self.restore()?
-                | self.run_turns(output, self.commit_at(began)).await?
+                | self.run_turns(output, self.commit_at(began), is_draining).await?
                 | self.watermarks.advance(&mut self.active)?;
             if runtime.now() >= self.recommit_at {
                 self.recommit_at = runtime.now() + RECOMMIT_INTERVAL;
                 self.active.iter_mut().for_each(|task| task.must_recommit = true);
             }
             self.publish()?;
+
+            if is_draining && !self.active.iter().any(|task| task.task.has_deferred_work()) {
+                // The flush before a commit can defer more work, so the drain ends only after it.
+                if self.active.iter_mut().any(ActiveTask::is_dirty) {
+                    break;
+                }
+                let drained = self.active.iter().filter(|task| task.has_run);
+                link.complete_drain(&Vec::from_iter(drained.flat_map(ActiveTask::partitions)));
+                // Buffered records do not wake the thread.
+                link.wake_thread.notify_one();
+            }
 
             let is_dormant = self.update_dormancy(has_progressed);
             let needs_commit = self.active.iter().any(ActiveTask::needs_commit);
@@ -327,7 +339,12 @@ impl Worker {
 
     /// Lets each active task process records once, round-robin, stopping early if a commit becomes
     /// due. Returns whether there may be more work.
-    async fn run_turns(&mut self, output: &mut Output<'_>, commit_at: Tick) -> Result<bool> {
+    async fn run_turns(
+        &mut self,
+        output: &mut Output<'_>,
+        commit_at: Tick,
+        is_draining: bool,
+    ) -> Result<bool> {
         if !self.global_tables_are_loaded() {
             return Ok(false);
         }
@@ -354,7 +371,7 @@ impl Worker {
 
             let environment = Environment { now_ms: runtime.wall_clock_ms(), global_stores };
             has_consumed |= self.active[0]
-                .run_turn(&self.instance, &self.consumer, environment, output)
+                .run_turn(&self.instance, &self.consumer, environment, output, is_draining)
                 .await?;
             self.active.rotate_left(1);
             if has_consumed && runtime.now() >= commit_at {
@@ -396,16 +413,13 @@ impl Worker {
         &mut self,
         output: &mut Output<'_>,
     ) -> Result<Option<(GroupMetadata, Offsets)>> {
-        let is_dirty = |task: &mut ActiveTask| {
-            task.needs_commit() || task.requests_commit() || task.uncommitted_bytes() > 0
-        };
-        if !self.active.iter_mut().any(is_dirty) {
+        if !self.active.iter_mut().any(ActiveTask::is_dirty) {
             return Ok(None);
         }
         let mut offsets = Offsets::new();
         let global_stores = &as_read_stores(&self.globals)[..];
         for task in &mut self.active {
-            if is_dirty(task) {
+            if task.is_dirty() {
                 let environment =
                     Environment { now_ms: self.instance.runtime.wall_clock_ms(), global_stores };
                 offsets.extend(task.prepare_commit(&self.instance, environment, output).await?);

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use headwater_topology::{Clock, Processor, Record, Schedule, millis};
+use headwater_topology::{Processor, Record, Schedule, millis};
 
 use super::changes::{Changes, Context, Outcome, sum};
 use super::multiset::{self, Store};
@@ -73,7 +73,7 @@ impl Processor<Vec<u8>, Changes> for FailureLog {
     type Value = Changes;
 
     fn init(&mut self, cx: &mut Context<'_, '_>) -> Outcome {
-        cx.schedule(millis(LOG_INTERVAL_MS), Clock::WallClock);
+        cx.schedule_maintenance(millis(LOG_INTERVAL_MS));
         Ok(())
     }
 
