@@ -150,6 +150,7 @@ impl Herder {
         tracing::info!(task = %id, "starting a task");
         let context = Context::new(&id.connector, id.task, self.worker.config.files.clone());
         let status = self.worker.local.insert(Subject::Task(id.clone()), context, state);
+        status.tasks_version.get_or_init(|| connector.tasks_version);
         let command = watch::Sender::new(command);
         let task = Task {
             worker: Arc::clone(&self.worker),

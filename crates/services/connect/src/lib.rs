@@ -84,6 +84,10 @@ pub static CONNECT: Service = Service {
 
 /// Starts the Connect service with these connector plugins, and returns its HTTP routes.
 pub fn start(context: Context, connectors: &'static [Plugin]) -> axum::Router {
-    context.exempt_from_audit(|_, path| path.starts_with("/connector-plugins/"));
+    context.exempt_from_audit(|method, path| {
+        let is_catch_up =
+            method == "POST" && path.starts_with("/provisioning/") && path.ends_with("/catch-up");
+        is_catch_up || path.starts_with("/connector-plugins/")
+    });
     rest::router(instance::Instance::start(context, settings::Mode::Service, connectors))
 }

@@ -163,3 +163,11 @@ pub struct SourceTable {
     /// The fields of the records' keys, in the key's order.
     pub key_fields: Vec<String>,
 }
+
+/// The response of `POST /provisioning/connectors/NAME/catch-up`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct CatchUp {
+    /// Whether the source's topics have everything that the database had committed before the
+    /// request. If not, the request can be repeated.
+    pub has_caught_up: bool,
+}

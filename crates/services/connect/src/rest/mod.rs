@@ -2,6 +2,7 @@
 //! topic.
 
 mod admin;
+mod catch_up;
 mod connectors;
 mod disclosure;
 mod gaps;
@@ -76,6 +77,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/provisioning/source", post(provisioning::source)),
         ("/provisioning/sink", post(provisioning::sink)),
         ("/provisioning/connectors/{name}", delete(provisioning::remove)),
+        ("/provisioning/connectors/{name}/catch-up", post(catch_up::serve)),
         ("/provisioning/connectors/{name}/exclusions", post(provisioning::exclude_tables)),
     ];
 
@@ -109,8 +111,8 @@ async fn authorize(
     let is_status =
         is_list || ["/status", "/topics", "/gaps"].iter().any(|end| path.ends_with(end));
     if !(is_read && is_public) {
-        let operation =
-            if is_read && is_status { AclOperation::Describe } else { AclOperation::Alter };
+        let changes_nothing = is_read && is_status || path.ends_with("/catch-up");
+        let operation = if changes_nothing { AclOperation::Describe } else { AclOperation::Alter };
         caller.require(operation, Resource::Cluster).await?;
     }
     Ok(next.run(request).await)

@@ -5,7 +5,7 @@ pub(crate) mod prune;
 mod verification;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use headwater_connect_data::Result;
 use headwater_connector_api::Context;
@@ -48,6 +48,8 @@ pub(crate) struct RecordErrors {
 pub(crate) struct LiveStatus {
     pub context: Context,
     pub verification: VerificationSlot,
+    /// The version of the task configurations with which a task was started.
+    pub tasks_version: OnceLock<u64>,
     subject: Subject,
     live: Mutex<LiveState>,
     changed: Arc<Notify>,
@@ -209,6 +211,7 @@ impl LocalStatuses {
         let status = Arc::new(LiveStatus {
             context,
             verification: VerificationSlot::default(),
+            tasks_version: OnceLock::new(),
             subject: subject.clone(),
             live,
             changed: Arc::clone(&self.changed),

@@ -268,6 +268,8 @@ impl Running<'_, '_> {
             return Ok(());
         }
 
+        // A task that has not polled yet has not stored the gaps that it found at its start.
+        self.source.wait(self.attempt.store_gaps()).await??;
         self.write(confirmed(EncodedRecords::default())).await?;
         if let Some((repairs, outcome)) =
             self.source.wait(task.unless_stopped(request.grant(position))).await?.flatten()

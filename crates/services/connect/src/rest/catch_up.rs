@@ -1,0 +1,70 @@
+//! Waits until a source's topics have everything that its database has committed. SQL uses that to
+//! find the end of a snapshot, and for REFRESH MATERIALIZED VIEW.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse as _, Response};
+use headwater_connector_api::gaps::{GapState, StoredGap};
+use headwater_host::HttpError;
+use headwater_host::platform::provisioning::CatchUp;
+use tokio::time::{sleep, timeout};
+
+use super::verification::{first_task, forward};
+use super::{Result, State, connector_not_found, find};
+use crate::status::barrier::Barrier;
+use crate::worker::Worker;
+
+/// It is shorter than the host's default request timeout.
+const MAX_WAIT: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+pub(super) async fn serve(
+    instance: State,
+    Path(name): Path<String>,
+    request: Parts,
+) -> Result<Response> {
+    // The status 404 tells SQL that a worker lacks this resource, so a missing connector gets another.
+    let missing =
+        |name: &str| HttpError::new(StatusCode::CONFLICT, connector_not_found(name).message);
+    let (worker, _) = find(&instance, &name, missing).await?;
+    if worker.local.get(&first_task(&name)).is_none() {
+        return forward(&instance, &worker, &name, request, Bytes::new()).await;
+    }
+
+    let has_caught_up = matches!(timeout(MAX_WAIT, catch_up(&worker, &name)).await, Ok(Some(())));
+    Ok(Json(CatchUp { has_caught_up }).into_response())
+}
+
+/// Returns `None` if the task is interrupted, or does not have the connector's latest settings. An
+/// earlier task would not know a table that has been added.
+async fn catch_up(worker: &Worker, name: &str) -> Option<()> {
+    worker.configs.table.refresh().await.ok()?;
+    let stored = worker.configs.table.read(|configs| configs.connectors.get(name).cloned())?;
+    let task = worker.local.get(&first_task(name)).filter(|task| {
+        stored.config == stored.applied_config
+            && task.tasks_version.get() == Some(&stored.tasks_version)
+    });
+    let task = Arc::downgrade(&task?);
+
+    drop(Barrier::reach(&task).await.ok()?);
+    while is_reading_tables(worker, name).await? {
+        sleep(POLL_INTERVAL).await;
+    }
+    Some(())
+}
+
+/// Whether a table's rows are still to be written by its first snapshot or by a repair. A gap ends
+/// only after those records are committed.
+async fn is_reading_tables(worker: &Worker, name: &str) -> Option<bool> {
+    let is_pending = |gap: &StoredGap| {
+        gap.state == GapState::Repairing || gap.state.is_open() && gap.awaits_first_snapshot()
+    };
+    worker.gaps.refresh().await.ok()?;
+    Some(worker.gaps.of(name)?.iter().any(is_pending))
+}
