@@ -5,7 +5,7 @@ from pathlib import Path
 from shop import PASSWORD, Node, must_become_equal
 
 from harness.binlog import SERVERS, Server
-from harness.results import Checks
+from harness.results import Checks, must
 
 SCHEMA = f"""
 CREATE DATABASE shop; CREATE DATABASE reports; USE shop;
@@ -50,6 +50,9 @@ def pipeline(node: Node, database: Server) -> None:
     for change in ["UPDATE Orders SET name = NULL WHERE code = 'a'; DELETE FROM Orders WHERE code = 'A'",
                    "TRUNCATE Orders; INSERT INTO Orders (code) VALUES ('a'), ('c')"]:
         database.sql(f"USE shop; {change}")
+        [[count]] = database.sql("SELECT COUNT(*) FROM (SELECT 1 FROM shop.Orders GROUP BY BINARY name) t")
+        refreshed = node.sql("REFRESH MATERIALIZED VIEW totals; SELECT COUNT(*) || ' groups' FROM totals;")
+        must(f"{count} groups" in refreshed, f"REFRESH returns before the view has its {count} groups: {refreshed}")
         compare()
 
 

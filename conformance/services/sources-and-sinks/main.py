@@ -9,6 +9,7 @@ from pathlib import Path
 import binlog_source
 import column_types
 import domains
+import freshness
 import life_cycle
 import recovery
 import released
@@ -18,6 +19,7 @@ from harness.results import Checks, Failed
 PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "postgresql": life_cycle.run,
     "domains": domains.run,
+    "freshness": freshness.run,
     "types": column_types.run,
     "mysql": partial(binlog_source.run, "mysql"),
     "mariadb": partial(binlog_source.run, "mariadb"),

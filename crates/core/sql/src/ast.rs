@@ -57,6 +57,7 @@ pub enum Statement {
     Resume(Option<String>),
     /// ACKNOWLEDGE with a query id.
     Acknowledge(String),
+    RefreshView(Name),
     Select(Box<Query>),
     /// A history query with PostgreSQL's rules.
     PostgresSelect(Box<ViewDefinition>),

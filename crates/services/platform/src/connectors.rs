@@ -25,6 +25,7 @@ impl ServiceReport {
             outputs: BTreeSet::new(),
             dead_letter_topic: None,
             group: None,
+            freshness: None,
         };
 
         if status.kind == "sink" {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::sql::Freshness;
 use crate::{Problem, Subject, SubjectKind};
 
 /// The response to `GET /platform`.
@@ -92,6 +93,9 @@ pub struct Job {
     pub dead_letter_topic: Option<String>,
     /// The consumer group that stores the job's committed offsets.
     pub group: Option<String>,
+    /// Set for the query of a materialized view.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub freshness: Option<Freshness>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -142,4 +142,50 @@ pub struct RunningQuery {
     /// over all servers.
     pub skipped_records: Option<u64>,
     pub guarantee: &'static str,
+    /// Set for the query of a materialized view.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub freshness: Option<Freshness>,
+}
+
+/// Whether a materialized view follows its inputs. It is derived from all the queries and sources
+/// from which the view is computed.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct Freshness {
+    pub state: FreshnessState,
+    /// Why the view is not current.
+    pub cause: Option<String>,
+}
+
+impl std::fmt::Display for Freshness {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.state.name())?;
+        self.cause.iter().try_for_each(|cause| write!(f, ". {cause}"))
+    }
+}
+
+/// The states are ordered from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "UPPERCASE")]
+pub enum FreshnessState {
+    Current,
+    /// The view lacks changes, and is expected to get them.
+    Behind,
+    /// The view has not had a complete result yet.
+    Building,
+    /// The view misses changes until a query or source runs again.
+    Stopped,
+}
+
+impl FreshnessState {
+    pub fn name(self) -> &'static str {
+        match self {
+            FreshnessState::Current => "CURRENT",
+            FreshnessState::Behind => "BEHIND",
+            FreshnessState::Building => "BUILDING",
+            FreshnessState::Stopped => "STOPPED",
+        }
+    }
 }

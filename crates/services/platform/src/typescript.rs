@@ -21,7 +21,7 @@ fn the_typescript_types_are_current() {
         Report, ServiceReport, Owned, Job, JobState, DeadLetterTopic, Problem, ProblemKind, Severity, Subject, SubjectKind, RecordLocation,
         RunState, ConnectorStatus, ConnectorGap, GapState, RunStatus, RunProgress, ExpandedConnector, ConnectorInfo, TaskName, ActiveTopics, PluginInfo,
         ValidationResult, ValidatedSetting, SettingDefinition, SettingValue, CreateConnector,
-        ScriptEvent, ColumnInfo, Names, SourceNames, RunningQuery, Statements, SessionState,
+        ScriptEvent, ColumnInfo, Names, SourceNames, RunningQuery, Freshness, FreshnessState, Statements, SessionState,
     ];
     let generated = format!(
         "// Generated from crates/services/platform. Do not edit.\n\n{}",

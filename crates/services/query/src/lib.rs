@@ -10,6 +10,7 @@
 //! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect |
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
 //! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, replacement and cleanup |
+//! | `persistent/freshness/` | whether a view is building, current, behind or stopped, and the waits of SELECT and REFRESH |
 //! | `topics/` | creates topics, inspects their settings and offsets, and reads and samples ranges |
 //! | `engine/` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `server/` | the state that all requests share, including the running queries |
@@ -51,6 +52,7 @@ use headwater_host::platform::sql as api;
 
 use catalog::{CatalogLog, owners};
 use ksql::{DELIMITED, V1_JSON};
+use persistent::freshness::builds;
 use persistent::{cleanup, replacement};
 use server::Server;
 
@@ -93,5 +95,6 @@ fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
     server
         .context
         .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(server), states, stop));
+    server.context.spawn("builds", |stop| builds::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
 }

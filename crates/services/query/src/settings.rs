@@ -18,6 +18,7 @@ pub(crate) const ROWS: &[Definition] = &[
     int("max.history.queries", is("4")).at_least(1.0).doc("The most queries that scan topics at a time on one server."),
     long("query.max.bytes", is("268435456")).at_least(1.0).doc("The memory for the state and the sorted rows of one push or history query."),
     long("query.max.spill.bytes", is("4294967296")).at_least(0.0).doc("The temporary disk space for a table that does not fit into the memory of a history query."),
+    long("query.build.wait.ms", is("600000")).at_least(0.0).doc("How long a SELECT waits for the first complete result of a view or source. At /query and /query-stream it waits at most 20 seconds."),
     short("streams.replication.factor", is("-1")).at_least(-1.0).doc("The replication factor of internal topics; -1 is the broker's default."),
     text("streams.auto.offset.reset", NULL).check(Check::OneOfAnyCase(&["earliest", "latest"])).doc("Where a new query starts to read a stream. By default latest."),
     text("streams.processing.guarantee", NULL).check(Check::OneOfAnyCase(&["at_least_once", "exactly_once_v2"])).doc("The guarantee of persistent queries. By default exactly once."),

@@ -12,7 +12,7 @@ use crate::source::{ColumnRole, SourceKind};
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 
 /// The keyword that starts each kind of statement, with the function that parses the rest of it.
-const STATEMENTS: [(&str, Rule); 19] = [
+const STATEMENTS: [(&str, Rule); 20] = [
     ("CREATE", |it| it.create()),
     ("INSERT", |it| it.insert()),
     ("DROP", |it| it.drop_statement()),
@@ -26,6 +26,7 @@ const STATEMENTS: [(&str, Rule); 19] = [
     ("PAUSE", |it| it.query_id().map(Statement::Pause)),
     ("RESUME", |it| it.query_id().map(Statement::Resume)),
     ("ACKNOWLEDGE", |it| it.spelling("the id of a query").map(Statement::Acknowledge)),
+    ("REFRESH", |it| it.refresh_view()),
     ("DEFINE", |it| Ok(Statement::Define { name: it.spelling("a name")?, value: it.assigned()? })),
     ("UNDEFINE", |it| it.spelling("a name").map(Statement::Undefine)),
     ("SET", |it| Ok(Statement::Set { name: it.string()?, value: it.assigned()? })),

@@ -6,6 +6,7 @@
 //! it, and its writer plans it again.
 
 pub(crate) mod acknowledgement;
+pub(crate) mod builds;
 pub(crate) mod owners;
 
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ use serde_json::value::RawValue;
 use tokio::sync::watch;
 
 use crate::catalog::acknowledgement::Acknowledgement;
+use crate::catalog::builds::{BuildEnd, Builds};
 use crate::catalog::owners::{Owner, OwnerUpdate, Owners};
 use crate::failure::{Failure, Result};
 
@@ -57,6 +59,10 @@ pub(crate) struct Entry {
     /// Describes `user`, if the command creates or replaces a persistent query.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<Owner>,
+    /// Whether a [`BuildEnd`] will follow for each view or table that the command creates. Those of
+    /// earlier releases count as built.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub begins_builds: bool,
     /// The ksqlDB command id with which `/status` identifies this statement, such as
     /// `stream/NAME/create`.
     pub command_id: String,
@@ -72,6 +78,7 @@ impl Entry {
     pub(crate) fn new(state: &State, command_id: String, command: &Command) -> Result<Entry> {
         // Every server has to replay the command, so it must be valid and readable.
         state.catalog.clone().apply(command)?;
+        let begins_builds = !builds::declared_by(&command.change).is_empty();
         let command = serde_json::value::to_raw_value(command)
             .and_then(|json| serde_json::from_str::<Command>(json.get()).map(|_| json))
             .map_err(|error| {
@@ -84,6 +91,7 @@ impl Entry {
             user: String::new(),
             may_hide: None,
             owner: None,
+            begins_builds,
             command_id,
             message: String::new(),
             statement: String::new(),
@@ -119,6 +127,7 @@ pub(crate) struct State {
     pub denied: BTreeMap<String, String>,
     /// The damage that users have accepted, by application.
     pub acknowledgements: BTreeMap<String, Acknowledgement>,
+    pub builds: Builds,
     /// The latest status message of each command, by command id.
     pub messages: BTreeMap<String, String>,
     /// The streams application names ([`State::application`]) of the terminated queries.
@@ -163,6 +172,9 @@ impl State {
             Err(_) if let Ok(it) = serde_json::from_slice::<Acknowledgement>(value) => {
                 self.acknowledgements.insert(it.acknowledged.clone(), it);
                 return;
+            }
+            Err(_) if let Ok(end) = serde_json::from_slice::<BuildEnd>(value) => {
+                return end.apply(&mut self.builds);
             }
             Err(error) => {
                 return tracing::warn!(
@@ -214,6 +226,15 @@ impl State {
             }
             _ => {}
         }
+
+        // A view or table that existed before the command has an owner.
+        for source in builds::declared_by(&command.change).iter().filter(|_| entry.begins_builds) {
+            if !self.owners.sources.contains_key(&source.name) {
+                self.builds.insert(source.name.clone(), sequence);
+            }
+        }
+        self.builds.retain(|name, _| self.catalog.source(name).is_some());
+
         self.owners.sources.retain(|name, _| self.catalog.source(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));
         self.owners.apply(command, user, entry.may_hide, entry.owner);
@@ -276,6 +297,13 @@ impl CatalogLog {
     pub(crate) async fn acknowledge(&self, acknowledgement: &Acknowledgement) -> Result<()> {
         let key = format!("acknowledged-{}", acknowledgement.acknowledged);
         let value = serde_json::to_vec(acknowledgement).expect("it has only string keys");
+        self.log.write(LogEntry::put(key, value)).await?;
+        Ok(())
+    }
+
+    pub(crate) async fn end_build(&self, end: &BuildEnd) -> Result<()> {
+        let key = format!("built-{}-{}", end.sequence, end.built);
+        let value = serde_json::to_vec(end).expect("it has only string keys");
         self.log.write(LogEntry::put(key, value)).await?;
         Ok(())
     }
@@ -345,6 +373,18 @@ mod tests {
 
         let options = &serde_json::to_value(&query.plan).expect("a plan is JSON")["options"];
         assert!(options["backfill_until_ms"].is_i64() && options["counts_ungrouped_rows"] == true);
+    }
+
+    #[test]
+    fn a_build_ends_with_its_own_record_and_earlier_releases_begin_none() {
+        let stored = include_str!("../../testdata/catalog-builds.jsonl");
+        let building = |stored: &str| Vec::from_iter(replay(stored.lines()).builds.into_keys());
+
+        assert_eq!(building(stored), ["TOTALS"]);
+        let of_earlier_table =
+            stored.replace(r#""ORDERS","sequence":0"#, r#""ORDERS","sequence":9"#);
+        assert_eq!(building(&of_earlier_table), ["ORDERS", "TOTALS"]);
+        assert!(building(&stored.replace(r#""beginsBuilds":true,"#, "")).is_empty());
     }
 
     #[test]

@@ -24,6 +24,7 @@ use crate::ksql::{
     CloseQuery, CommandStatus, CommandStatuses, DELIMITED, Health, HealthCheck, HealthDetails,
     InfoResponse, InsertArguments, SUCCESS, ServerInfo, V1_JSON,
 };
+use crate::persistent::freshness::catch_up;
 use crate::persistent::{report, views};
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, owned_topics};
@@ -55,6 +56,7 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route(views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
         .route(pull::STORE_PATH, post(pull::serve))
         .route(pull::PAGE_PATH, post(pull::serve_page))
+        .route(catch_up::DRAIN_PATH, post(catch_up::serve_drain))
         .route(snapshot::OPEN_PATH, post(snapshot::serve_open))
         .route(snapshot::READ_PATH, post(snapshot::serve_read))
         .with_state(server)

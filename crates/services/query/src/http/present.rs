@@ -83,6 +83,22 @@ fn sources(output: &mut Output, sources: &[SourceSummary]) {
     });
 }
 
+fn views(output: &mut Output, views: &[SourceSummary]) {
+    let titles = ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED", "STATE", "CAUSE"];
+    list(output, views, titles, |view| {
+        let freshness = view.freshness.as_ref();
+        [
+            cell(&view.name),
+            cell(&view.topic),
+            cell(&view.key_format),
+            cell(&view.value_format),
+            cell(&view.is_windowed),
+            cell(&freshness.map(|freshness| freshness.state.name())),
+            cell(&freshness.and_then(|freshness| freshness.cause.clone())),
+        ]
+    });
+}
+
 fn source(output: &mut Output, source: &SourceDescription) {
     let SourceDescription { kind, name, topic, key_format, value_format, .. } = source;
     message(
@@ -131,6 +147,7 @@ fn query(output: &mut Output, query: &QueryDescription) {
                 "Error",
                 Vec::from_iter(query.query_errors.iter().map(|it| &*it.error_message)).join(", "),
             ),
+            ("View", or_empty(status.freshness.as_ref())),
             ("Lag", or_empty(status.lag)),
             ("Skipped records", or_empty(status.skipped_records)),
             ("Unmatched records", or_empty(status.unmatched_records)),
@@ -242,6 +259,7 @@ pub(super) fn present(result: &StatementResult, output: &mut Output) {
 
     match &result.entity {
         Entity::Streams { streams: all } | Entity::Tables { tables: all } => sources(output, all),
+        Entity::Views { tables } => views(output, tables),
         Entity::SourceDescription { source_description } => source(output, source_description),
         Entity::SourceDescriptions { source_descriptions: all } => {
             all.iter().for_each(|it| source(output, it))

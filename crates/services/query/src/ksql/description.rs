@@ -1,5 +1,5 @@
 //! The JSON descriptions of types, streams, tables and queries in ksqlDB REST responses.
-//! `typeText`, `lag`, `skippedRecords`, `guarantee` and `createdBy` are Headwater additions.
+//! `typeText`, `lag`, `skippedRecords`, `guarantee`, `freshness` and `createdBy` are Headwater additions.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +7,7 @@ use headwater_sql::{Column, ColumnRole, Field, Type};
 use serde::Serialize;
 
 use super::EmptyList;
+use crate::api::Freshness;
 
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -101,6 +102,9 @@ pub(crate) struct SourceSummary {
     pub key_format: &'static str,
     pub value_format: &'static str,
     pub is_windowed: bool,
+    /// Set for a materialized view.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub freshness: Option<Freshness>,
 }
 
 #[derive(Default, Serialize)]
@@ -147,6 +151,9 @@ pub(crate) struct QuerySummary {
     pub lag: Option<Option<i64>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub created_by: Option<String>,
+    /// Set for a materialized view.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub freshness: Option<Freshness>,
 }
 
 #[derive(Default, Serialize)]
@@ -184,6 +191,9 @@ pub(crate) struct QueryStatus {
     pub skipped_records: Option<u64>,
     pub guarantee: &'static str,
     pub lag: Option<i64>,
+    /// Set for a materialized view.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub freshness: Option<Freshness>,
     pub created_by: String,
     /// The issue time of the newest stored token of the owner.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -78,6 +78,10 @@ pub(crate) enum Entity {
     Tables {
         tables: Vec<SourceSummary>,
     },
+    #[serde(rename = "tables")]
+    Views {
+        tables: Vec<SourceSummary>,
+    },
     #[serde(rename = "sourceDescription")]
     SourceDescription {
         source_description: Box<SourceDescription>,

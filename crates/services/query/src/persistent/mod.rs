@@ -5,6 +5,7 @@ mod chain;
 pub(crate) mod cleanup;
 mod creation;
 mod damage;
+pub(crate) mod freshness;
 mod launch;
 pub(crate) mod offsets;
 pub(crate) mod replacement;

@@ -1,5 +1,6 @@
 //! The SQL service's part of `/platform`: its persistent queries.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,12 +11,13 @@ use headwater_host::platform::{
 use headwater_sql::PersistentQuery;
 use tokio::time::Instant;
 
+use crate::api::Freshness;
 use crate::catalog::State;
 use crate::catalog::owners::rights;
 use crate::diagnostics::unusable::dead_letter_topic;
 use crate::failure::Result;
 use crate::persistent::offsets::{committed, left_out, progress};
-use crate::persistent::{waits, warnings};
+use crate::persistent::{freshness, waits, warnings};
 use crate::server::{Server, address};
 
 const SERVICE: &str = "sql";
@@ -54,8 +56,12 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
 
     let queries: Vec<_> =
         state.catalog.queries().map(|query| (state.application(&query.id), query)).collect();
+
+    // The report is filtered by each job's subject, so a cause names no other query or source.
+    let all = Vec::from_iter(state.catalog.queries());
+    let mut freshness = freshness::of_views(server, &state, &all, None, &BTreeSet::new()).await;
     for (application, query) in &queries {
-        add_query(server, application, query, report);
+        add_query(server, application, query, freshness.remove(&query.id), report);
     }
 
     let deadline = Instant::now() + REGISTRY_WAIT;
@@ -110,6 +116,7 @@ fn add_query(
     server: &Server,
     application: &str,
     query: &PersistentQuery,
+    freshness: Option<Freshness>,
     report: &mut ServiceReport,
 ) {
     let subject = subject(query);
@@ -135,6 +142,7 @@ fn add_query(
         outputs: query.plan.sink.iter().map(|sink| sink.topic.clone()).collect(),
         dead_letter_topic: dead_letter_topic(&query.properties).map(str::to_owned),
         group: Some(group),
+        freshness,
     });
 }
 

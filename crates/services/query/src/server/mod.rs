@@ -1,5 +1,6 @@
 //! The state that all requests share, and what a handler knows of its request.
 
+pub(crate) mod connector_statuses;
 mod instances;
 pub(crate) mod snapshots;
 pub(crate) mod transient_queries;
@@ -24,6 +25,7 @@ use crate::catalog::owners::acls::Denials;
 use crate::catalog::{CatalogLog, State};
 use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
+use connector_statuses::ConnectorStatuses;
 use instances::Instances;
 use snapshots::Leases;
 use transient_queries::TransientQueries;
@@ -52,6 +54,7 @@ pub(crate) struct Server {
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
     pub leases: Leases,
+    pub connector_statuses: ConnectorStatuses,
 }
 
 /// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
@@ -81,6 +84,7 @@ impl Server {
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
             leases: Leases::default(),
+            connector_statuses: ConnectorStatuses::default(),
             service_id,
             context,
         });
@@ -155,6 +159,16 @@ impl Server {
     pub(crate) fn query_error(&self, application: &str, id: &str) -> Option<String> {
         let error = self.persistent.get(application).and_then(|instance| instance.error);
         error.or_else(|| crate::mutex::lock(&self.switch_errors).get(id).cloned())
+    }
+
+    pub(crate) fn connect_url(&self) -> Result<String> {
+        let configured = self.context.settings().text("connect.url").filter(|url| !url.is_empty());
+        let url = configured
+            .map(|url| url.trim_end_matches('/').to_owned())
+            .or_else(|| self.context.url_of("connect"));
+        url.ok_or_else(|| {
+            Failure::statement("There is no Kafka Connect. Set headwater.sql.connect.url.")
+        })
     }
 
     /// Sends an HTTP request to another service or query server.

@@ -24,14 +24,7 @@ pub(super) async fn request(
     path: &str,
     body: Option<Value>,
 ) -> Result<Value> {
-    let context = &call.server.context;
-    let configured = context.settings().text("connect.url").filter(|url| !url.is_empty());
-    let url = configured
-        .map(|url| url.trim_end_matches('/').to_owned())
-        .or_else(|| context.url_of("connect"));
-    let url = url.ok_or_else(|| {
-        Failure::statement("There is no Kafka Connect. Set headwater.sql.connect.url.")
-    })?;
+    let url = call.server.connect_url()?;
     match call.send(method, &format!("{url}{path}"), body).await? {
         (status, body) if status.is_success() => Ok(body),
         (status, body) => {

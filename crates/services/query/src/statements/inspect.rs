@@ -1,7 +1,7 @@
 //! Executes SHOW, DESCRIBE and EXPLAIN. Their results omit streams, tables and queries that use a
 //! topic which the caller is not authorized to describe.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -14,7 +14,7 @@ use headwater_sql::{
 
 use super::names::visible_statement;
 use super::{Session, functions, unknown};
-use crate::api::{Names, RunningQuery, SourceNames};
+use crate::api::{Freshness, Names, RunningQuery, SourceNames};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::ksql::description::{
@@ -22,6 +22,7 @@ use crate::ksql::description::{
     SourceDescription, SourceSummary,
 };
 use crate::ksql::entity::{Entity, Property, TopicSummary, Variable, Warning, WarningSubject};
+use crate::persistent::freshness;
 use crate::persistent::offsets::{committed, left_out};
 use crate::server::Call;
 use crate::{persistent, properties};
@@ -100,10 +101,29 @@ fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -
         lag: None,
         skipped_records: None,
         guarantee: persistent::guarantee(&call.server, query),
+        freshness: None,
     }
 }
 
-async fn with_lag(call: &Call, state: &State, queries: &[&PersistentQuery]) -> Vec<RunningQuery> {
+async fn freshness_of(
+    call: &Call,
+    state: &State,
+    queries: &[&PersistentQuery],
+) -> Result<BTreeMap<String, Freshness>> {
+    if !queries.iter().any(|query| query.plan.is_view()) {
+        return Ok(BTreeMap::new());
+    }
+    let visible = call.visible_topics(state).await?;
+    Ok(freshness::of_views(&call.server, state, queries, call.authorization.as_ref(), &visible)
+        .await)
+}
+
+async fn with_lag(
+    call: &Call,
+    state: &State,
+    queries: &[&PersistentQuery],
+) -> Result<Vec<RunningQuery>> {
+    let mut freshness = freshness_of(call, state, queries).await?;
     let deadline = tokio::time::Instant::now() + LAG_TIMEOUT;
     let mut all = Vec::new();
     for query in queries {
@@ -117,11 +137,12 @@ async fn with_lag(call: &Call, state: &State, queries: &[&PersistentQuery]) -> V
         all.push(RunningQuery {
             lag,
             skipped_records,
+            freshness: freshness.remove(&query.id),
             ..describe_running_query(call, state, query)
         });
     }
     withhold_errors(call, &mut all).await;
-    all
+    Ok(all)
 }
 
 /// Replaces the errors of the queries whose sources the caller may not read, because an error can
@@ -139,7 +160,7 @@ async fn withhold_errors(call: &Call, queries: &mut [RunningQuery]) {
 pub(crate) async fn running_queries(call: &Call) -> Result<Vec<RunningQuery>> {
     let state = call.state().await?;
     let queries = visible_queries(&state, &call.visible_topics(&state).await?);
-    Ok(with_lag(call, &state, &queries).await)
+    with_lag(call, &state, &queries).await
 }
 
 /// The warnings about the persistent query with this id, or about all that the caller may see.
@@ -192,6 +213,7 @@ fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummar
         skipped_records: running.skipped_records,
         lag: Some(running.lag),
         created_by: Some(running.created_by.clone()),
+        freshness: running.freshness.clone(),
     }
 }
 
@@ -230,6 +252,7 @@ fn query_description(
             skipped_records: running.skipped_records,
             guarantee: running.guarantee,
             lag: running.lag,
+            freshness: running.freshness.clone(),
             created_by: running.created_by.clone(),
             owner_groups_confirmed_ms: state
                 .owners
@@ -242,7 +265,7 @@ fn query_description(
 
 async fn queries(call: &Call, state: &State, extended: bool) -> Result<Entity> {
     let queries = visible_queries(state, &call.visible_topics(state).await?);
-    let running = with_lag(call, state, &queries).await;
+    let running = with_lag(call, state, &queries).await?;
     if extended {
         let descriptions: Vec<_> = queries
             .iter()
@@ -296,8 +319,22 @@ async fn sources(call: &Call, state: &State, kind: SourceKind) -> Result<Vec<Sou
         key_format: it.key_format.format.name(),
         value_format: it.value_format.format.name(),
         is_windowed: it.window.is_some(),
+        freshness: None,
     };
     Ok(visible_sources(call, state, kind, &visible).into_iter().map(summary).collect())
+}
+
+async fn views(call: &Call, state: &State) -> Result<Vec<SourceSummary>> {
+    let mut views = sources(call, state, SourceKind::Table).await?;
+    views.retain(|table| state.catalog.source(&table.name).is_some_and(|it| it.is_view));
+
+    let query_of = |view: &SourceSummary| state.catalog.materializer(&view.name);
+    let queries = Vec::from_iter(views.iter().filter_map(query_of));
+    let mut freshness = freshness_of(call, state, &queries).await?;
+    for view in &mut views {
+        view.freshness = query_of(view).and_then(|query| freshness.remove(&query.id));
+    }
+    Ok(views)
 }
 
 pub(super) async fn show(
@@ -316,11 +353,7 @@ pub(super) async fn show(
         Listing::Tables => {
             Entity::Tables { tables: sources(call, state, SourceKind::Table).await? }
         }
-        Listing::Views => {
-            let mut tables = sources(call, state, SourceKind::Table).await?;
-            tables.retain(|table| state.catalog.source(&table.name).is_some_and(|it| it.is_view));
-            Entity::Tables { tables }
-        }
+        Listing::Views => Entity::Views { tables: views(call, state).await? },
         Listing::Topics | Listing::AllTopics => {
             let topics = topics(call, what == Listing::AllTopics).await?.into_iter();
             Entity::KafkaTopics {
@@ -476,7 +509,7 @@ pub(super) async fn visible_query<'a>(
 
 pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Result<Entity> {
     let query = visible_query(call, state, id).await?;
-    let running = with_lag(call, state, &[query]).await;
+    let running = with_lag(call, state, &[query]).await?;
     let mut description = query_description(call, state, query, &running[0]);
 
     let application = state.application(&query.id);

@@ -274,7 +274,9 @@ impl Execution<'_> {
             Statement::Select(_)
             | Statement::PostgresSelect(_)
             | Statement::InsertValues { .. } => {
-                return self.select_or_insert(state).await;
+                let wait = call.server.context.settings().millis("query.build.wait.ms");
+                let deadline = Instant::now() + wait.min(STREAMED_WAIT);
+                return self.select_or_insert(state, deadline.min(self.wait_until)).await;
             }
             Statement::Show { what, extended } => {
                 if *what == Listing::Queries {
@@ -305,6 +307,7 @@ impl Execution<'_> {
             Statement::Terminate(Some(id)) if call.server.transient.cancel(call, id).await? => {
                 Entity::TerminateQuery { query_id: id.clone(), was_terminated: true }
             }
+            Statement::RefreshView(name) => Box::pin(self.refresh_view(state, name)).await?,
             Statement::Acknowledge(id) => self.acknowledge(state, id).await?,
             Statement::Create(create) if create.view.is_some() => {
                 Box::pin(self.create_view(state, create)).await?
@@ -366,7 +369,8 @@ impl Execution<'_> {
         Ok(Executed::Query(Box::new(query)))
     }
 
-    async fn select_or_insert(&self, state: &State) -> Result<Executed> {
+    /// A SELECT waits for the builds of its inputs until `deadline`.
+    async fn select_or_insert(&self, state: &State, deadline: Instant) -> Result<Executed> {
         let properties =
             properties::effective(self.call.server.context.settings(), &self.properties);
         let mut survey = Survey::new(state, self.statement, &properties);
@@ -379,6 +383,14 @@ impl Execution<'_> {
 
         match planned {
             Planned::Select(select) => {
+                let later = self.await_builds(state, &select, deadline).await?;
+                let planned_at = state.sequence();
+                let state = later.as_deref().unwrap_or(state);
+                // A view may have been replaced or dropped during the wait.
+                if state.sequence() != planned_at {
+                    return Box::pin(self.select_or_insert(state, deadline)).await;
+                }
+
                 let query = Query::select(
                     self.call,
                     state,

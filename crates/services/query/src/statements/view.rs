@@ -1,17 +1,23 @@
 //! CREATE MATERIALIZED VIEW. With OR REPLACE it waits for the switch, so that the next statement
 //! sees the new view. The replacement continues without it.
+//!
+//! Also REFRESH MATERIALIZED VIEW, and the wait of a SELECT for a new view.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_sql::Change;
-use headwater_sql::ast::Create;
+use headwater_host::AclOperation;
+use headwater_sql::ast::{Create, Name};
+use headwater_sql::{Change, Select, SourceKind};
 use tokio::time::{Instant, sleep};
 
-use super::Execution;
 use super::change::command_id;
+use super::{Execution, unknown};
 use crate::catalog::{Entry, State};
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
+use crate::ksql::{CommandStatus, SUCCESS};
+use crate::persistent::freshness::readers;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -43,6 +49,53 @@ impl Execution<'_> {
             };
         }
         Ok(entity)
+    }
+
+    pub(super) async fn refresh_view(&self, state: &State, name: &Name) -> Result<Entity> {
+        let absent = || {
+            unknown(
+                name,
+                format!("There is no materialized view {}. SHOW VIEWS lists them.", name.text),
+            )
+        };
+        let view = state.catalog.source(&name.text).ok_or_else(absent)?;
+        self.call.require(AclOperation::Read, &view.topic).await?;
+        if !view.is_view {
+            return Err(absent());
+        }
+
+        readers::refresh(self.call, view, self.wait_until, &*self.host).await?;
+        let message = format!("Refreshed the materialized view {}", view.name);
+        Ok(Entity::CurrentStatus {
+            command_id: format!("table/`{}`/refresh", view.name),
+            command_status: CommandStatus { message, query_id: Some(None), status: SUCCESS },
+            command_sequence_number: state.sequence() - 1,
+        })
+    }
+
+    /// Waits for the first complete result of the views and captured tables that `select` reads.
+    /// Returns the catalog after the wait; `None` if there was nothing to wait for.
+    pub(super) async fn await_builds(
+        &self,
+        state: &State,
+        select: &Select,
+        deadline: Instant,
+    ) -> Result<Option<Arc<State>>> {
+        let inputs = select.inputs.iter().map(|input| &input.source);
+        let mut awaited = Vec::from_iter(inputs.clone());
+        awaited
+            .retain(|input| input.kind == SourceKind::Table && readers::is_building(state, input));
+        if select.is_push || awaited.is_empty() || Instant::now() >= deadline {
+            return Ok(None);
+        }
+
+        for input in inputs {
+            self.call.require(AclOperation::Read, &input.topic).await?;
+        }
+        for table in awaited {
+            Box::pin(readers::await_build(self.call, table, deadline)).await?;
+        }
+        self.call.state().await.map(Some)
     }
 
     /// Returns whether a query has become that of its view in time. One that has failed for good

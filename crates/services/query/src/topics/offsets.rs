@@ -1,5 +1,7 @@
 //! Determines the offset range that a query reads in each partition.
 
+use std::collections::BTreeMap;
+
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
@@ -46,6 +48,17 @@ pub(crate) async fn list(
         admin.run(async move |admin| admin.list_offsets(wanted, isolation).await).await?;
     listed.sort_by_key(|(partition, _)| partition.partition);
     listed.into_iter().map(|(_, listed)| Ok(listed?.offset)).collect()
+}
+
+/// The end offsets of partitions of any topics.
+pub(crate) async fn ends(
+    admin: &SharedAdmin,
+    partitions: impl IntoIterator<Item = TopicPartition>,
+    isolation: IsolationLevel,
+) -> Result<BTreeMap<TopicPartition, i64>> {
+    let wanted = Vec::from_iter(partitions.into_iter().map(|it| (it, OffsetSpec::Latest)));
+    let listed = admin.run(async move |admin| admin.list_offsets(wanted, isolation).await).await?;
+    listed.into_iter().map(|(partition, listed)| Ok((partition, listed?.offset))).collect()
 }
 
 /// The offset range of each of the topic's partitions, from the log start offset to the last stable

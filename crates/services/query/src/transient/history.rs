@@ -25,6 +25,7 @@ use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
+use crate::persistent::freshness::readers;
 use crate::persistent::offsets::committed;
 use crate::persistent::{StoredWarnings, longer_topic_retention_ms, waits};
 use crate::server::{Call, Server};
@@ -131,10 +132,15 @@ impl Read {
             crate::persistent::views::warn_reader(&call.server, state, writer, host).await;
         }
 
+        if source.kind == SourceKind::Table {
+            readers::warn(call, state, source, host).await;
+        }
+
+        // A paused query's instance takes a moment to stop, and its state must not hide the pause.
         let query =
             state.catalog.materializer(&source.name).filter(|_| source.kind == SourceKind::Table);
         if let Some(table) = Table::of(call, state, &source.name)
-            .filter(|_| query.is_some() && !input.reads_positions)
+            .filter(|_| query.is_some_and(|query| !query.paused) && !input.reads_positions)
         {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));

@@ -107,6 +107,7 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
              FROM orders;",
             "WRITE on topic salaries",
         ),
+        (&ann, "REFRESH MATERIALIZED VIEW salaries;", "READ on topic salaries"),
         (&ann, "PRINT salaries;", "READ on topic salaries"),
         (&ann, "DESCRIBE salaries;", "DESCRIBE on topic salaries"),
         (&ann, "CREATE STREAM ann_copy AS SELECT * FROM salaries;", "on topic salaries"),

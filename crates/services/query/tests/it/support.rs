@@ -1,5 +1,6 @@
 //! Test helpers that start a broker and SQL servers, and call the servers' REST API.
 
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use axum::body::{Body, Bytes};
@@ -50,6 +51,32 @@ pub fn produce(broker: &TestBroker, records: impl IntoIterator<Item = Record>) {
     let deliveries: Vec<_> =
         records.into_iter().map(|record| block_on(producer.enqueue(record)).unwrap()).collect();
     deliveries.into_iter().for_each(|delivery| drop(block_on(delivery).unwrap()));
+}
+
+/// Runs `work` while another thread produces a numbered record every few milliseconds.
+pub fn while_producing(
+    broker: &TestBroker,
+    record: impl Fn(i64) -> Record + Send,
+    work: impl FnOnce(),
+) {
+    let producer = SharedProducer::builder(broker.bootstrap_servers()).build().unwrap();
+    let (is_working, until_done) = mpsc::channel::<()>();
+
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            let mut number = 0;
+            while until_done.recv_timeout(Duration::from_millis(5))
+                == Err(RecvTimeoutError::Timeout)
+            {
+                drop(block_on(producer.enqueue(record(number))).unwrap());
+                number += 1;
+            }
+        });
+
+        // The sender is also dropped if `work` panics.
+        let _is_working = is_working;
+        work();
+    });
 }
 
 /// A host with the SQL service and a registry, and empty local state.

@@ -94,6 +94,16 @@ impl Cursor<'_, '_> {
         Ok(())
     }
 
+    /// Parses what follows REFRESH. PostgreSQL's options change nothing, because a refresh never
+    /// blocks readers.
+    pub(super) fn refresh_view(&mut self) -> Result<Statement> {
+        self.expect("MATERIALIZED VIEW")?;
+        self.take("CONCURRENTLY");
+        let name = self.view_name()?;
+        self.take("WITH DATA");
+        Ok(Statement::RefreshView(name))
+    }
+
     /// Parses what follows DROP MATERIALIZED VIEW.
     pub(super) fn drop_view(&mut self) -> Result<Statement> {
         let if_exists = self.take("IF EXISTS");

@@ -2,6 +2,7 @@
 //! and the reports of the cluster's services.
 
 use headwater_health::words::things;
+use headwater_platform::sql::FreshnessState;
 use headwater_platform::{Report, SubjectKind};
 
 use super::{Row, line};
@@ -26,6 +27,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         None => format!("{url}   restarting"),
     });
     let text = text.chain(summary(&health.platform.report));
+    let text = text.chain(outdated_views(&health.platform.report));
     text.enumerate()
         .map(|(index, text)| line(paint, if index == 0 { "services" } else { "" }, &text))
         .collect()
@@ -40,6 +42,14 @@ fn summary(report: &Report) -> Option<String> {
     let queries = report.count_jobs(SubjectKind::Query);
     let noun = if queries == 1 { "query" } else { "queries" };
     Some(format!("{}   {connectors}   {queries} {noun}", things(instances as u64, "instance")))
+}
+
+/// A line for each materialized view that is not current.
+fn outdated_views(report: &Report) -> impl Iterator<Item = String> {
+    report.jobs().filter_map(|job| {
+        let freshness = job.freshness.as_ref().filter(|it| it.state != FreshnessState::Current)?;
+        Some(format!("view {} is {freshness}", job.subject.name))
+    })
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

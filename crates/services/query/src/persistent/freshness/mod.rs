@@ -1,0 +1,104 @@
+//! Derives whether a view or table is building, current, behind or stopped, from all the queries and
+//! sources that it is computed from.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `lineage.rs` | those queries and sources, and what keeps each from being current |
+//! | `catch_up.rs` | waits until they have passed on all earlier input |
+//! | `builds.rs` | stores in the catalog that a view or table has had its first complete result |
+//! | `readers.rs` | what SELECT and REFRESH wait for, and their warnings |
+
+pub(crate) mod builds;
+pub(crate) mod catch_up;
+mod lineage;
+pub(crate) mod readers;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use axum::http::HeaderValue;
+use futures_util::future::join_all;
+use headwater_client::admin::IsolationLevel;
+use headwater_host::platform::sql::{Freshness, FreshnessState};
+use headwater_sql::PersistentQuery;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::offsets::committed;
+use crate::catalog::State;
+use crate::failure::Result;
+use crate::server::Server;
+use crate::topics::offsets::ends;
+use lineage::{Finding, Lineage};
+
+/// A query is behind if it needs longer than this to commit its present input. Under load its lag
+/// is never zero.
+const MAX_CURRENT_DELAY: Duration = Duration::from_secs(1);
+const LAG_CHECK_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Pauses between two polls, for longer as their wait goes on.
+async fn pause(began: Instant) {
+    sleep((began.elapsed() / 8).clamp(Duration::from_millis(20), Duration::from_secs(1))).await;
+}
+
+/// The freshness of the views that these queries write, by query id. A cause names a query or source
+/// only if its topics are `visible`.
+pub(crate) async fn of_views(
+    server: &Server,
+    state: &State,
+    queries: &[&PersistentQuery],
+    authorization: Option<&HeaderValue>,
+    visible: &BTreeSet<String>,
+) -> BTreeMap<String, Freshness> {
+    let mut views = Vec::new();
+    for query in queries.iter().filter(|query| query.replacement.is_none()) {
+        if let Some(view) = query.plan.sink.as_ref().filter(|sink| sink.is_view) {
+            let lineage = Lineage::of(state, &view.topic);
+            let finding = lineage.findings(server, authorization).await.into_iter().next();
+            views.push((query, lineage, finding));
+        }
+    }
+
+    // Views share upstream queries, so each lag is checked once.
+    let unexplained = views.iter().filter(|(_, _, finding)| finding.is_none());
+    let checked = unexplained.flat_map(|(_, lineage, _)| &lineage.queries);
+    let checked = BTreeMap::from_iter(checked.map(|query| (query.id.clone(), *query)));
+    let lags = join_all(checked.values().map(|query| lag_finding(server, state, query))).await;
+    let lags = BTreeMap::from_iter(checked.into_keys().zip(lags));
+
+    let mut all = BTreeMap::new();
+    for (query, lineage, finding) in &views {
+        let lag = || lineage.queries.iter().find_map(|query| lags[&query.id].as_ref());
+        let finding = finding.as_ref().or_else(lag);
+        let state = finding.map_or(FreshnessState::Current, |finding| finding.state);
+        let cause = finding.map(|finding| finding.cause(&query.id, visible));
+        all.insert(query.id.clone(), Freshness { state, cause });
+    }
+    all
+}
+
+async fn lag_finding(server: &Server, state: &State, query: &PersistentQuery) -> Option<Finding> {
+    let application = state.application(&query.id);
+    let condition = match timeout(LAG_CHECK_TIMEOUT, keeps_up(server, &application)).await {
+        Ok(Ok(true)) => return None,
+        Ok(Ok(false)) => "has a backlog",
+        _ => "has a lag that cannot be read",
+    };
+    Some(Finding::of_query(FreshnessState::Behind, query, condition))
+}
+
+async fn keeps_up(server: &Server, application: &str) -> Result<bool> {
+    let admin = server.context.clients().admin()?;
+    let mut offsets = committed(server, application).await?;
+    let ends = ends(&admin, Vec::from_iter(offsets.keys().cloned()), IsolationLevel::ReadCommitted)
+        .await?;
+
+    let began = Instant::now();
+    while !catch_up::has_reached(&offsets, &ends) {
+        if began.elapsed() > MAX_CURRENT_DELAY {
+            return Ok(false);
+        }
+        pause(began).await;
+        offsets = committed(server, application).await?;
+    }
+    Ok(true)
+}
