@@ -50,7 +50,11 @@ outputs: Array<string>, dead_letter_topic: string | null,
 /**
  * The consumer group that stores the job's committed offsets.
  */
-group: string | null, };
+group: string | null,
+/**
+ * Set for the query of a materialized view.
+ */
+freshness?: Freshness | null, };
 
 export type JobState = "running" | "starting" | "paused" | "stopped" | "retrying" | "failed";
 
@@ -293,7 +297,26 @@ lag: number | null,
  * The number of records that the query has skipped because it could not process them, summed
  * over all servers.
  */
-skippedRecords: number | null, guarantee: string, };
+skippedRecords: number | null, guarantee: string,
+/**
+ * Set for the query of a materialized view.
+ */
+freshness?: Freshness, };
+
+/**
+ * Whether a materialized view follows its inputs. It is derived from all the queries and sources
+ * from which the view is computed.
+ */
+export type Freshness = { state: FreshnessState,
+/**
+ * Why the view is not current.
+ */
+cause: string | null, };
+
+/**
+ * The states are ordered from the best to the worst.
+ */
+export type FreshnessState = "CURRENT" | "BEHIND" | "BUILDING" | "STOPPED";
 
 /**
  * The request body of `/ksql`, `/query`, `/query-stream` and `/script`. ksqlDB's
