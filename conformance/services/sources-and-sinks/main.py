@@ -13,9 +13,11 @@ import freshness
 import life_cycle
 import recovery
 import released
+import repeated_types
 
 from harness.results import Checks, Failed
 
+SERVERS = ["postgresql", "mysql", "mariadb"]
 PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "postgresql": life_cycle.run,
     "domains": domains.run,
@@ -26,6 +28,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "kills": recovery.kills,
     "restore": recovery.restore,
     "released": released.run,
+    **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},
 }
 
 

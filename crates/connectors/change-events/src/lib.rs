@@ -17,6 +17,7 @@
 
 mod batch;
 mod chunk_backoff;
+pub mod column_names;
 mod column_rules;
 pub mod definitions;
 mod envelope;

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use headwater_change_events::fingerprints::{key_fingerprint, representation};
 use headwater_change_events::gaps::unrepresentable_values;
 use headwater_change_events::{
-    Change, ColumnDescription, ColumnRules, ConversionFailures, KeyedRow, Mapper, envelope_schema,
+    Change, ColumnDescription, ColumnRules, ConversionFailures, KeyedRow, Mapper, column_names, envelope_schema,
 };
 use headwater_connect_data::{
     Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
+use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::events::{Events, Source};
@@ -277,7 +278,12 @@ impl Builder<'_> {
                 structure.field(settings.common.events.field_names.field_name(name), schema);
             fields.push(field);
         }
-        Ok(Projection { schema: structure.try_build().map_err(|error| error.context(id))?, fields })
+
+        let mut schema = structure.try_build().map_err(|error| error.context(id))?;
+        if settings.config.properties.contains_key(OWNER) {
+            schema = column_names::with_repeated_records(schema);
+        }
+        Ok(Projection { schema, fields })
     }
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_change_events::fingerprints::representation;
 use headwater_change_events::gaps::unrepresentable_values;
 use headwater_change_events::{
-    ColumnDescription, ColumnRules, ConversionFailures, Mapper, envelope_schema,
+    ColumnDescription, ColumnRules, ConversionFailures, Mapper, column_names, envelope_schema,
 };
 use headwater_connect_data::{
     Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
@@ -274,10 +274,12 @@ impl Builder<'_> {
                 )),
             }
         }
-        Ok(Projection {
-            schema: structure.try_build().map_err(|error| error.context(self.id))?,
-            fields,
-        })
+
+        let mut schema = structure.try_build().map_err(|error| error.context(self.id))?;
+        if self.settings.config.properties.contains_key(OWNER) {
+            schema = column_names::with_repeated_records(schema);
+        }
+        Ok(Projection { schema, fields })
     }
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {

@@ -370,7 +370,7 @@ pub(super) const AREAS: &[Area] = &[
             total: 20,
             count: 10,
             run: "FIRST_SEED=$from SEEDS=$count conformance/services/sources-and-sinks/run mysql \
-                  mariadb types kills restore",
+                  mariadb types twice-mysql twice-mariadb kills restore",
         },
     },
     streams::SQL_PIPELINES,

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use headwater_change_events::Adjustment;
+use headwater_change_events::{Adjustment, column_names};
 use headwater_connect_data::json::{self, Members, Options};
 use headwater_connect_data::{
     BigDecimal, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
     SchemaCache, SchemaType, Struct, Value, decimal_from_bytes,
 };
 use headwater_connector_api::SinkRecord;
-use headwater_connector_api::provisioning::{COLUMN_NAME, Column};
+use headwater_connector_api::provisioning::Column;
 use headwater_database::Connection;
 
 use crate::sink::owned_table::OwnedTable;
@@ -33,8 +33,12 @@ impl Conformer {
             return Ok(Some(Self::declared(owned)));
         }
 
-        // Keys do not name their columns, and a delete can be a task's first record.
+        // A record that release 0.4.0 has written may lack the names of some columns.
         let mut names = ColumnNames::default();
+        let declared = owned.columns.iter();
+        names.by_field.extend(declared.map(|column| (column.field.clone(), column.name.clone())));
+
+        // Keys do not name their columns, and a delete can be a task's first record.
         for column in connection.table(&owned.name).await?.into_iter().flat_map(|it| it.primary_key)
         {
             for adjustment in [Adjustment::Avro, Adjustment::AvroUnicode] {
@@ -118,11 +122,11 @@ impl ColumnNames {
         Ok(())
     }
 
-    fn learn(&mut self, schema: &Schema) {
-        for Field { name, schema } in schema.fields() {
-            let Some(column) = schema.parameter(COLUMN_NAME) else { continue };
-            if self.by_field.insert(name.to_string(), column.to_owned()).as_deref() != Some(column)
-            {
+    fn learn(&mut self, row: &Schema) {
+        for field in row.fields() {
+            let Some(column) = column_names::of_field(row, field) else { continue };
+            let former = self.by_field.insert(field.name.to_string(), column.to_owned());
+            if former.as_deref() != Some(column) {
                 self.schemas = SchemaCache::default();
             }
         }
