@@ -6,6 +6,7 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
+import application
 import binlog_source
 import column_types
 import domains
@@ -29,6 +30,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "restore": recovery.restore,
     "released": released.run,
     **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},
+    **{f"application-{kind}": partial(application.run, kind) for kind in SERVERS},
 }
 
 

@@ -6,7 +6,8 @@
 //! [`values`] and [`time`] have the representations of column values, and a [`Mapper`] truncates or
 //! masks one column. [`ColumnRules`] chooses a table's columns and mappers. [`SnapshotQueue`] turns
 //! signals and requested repairs into incremental snapshots. [`gaps`] has the reports of changes
-//! that have no events, and [`fingerprints`] detect them across restarts.
+//! that have no events, and [`fingerprints`] detect them across restarts. A [`SnapshotGuard`] ends a
+//! snapshot that is in the way of other sessions.
 //!
 //! Invariants
 //! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance
@@ -29,6 +30,7 @@ mod patterns;
 pub mod provisioning;
 mod settings;
 mod signals;
+mod snapshot_guard;
 pub mod time;
 mod unavailable;
 pub mod values;
@@ -47,5 +49,6 @@ pub use mappers::{ColumnDescription, Mapper, Mappers};
 pub use patterns::{Filter, Patterns, topic_name};
 pub use settings::{CommonSettings, ConversionFailures};
 pub use signals::{SnapshotQueue, SnapshotRequest};
+pub use snapshot_guard::{LOCK_BACKOFF, SnapshotGuard, SnapshotSession};
 pub use unavailable::UnavailableValue;
 pub use warnings::{list, null_default_warning, unmatched_entries_warning};

@@ -31,6 +31,7 @@ mod gtid;
 mod history;
 mod inspection;
 mod key_range;
+mod locks;
 mod log_filter;
 mod offset;
 mod provisioning;

@@ -5,21 +5,22 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, Fuse, FutureExt as _};
 use headwater_change_events::time::SECOND_US;
-use headwater_change_events::{Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotMarker};
+use headwater_change_events::{Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotGuard, SnapshotMarker};
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use headwater_connector_api::{Progress, now_us};
 use mysql_async::Value as Wire;
 use mysql_async::consts::ColumnType;
 use mysql_async::prelude::Queryable as _;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
 use tracing::info;
 
 use crate::binlog::ChangedTables;
 use crate::catalog::{Catalog, Entry};
 use crate::events::Source;
+use crate::locks;
 use crate::offset::{Cursor, Offset, Position};
-use crate::schema::{Family, is_same_name, quoted};
+use crate::schema::{Family, TableId, is_same_name, quoted};
 use crate::server::{Connection, driver_error};
 use crate::session::Session;
 use crate::table::Table;
@@ -28,6 +29,9 @@ use crate::types::{Cell, DateTime};
 /// MySQL's error codes for an unknown column and an unknown table. During a snapshot they mean that
 /// it was dropped or renamed after the snapshot began.
 const DEFINITION_CHANGED: [u16; 2] = [1054, 1146];
+/// The savepoint at the start of the snapshot's transaction. On MySQL a rollback to it releases the
+/// metadata locks, and keeps the transaction's view of the rows.
+pub const WITHOUT_LOCKS: &str = "without_locks";
 
 /// A batch of snapshot records with the position of its last row, which is `None` in the snapshot's
 /// final batch.
@@ -38,6 +42,7 @@ pub type Chunk = (Vec<Record>, Option<Cursor>);
 pub struct Snapshot {
     reader: Fuse<BoxFuture<'static, Result<()>>>,
     chunks: mpsc::Receiver<Chunk>,
+    pub guard: SnapshotGuard,
     /// The id that MySQL assigned to the connection that reads the snapshot.
     pub connection_id: u32,
 }
@@ -45,7 +50,7 @@ pub struct Snapshot {
 impl Snapshot {
     /// Starts the snapshot. `connection` is in the snapshot transaction, which sees the changes up
     /// to binlog position `seen`. The `lock` connection stays open until the last row is read.
-    pub fn start(
+    pub async fn start(
         connection: Connection,
         lock: Option<Connection>,
         session: Arc<Session>,
@@ -85,12 +90,16 @@ impl Snapshot {
             batch.records = catalog.records(&session, &source);
         }
         let ((sender, chunks), connection_id) = (mpsc::channel(1), connection.0.id());
+        let (locked, locked_table) = watch::channel(Vec::new());
+        let guard = locks::guard(connection_id, locked_table, &session).await?;
+
         info!(file = seen.file, position = seen.offset, "starting the snapshot");
         let reader = Reader {
             session,
             source,
             batch,
             sender,
+            locked,
             held: None,
             rows: 0,
             searched: seen,
@@ -99,18 +108,24 @@ impl Snapshot {
         Ok(Self {
             reader: reader.run(connection, lock, scans).boxed().fuse(),
             chunks,
+            guard,
             connection_id,
         })
     }
 
     /// The snapshot's next chunk; `None` if none arrives in time.
     pub async fn poll(&mut self) -> Result<Option<Chunk>> {
-        tokio::select! {
+        self.guard.check()?;
+        let outcome = tokio::select! {
             biased;
             Some(chunk) = self.chunks.recv() => Ok(Some(chunk)),
             Err(error) = &mut self.reader => Err(error),
             () = sleep(POLL_WAIT) => Ok(None),
+        };
+        if matches!(outcome, Ok(Some((_, None)))) {
+            self.guard.disarm();
         }
+        self.guard.check().and(outcome)
     }
 }
 
@@ -196,6 +211,8 @@ struct Reader {
     source: Source,
     batch: Batch,
     sender: mpsc::Sender<Chunk>,
+    /// The tables on which the snapshot has a metadata lock.
+    locked: watch::Sender<Vec<TableId>>,
     held: Option<HeldRow>,
     /// The row count of the table that the snapshot is reading.
     rows: u64,
@@ -219,6 +236,12 @@ impl Reader {
             info!(table = %scan.table.id, "reading a table for the snapshot");
             self.lock_unchanged(&mut connection, scan).await?;
             self.read(&mut connection, scan).await?;
+
+            // While MariaDB writes a binlog, it keeps the locks until the transaction ends.
+            if !self.session.server.is_mariadb {
+                self.locked.send_modify(Vec::clear);
+                connection.run(&format!("ROLLBACK TO {WITHOUT_LOCKS}")).await?;
+            }
         }
         if let Some(last) = self.held.take() {
             self.push(last, SnapshotMarker::Last);
@@ -233,12 +256,14 @@ impl Reader {
     /// check, another table renamed to this name would be read without an error.
     async fn lock_unchanged(&mut self, connection: &mut Connection, scan: &Scan) -> Result<()> {
         let id = &scan.table.id;
-        // This query takes a metadata lock on the table, which lasts until the transaction ends.
+        // This query takes a metadata lock on the table, which outlasts the query.
         connection
             .0
             .query_drop(format!("SELECT 1 FROM {} LIMIT 0", id.quoted()))
             .await
             .map_err(|error| scan.error(error))?;
+        self.locked.send_modify(|locked| locked.push(id.clone()));
+
         let end = connection.position(&self.session.server).await?;
         self.changed
             .extend(Catalog::changed_since(connection, &self.session, &self.searched).await?);

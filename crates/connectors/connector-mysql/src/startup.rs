@@ -6,20 +6,17 @@ use std::sync::Arc;
 use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::tables::LOST_LOG;
-use mysql_async::prelude::Queryable as _;
 
 use crate::binlog::{self, ChangedTables};
 use crate::catalog::Catalog;
 use crate::history::Schemas;
+use crate::locks;
 use crate::offset::{Cursor, Offset, Position, Progress};
 use crate::schema::{Definition, TableId};
-use crate::server::{Connection, driver_error};
+use crate::server::Connection;
 use crate::session::Session;
 use crate::settings::{LockingMode, SnapshotMode};
-use crate::snapshot::Snapshot;
-
-/// The MySQL error codes for denied access or a missing privilege.
-const ACCESS_DENIED: [u16; 3] = [1044, 1045, 1227];
+use crate::snapshot::{Snapshot, WITHOUT_LOCKS};
 
 /// Determines how the task starts. Returns the source offset to continue from, and the snapshot to
 /// take before streaming, if one is needed.
@@ -63,7 +60,9 @@ pub async fn begin(
         }
     });
 
-    let snapshot = Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position)?;
+    let snapshot =
+        Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position).await?;
+    snapshot.guard.note_poll();
     Ok((offset, Some(snapshot)))
 }
 
@@ -87,7 +86,7 @@ pub async fn begin_scan(
 
     let snapshot = Some(Cursor::default());
     let offset = Offset { position: position.clone(), snapshot, ..Offset::default() };
-    Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position)
+    Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position).await
 }
 
 /// Returns the stored source offset if the task can resume from it, or `None` if it must start with
@@ -254,7 +253,7 @@ async fn begin_transaction(
     let needs_lock = mode == LockingMode::Extended
         || (mode != LockingMode::None && !server.is_mariadb && session.settings.reads_rows());
     connection.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await?;
-    let mut lock = if needs_lock { Some(lock(session).await?) } else { None };
+    let mut lock = if needs_lock { Some(locks::read_lock(connection, session).await?) } else { None };
     let position = if server.is_mariadb {
         connection.run(BEGIN).await?;
         connection.snapshot_position().await?
@@ -268,43 +267,6 @@ async fn begin_transaction(
     if let Some(mut lock) = lock.take_if(|_| mode != LockingMode::Extended) {
         lock.run("UNLOCK TABLES").await?;
     }
+    connection.run(&format!("SAVEPOINT {WITHOUT_LOCKS}")).await?;
     Ok((position, lock))
-}
-
-/// Opens a connection and takes the snapshot's read lock on it: the global lock or, if that is
-/// denied, locks on the captured tables. Writes to the locked tables are blocked until the
-/// connection is closed.
-async fn lock(session: &Session) -> Result<Connection> {
-    let Session { settings, server, .. } = session;
-    let mut connection = Connection::open(settings).await?;
-    tracing::info!("acquiring a read lock for the snapshot, which blocks writers");
-
-    // Set a timeout for acquiring the snapshot's read lock, because even a pending lock request
-    // blocks writers.
-    let timeout_s = settings.config.lock_timeout.as_secs().max(1);
-    connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;
-
-    let outcome = match connection.0.query_drop("FLUSH TABLES WITH READ LOCK").await {
-        // Fall back to locking the captured tables, because managed database services do not allow
-        // the global read lock.
-        Err(mysql_async::Error::Server(error)) if ACCESS_DENIED.contains(&error.code) => {
-            let tables = connection
-                .tables(server)
-                .await?
-                .into_iter()
-                .filter(|(id, _)| settings.captures(id));
-            let locks: Vec<_> = tables.map(|(id, _)| format!("{} READ", id.quoted())).collect();
-            if locks.is_empty() {
-                Ok(())
-            } else {
-                connection.run(&format!("LOCK TABLES {}", locks.join(", "))).await
-            }
-        }
-        other => other.map_err(driver_error),
-    };
-
-    outcome.map_err(|error| {
-        error.context("Cannot lock the tables for the snapshot (see snapshot.locking.mode)")
-    })?;
-    Ok(connection)
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_change_events::{Batch, POLL_WAIT, partition};
-use headwater_connect_data::{Record, Result};
+use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::{
     Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
     async_trait,
@@ -28,6 +28,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 enum Phase {
     Snapshot(Snapshot, Offset),
+    /// The snapshot's transaction was ended, for this reason. The next task continues the snapshot.
+    Interrupted(ConnectError),
     BeforeStream(Offset),
     Stream(Box<Stream>),
 }
@@ -121,6 +123,7 @@ impl Task {
     async fn advance(&mut self) -> Result<()> {
         match &mut self.phase {
             Phase::Snapshot(snapshot, offset) => {
+                snapshot.guard.note_poll();
                 let Some((records, cursor)) = snapshot.poll().await? else { return Ok(()) };
                 let offset = Offset { snapshot: cursor, ..offset.clone() };
                 if offset.snapshot.is_none() {
@@ -128,6 +131,7 @@ impl Task {
                 }
                 self.enqueue(records, offset, Boundary::Commit);
             }
+            Phase::Interrupted(reason) => return Err(reason.clone()),
             Phase::BeforeStream(_) if !self.session.settings.streams() => sleep(POLL_WAIT).await,
             Phase::BeforeStream(offset) => {
                 self.phase = Phase::Stream(Box::new(
@@ -157,6 +161,31 @@ impl Task {
             }
         }
         Ok(())
+    }
+
+    /// Ends the session of a snapshot that cannot go on. It fails unless the guard intended that.
+    async fn leave_ended_snapshot(&mut self) -> Result<()> {
+        let Phase::Snapshot(snapshot, _) = &self.phase else { return Ok(()) };
+        let Err(reason) = snapshot.guard.check() else { return Ok(()) };
+
+        if snapshot.guard.has_interrupted() {
+            self.phase = Phase::Interrupted(reason);
+            return Ok(());
+        }
+        self.kill_snapshot().await;
+        Err(reason)
+    }
+
+    /// Kills the snapshot's connection on the server, because the driver would read the whole result
+    /// set before closing it.
+    async fn kill_snapshot(&mut self) {
+        let Phase::Snapshot(snapshot, _) = &self.phase else { return };
+        snapshot.guard.disarm();
+
+        let sql = format!("KILL {}", snapshot.connection_id);
+        let settings = &self.session.settings;
+        let kill = async { Connection::open(settings).await?.run(&sql).await };
+        let _ = timeout(STOP_TIMEOUT, kill).await;
     }
 
     /// Queues a batch for `poll`. Changed table definitions are queued before it, in the order that
@@ -198,14 +227,31 @@ impl Task {
 #[async_trait]
 impl SourceTask for Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
-        if self.ready.is_empty() {
-            self.advance().await?;
+        if self.ready.is_empty()
+            && let Err(error) = self.advance().await
+        {
+            return self.leave_ended_snapshot().await.and(Err(error));
         }
         let boundary = match &self.phase {
             Phase::Stream(stream) if stream.is_in_transaction() => Boundary::Continue,
             _ => Boundary::Commit,
         };
         Ok(self.ready.pop_front().unwrap_or(SourceBatch { boundary, ..SourceBatch::default() }))
+    }
+
+    async fn keep_alive(&mut self) -> Result<()> {
+        self.leave_ended_snapshot().await
+    }
+
+    async fn pause(&mut self) -> Result<()> {
+        if let Phase::Snapshot(snapshot, _) = &mut self.phase {
+            snapshot.guard.interrupt("the connector was paused").await;
+        }
+        self.leave_ended_snapshot().await
+    }
+
+    fn is_interrupted(&self) -> bool {
+        matches!(self.phase, Phase::Interrupted(_))
     }
 
     async fn end_position(&mut self) -> Result<Option<Fields>> {
@@ -238,14 +284,6 @@ impl SourceTask for Task {
     }
 
     async fn stop(&mut self) {
-        // Kill the snapshot's connection on the server, because the driver would read the whole
-        // result set before closing it.
-        if let Phase::Snapshot(snapshot, _) = &self.phase {
-            let sql = format!("KILL {}", snapshot.connection_id);
-            let settings = &self.session.settings;
-            let _ =
-                timeout(STOP_TIMEOUT, async { Connection::open(settings).await?.run(&sql).await })
-                    .await;
-        }
+        self.kill_snapshot().await;
     }
 }

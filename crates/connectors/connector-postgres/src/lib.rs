@@ -36,6 +36,7 @@ mod session;
 mod settings;
 mod setup;
 mod snapshot;
+mod snapshot_session;
 mod source;
 mod startup;
 mod stream;

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use headwater_change_events::list;
+use headwater_change_events::{LOCK_BACKOFF, list};
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connector_api::Context;
 use tracing::info;
 
 use crate::catalog::{Catalog, TableEntry};
@@ -65,7 +66,12 @@ impl<'a> Setup<'a> {
 
     /// Executes the SQL statements that this setup phase needs in the source database, then reloads
     /// the tables and the publication.
-    pub async fn apply(&mut self, catalog: &mut Catalog, phase: SetupPhase) -> Result<()> {
+    pub async fn apply(
+        &mut self,
+        catalog: &mut Catalog,
+        phase: SetupPhase,
+        context: &Context,
+    ) -> Result<()> {
         let Plan { statements, steps, .. } = self.plan(phase)?;
         if statements.is_empty() {
             return Ok(());
@@ -88,6 +94,9 @@ impl<'a> Setup<'a> {
         match outcome {
             Ok(()) => info!(sql, "changed the source database"),
             Err(error) if self.plan(phase)?.statements == statements => {
+                if statements.iter().any(|statement| statement.starts_with("ALTER TABLE")) {
+                    context.postpone_retry(LOCK_BACKOFF);
+                }
                 return Err(error.context(format_args!(
                     "Cannot prepare the publication {} with {sql}",
                     self.settings.publication
@@ -127,15 +136,22 @@ impl<'a> Setup<'a> {
         }
 
         // A table needs its replica identity before it is published.
-        let mut statements = Vec::new();
+        let (mut statements, mut steps) = (Vec::new(), Vec::new());
         for table in &self.tables {
             let identity = self.identity(table, &plan.publication, phase);
             if identity != table.replica_identity {
-                statements
-                    .push(format!("ALTER TABLE {} REPLICA IDENTITY {identity}", table.id.quoted()));
+                let name = table.id.quoted();
+                let statement = format!("ALTER TABLE {name} REPLICA IDENTITY {identity}");
+                // The first lock lets reads and writes pass, and waits until autovacuum has given way.
+                // A request for the exclusive lock blocks them all, so it is short.
+                steps.push(format!(
+                    "LOCK ONLY {name} IN SHARE UPDATE EXCLUSIVE MODE; \
+                     SET LOCAL lock_timeout = '500ms'; {statement}"
+                ));
+                statements.push(statement);
             }
         }
-        let steps = [statements.clone(), plan.steps].concat();
+        steps.extend(plan.steps);
         statements.extend(plan.statements);
         Ok(Plan { statements, steps, ..plan })
     }
@@ -323,8 +339,8 @@ impl<'a> Setup<'a> {
     }
 }
 
-/// Runs each transaction with a lock timeout, because a pending lock request blocks the
-/// application's statements.
+/// Runs each transaction with a lock timeout. A change of the publication waits only for DDL and
+/// vacuum, and its pending request blocks no read or write.
 async fn execute(catalog: &mut Catalog, transactions: &[String]) -> Result<()> {
     for sql in transactions {
         catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await?;

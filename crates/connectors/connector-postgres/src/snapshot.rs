@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use headwater_change_events::values::{leading_number, to_hex};
-use headwater_change_events::{Batch, Change, Operation, SnapshotMarker};
+use headwater_change_events::{Batch, Change, Operation, SnapshotGuard, SnapshotMarker};
 use headwater_connect_data::{ConnectError, Result, Struct, Value};
 use headwater_connector_api::{Context, Fields, Progress, now_us};
 use md5::{Digest as _, Md5};
@@ -20,6 +20,7 @@ use crate::events::Events;
 use crate::offset::{RowAddress, SnapshotCursor, snapshot_fields};
 use crate::publication::{Publication, published_part};
 use crate::settings::{LockingMode, Settings};
+use crate::snapshot_session;
 use crate::source::Source;
 use crate::table::{Columns, Table};
 use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal, malformed};
@@ -48,6 +49,7 @@ struct HeldRow {
 pub struct Snapshot {
     /// The catalog reader, whose connection is in the snapshot's transaction.
     catalog: Catalog,
+    pub guard: SnapshotGuard,
     settings: Arc<Settings>,
     context: Context,
     lsn: Lsn,
@@ -72,6 +74,7 @@ impl Snapshot {
         stored: Option<SnapshotCursor>,
     ) -> Result<Self> {
         let mut catalog = Catalog::new(connection);
+        let guard = snapshot_session::guard(&mut catalog.connection, &settings).await?;
 
         // Disable synchronized and parallel scans, so that rows arrive in physical order. Avoid
         // `txid_current`, which would make other connectors' new slots wait for this snapshot.
@@ -134,6 +137,7 @@ impl Snapshot {
         info!(%lsn, tables = tables.len(), completed_tables = next_table, "starting the snapshot");
         Ok(Self {
             catalog,
+            guard,
             settings,
             context,
             lsn,
@@ -160,6 +164,15 @@ impl Snapshot {
     /// Fills `batch` with the snapshot's next rows, and returns the source offset to store after
     /// them.
     pub async fn poll(&mut self, events: &Events, batch: &mut Batch) -> Result<Option<Fields>> {
+        self.guard.check()?;
+        let outcome = self.read(events, batch).await;
+        if self.is_complete {
+            self.guard.disarm();
+        }
+        self.guard.check().and(outcome)
+    }
+
+    async fn read(&mut self, events: &Events, batch: &mut Batch) -> Result<Option<Fields>> {
         while !batch.is_full() && !self.is_complete {
             let Some(scan) = &self.scan else {
                 self.next_scan(events, batch).await?;

@@ -35,6 +35,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 enum Phase {
     Snapshot(Box<Snapshot>),
+    /// The snapshot's transaction was ended, for this reason. The next task continues the snapshot.
+    Interrupted(ConnectError),
     Stream(Box<Stream>),
     Finished,
 }
@@ -175,8 +177,10 @@ impl Task {
         let mut batch = Batch::start();
         let (offset, is_in_transaction) = match &mut self.phase {
             Phase::Snapshot(snapshot) => {
+                snapshot.guard.note_poll();
                 (snapshot.poll(&self.session.events, &mut batch).await?, false)
             }
+            Phase::Interrupted(reason) => return Err(reason.clone()),
             Phase::Stream(stream) => {
                 let offset = match self
                     .coverage
@@ -242,6 +246,19 @@ impl Task {
         Ok(())
     }
 
+    /// Closes the connection of a snapshot that cannot go on. It fails unless the guard intended that.
+    fn leave_ended_snapshot(&mut self) -> Result<()> {
+        let Phase::Snapshot(snapshot) = &self.phase else { return Ok(()) };
+        let Err(reason) = snapshot.guard.check() else { return Ok(()) };
+
+        if snapshot.guard.has_interrupted() {
+            self.phase = Phase::Interrupted(reason);
+            return Ok(());
+        }
+        self.phase = Phase::Finished;
+        Err(reason)
+    }
+
     async fn update_gauges(&mut self) -> Result<()> {
         let Session { settings, context, catalog, .. } = &mut self.session;
         if settings.streams()
@@ -260,8 +277,10 @@ impl Task {
     }
 
     async fn close(&mut self) {
-        if let Phase::Stream(mut stream) = mem::replace(&mut self.phase, Phase::Finished) {
-            stream.close().await;
+        match mem::replace(&mut self.phase, Phase::Finished) {
+            Phase::Snapshot(mut snapshot) => snapshot.guard.interrupt("the task has stopped").await,
+            Phase::Stream(mut stream) => stream.close().await,
+            Phase::Interrupted(_) | Phase::Finished => {}
         }
         let Session { settings, catalog, .. } = &mut self.session;
         if settings.config.drops_slot_on_stop && settings.streams() && !self.has_failed {
@@ -299,7 +318,9 @@ async fn first_phase(
     let snapshot = async |connection, lsn, cursor| {
         let snapshot =
             Snapshot::start(connection, settings.clone(), session.context.clone(), lsn, cursor);
-        Ok(Phase::Snapshot(Box::new(snapshot.await?)))
+        let snapshot = snapshot.await?;
+        snapshot.guard.note_poll();
+        Ok(Phase::Snapshot(Box::new(snapshot)))
     };
 
     let position = match start {
@@ -330,7 +351,20 @@ async fn first_phase(
 impl SourceTask for Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let outcome = self.next_batch().await;
+        let outcome = if outcome.is_err() { self.leave_ended_snapshot().and(outcome) } else { outcome };
         self.note(outcome)
+    }
+
+    async fn pause(&mut self) -> Result<()> {
+        if let Phase::Snapshot(snapshot) = &mut self.phase {
+            snapshot.guard.interrupt("the connector was paused").await;
+        }
+        let outcome = self.leave_ended_snapshot();
+        self.note(outcome)
+    }
+
+    fn is_interrupted(&self) -> bool {
+        matches!(self.phase, Phase::Interrupted(_))
     }
 
     async fn committed(&mut self, offsets: &SourceOffsets) -> Result<()> {
@@ -345,7 +379,7 @@ impl SourceTask for Task {
     }
 
     async fn keep_alive(&mut self) -> Result<()> {
-        let mut outcome = self.update_gauges().await;
+        let mut outcome = self.leave_ended_snapshot().and(self.update_gauges().await);
         if let (Phase::Stream(stream), Ok(())) = (&mut self.phase, &outcome) {
             outcome = stream.keep_alive().await;
         }

@@ -40,7 +40,7 @@ impl Backoff {
             Delays::new(FIRST_DELAY, connector.common.max_retry_delay)
                 .with_jitter(RandomState::new().hash_one(()))
         });
-        Ok(delays.next_delay().max(MIN_DELAY))
+        Ok(delays.next_delay().max(MIN_DELAY).max(status.context.take_min_retry_delay()))
     }
 
     /// Records an outage's cause in the status. Returns a fatal error once the outage has lasted

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
 
@@ -46,6 +47,7 @@ pub struct Context {
     report: Arc<Mutex<Report>>,
     warnings: Arc<Mutex<Warnings>>,
     retrying: Arc<Mutex<Option<ConnectError>>>,
+    min_retry_delay: Arc<Mutex<Duration>>,
     gaps: GapLedger,
     expects_added_tables: Arc<AtomicBool>,
 }
@@ -62,6 +64,7 @@ impl Context {
             report: Arc::default(),
             warnings: Arc::default(),
             retrying: Arc::default(),
+            min_retry_delay: Arc::default(),
             gaps: GapLedger::default(),
             expects_added_tables: Arc::default(),
         }
@@ -223,6 +226,18 @@ impl Context {
     #[must_use]
     pub fn retrying(&self) -> Option<ConnectError> {
         self.retrying.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Makes the worker wait at least `delay` before it retries the call that is about to fail, because
+    /// each attempt disturbs the external system.
+    pub fn postpone_retry(&self, delay: Duration) {
+        *self.min_retry_delay.lock().unwrap_or_else(PoisonError::into_inner) = delay;
+    }
+
+    /// Takes the delay that [`Self::postpone_retry`] has set, or zero; for the worker.
+    #[must_use]
+    pub fn take_min_retry_delay(&self) -> Duration {
+        std::mem::take(&mut self.min_retry_delay.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// The progress, gauges and warnings that the task has reported so far.

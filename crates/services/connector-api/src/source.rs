@@ -61,7 +61,8 @@ pub trait SourceConnector: Connector {
     }
 }
 
-/// A running source. The worker calls one method at a time. After an error it calls only `stop`.
+/// A running source. The worker calls one method at a time. After an error it calls only
+/// `is_interrupted` and `stop`.
 #[async_trait]
 pub trait SourceTask: Send {
     /// The next records: at most a few thousand, and about a megabyte. If there are none, it waits
@@ -88,6 +89,18 @@ pub trait SourceTask: Send {
     /// or Kafka is slow.
     async fn keep_alive(&mut self) -> Result<()> {
         Ok(())
+    }
+
+    /// Called about once a second while the connector is paused. The task ends the transactions and
+    /// releases the locks that it holds in the external system.
+    async fn pause(&mut self) -> Result<()> {
+        Ok(())
+    }
+
+    /// Whether the last poll failed only because the task has given up its read on purpose, as in
+    /// [`Self::pause`]. The worker then starts a new task at once, and reports no outage.
+    fn is_interrupted(&self) -> bool {
+        false
     }
 
     /// Returns the current end of the source database's change log, together with the server's

@@ -369,8 +369,10 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 20,
             count: 10,
-            run: "FIRST_SEED=$from SEEDS=$count conformance/services/sources-and-sinks/run mysql \
-                  mariadb types twice-mysql twice-mariadb kills restore",
+            run: "FIRST_SEED=$from SEEDS=$count ROUNDS=$count \
+                  conformance/services/sources-and-sinks/run mysql mariadb types twice-mysql \
+                  twice-mariadb application-postgresql application-mysql application-mariadb \
+                  kills restore",
         },
     },
     streams::SQL_PIPELINES,

@@ -363,7 +363,8 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "sources-and-sinks",
-        run: "conformance/services/sources-and-sinks/run postgresql domains freshness twice-postgresql",
+        run: "conformance/services/sources-and-sinks/run postgresql domains freshness \
+              twice-postgresql application-postgresql application-mysql",
         ..DEFAULTS
     },
     Suite {

@@ -245,7 +245,7 @@ impl TableScan {
         })
     }
 
-    /// Returns `None` if a repair gives way to another session.
+    /// Returns `None` if the query gives way to another session.
     async fn query(
         &mut self,
         request: &SnapshotRequest,
@@ -259,9 +259,11 @@ impl TableScan {
         let size = self.backoff.rows();
         let query = ChunkQuery { table, range: Some(&range), after, condition, size, locks_rows };
 
-        let rows = match request.gap {
-            Some(_) => query.try_read(&mut self.connection, &mut self.backoff, session).await?,
-            None => Some(query.read(&mut self.connection).await?),
+        // A query that waited for one row would block the writers of the rows that it has locked.
+        let gives_way = request.gap.is_some() || (locks_rows && session.server.has_nowait());
+        let rows = match gives_way {
+            true => query.try_read(&mut self.connection, &mut self.backoff, session).await?,
+            false => Some(query.read(&mut self.connection).await?),
         };
         let Some(rows) = rows else { return Ok(None) };
 

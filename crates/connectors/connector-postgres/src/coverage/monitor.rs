@@ -68,7 +68,7 @@ impl Monitor {
         let Session { catalog, context, .. } = session;
         let mut setup = Setup::read(catalog, &settings).await?;
         let warning = creation_warning(&setup, &setup.plan(SetupPhase::Start)?.publication);
-        setup.apply(catalog, SetupPhase::Start).await?;
+        setup.apply(catalog, SetupPhase::Start, context).await?;
         warning.into_iter().for_each(|warning| context.warn(warning.message));
 
         if self.history.is_empty() {
@@ -110,7 +110,7 @@ impl Monitor {
         };
 
         let mut gaps = observe(&mut setup);
-        let applied = setup.apply(&mut session.catalog, phase).await;
+        let applied = setup.apply(&mut session.catalog, phase, &session.context).await;
         gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| Self::report(&setup, &session.context));
 

@@ -122,13 +122,16 @@ impl GuardedTask {
         outcome
     }
 
-    /// Polls the task, or returns `None` if `overdue` completes first.
+    /// Polls the task, or returns `None` if `overdue` completes first or the task must be restarted.
     async fn poll_until(
         &mut self,
         overdue: impl Future<Output = ()>,
     ) -> Result<Option<SourceBatch>> {
         tokio::select! {
-            polled = self.task.poll() => self.note(polled).map(Some),
+            polled = self.task.poll() => match self.note(polled) {
+                Err(_) if self.task.is_interrupted() => Ok(None),
+                polled => polled.map(Some),
+            },
             () = overdue => {
                 // The dropped poll may have left a request unanswered on the task's connection,
                 // and the next call would read its response.
@@ -152,6 +155,11 @@ impl GuardedTask {
 
     async fn keep_alive(&mut self) -> Result<()> {
         let outcome = if self.has_failed { Ok(()) } else { self.task.keep_alive().await };
+        self.note(outcome)
+    }
+
+    async fn pause(&mut self) -> Result<()> {
+        let outcome = self.task.pause().await;
         self.note(outcome)
     }
 
@@ -198,6 +206,7 @@ impl Running<'_, '_> {
             match self.attempt.apply_command() {
                 Command::Stop => return Ok(()),
                 Command::Pause => {
+                    self.source.pause().await?;
                     self.source.wait(self.attempt.store_gaps()).await??;
                     self.send(Batch { is_flush: true, ..Batch::default() }).await?;
                     let _ = timeout(KEEP_ALIVE_INTERVAL, command.changed()).await;

@@ -1,0 +1,226 @@
+"""An application reads, writes and migrates while its source goes through every state. No statement may reach its lock timeout."""
+import os
+import random
+import signal
+import socket
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Self
+
+import binlog_source
+from shop import PASSWORD, WAIT_S, Node, Shop, must_become_equal
+
+from harness import binlog
+from harness.results import Checks, must, wait_for
+from harness.session import Server, Session
+
+LOCK_TIMEOUT_S = 5
+ROUNDS = int(os.environ.get("ROUNDS", "1"))
+# A connection passes this many bytes at full speed, which are a few batches of the snapshot.
+FREE_BYTES = 400_000
+# The table is large enough for a snapshot that is interrupted three times in each round.
+ROWS = 1_000 + 5_000 * ROUNDS
+FILLER = "repeat('x', 400)"
+
+
+class MySQLWithoutGtids(binlog.MySQL):
+    """Only this server needs a read lock when a snapshot begins."""
+
+    def command(self) -> list[str]:
+        return [*super().command(), "--gtid-mode=OFF"]
+
+
+class SlowLink:
+    """Relays connections to the database and slows down the busy ones, so that a snapshot lasts on any machine."""
+
+    def __init__(self, database: Server) -> None:
+        self.target, self.listener = database.port, socket.create_server(("127.0.0.1", 0))
+        self.port = self.listener.getsockname()[1]
+        self.is_slow, self.slowed, self.awaited = True, 0, 0
+
+    def __enter__(self) -> Self:
+        threading.Thread(target=self.accept, daemon=True).start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.is_slow = False
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+    def accept(self) -> None:
+        with suppress(OSError):
+            while True:
+                client, _ = self.listener.accept()
+                server = socket.create_connection(("127.0.0.1", self.target))
+                for ends in (client, server), (server, client):
+                    ends[0].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    threading.Thread(target=self.relay, args=ends, daemon=True).start()
+
+    def relay(self, sender: socket.socket, receiver: socket.socket) -> None:
+        total = 0
+        with suppress(OSError):
+            while chunk := sender.recv(1 << 14):
+                receiver.sendall(chunk)
+                self.slowed += total < FREE_BYTES <= total + len(chunk)
+                total += len(chunk)
+                if total >= FREE_BYTES and self.is_slow:
+                    time.sleep(2)
+        with suppress(OSError):
+            receiver.shutdown(socket.SHUT_RDWR)
+        sender.close()
+
+    def await_new_snapshot(self) -> None:
+        wait_for(lambda: self.slowed > self.awaited, WAIT_S, "no snapshot reads the large table")
+        self.awaited = self.slowed
+
+
+class Application:
+    """The snapshot reads the table `a_small` first, and then `b_large`."""
+
+    def __init__(self, database: Server, node: Node, link: SlowLink) -> None:
+        self.database, self.node, self.link = database, node, link
+        self.is_postgres = isinstance(database, Shop)
+        self.limits = (f"SET lock_timeout = '{LOCK_TIMEOUT_S}s'" if self.is_postgres
+                       else f"USE shop; SET lock_wait_timeout = {LOCK_TIMEOUT_S}, innodb_lock_wait_timeout = {LOCK_TIMEOUT_S}")
+        self.columns = ["id", "n"]
+        self.errors: list[str] = []
+        self.transactions = 0
+        self.is_running = True
+        self.worker = threading.Thread(target=self.work, daemon=True)
+
+    def __enter__(self) -> Self:
+        if not self.is_postgres:
+            self.database.sql(binlog_source.SCHEMA)
+        for table, rows in ("a_small", 50), ("b_large", ROWS):
+            numbers = f"generate_series(1, {rows}) n" if self.is_postgres else binlog.numbers(1, rows)
+            self.sql(f"CREATE TABLE {table} (id INT PRIMARY KEY, n INT, filler TEXT); INSERT INTO {table} SELECT n, 0, {FILLER} FROM {numbers}")
+        self.worker.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def stop(self) -> None:
+        self.is_running = False
+        self.worker.join()
+
+    def sql(self, statements: str) -> list[list[str]]:
+        return self.database.sql(f"{self.limits}; {statements}")
+
+    def work(self) -> None:
+        numbers, new_id = random.Random(1), ROWS
+        with Session(self.database) as session:
+            while self.is_running:
+                table, rows = numbers.choice([("a_small", 50), ("b_large", ROWS)])
+                new_id += 1
+                try:
+                    session.run(self.limits, f"SELECT n FROM {table} WHERE id = 1", f"INSERT INTO {table} (id, n) VALUES ({new_id}, 0)",
+                                f"UPDATE {table} SET n = n + 1 WHERE id = {numbers.randint(1, rows)}",
+                                f"DELETE FROM {table} WHERE id = {numbers.randint(1, rows)}")
+                except AssertionError as error:
+                    self.errors.append(str(error))
+                self.transactions += 1
+                time.sleep(0.1)
+
+    def must_be_served(self) -> None:
+        earlier = self.transactions
+        wait_for(lambda: self.transactions > earlier + 1, WAIT_S, "the application does not go on")
+        must(not self.errors, f"the application's statements have failed: {self.errors}")
+
+    def migrate(self) -> None:
+        column = f"c{len(self.columns)}"
+        self.columns.append(column)
+        for table in "a_small", "b_large":
+            self.sql(f"ALTER TABLE {table} ADD {column} INT DEFAULT 7")
+        self.must_be_served()
+
+    def has_snapshot_transaction(self) -> bool:
+        if self.is_postgres:
+            return bool(self.sql("SELECT 1 FROM pg_stat_activity WHERE usename = 'capture' AND backend_xmin IS NOT NULL AND backend_type = 'walsender'"))
+        return bool(self.sql("SELECT 1 FROM information_schema.innodb_trx JOIN information_schema.processlist ON id = trx_mysql_thread_id "
+                             "WHERE user = 'capture'"))
+
+    def await_no_snapshot_transaction(self) -> None:
+        # InnoDB refreshes its list of transactions only after 100 ms without a query of it.
+        wait_for(lambda: not self.has_snapshot_transaction(), WAIT_S, "the snapshot's transaction does not end", every=0.3)
+
+    def url(self, user: str, port: int, database: str) -> str:
+        scheme, database = ("postgresql", "postgres") if self.is_postgres else ("mysql", database)
+        return f"'{scheme}://{user}:{PASSWORD}@127.0.0.1:{port}/{database}'"
+
+
+def a_source_starts_beside_an_open_transaction(it: Application) -> None:
+    def lock_attempts() -> int:
+        return int(it.sql("SHOW GLOBAL STATUS LIKE 'Com_lock_tables'")[0][1])
+
+    source = f"CREATE SOURCE shop FROM {it.url('capture', it.link.port, 'shop')} FOR TABLES (a_small, b_large);"
+    it.database.sql(it.node.advice(source))
+    with ThreadPoolExecutor() as pool, Session(it.database) as other:
+        other.run(it.limits, "BEGIN", "INSERT INTO b_large (id) VALUES (0)")
+        began = time.monotonic()
+        creation = pool.submit(it.node.sql, source)
+        if isinstance(it.database, MySQLWithoutGtids):
+            it.node.shows("SHOW SOURCES;", "Cannot lock the tables")
+            time.sleep(4)
+            must(lock_attempts() <= 1 + (time.monotonic() - began) / 10, "the source does not back off")
+        elif it.is_postgres:
+            wait_for(lambda: it.sql("SELECT 1 FROM pg_locks WHERE NOT granted"), WAIT_S, "the new slot does not wait for the transaction")
+        it.must_be_served()
+        other.run("COMMIT")
+        creation.result()
+    it.link.await_new_snapshot()
+
+
+def migrations_pass_a_running_snapshot(it: Application) -> None:
+    it.migrate()
+    it.link.await_new_snapshot()
+
+
+def a_pause_ends_the_transaction_of_the_snapshot(it: Application) -> None:
+    must(it.has_snapshot_transaction(), "the snapshot has no transaction")
+    it.node.sql("ALTER SOURCE shop PAUSE;")
+    it.node.shows("SHOW SOURCES;", "PAUSED")
+    it.await_no_snapshot_transaction()
+    it.migrate()
+
+    it.node.sql("ALTER SOURCE shop RESUME;")
+    it.link.await_new_snapshot()
+
+
+def migrations_pass_a_snapshot_whose_broker_is_frozen(it: Application) -> None:
+    # The services have a process of their own, which goes on.
+    it.node.signal(signal.SIGSTOP)
+    try:
+        it.migrate()
+    finally:
+        it.node.signal(signal.SIGCONT)
+    it.link.await_new_snapshot()
+
+
+def the_copies_become_equal(it: Application) -> None:
+    it.link.is_slow = False
+    schema = "writer" if it.is_postgres else "reports"
+    for table in "a_small", "b_large":
+        it.node.sql(f"CREATE SINK {table} FROM {table} INTO {it.url('writer', it.database.port, 'reports')};")
+    it.await_no_snapshot_transaction()
+    it.migrate()
+    it.stop()
+
+    columns = ", ".join([*it.columns, "length(filler)"])
+    for table in "a_small", "b_large":
+        must_become_equal(partial(it.sql, f"SELECT {columns} FROM {schema}.{table}"), it.sql(f"SELECT {columns} FROM {table}"))
+    it.node.must_become_healthy()
+
+
+INTERRUPTIONS = [migrations_pass_a_running_snapshot, a_pause_ends_the_transaction_of_the_snapshot, migrations_pass_a_snapshot_whose_broker_is_frozen]
+DATABASES: dict[str, type[Server]] = {"postgresql": Shop, "mysql": MySQLWithoutGtids, "mariadb": binlog.MariaDB}
+
+
+def run(kind: str, checks: Checks, work: Path) -> None:
+    with DATABASES[kind]() as database, SlowLink(database) as link, Node(work) as node, Application(database, node, link) as application:
+        for step in [a_source_starts_beside_an_open_transaction, *INTERRUPTIONS * ROUNDS, the_copies_become_equal]:
+            checks.check(f"{kind}: {step.__name__.replace('_', ' ')}", step, application)
