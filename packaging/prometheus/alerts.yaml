@@ -119,6 +119,11 @@ groups:
         expr: max without (instance) (headwater_services_problems{kind="connector-gap"}) > 0
         labels: {severity: warning}
         annotations: {summary: '{{ or $labels.subject "a connector" }} has a gap: its topic or destination may differ from its source'}
+      - alert: HeadwaterConnectorRetainsLog
+        expr: max without (instance) (headwater_connect_retained_log_bytes > 2^30 and delta(headwater_connect_retained_log_bytes[15m]) > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: 'The database of {{ $labels.connector }} retains over 1 GiB of log for it, and the amount grows'}
       - alert: HeadwaterConnectorSkipsRecords
         expr: max without (instance) (headwater_services_problems{kind="connector-skips-records"}) > 0
         labels: {severity: warning}

@@ -15,6 +15,7 @@ import life_cycle
 import recovery
 import released
 import repeated_types
+import retained_log
 
 from harness.results import Checks, Failed
 
@@ -29,6 +30,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "kills": recovery.kills,
     "restore": recovery.restore,
     "released": released.run,
+    "retained": retained_log.run,
     **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},
     **{f"application-{kind}": partial(application.run, kind) for kind in SERVERS},
 }

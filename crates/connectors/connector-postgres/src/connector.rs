@@ -9,6 +9,7 @@ use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
+use crate::catalog::Catalog;
 use crate::offset::Offset;
 use crate::settings::{Settings, config_def};
 use crate::task::Task;
@@ -79,6 +80,19 @@ impl SourceConnector for PostgresConnector {
 
     fn defines_transactions(&self, _properties: &Properties) -> bool {
         true
+    }
+
+    fn retains_log(&self, properties: &Properties) -> bool {
+        let mode = properties.get("snapshot.mode");
+        mode.is_none_or(|mode| !mode.trim().eq_ignore_ascii_case("initial_only"))
+    }
+
+    async fn retained_bytes(&self, properties: &Properties, context: &Context) -> Result<i64> {
+        let settings = Settings::parse(properties, context)?;
+        let mut catalog = Catalog::new(settings.connect(false).await?);
+        let slot = catalog.slot(&settings.config.slot).await?;
+        catalog.connection.close().await;
+        Ok(slot.map_or(0, |slot| slot.retained_bytes))
     }
 
     fn hidden_offset_fields(&self) -> &'static [&'static str] {

@@ -9,14 +9,15 @@ use tokio::time::{Instant, sleep};
 
 use crate::clients::connect_error;
 use crate::config::ConnectorConfig;
+use crate::retained_log;
 use crate::retry::Backoff;
 use crate::status::LiveStatus;
 use crate::store::configs::{Configs, StoredConnector, TargetState, fencing_entry, task_entries};
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
 
-/// Generates task configurations and fences old producers for one version of a connector. Returns
-/// when no work remains or the connector has failed.
+/// Generates task configurations and fences old producers for one version of a connector. It also
+/// watches a source's retained log. Returns when no work remains or the connector has failed.
 pub(crate) async fn run(
     worker: Arc<Worker>,
     name: String,
@@ -40,6 +41,21 @@ pub(crate) async fn run(
         TargetState::Stopped => RunState::Stopped,
     });
 
+    let configure = configure(&worker, &name, &stored, &connector, &status);
+    let watch = async {
+        retained_log::watch(&worker, &connector, &status).await;
+        Ok(())
+    };
+    tokio::try_join!(configure, watch).map(drop)
+}
+
+async fn configure(
+    worker: &Worker,
+    name: &str,
+    stored: &StoredConnector,
+    connector: &ConnectorConfig,
+    status: &LiveStatus,
+) -> Result<()> {
     let interval = connector.plugin.connector().reconfigure_interval(connector.properties());
     let mut backoff = Backoff::default();
     loop {
@@ -52,15 +68,15 @@ pub(crate) async fn run(
 
             // Fence old producers first, so that existing tasks can run even if an outage of the
             // external system prevents generating new task configurations.
-            fence(&worker, &name, &connector).await?;
-            configure_tasks(&worker, &name, &stored, &connector, &status).await?;
-            fence(&worker, &name, &connector).await
+            fence(worker, name, connector).await?;
+            configure_tasks(worker, name, stored, connector, status).await?;
+            fence(worker, name, connector).await
         };
 
         let delay = match round.await {
-            Err(error) => backoff.after(&connector, error, &status, Instant::now())?,
+            Err(error) => backoff.after(connector, error, status, Instant::now())?,
             Ok(()) => {
-                backoff.reset(&status);
+                backoff.reset(status);
                 let Some(interval) = interval.filter(|_| stored.target == TargetState::Started)
                 else {
                     return Ok(());

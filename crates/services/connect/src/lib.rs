@@ -55,6 +55,7 @@ mod metrics;
 mod pipeline;
 mod provisioning;
 mod rest;
+mod retained_log;
 mod retry;
 mod settings;
 mod status;

@@ -12,6 +12,7 @@ use headwater_connector_api::Plugin;
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::platform::connect::Listing;
 
+use crate::retained_log;
 use crate::settings::VERSION;
 use crate::status::RecordErrors;
 use crate::store::TaskId;
@@ -29,6 +30,7 @@ struct ConnectorSample {
     class: String,
     kind: String,
     version: String,
+    retained_bytes: Option<i64>,
 }
 
 struct TaskSample {
@@ -123,6 +125,7 @@ impl WorkerSample {
             class: plugin.map_or(UNKNOWN, |it| it.connector().class()).to_owned(),
             kind: kind.to_owned(),
             version: VERSION.to_owned(),
+            retained_bytes: retained_log::bytes(worker, &name),
         };
         self.connectors.insert(name, connector);
     }
@@ -137,6 +140,7 @@ impl WorkerSample {
                 class: class.unwrap_or(UNKNOWN).to_owned(),
                 kind: status.kind.clone(),
                 version: status.connector.version.as_deref().unwrap_or(UNKNOWN).to_owned(),
+                retained_bytes: None,
             };
             self.connectors.insert(name.clone(), connector);
 
@@ -177,6 +181,14 @@ impl WorkerSample {
             text.family(&family, Kind::Gauge, &format!("1, with the label {property}."));
             for (name, connector) in &self.connectors {
                 text.sample(&family, &[("connector", name), (property, value(connector))], true);
+            }
+        }
+
+        const RETAINED: &str = "headwater_connect_retained_log_bytes";
+        text.family(RETAINED, Kind::Gauge, "The log that a source's database keeps for it.");
+        for (name, connector) in &self.connectors {
+            if let Some(bytes) = connector.retained_bytes {
+                text.sample(RETAINED, &[("connector", name)], bytes.max(0).unsigned_abs());
             }
         }
 

@@ -116,6 +116,11 @@ impl Context {
         self.lock().gauges.insert(name, value);
     }
 
+    /// Removes a number from the status.
+    pub fn remove_gauge(&self, name: &str) {
+        self.lock().gauges.remove(name);
+    }
+
     /// Adds `amount` to one of the task's gauge metrics. A gauge starts at zero, and keeps its
     /// value when the task is retried after an outage.
     pub fn add_to_gauge(&self, name: &'static str, amount: i64) {

@@ -42,6 +42,18 @@ pub trait SourceConnector: Connector {
         false
     }
 
+    /// Whether the external system keeps its log until this connector has read it, also while no
+    /// task runs. The worker then calls [`Self::retained_bytes`] whenever there is no active task.
+    fn retains_log(&self, _properties: &Properties) -> bool {
+        false
+    }
+
+    /// Asks the external system how much log it keeps for this connector, and changes nothing. A
+    /// running task reports that as its gauge `retained_bytes`.
+    async fn retained_bytes(&self, _properties: &Properties, _context: &Context) -> Result<i64> {
+        Ok(0)
+    }
+
     /// Fields that are stored in offsets but omitted by the REST API, whose response must equal
     /// that of the Java connector.
     fn hidden_offset_fields(&self) -> &'static [&'static str] {

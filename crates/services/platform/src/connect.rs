@@ -12,6 +12,8 @@ use crate::json::default_if_invalid;
 
 /// The name of the gauge that counts the bad records that a task has skipped since it started.
 pub const SKIPPED_RECORDS: &str = "skipped_records";
+/// The gauge of the log that a source's database keeps for it.
+pub const RETAINED_BYTES: &str = "retained_bytes";
 /// The setting that lists the topics of a source connector, including those that it has not used.
 pub const OUTPUT_TOPICS: &str = "headwater.output.topics";
 
@@ -53,6 +55,12 @@ impl ConnectorStatus {
     /// Iterates over the status of the connector, and then over the statuses of its tasks.
     pub fn runs(&self) -> impl Iterator<Item = &RunStatus> {
         std::iter::once(&self.connector).chain(&self.tasks)
+    }
+
+    /// The connector has this gauge only while its task does not keep it current.
+    pub fn retained_bytes(&self) -> Option<i64> {
+        let mut runs = std::iter::once(&self.connector).chain(&self.tasks);
+        runs.find_map(|run| run.details.gauges.get(RETAINED_BYTES).copied())
     }
 
     pub fn first_in(&self, state: RunState) -> Option<&RunStatus> {

@@ -26,6 +26,7 @@ impl ServiceReport {
             dead_letter_topic: None,
             group: None,
             freshness: None,
+            retained_bytes: status.retained_bytes(),
         };
 
         if status.kind == "sink" {

@@ -54,7 +54,11 @@ group: string | null,
 /**
  * Set for the query of a materialized view.
  */
-freshness?: Freshness | null, };
+freshness?: Freshness | null,
+/**
+ * The log that a source connector's database keeps for it.
+ */
+retained_bytes?: number | null, };
 
 export type JobState = "running" | "starting" | "paused" | "stopped" | "retrying" | "failed";
 

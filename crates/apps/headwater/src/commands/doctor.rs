@@ -9,7 +9,7 @@ use headwater_client::config::ClientConfig;
 use headwater_health::words::things;
 use headwater_operations::Observer as _;
 use headwater_operations::doctor::{self, Examination, Finding};
-use headwater_platform::{Problem, ProblemKind, Severity, SubjectKind};
+use headwater_platform::{Job, JobState, Problem, ProblemKind, Severity, SubjectKind};
 
 use super::groups;
 use crate::failure::Failure;
@@ -24,6 +24,10 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(15);
 /// The shortest interval in which a consumer is expected to commit. The default of
 /// `auto.commit.interval.ms` is half of it.
 const MIN_COMMIT_INTERVAL_S: u32 = 10;
+
+/// The log that a database may retain for a running connector without a finding, and for another.
+const RETAINED_WHILE_RUNNING: i64 = 1 << 30;
+const RETAINED_WHILE_HALTED: i64 = 64 << 20;
 
 /// Arguments of `doctor`.
 #[derive(Debug, clap::Args)]
@@ -108,6 +112,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
             .partition(|it| it.severity == Severity::Critical);
         findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
         findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
+        findings.extend(platform.report.jobs().filter_map(|job| retained_log(job, &servers)));
         platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
 
         // An incomplete report has its own warning, and may lack the groups of its services.
@@ -173,6 +178,35 @@ fn no_commits(group: &str, max_lag: i64, servers: &str) -> Finding {
             doctor::word(servers)
         )),
     }
+}
+
+/// A slot that does not advance retains every later change, so a smaller amount is reported then.
+fn retained_log(job: &Job, servers: &str) -> Option<Finding> {
+    let (limit, advice) = match job.state {
+        JobState::Running => (
+            RETAINED_WHILE_RUNNING,
+            "A snapshot, a backlog or a long transaction in the database keeps it from being released.",
+        ),
+        _ => (
+            RETAINED_WHILE_HALTED,
+            "The connector is not reading, so the log grows until the database's disk is full. \
+             Resume or restart it, or remove it together with its replication slot.",
+        ),
+    };
+    let bytes = job.retained_bytes.filter(|bytes| *bytes >= limit)?;
+
+    let name = &job.subject.name;
+    Some(Finding {
+        check: "retained-log",
+        title: format!("Connector {} makes its database retain log", name.escape_debug()),
+        evidence: format!("Its replication slot retains {} MiB.", bytes >> 20),
+        advice: format!("{advice} This shows its state:"),
+        command: Some(format!(
+            "headwater connectors status {} --server {}",
+            doctor::word(name),
+            doctor::word(servers)
+        )),
+    })
 }
 
 fn no_report(url: &str, cause: &str) -> Finding {

@@ -47,7 +47,7 @@ impl Finding {
 /// The checks that do not change the exit code of `headwater doctor`. A new check belongs here
 /// unless it proves a fault, so that an upgrade raises no alarm on a healthy cluster.
 const ADVISORY_CHECKS: &[&str] =
-    &["group-without-commits", "host-acls", "ignored-setting", "unprotected-shared-names"];
+    &["group-without-commits", "host-acls", "ignored-setting", "retained-log", "unprotected-shared-names"];
 
 /// The diagnostic rules, the most urgent first.
 const RULES: [fn(&Facts) -> Vec<Finding>; 29] = [

@@ -184,7 +184,7 @@ fn snapshot_progress(source: &ManagedStatus) -> String {
 }
 
 fn managed_sources(output: &mut Output, sources: &[ManagedStatus]) {
-    let titles = ["NAME", "DATABASE", "TABLES", "STATE", "SNAPSHOT", "DELAY_MS", "GAPS"];
+    let titles = ["NAME", "DATABASE", "TABLES", "STATE", "SNAPSHOT", "DELAY_MS", "GAPS", "RETAINED_BYTES"];
     list(output, sources, titles, |it| {
         let tables = Vec::from_iter(it.tables.iter().map(|table| &*table.name)).join(", ");
         [
@@ -195,6 +195,7 @@ fn managed_sources(output: &mut Output, sources: &[ManagedStatus]) {
             cell(&snapshot_progress(it)),
             cell(&it.delay_ms),
             cell(&it.gaps.len()),
+            cell(&it.retained_bytes),
         ]
     });
     sources.iter().for_each(|source| managed_problems(output, source));
@@ -242,6 +243,7 @@ fn managed(
         ("Delay", or_empty(status.delay_ms.map(|ms| format!("{ms} ms")))),
         ("Lag", or_empty(status.lag)),
         ("Gaps", status.gaps.len().to_string()),
+        ("Retained log", or_empty(status.retained_bytes.map(|bytes| format!("{bytes} bytes")))),
     ];
     facts(output, &all);
     managed_problems(output, status);

@@ -159,6 +159,8 @@ pub(crate) struct ManagedStatus {
     pub snapshot: Option<RunProgress>,
     /// The time from the last change's commit in the database until the source read it.
     pub delay_ms: Option<i64>,
+    /// The log that the database keeps for a source's replication slot.
+    pub retained_bytes: Option<i64>,
     /// The offsets that a sink has not committed.
     pub lag: Option<i64>,
     pub gaps: Vec<ConnectorGap>,

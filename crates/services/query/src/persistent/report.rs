@@ -143,6 +143,7 @@ fn add_query(
         dead_letter_topic: dead_letter_topic(&query.properties).map(str::to_owned),
         group: Some(group),
         freshness,
+        retained_bytes: None,
     });
 }
 

@@ -65,6 +65,7 @@ fn status(
         state: state_name(managed, status),
         snapshot: runs().find_map(|run| run.details.progress.clone()),
         delay_ms: runs().filter_map(|run| run.details.gauges.get("lag_ms").copied()).max(),
+        retained_bytes: status.and_then(ConnectorStatus::retained_bytes),
         lag: connector.and_then(|it| it.lag.flatten()),
         gaps,
         problems,
