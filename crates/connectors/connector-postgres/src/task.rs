@@ -195,6 +195,9 @@ impl Task {
                     None => stream.poll(&mut self.session, &mut batch).await?,
                 };
 
+                let partitions = stream.take_streamed_partitions();
+                self.coverage.add_streamed_partitions(partitions, &self.session.context);
+
                 let migrations = &mut self.coverage.migrations;
                 migrations
                     .check_streamed(stream.take_streamed_columns(), &mut self.session)

@@ -1,6 +1,8 @@
 //! Monitors and repairs the PostgreSQL publication while a task runs. Changes that were missed
 //! while a table was not published are backfilled or reported as gaps.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use headwater_change_events::{SnapshotRequest, Timer, gaps, list};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::RepairOutcome;
@@ -12,11 +14,12 @@ use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
 use super::{creation_warning, delivered, problems};
 use crate::catalog::TableId;
 use crate::incremental;
-use crate::migrations::{Migrations, is_empty, writers};
+use crate::migrations::{Migrations, StreamedPartition, is_empty, writers};
 use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
 use crate::setup::{Setup, SetupPhase};
+use crate::wire::Lsn;
 
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";
@@ -34,6 +37,10 @@ pub struct Monitor {
     pub migrations: Migrations,
     history: History,
     partitions: Partitions,
+    /// The OIDs of the partitions that the last check has found.
+    checked_partitions: BTreeSet<u32>,
+    /// The end of the WAL when this task last reported a detached partition, by its table's OID.
+    last_detachments: BTreeMap<u32, Lsn>,
     /// The serialized history of the captured tables and the serialized list of their PostgreSQL
     /// partitions, each with the name of the source offset field that stores it.
     texts: [(&'static str, Option<String>); 2],
@@ -50,6 +57,8 @@ impl Monitor {
             migrations,
             history: text(HISTORY).and_then(History::parse).unwrap_or_default(),
             partitions: text(PARTITIONS).and_then(Partitions::parse).unwrap_or_default(),
+            checked_partitions: BTreeSet::new(),
+            last_detachments: BTreeMap::new(),
             texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
             timer: Timer::new(settings.config.status_interval),
             pending: None,
@@ -73,7 +82,7 @@ impl Monitor {
 
         if self.history.is_empty() {
             self.history.observe(&setup);
-            self.partitions.observe(&setup, catalog).await?;
+            self.checked_partitions = self.partitions.observe(&setup, catalog).await?.present;
             self.store(context);
         }
         Self::report(&setup, context)?;
@@ -118,12 +127,16 @@ impl Monitor {
         self.report_undelivered(&setup, &session.context);
 
         let partitions_before = self.partitions.clone();
-        let changes = self.partitions.observe(&setup, &mut session.catalog).await?;
+        let mut changes = self.partitions.observe(&setup, &mut session.catalog).await?;
+        self.checked_partitions = std::mem::take(&mut changes.present);
         if self.history == before && self.partitions == partitions_before && gaps.is_empty() {
             return result;
         }
 
-        let position = format!("before LSN {}", session.catalog.end_of_inserts().await?);
+        let end = session.catalog.end_of_inserts().await?;
+        self.last_detachments.extend(changes.detached.iter().map(|id| (id.oid, end)));
+
+        let position = format!("before LSN {end}");
         let mut outcome = plan_gap_snapshots(gaps, &position, session).await?;
         plan_partition_snapshots(changes, &position, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
@@ -133,6 +146,18 @@ impl Monitor {
         // a restart.
         self.pending = Some(Outcome { failure: outcome.failure.or(result.err()), ..outcome });
         Ok(())
+    }
+
+    /// Remembers the partitions that no check has found, in the offset of their first rows. Otherwise
+    /// one that is created, filled and dropped between two checks would leave its rows in the topic.
+    pub fn add_streamed_partitions(&mut self, streamed: Vec<StreamedPartition>, context: &Context) {
+        for StreamedPartition { root, oid, lsn } in streamed {
+            let is_reported = self.last_detachments.get(&root).is_some_and(|end| lsn < *end);
+            if !is_reported && !self.checked_partitions.contains(&oid) {
+                self.partitions.add_streamed(root, oid);
+                self.store(context);
+            }
+        }
     }
 
     fn report_undelivered(&self, setup: &Setup<'_>, context: &Context) {
@@ -201,11 +226,19 @@ async fn plan_partition_snapshots(
     snapshots: &mut Vec<SnapshotRequest>,
     session: &mut Session,
 ) -> Result<()> {
-    for id in changes.detached {
+    for id in &changes.detached {
         let cause = format!(
             "A partition of {id} was detached or dropped, and its rows have no delete events."
         );
-        session.context.report_gap(gaps::missed_changes(&id, cause).at(position));
+        session.context.report_gap(gaps::missed_changes(id, cause).at(position));
+    }
+
+    for id in changes.rewritten.difference(&changes.detached) {
+        let cause = format!(
+            "A new partition of {id} was unlogged, truncated or rewritten, so its rows may differ \
+             from their events."
+        );
+        session.context.report_gap(gaps::missed_changes(id, cause).at(position));
     }
 
     for (id, partition) in changes.attached {

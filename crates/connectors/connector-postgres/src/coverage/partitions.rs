@@ -23,7 +23,8 @@ const ATTACHMENTS: &str = "SELECT inhrelid, i.xmin, EXISTS (SELECT FROM pg_attri
     FROM pg_inherits i JOIN pg_class c ON c.oid = inhrelid WHERE relkind IN ('r', 'p')";
 
 /// Maps the OID of each partitioned PostgreSQL table to a set of hashes, one per attached
-/// partition.
+/// partition. Until the next check, the set also has a [`streamed_hash`] for each partition that only
+/// the stream has shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Partitions(BTreeMap<u32, BTreeSet<u64>>);
 
@@ -35,6 +36,15 @@ pub struct PartitionChanges {
     /// have had rows.
     pub attached: BTreeSet<(TableId, u32)>,
     pub detached: BTreeSet<TableId>,
+    /// The tables with a new partition that no longer has its first file, as after TRUNCATE or SET
+    /// LOGGED. The stream does not show what has happened to its rows.
+    pub rewritten: BTreeSet<TableId>,
+    /// The OIDs of all present partitions.
+    pub present: BTreeSet<u32>,
+}
+
+fn streamed_hash(partition: u32) -> u64 {
+    hash(&format!("{partition} streamed"), 32)
 }
 
 impl Partitions {
@@ -62,6 +72,12 @@ impl Partitions {
         };
         (!self.0.is_empty() && !self.is_too_large())
             .then(|| Vec::from_iter(self.0.iter().map(entry)).join(","))
+    }
+
+    /// Records that the stream has delivered rows of a partition as those of `root`. The next check
+    /// counts that partition as detached unless it finds it.
+    pub fn add_streamed(&mut self, root: u32, partition: u32) {
+        self.0.entry(root).or_default().insert(streamed_hash(partition));
     }
 
     /// Records the current partitions of the captured PostgreSQL tables, and returns the changes
@@ -93,7 +109,7 @@ impl Partitions {
         let rows: BTreeMap<u32, &Row> =
             rows.iter().map(|row| Ok((row.parse(0)?, row))).collect::<Result<_>>()?;
 
-        let mut attached = BTreeSet::new();
+        let (mut attached, mut created) = (BTreeSet::new(), BTreeSet::new());
         for table in &setup.tables {
             let Some((parent, row)) = table.ancestors.first().zip(rows.get(&table.id.oid)) else {
                 continue;
@@ -103,11 +119,19 @@ impl Partitions {
                 attachments.insert(attachment);
             }
 
+            changes.present.insert(table.id.oid);
+            for ancestor in &table.ancestors {
+                if let Some(known) = self.0.get_mut(&ancestor.oid) {
+                    known.remove(&streamed_hash(table.id.oid));
+                }
+            }
+
             let is_new = match self.0.get(&parent.oid) {
                 Some(known) => !known.contains(&attachment),
                 None => table.ancestors.iter().any(|ancestor| self.0.contains_key(&ancestor.oid)),
             };
             attached.extend((is_new && !row.flag(2)).then_some(table.id.oid));
+            created.extend((is_new && row.flag(2)).then_some(table.id.oid));
         }
 
         for (table, topic) in topics {
@@ -121,6 +145,12 @@ impl Partitions {
                 && table.lineage().any(|id| attached.contains(&id.oid))
             {
                 changes.attached.insert((topic.clone(), table.id.oid));
+            }
+
+            // A table's first file is named after its OID.
+            let has_other_file = !table.is_partitioned && table.file != table.id.oid;
+            if has_other_file && !has_own_topic && created.contains(&table.id.oid) {
+                changes.rewritten.insert(topic.clone());
             }
 
             let attachments = self.0.get(&table.id.oid).zip(present.get(&table.id.oid));

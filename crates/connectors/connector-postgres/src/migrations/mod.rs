@@ -25,7 +25,7 @@ use crate::setup::Setup;
 use queries::Version;
 pub use queries::{is_empty, versions, writers};
 use renames::{report_absence, report_reused_topic};
-pub use state::StreamedColumns;
+pub use state::{StreamedColumns, StreamedPartition};
 use state::TableState;
 
 /// The only field of a table's source offset: its [`TableState`] as JSON.

@@ -9,6 +9,7 @@ use headwater_change_events::gaps::ColumnChange;
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::TableId;
+use crate::wire::Lsn;
 
 /// The number of transactions by which DDL can follow a change that is still to be streamed. The
 /// limit keeps a transaction id from before a wraparound from looking recent.
@@ -69,6 +70,13 @@ pub struct StreamedColumns {
     /// The end of the last commit before the rows, and their own transaction.
     pub after: u64,
     pub xid: u32,
+}
+
+/// A partition whose rows the stream has delivered as those of its `root`, from `lsn` on.
+pub struct StreamedPartition {
+    pub root: u32,
+    pub oid: u32,
+    pub lsn: Lsn,
 }
 
 impl TableState {

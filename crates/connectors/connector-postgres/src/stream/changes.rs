@@ -14,7 +14,7 @@ use crate::catalog::{Relatives, TableDefinition, TableId, showing_wait};
 use crate::events::transaction_block;
 use crate::incremental::Incremental;
 use crate::inspection::TOAST_WARNING;
-use crate::migrations::StreamedColumns;
+use crate::migrations::{StreamedColumns, StreamedPartition};
 use crate::offset::{Position, Step, Transaction};
 use crate::session::Session;
 use crate::settings::Settings;
@@ -69,6 +69,9 @@ pub struct Changes {
     pub incremental: Incremental,
     /// The definitions with which rows were sent for the first time since the last poll.
     pub streamed: Vec<StreamedColumns>,
+    pub streamed_partitions: Vec<StreamedPartition>,
+    /// The OID in the previous message, if that was a Relation message.
+    last_relation: Option<u32>,
     /// The column types in each table's last Relation message, until a row follows it.
     described: BTreeMap<u32, BTreeMap<String, u32>>,
     /// The tables by OID; `None` for a table that is published but not captured.
@@ -92,6 +95,8 @@ impl Changes {
             position,
             incremental,
             streamed: Vec::new(),
+            streamed_partitions: Vec::new(),
+            last_relation: None,
             described: BTreeMap::new(),
             relations: BTreeMap::new(),
             step: Step::default(),
@@ -128,6 +133,7 @@ impl Changes {
         batch: &mut Batch,
     ) -> Result<()> {
         self.source.lsn = Some(lsn);
+        let last_relation = self.last_relation.take();
 
         match message {
             Message::Begin { xid, commit_time_us } => {
@@ -141,9 +147,22 @@ impl Changes {
                 self.complete(end);
             }
             Message::Origin { name, lsn } => self.source.origin = Some((name.into(), lsn)),
-            Message::Relation(relation) => self.define(&relation, session).await?,
+            Message::Relation(relation) => {
+                self.last_relation = Some(relation.oid);
+                self.define(&relation, session).await?;
+            }
             Message::Type => {}
-            Message::Row(change) => self.row(lsn, change, session, batch).await?,
+            Message::Row(change) => {
+                // Before a partition's first row under the name of its root, the server describes
+                // the root and then the partition.
+                let root = change.relation;
+                if let Some(oid) = last_relation.filter(|oid| *oid != root)
+                    && self.captured(root)?.is_some()
+                {
+                    self.streamed_partitions.push(StreamedPartition { root, oid, lsn });
+                }
+                self.row(lsn, change, session, batch).await?;
+            }
             Message::Truncate { relations } => {
                 for oid in relations {
                     self.truncate(lsn, oid, session, batch)?;

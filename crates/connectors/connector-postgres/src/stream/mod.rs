@@ -12,7 +12,7 @@ use headwater_connector_api::{Fields, Signal, SignalTopic, now_us};
 
 use crate::end_position::is_reached;
 use crate::incremental::Incremental;
-use crate::migrations::StreamedColumns;
+use crate::migrations::{StreamedColumns, StreamedPartition};
 use crate::offset::Position;
 use crate::session::Session;
 use crate::wire::{Connection, Lsn, Replication, ReplicationMessage, pgoutput};
@@ -148,6 +148,10 @@ impl Stream {
 
     pub fn take_streamed_columns(&mut self) -> Vec<StreamedColumns> {
         std::mem::take(&mut self.changes.streamed)
+    }
+
+    pub fn take_streamed_partitions(&mut self) -> Vec<StreamedPartition> {
+        std::mem::take(&mut self.changes.streamed_partitions)
     }
 
     pub async fn tables_altered(
