@@ -11,6 +11,7 @@ import binlog_source
 import column_types
 import domains
 import freshness
+import hidden_changes
 import life_cycle
 import recovery
 import released
@@ -30,6 +31,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "kills": recovery.kills,
     "restore": recovery.restore,
     "released": released.run,
+    "hidden": hidden_changes.run,
     "retained": retained_log.run,
     **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},
     **{f"application-{kind}": partial(application.run, kind) for kind in SERVERS},

@@ -13,6 +13,8 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::{CHECK_INTERVAL, Job, back_off};
+use crate::capture::may_be_summed;
+use crate::config::ConnectorConfig;
 use crate::store::checks::{Check, CheckKind};
 use crate::task::table_topics::{repairable_gap, tombstone_retention_ms, topic_settings};
 use crate::task::verification::{PassRequest, count_lost_writes, run_pass};
@@ -21,6 +23,9 @@ use crate::task::verification::{PassRequest, count_lost_writes, run_pass};
 const MIN_PAUSE: Duration = Duration::from_secs(10);
 /// The pause is also this many times as long as the round, which bounds the load on the database.
 const PAUSE_FACTOR: u32 = 10;
+const FIRST_INTERVAL_MS: i64 = 60_000;
+/// The longest time for which a deleted row stays in a topic under its former key.
+const MAX_INTERVAL_MS: i64 = 24 * 3_600_000;
 
 #[derive(Default)]
 struct Finding {
@@ -78,7 +83,7 @@ impl Job {
                     return store.finish_check(&self.name, check, None).await;
                 }
                 (None | Some(GapState::Repaired), Some(ms))
-                    if began_ms - check.checked_ms >= ms / 2 => {}
+                    if began_ms - check.checked_ms >= interval_ms(check, ms, &connector) => {}
                 _ => return Ok(()),
             }
         }
@@ -156,6 +161,16 @@ impl Job {
         }
         Ok(())
     }
+}
+
+/// The time between two checks for former keys. The repair of a source of SQL leaves only the rows
+/// that changed meanwhile, so its checks begin soon and usually end after the first.
+fn interval_ms(check: &Check, tombstone_retention_ms: i64, connector: &ConnectorConfig) -> i64 {
+    let interval_ms = match may_be_summed(connector) {
+        true => MAX_INTERVAL_MS,
+        false => (check.checked_ms - check.since_ms).clamp(FIRST_INTERVAL_MS, MAX_INTERVAL_MS),
+    };
+    interval_ms.min(tombstone_retention_ms / 2)
 }
 
 fn suspected_gap(kind: &CheckKind, connector: &str) -> Gap {

@@ -14,7 +14,7 @@ use headwater_connector_api::tables::{
 
 use super::Job;
 use super::digest::{bytes_digest, is_preserved};
-use super::keys::{has_other_columns, key_text, present_key};
+use super::keys::{has_other_columns, keeps_its_meaning, key_text, present_key};
 use super::row_images::RowImages;
 use super::verdict::Writer;
 use crate::capture::RUN_HEADER;
@@ -103,6 +103,8 @@ pub(super) struct Consumed {
     pub effect: Effect,
     pub writer: Writer,
     pub key_form: KeyForm,
+    /// Whether a tombstone with the record's key [deletes the same row](keeps_its_meaning) everywhere.
+    pub has_unambiguous_key: bool,
     /// The row of a write, as the converter has read it; otherwise null.
     pub received: Value,
     /// Whether the record is a create or a read event.
@@ -241,6 +243,7 @@ impl Events {
             effect: Effect::Invalid,
             writer: Writer::Unknown,
             key_form: KeyForm::Present,
+            has_unambiguous_key: false,
             received: Value::Null,
             adds_row: false,
             images: RowImages::default(),
@@ -253,7 +256,9 @@ impl Events {
 
         let row = row_at(&record, topic.path);
         topic.note_defaults(row);
-        let key_form = match record.key.value.as_struct().zip(topic.key_schema.as_ref()) {
+        let keys = record.key.value.as_struct().zip(topic.key_schema.as_ref());
+        let has_unambiguous_key = keys.is_some_and(|(key, present)| keeps_its_meaning(key, present));
+        let key_form = match keys {
             Some((key, present)) if has_other_columns(key, present) => {
                 KeyForm::Other { successor: row.and_then(|row| present_key(row, present)) }
             }
@@ -267,6 +272,7 @@ impl Events {
             effect,
             writer,
             key_form,
+            has_unambiguous_key,
             adds_row,
             images: RowImages::of(&record.value.value, blanks),
             received: row.cloned().unwrap_or_default(),

@@ -30,6 +30,31 @@ pub(super) fn present_key(fields: &Value, present: &Schema) -> Option<String> {
     key_text(&key.into()).ok()
 }
 
+/// Whether every consumer takes an earlier `key` for the row that it is compared with. The number of
+/// a date or a time has another meaning in another type, and the text `07` may be cast to 7.
+pub(super) fn keeps_its_meaning(key: &Struct, present: &Schema) -> bool {
+    let is_number_or_text = |schema: &Schema| match schema.name() {
+        Some(name) => name.ends_with(".Decimal") || name.ends_with(".Uuid"),
+        None => matches!(
+            schema.schema_type(),
+            SchemaType::Int8
+                | SchemaType::Int16
+                | SchemaType::Int32
+                | SchemaType::Int64
+                | SchemaType::String
+        ),
+    };
+
+    key.iter().all(|(field, value)| {
+        present.field(&field.name).is_some_and(|present| {
+            let [old, new] = [&field.schema, &present.schema];
+            let is_same = (old.schema_type(), old.name()) == (new.schema_type(), new.name());
+            (is_same || (is_number_or_text(old) && is_number_or_text(new)))
+                && converted(value, new).is_some()
+        })
+    })
+}
+
 /// Converts between integers, decimals and text, as ALTER TABLE does.
 pub(super) fn converted(value: &Value, schema: &Schema) -> Option<Value> {
     let text = |value: &Value| match value {
@@ -86,6 +111,26 @@ mod tests {
             let expected = expected.map(|value| Struct::from_values(key(present), vec![value]));
             let expected = expected.map(|key| key_text(&key.into()).expect("JSON"));
             assert_eq!(present_key(&old, &key(present)), expected, "{old:?}");
+        }
+    }
+
+    #[test]
+    fn a_key_loses_its_meaning_with_its_unit_or_its_spelling() {
+        let key = |schema: &Schema| SchemaBuilder::structure().field("id", schema.clone()).build();
+        let [int, long] = [SchemaType::Int32, SchemaType::Int64].map(Schema::required);
+        let [millis, micros] = ["Timestamp", "MicroTimestamp"]
+            .map(|name| SchemaBuilder::new(SchemaType::Int64).name(name).build());
+        let text = Schema::string();
+
+        for (old, value, present, expected) in [
+            (&int, Value::Int32(7), &long, true),
+            (&text, "7".into(), &long, true),
+            (&micros, Value::Int64(7), &micros, true),
+            (&millis, Value::Int64(7), &micros, false),
+            (&text, "07".into(), &long, false),
+        ] {
+            let old = Struct::from_values(key(old), vec![value]);
+            assert_eq!(keeps_its_meaning(&old, &key(present)), expected, "{old:?}");
         }
     }
 

@@ -178,6 +178,12 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
 
     let losses = Losses::of(&gap.gap);
     let mut limits = scope::limits(job, gap, capture, &events, &reader.expired_topics);
+    for (topic, limits) in &mut limits {
+        // In another partition, the tombstone could reach a consumer after the row.
+        let partitions = reader.ends.keys().filter(|partition| *partition.topic == **topic).count();
+        limits.replaces_former_keys = source.replaces_former_keys() && partitions == 1;
+    }
+
     let mut plan = Plan::new(losses, limits.clone());
     // SQL reads only the records that have a table's present key.
     plan.rewrites_moved_rows =
@@ -261,7 +267,7 @@ async fn affected_topic(
     let is_affected = |topic: &str, limits: &scope::Limits| {
         let tally = plan.tallies.get(topic).unwrap_or(&empty);
         if source.gap.gap.kind == FORMER_KEYS {
-            return gets_deletes(topic) && tally.deletes > 0;
+            return gets_deletes(topic) && tally.deletes + tally.doubled > 0;
         }
 
         let may_keep_rows = tally.vanished > 0 || limits.has_lost_records;

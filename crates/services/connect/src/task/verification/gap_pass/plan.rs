@@ -32,7 +32,7 @@ pub(super) struct Change {
     pub resembles_row: bool,
     /// The last record of an equal row, which is written only if its key has moved since.
     pub equal_record: Option<RecordPosition>,
-    /// The records of a deleted row that compaction keeps, which each need a tombstone.
+    /// The records that compaction keeps. Each needs a tombstone, unless the row replaces it.
     pub retained: Vec<RecordPosition>,
 }
 
@@ -51,7 +51,9 @@ pub(super) struct Tally {
     pub writes: u64,
     /// How many keys are [miscounted](KeyState::is_miscounted).
     pub miscounted: u64,
-    /// The time of the oldest [retained](KeyState::retained) record.
+    /// How many equal rows are written again, because they also have a record under a former key.
+    pub doubled: u64,
+    /// The time of the oldest [retained](KeyState::retained) record that may have a former key.
     pub oldest_retained_ms: Option<i64>,
 }
 
@@ -117,7 +119,13 @@ impl KeyVisitor for Plan {
         tally.miscounted +=
             u64::from(state.is_miscounted || (state.subtracts_absent_row && may_lack_insert));
 
-        let retained_ms = state.retained.iter().map(|it| it.timestamp_ms);
+        let last_key = last.map(|history| history.last.key_digest);
+        let is_former = |record: &&RecordPosition| {
+            !limits.replaces_former_keys || Some(record.key_digest) != last_key
+        };
+        let former = state.retained.iter().filter(is_former);
+        let is_doubled = limits.replaces_former_keys && former.clone().next().is_some();
+        let retained_ms = former.map(|it| it.timestamp_ms);
         tally.oldest_retained_ms = retained_ms.chain(tally.oldest_retained_ms).min();
 
         let has_tombstone = state.histories.last().is_some_and(|it| it.last.is_tombstone);
@@ -128,8 +136,13 @@ impl KeyVisitor for Plan {
             Verdict::Equal if self.rewrites_moved_rows && state.spooled.is_some() => {
                 Kind::Different
             }
+            Verdict::Equal if is_doubled && state.spooled.is_some() => {
+                tally.doubled += 1;
+                Kind::Different
+            }
             _ => return Ok(()),
         };
+        let needs_tombstones = kind == Kind::Extra || limits.replaces_former_keys;
         let change = Change {
             row: state.spooled,
             last_row: last.and_then(|history| history.last.spooled),
@@ -140,7 +153,7 @@ impl KeyVisitor for Plan {
             writers: state.writers.clone(),
             resembles_row: false,
             equal_record: last.filter(|_| *verdict == Verdict::Equal).map(|it| it.last),
-            retained: if kind == Kind::Extra { state.retained.clone() } else { Vec::new() },
+            retained: if needs_tombstones { state.retained.clone() } else { Vec::new() },
         };
 
         // An extra key whose last record is a delete has moved, and that delete is only repeated.

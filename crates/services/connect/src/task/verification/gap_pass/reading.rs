@@ -7,16 +7,16 @@ use std::sync::Arc;
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use headwater_connector_api::gaps::StoredGap;
 use headwater_connector_api::gaps::kinds::FORMER_KEYS;
-use headwater_connector_api::tables::{ALTERED, CapturedTable, Effect, SourceTables, TableRow};
+use headwater_connector_api::tables::{ALTERED, CapturedTable, Effect, KEYS_MOVED, SourceTables, TableRow};
 use headwater_connector_api::{Context, Fields};
 use tokio::sync::mpsc;
 
 use super::outcome::Pass;
-use crate::capture::{Capture, run_id};
+use crate::capture::{Capture, may_be_summed, run_id};
 use crate::status::barrier::Barrier;
 use crate::task::verification::Job;
 use crate::task::verification::comparison::Comparison;
-use crate::task::verification::events::{Events, KeyForm, Scanned, Topics};
+use crate::task::verification::events::{Consumed, Events, KeyForm, Scanned, Topics};
 use crate::task::verification::source::add_consumed;
 use crate::task::verification::spool::Spool;
 use crate::task::verification::topics::TopicReader;
@@ -50,6 +50,19 @@ impl Source<'_> {
             return Err(ConnectError::retriable("The task has restarted during the repair."));
         }
         Ok(barrier)
+    }
+
+    /// Whether the pass leaves each row of a topic with one partition under its present key alone.
+    /// That deletes the row and writes it again, which suits only the plain rows of SQL's sources.
+    pub(super) fn replaces_former_keys(&self) -> bool {
+        [KEYS_MOVED, FORMER_KEYS].contains(&&*self.gap.gap.kind) && !may_be_summed(&self.job.connector)
+    }
+
+    fn may_need_tombstone(&self, record: &Consumed) -> bool {
+        match self.replaces_former_keys() {
+            true => record.has_unambiguous_key,
+            false => self.gap.gap.kind == FORMER_KEYS,
+        }
     }
 
     pub(super) async fn list(&self, position: &Fields) -> Result<Vec<CapturedTable>> {
@@ -192,7 +205,7 @@ impl Rows {
                     }
 
                     // A key of other columns can also be that of a row that exists.
-                    if source.gap.gap.kind == FORMER_KEYS
+                    if source.may_need_tombstone(&consumed)
                         && matches!(consumed.key_form, KeyForm::Present)
                         && let Some(key) = record.key()
                     {

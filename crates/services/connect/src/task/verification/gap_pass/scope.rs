@@ -57,6 +57,8 @@ pub(super) struct Limits {
     pub is_pruned: bool,
     /// Whether a moved key's delete is repeated without its event, which would be subtracted twice.
     pub repeats_only_tombstones: bool,
+    /// Whether a row's record follows a tombstone for each of its former keys.
+    pub replaces_former_keys: bool,
 }
 
 pub(super) type LimitsByTopic = BTreeMap<Arc<str>, Limits>;

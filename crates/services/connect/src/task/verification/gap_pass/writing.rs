@@ -151,11 +151,11 @@ impl Writing<'_> {
         }
 
         // The topic has the row's delete, which a consumer must not subtract twice.
-        if !change.is_in_topic && !retained_keys.is_empty() {
+        if change.row.is_none() && !change.is_in_topic && !retained_keys.is_empty() {
             if change.resembles_row && !self.source.job.is_forced {
                 self.refuse_delete(&change, SIMILAR);
             } else {
-                self.add_tombstones(&change, retained_keys, batch);
+                self.add_tombstones(&change, retained_keys, None, batch);
                 batch.changes.push((change, true));
             }
             return Ok(());
@@ -192,13 +192,21 @@ impl Writing<'_> {
         let EncodedRecords { records, bytes, .. } = &mut batch.encoded;
         let written = &records[first_record..];
         let key = written.last().and_then(|it| it.key.clone()).map(|range| &bytes[range]);
-        if change.equal_record.zip(key).is_some_and(|(it, key)| self.is_in_place(it, key)) {
+        let digest = bytes_digest(key);
+        if change.equal_record.zip(key).is_some_and(|(it, key)| self.is_in_place(it, key))
+            && change.retained.iter().all(|record| record.key_digest == digest)
+        {
             records.truncate(first_record);
             return Ok(());
         }
 
-        if written.iter().any(|it| it.value.is_none()) {
-            self.add_tombstones(&change, retained_keys, batch);
+        let count = written.len();
+        if change.row.is_some() {
+            // A consumer that compares keys by their values must get the row last.
+            self.add_tombstones(&change, retained_keys, Some(digest), batch);
+            batch.encoded.records[first_record..].rotate_left(count);
+        } else if written.iter().any(|it| it.value.is_none()) {
+            self.add_tombstones(&change, retained_keys, None, batch);
         }
         batch.changes.push((change, is_exact));
         Ok(())
@@ -210,8 +218,10 @@ impl Writing<'_> {
         record.key_digest == bytes_digest(Some(key)) && partition == partition_for_key(key, count)
     }
 
-    fn add_tombstones(&self, change: &Change, keys: Vec<Value>, batch: &mut Batch) {
-        for (record, key) in change.retained.iter().zip(keys) {
+    /// Adds a tombstone for each retained record, except one whose key has the digest `kept`.
+    fn add_tombstones(&self, change: &Change, keys: Vec<Value>, kept: Option<u64>, batch: &mut Batch) {
+        let retained = change.retained.iter().zip(keys);
+        for (record, key) in retained.filter(|(record, _)| Some(record.key_digest) != kept) {
             let Value::Bytes(key) = key else { unreachable!("a key is spooled as its bytes") };
             let start = batch.encoded.bytes.len();
             batch.encoded.bytes.extend(key);
