@@ -105,9 +105,22 @@ def an_unstorable_value_becomes_null_and_a_gap(node: Node, shop: Shop) -> None:
         must_become_equal(lambda: mysql.sql(f"{query} reports.endless"), expected)
 
 
+def neither_a_value_nor_a_name_stops_the_source(node: Node, shop: Shop) -> None:
+    shop.sql("CREATE TABLE odd (id INT PRIMARY KEY, total NUMERIC(10, 2) NOT NULL, sizes INT[] NOT NULL, имя TEXT); INSERT INTO odd VALUES (1, 1, '{1}', 'a')")
+    addition = "ALTER SOURCE shop ADD TABLES (odd);"
+    shop.sql(node.advice(addition))
+    node.sql(f"{addition} CREATE SINK odd FROM odd INTO {shop.url('writer')};")
+    shop.must_equal("SELECT id, имя FROM writer.odd", "SELECT id, имя FROM odd")
+
+    shop.sql("ALTER TABLE odd ADD код TEXT; INSERT INTO odd VALUES (2, 'NaN', '{{1},{2}}', 'b', 'c')")
+    node.shows("SHOW SOURCES;", "public.odd.total does not fit")
+    shop.sql("UPDATE odd SET total = 2, sizes = '{2}' WHERE id = 2")
+    shop.must_equal("SELECT id, total, sizes, имя, код FROM writer.odd", "SELECT * FROM odd")
+
+
 STEPS = [a_url_can_have_another_spelling, unchanged_and_widened_types_stop_no_view, another_type_stops_only_the_views_that_use_the_column,
          a_key_gets_another_type, a_formerly_generated_column_is_captured, a_column_of_a_view_cannot_return_with_another_type,
-         an_unstorable_value_becomes_null_and_a_gap]
+         an_unstorable_value_becomes_null_and_a_gap, neither_a_value_nor_a_name_stops_the_source]
 
 
 def run(checks: Checks, work: Path) -> None:

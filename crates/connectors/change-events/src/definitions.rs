@@ -205,6 +205,12 @@ settings! {
         /// Whether schemas leave out the columns' defaults, so that no consumer can put one in place
         /// of NULL.
         omits_defaults: bool = boolean("headwater.omit.column.defaults").default(false).low();
+        /// Whether the fields outside the key are optional also for columns with NOT NULL, so that a
+        /// value which no field can hold becomes null instead of failing the task.
+        has_optional_values: bool = boolean("headwater.optional.value.fields").default(false).low();
+        /// Whether a column name without a Latin letter is adjusted as by avro_unicode, because
+        /// avro gives all such names of one length the same field.
+        escapes_names: bool = boolean("headwater.escape.nonlatin.names").default(false).low();
         /// What separates the parts of a topic name.
         topic_delimiter: String = topic_part("topic.delimiter").default(".").low();
         /// The last part of the transaction topic's name.

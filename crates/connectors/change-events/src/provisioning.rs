@@ -18,6 +18,8 @@ pub fn settings(own: &[(&str, &str)]) -> Properties {
         // Each field then has its column's name, which the adjustment may have changed.
         ("column.propagate.source.type", ".*"),
         ("headwater.omit.column.defaults", "true"),
+        ("headwater.optional.value.fields", "true"),
+        ("headwater.escape.nonlatin.names", "true"),
     ];
 
     properties(shared.into_iter().chain(own.iter().copied()))

@@ -74,6 +74,15 @@ impl CommonSettings {
         self.columns.exclude.matches(&name) || self.mappers.masks(&name)
     }
 
+    /// The name of a column's field. It depends on no other column, so no migration changes it.
+    pub fn field_name(&self, column: &str) -> String {
+        let is_nonlatin = !column.is_ascii() && !column.contains(|it: char| it.is_ascii_alphabetic());
+        match self.events.escapes_names && is_nonlatin {
+            true => crate::Adjustment::AvroUnicode.field_name(column),
+            false => self.events.field_names.field_name(column),
+        }
+    }
+
     /// The columns that `message.key.columns` makes the key of a table, if any.
     pub fn custom_key(&self, table: &impl Display, columns: &[&str]) -> Option<Vec<String>> {
         let matching = self.events.key_columns.0.iter().flat_map(|pattern| {

@@ -92,7 +92,7 @@ pub fn absent_columns<'a>(
 ) -> Vec<String> {
     let row = table.blank.value.value.get("after");
     let is_absent = |column: &&str| {
-        let field = settings.events.field_names.field_name(column);
+        let field = settings.field_name(column);
         settings.columns.accepts(&format!("{}.{column}", table.name))
             && row.and_then(|row| row.get(&field)).is_none()
     };

@@ -86,6 +86,7 @@ impl Table {
             id: &id,
             topic: &topic,
             columns: &definition.columns,
+            key: &key,
             rules: &rules,
             session,
         };
@@ -245,6 +246,7 @@ struct Builder<'a> {
     id: &'a TableId,
     topic: &'a str,
     columns: &'a [Column],
+    key: &'a [usize],
     rules: &'a ColumnRules<'a>,
     session: &'a Session,
 }
@@ -275,7 +277,7 @@ impl Builder<'_> {
             };
             let (schema, field) = self.field(index, kind, is_value);
             structure =
-                structure.field(settings.common.events.field_names.field_name(name), schema);
+                structure.field(settings.common.field_name(name), schema);
             fields.push(field);
         }
 
@@ -298,7 +300,9 @@ impl Builder<'_> {
         let schema = mapper
             .iter()
             .fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
-        let schema = if column.is_required { schema } else { schema.optional() };
+        let is_relaxed = is_value && common.events.has_optional_values && !self.key.contains(&index);
+        let is_required = column.is_required && !is_relaxed;
+        let schema = if is_required { schema } else { schema.optional() };
         let schema = comment.into_iter().fold(schema, SchemaBuilder::doc).build();
         let default =
             column.default.as_ref().and_then(|literal| kind.default_value(literal, &schema));
@@ -313,7 +317,7 @@ impl Builder<'_> {
         }
 
         let absent =
-            default.clone().or_else(|| kind.epoch(&schema)).filter(|_| column.is_required).into();
+            default.clone().or_else(|| kind.epoch(&schema)).filter(|_| is_required).into();
         (
             schema
                 .to_builder()

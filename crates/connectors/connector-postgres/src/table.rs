@@ -103,8 +103,15 @@ impl Table {
         };
 
         let topic = settings.topic(&id);
-        let builder =
-            Builder { id: &id, topic: &topic, columns: &columns, rules: &rules, settings, context };
+        let builder = Builder {
+            id: &id,
+            topic: &topic,
+            columns: &columns,
+            key: &record_key,
+            rules: &rules,
+            settings,
+            context,
+        };
         let included: Vec<_> =
             (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
         let key_fields = builder.project(&indexes(&record_key), false)?;
@@ -242,6 +249,7 @@ struct Builder<'a> {
     id: &'a TableId,
     topic: &'a str,
     columns: &'a [ColumnDefinition],
+    key: &'a [String],
     rules: &'a ColumnRules<'a>,
     settings: &'a Settings,
     context: &'a Context,
@@ -262,7 +270,7 @@ impl Builder<'_> {
                 Some(kind) => {
                     let (schema, field) = self.field(index, kind, is_value);
                     structure = structure.field(
-                        self.settings.common.events.field_names.field_name(&column.name),
+                        self.settings.common.field_name(&column.name),
                         schema,
                     );
                     fields.push(field);
@@ -285,6 +293,9 @@ impl Builder<'_> {
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
         let mut column = self.columns[index].clone();
         column.comment = column.comment.filter(|_| self.settings.common.events.has_comments);
+        if self.settings.common.events.has_optional_values && !self.key.contains(&column.name) {
+            column.is_required = false;
+        }
 
         // SQL compares a source's column by the base type of its domain, such as char(n) or citext.
         let PgType { declared_name, name, array_delimiter, .. } = &mut column.pg_type;
