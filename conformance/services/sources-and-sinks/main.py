@@ -6,6 +6,7 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
+import addresses
 import application
 import binlog_source
 import column_types
@@ -33,6 +34,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "released": released.run,
     "hidden": hidden_changes.run,
     "retained": retained_log.run,
+    **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
     **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},
     **{f"application-{kind}": partial(application.run, kind) for kind in SERVERS},
 }

@@ -20,6 +20,7 @@
 //! Out of scope for this crate: Kafka clients, converters and transforms. The connector does not
 //! reconnect; the worker starts a new task.
 
+mod address;
 mod binlog;
 mod catalog;
 mod chunks;

@@ -3,9 +3,10 @@
 use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::provisioning::{Inspection, Provisioner, TableName};
-use headwater_connector_api::{Context, async_trait};
+use headwater_connector_api::{Context, SourceOffsets, async_trait};
 use headwater_database::mysql::{Grants, quote_account};
 
+use crate::address;
 use crate::class::BinlogConnector;
 use crate::ddl::cascades;
 use crate::inspection::{CASCADE_REMEDY, log_problems, wrong_variables};
@@ -40,6 +41,17 @@ impl Provisioner for BinlogConnector {
 
     fn without_tables(&self, properties: &Properties, tables: &[String]) -> Result<Properties> {
         provisioning::without_tables(properties, tables)
+    }
+
+    async fn check_address(
+        &self,
+        former: &Properties,
+        properties: &Properties,
+        offsets: &SourceOffsets,
+        context: &Context,
+    ) -> Result<()> {
+        let former = Settings::parse(*self, former, context).ok();
+        address::check(former.as_ref(), &Settings::parse(*self, properties, context)?, offsets).await
     }
 
     async fn inspect(

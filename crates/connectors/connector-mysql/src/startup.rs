@@ -13,9 +13,9 @@ use crate::history::Schemas;
 use crate::locks;
 use crate::offset::{Cursor, Offset, Position, Progress};
 use crate::schema::{Definition, TableId};
-use crate::server::Connection;
+use crate::server::{Connection, Server};
 use crate::session::Session;
-use crate::settings::{LockingMode, SnapshotMode};
+use crate::settings::{LockingMode, Settings, SnapshotMode};
 use crate::snapshot::{Snapshot, WITHOUT_LOCKS};
 
 /// Determines how the task starts. Returns the source offset to continue from, and the snapshot to
@@ -108,7 +108,7 @@ async fn resumable(
     let obstacle = match offset.schema_version {
         None if takes_snapshot && !session.settings.streams() => return Ok(None),
         None if takes_snapshot => Some("The offset has no table definitions.".to_owned()),
-        _ => missing(connection, session, &offset).await?,
+        _ => missing(connection, &session.settings, &session.server, &offset).await?,
     };
 
     match obstacle {
@@ -146,12 +146,13 @@ fn report_lost_log(cause: String, Position { file, offset, .. }: &Position, sess
     session.context.report_gap(gap);
 }
 
-async fn missing(
+/// Explains why the server's binlog does not continue from `offset`; `None` if it does.
+pub async fn missing(
     connection: &mut Connection,
-    session: &Session,
+    settings: &Settings,
+    server: &Server,
     offset: &Offset,
 ) -> Result<Option<String>> {
-    let Session { settings, server, .. } = session;
     if !settings.streams() {
         return Ok(None);
     }

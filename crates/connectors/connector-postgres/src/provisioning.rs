@@ -6,8 +6,9 @@
 use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::provisioning::{Inspection, OWNER, Provisioner, TableName};
-use headwater_connector_api::{Context, async_trait};
+use headwater_connector_api::{Context, SourceOffsets, async_trait};
 
+use crate::address;
 use crate::catalog::{Catalog, TableEntry};
 use crate::connector::PostgresConnector;
 use crate::publication::{Member, OPERATIONS, Publication};
@@ -77,6 +78,17 @@ impl Provisioner for PostgresConnector {
 
         inspector.catalog.connection.close().await;
         Ok(inspector.found)
+    }
+
+    async fn check_address(
+        &self,
+        former: &Properties,
+        properties: &Properties,
+        offsets: &SourceOffsets,
+        context: &Context,
+    ) -> Result<()> {
+        let former = Settings::parse(former, context).ok();
+        address::check(former.as_ref(), &Settings::parse(properties, context)?, offsets).await
     }
 
     async fn remove(&self, properties: &Properties, context: &Context) -> Result<()> {

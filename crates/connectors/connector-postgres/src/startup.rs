@@ -100,7 +100,7 @@ pub fn decide(
 }
 
 /// Explains why the replication slot cannot resume streaming at the LSN `end`; `None` if it can.
-fn gap(name: &str, slot: Option<&Slot>, end: Lsn, end_of_log: Lsn) -> Option<String> {
+pub fn gap(name: &str, slot: Option<&Slot>, end: Lsn, end_of_log: Lsn) -> Option<String> {
     Some(match slot {
         None => format!("The replication slot {name} does not exist"),
         Some(slot) if slot.is_lost => {

@@ -8,6 +8,7 @@ use headwater_connect_data::json::{self, Members, Options};
 use headwater_connect_data::{ConnectError, Properties, Result, Schema};
 
 use crate::context::Context;
+use crate::offsets::SourceOffsets;
 
 /// The setting with the connector's token.
 pub const OWNER: &str = "headwater.owner";
@@ -39,6 +40,18 @@ pub trait Provisioner: Sync {
         tables: &[TableName],
         context: &Context,
     ) -> Result<Inspection>;
+
+    /// Checks that a connector with the `former` settings can continue at the address in `properties`
+    /// without losing a change. A sink has no `offsets`. It changes nothing.
+    async fn check_address(
+        &self,
+        _former: &Properties,
+        _properties: &Properties,
+        _offsets: &SourceOffsets,
+        _context: &Context,
+    ) -> Result<()> {
+        Err(ConnectError::config("This connector cannot recognize its database."))
+    }
 
     /// The settings to change so that a source no longer captures these tables, each of which is
     /// given as `SCHEMA.NAME` and need not exist.

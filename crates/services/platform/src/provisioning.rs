@@ -151,6 +151,12 @@ pub struct Plan {
     pub topic_settings: BTreeMap<String, String>,
     /// Sentences for the user about columns that are left out.
     pub notes: Vec<String>,
+    /// Whether an existing connector can continue at the requested URL.
+    #[serde(default)]
+    pub can_continue: bool,
+    /// Why it cannot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address_problem: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

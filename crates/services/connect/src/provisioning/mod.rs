@@ -13,7 +13,7 @@ use headwater_connector_api::provisioning::{
     self as api, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, Provisioner, TABLE_COLUMNS, properties,
 };
 use headwater_connector_api::tables::{CapturedTable, Listing};
-use headwater_connector_api::{Fields, Plugin};
+use headwater_connector_api::{Fields, Plugin, SourceOffsets};
 use headwater_host::platform::provisioning::{
     Column, ColumnType, Format, OWNER_CLUSTER, Plan, Rows, SinkRequest, SourceRequest, TableName,
 };
@@ -63,12 +63,14 @@ pub(crate) struct Draft<'a> {
     is_new: bool,
     /// The stored settings that the plan does not repeat, because they include the password.
     unchanged: Properties,
+    /// The stored settings of a connector that gets a URL.
+    former: Option<Properties>,
     plan: Plan,
 }
 
 impl<'a> Draft<'a> {
     pub(crate) fn of_stored(worker: &'a Worker, stored: Properties) -> Self {
-        Self { worker, is_new: false, unchanged: stored, plan: Plan::default() }
+        Self { worker, is_new: false, unchanged: stored, former: None, plan: Plan::default() }
     }
 
     /// An existing connector keeps all its `stored` settings but the URL and the password.
@@ -89,6 +91,7 @@ impl<'a> Draft<'a> {
         let (class, provisioner) =
             find_provisioner(worker, direction, &url::scheme(&resolved["url"]))?;
         let is_new = stored.is_none();
+        let former = stored.clone();
         let mut config = stored.unwrap_or_else(|| provisioner.settings(owner));
         if is_new {
             let cluster = worker.cluster_id().await?;
@@ -109,7 +112,7 @@ impl<'a> Draft<'a> {
         config.insert(url_setting, url);
 
         let plan = Plan { database, config, ..Plan::default() };
-        Ok(Self { worker, is_new, unchanged: Properties::new(), plan })
+        Ok(Self { worker, is_new, unchanged: Properties::new(), former, plan })
     }
 
     /// Whether the plan has the settings of an existing connector, which can include passwords.
@@ -131,6 +134,7 @@ impl<'a> Draft<'a> {
         }
 
         let names = self.inspect(&request.tables).await?;
+        self.check_address().await?;
         let listing = match list(self.worker, &self.connector()?).await {
             // Two columns have the same field name, as names without Latin letters often do.
             Err(error) if error.kind() == ErrorKind::Data && is_new => {
@@ -178,6 +182,7 @@ impl<'a> Draft<'a> {
             (TABLE_COLUMNS, &api::Column::format_list(&columns)?),
         ]);
         self.inspect(std::slice::from_ref(&request.table)).await?;
+        self.check_address().await?;
         Ok(self.plan)
     }
 
@@ -218,6 +223,33 @@ impl<'a> Draft<'a> {
         self.plan.config.extend(found.settings);
         self.plan.notes.extend(found.notes);
         Ok(found.tables)
+    }
+
+    /// Notes in the plan whether an existing connector can continue at its new URL.
+    async fn check_address(&mut self) -> Result<()> {
+        let Some(former) = &self.former else { return Ok(()) };
+        let connector = self.connector()?;
+        let provisioner = provisioner(&connector)?;
+
+        let [url_setting, _] = provisioner.connection_settings();
+        let address = former.get(url_setting).map(|url| url::without_credentials(url));
+        if address.as_ref() == Some(&self.plan.database) {
+            self.plan.can_continue = true;
+            return Ok(());
+        }
+
+        let offsets = match connector.plugin {
+            Plugin::Source(_) => self.worker.connector_offsets(&connector)?.read().await?,
+            Plugin::Sink(_) => SourceOffsets::new(),
+        };
+        // The former URL may refer to a variable that no longer exists.
+        let (former, _) = variables::resolve(&self.worker.config, former);
+        let context = connector.context(&self.worker.config);
+        match provisioner.check_address(&former, connector.properties(), &offsets, &context).await {
+            Ok(()) => self.plan.can_continue = true,
+            Err(error) => self.plan.address_problem = Some(connector.secrets.scrub(error.message())),
+        }
+        Ok(())
     }
 
     async fn captured_columns(&self, source: &str, table: &TableName) -> Result<Vec<api::Column>> {

@@ -2,7 +2,7 @@
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{self, Inspection, Provisioner, properties};
-use headwater_connector_api::{Context, async_trait};
+use headwater_connector_api::{Context, SourceOffsets, async_trait};
 use headwater_database::{Connection, Database, Dialect, ErrorKind, TableName, mysql};
 
 use crate::connection::URL;
@@ -70,6 +70,22 @@ impl Provisioner for TableProvisioner {
 
         found.set(TABLE, Dialect::Postgres.quote_table(&table.name));
         Ok(found)
+    }
+
+    /// A database that lacks the last writes has another identity, so the task compares its table.
+    async fn check_address(
+        &self,
+        _former: &Properties,
+        properties: &Properties,
+        _offsets: &SourceOffsets,
+        context: &Context,
+    ) -> Result<()> {
+        let (database, table) = parse(properties, context)?;
+        let exists = !matches!(&database, Database::Sqlite(path) if !path.exists());
+        if exists && table.ownership(&mut Connection::open(&database).await?).await? == Ownership::Own {
+            return Ok(());
+        }
+        Err(ConnectError::config(format!("That database lacks the sink's table {}.", table.name)))
     }
 
     async fn prepare(

@@ -276,11 +276,22 @@ impl Execution<'_> {
         };
 
         // The connector's offsets are valid only for its database.
-        require_same_definition(
-            state,
-            &ManagedConnector { database: plan.database, ..managed.clone() },
-        )?;
+        let is_moved = canonical_url(&plan.database) != canonical_url(&managed.database);
+        if is_moved && !plan.can_continue {
+            return Err(Failure::statement(format!(
+                "The {} {} cannot continue at {}. {} To begin again there, DROP it first.",
+                managed.kind,
+                managed.name,
+                plan.database,
+                plan.address_problem.as_deref().unwrap_or("Connect has not checked that database.")
+            )));
+        }
+
         connector.put(&plan.config).await?;
+        if is_moved {
+            let moved = ManagedConnector { database: plan.database, ..managed.clone() };
+            self.store(&managed.name, Some(managed), put(&moved, Vec::new())).await?;
+        }
         self.completed("Altered", managed).await
     }
 
