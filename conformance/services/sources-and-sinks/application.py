@@ -169,6 +169,8 @@ def a_source_starts_beside_an_open_transaction(it: Application) -> None:
             must(lock_attempts() <= 1 + (time.monotonic() - began) / 10, "the source does not back off")
         elif it.is_postgres:
             wait_for(lambda: it.sql("SELECT 1 FROM pg_locks WHERE NOT granted"), WAIT_S, "the new slot does not wait for the transaction")
+            it.node.shows("SHOW SOURCES;", "waiting for open transactions")
+            it.node.must_become_healthy()
         it.must_be_served()
         other.run("COMMIT")
         creation.result()

@@ -66,7 +66,8 @@ pub fn keys_moved(table: &impl Display) -> Gap {
     let cause = format!(
         "The key of {table} has another definition, so a row's new records can be in another \
          partition than its earlier ones. A consumer with a backlog can apply them in the wrong \
-         order."
+         order. If the key has other columns or values, a copy also keeps each row under its former \
+         key."
     );
     gap(table, KEYS_MOVED, cause, Repair::Verification)
         .with_remedy("Its repair waits until the sinks have passed the earlier records.")

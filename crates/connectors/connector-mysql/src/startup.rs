@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::tables::LOST_LOG;
 
 use crate::binlog::{self, ChangedTables};
@@ -132,9 +133,15 @@ async fn resumable(
             let cause =
                 format!("The stream cannot continue, so deletes may have no events. {reason}");
             report_lost_log(cause, &offset.position, session);
+
+            let remedy = match session.settings.config.properties.contains_key(OWNER) {
+                true => "Run DROP SOURCE with DELETE TOPICS, after dropping its sinks and views, and \
+                         create them again.",
+                false => "Reset the offsets, or set snapshot.mode=when_needed.",
+            };
             Err(ConnectError::fatal(format!(
                 "The server's binary log does not continue from {}:{}, so changes would be lost. \
-                 Reset the offsets, or set snapshot.mode=when_needed. {reason}",
+                 {remedy} {reason}",
                 offset.position.file, offset.position.offset
             )))
         }

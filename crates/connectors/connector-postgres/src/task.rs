@@ -8,7 +8,7 @@ use std::time::Duration;
 use headwater_change_events::{Batch, POLL_WAIT, SnapshotQueue, Timer, partition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{
-    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
+    Boundary, Context, Fields, Progress, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
     async_trait,
 };
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -334,7 +334,10 @@ async fn first_phase(
                 slot = settings.config.slot,
                 "creating the replication slot, which waits for open transactions"
             );
+            let description = "waiting for open transactions to create the slot".to_owned();
+            session.context.set_progress(Some(Progress { description, done: 0, total: None }));
             let lsn = startup::create_slot(&mut connection, settings, with_snapshot).await?;
+            session.context.set_progress(None);
             info!(slot = settings.config.slot, %lsn, "created the replication slot");
             if with_snapshot {
                 return snapshot(connection, lsn, None).await;

@@ -98,7 +98,8 @@ impl OwnedTable {
 
     /// Fails unless the table that the sink has created still exists.
     pub(super) async fn require(&self, connection: &mut Connection) -> Result<()> {
-        const REWRITE: &str = "stop the connector, reset its offsets, and resume it";
+        const REWRITE: &str = "run DROP SINK and CREATE SINK; without SQL, stop the connector, \
+                               reset its offsets, and resume it";
         let Self { name, marker, .. } = self;
         Err(ConnectError::fatal(match self.ownership(connection).await? {
             Ownership::Own => return Ok(()),
