@@ -49,6 +49,6 @@ pub use mappers::{ColumnDescription, Mapper, Mappers};
 pub use patterns::{Filter, Patterns, topic_name};
 pub use settings::{CommonSettings, ConversionFailures};
 pub use signals::{SnapshotQueue, SnapshotRequest};
-pub use snapshot_guard::{LOCK_BACKOFF, SnapshotGuard, SnapshotSession};
+pub use snapshot_guard::{LOCK_BACKOFF, SnapshotGuard, SnapshotSession, count_repeated_scan};
 pub use unavailable::UnavailableValue;
 pub use warnings::{list, null_default_warning, unmatched_entries_warning};

@@ -5,11 +5,12 @@
 //! a tokio task with a connection of its own, so it also acts while the source task waits for Kafka
 //! or for the schema registry.
 
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::async_trait;
+use headwater_connector_api::{Context, async_trait};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
@@ -22,6 +23,20 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// some tables are read from their beginning after an interruption.
 const STALL_LIMIT: Duration = Duration::from_secs(30);
 const TERMINATE_TIMEOUT: Duration = Duration::from_secs(5);
+const REPEATED_SCANS: &str = "repeated_scans";
+const REPEATED_SCANS_FOR_WARNING: i64 = 3;
+
+/// Counts an interruption after which `table` is read from its beginning. If that happens
+/// periodically, the snapshot never ends.
+pub fn count_repeated_scan(table: &dyn Display, context: &Context) {
+    context.add_to_gauge(REPEATED_SCANS, 1);
+    if context.report().gauges[REPEATED_SCANS] >= REPEATED_SCANS_FOR_WARNING {
+        context.warn(format!(
+            "The snapshot was interrupted repeatedly, and reads {table} from its beginning again. \
+             It ends only if no migration, pause or outage interrupts it for that long."
+        ));
+    }
+}
 
 /// The database session of a snapshot, as a second connection sees it.
 #[async_trait]

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_change_events::{Batch, POLL_WAIT, partition};
+use headwater_change_events::{Batch, POLL_WAIT, count_repeated_scan, partition};
 use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::{
     Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
@@ -169,6 +169,12 @@ impl Task {
         let Err(reason) = snapshot.guard.check() else { return Ok(()) };
 
         if snapshot.guard.has_interrupted() {
+            if let Some(cursor) = self.reported.as_ref().and_then(|it| it.snapshot.as_ref())
+                && !cursor.table.is_empty()
+                && (cursor.key.is_none() || !self.session.settings.streams())
+            {
+                count_repeated_scan(&cursor.table, &self.session.context);
+            }
             self.phase = Phase::Interrupted(reason);
             return Ok(());
         }

@@ -156,6 +156,12 @@ impl Snapshot {
         self.is_complete
     }
 
+    /// The table that is being read, if the next attempt must begin it again.
+    pub fn table_without_position(&self) -> Option<&TableId> {
+        let scan = self.scan.as_ref()?;
+        (!scan.has_addresses || !self.settings.streams()).then_some(&scan.table.id)
+    }
+
     /// Ends the snapshot, and returns its connection and the LSN at which streaming starts.
     pub fn finish(self) -> (Connection, Lsn) {
         (self.catalog.connection, self.lsn)

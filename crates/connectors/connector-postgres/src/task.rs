@@ -5,7 +5,7 @@ use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_change_events::{Batch, POLL_WAIT, SnapshotQueue, Timer, partition};
+use headwater_change_events::{Batch, POLL_WAIT, SnapshotQueue, Timer, count_repeated_scan, partition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{
     Boundary, Context, Fields, Progress, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
@@ -255,6 +255,9 @@ impl Task {
         let Err(reason) = snapshot.guard.check() else { return Ok(()) };
 
         if snapshot.guard.has_interrupted() {
+            if let Some(table) = snapshot.table_without_position() {
+                count_repeated_scan(table, &self.session.context);
+            }
             self.phase = Phase::Interrupted(reason);
             return Ok(());
         }
