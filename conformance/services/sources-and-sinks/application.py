@@ -1,4 +1,5 @@
 """An application reads, writes and migrates while its source goes through every state. No statement may reach its lock timeout."""
+import json
 import os
 import random
 import signal
@@ -15,6 +16,7 @@ import binlog_source
 from shop import PASSWORD, WAIT_S, Node, Shop, must_become_equal
 
 from harness import binlog
+from harness.connect import JSON_CONVERTER
 from harness.results import Checks, must, wait_for
 from harness.session import Server, Session
 
@@ -226,3 +228,29 @@ def run(kind: str, checks: Checks, work: Path) -> None:
     with DATABASES[kind]() as database, SlowLink(database) as link, Node(work) as node, Application(database, node, link) as application:
         for step in [a_source_starts_beside_an_open_transaction, *INTERRUPTIONS * ROUNDS, the_copies_become_equal]:
             checks.check(f"{kind}: {step.__name__.replace('_', ' ')}", step, application)
+
+
+def a_paused_polling_source_ends_its_query(node: Node, shop: Shop) -> None:
+    """The table is larger than the sockets' buffers."""
+    def ids() -> list[list[str]]:
+        lines = node.headwater("consume", "polled", "--format", "json").splitlines()
+        values = [json.loads(line)["value"] for line in lines if line.startswith("{")]
+        return [[str((json.loads(value) if isinstance(value, str) else value)["id"])] for value in values]
+
+    shop.sql("CREATE TABLE polled (id INT PRIMARY KEY, filler TEXT); INSERT INTO polled SELECT n, repeat('x', 2000) FROM generate_series(1, 10000) n")
+    config = {"connector.class": "io.confluent.connect.jdbc.JdbcSourceConnector", "connection.url": f"jdbc:postgresql://127.0.0.1:{shop.port}/postgres",
+              "connection.user": "postgres", "mode": "incrementing", "incrementing.column.name": "id", "table.whitelist": "polled",
+              "value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false"}
+    node.request("POST", "/connect/connectors", {"name": "polling", "config": config})
+    node.request("PUT", "/connect/connectors/polling/pause")
+    node.shows("SHOW CONNECTORS;", "PAUSED")
+    time.sleep(3)
+    shop.sql(f"SET lock_timeout = '{LOCK_TIMEOUT_S}s'; ALTER TABLE polled ADD note TEXT")
+
+    node.request("PUT", "/connect/connectors/polling/resume")
+    must_become_equal(ids, shop.sql("SELECT id FROM polled"))
+
+
+def run_polling(checks: Checks, work: Path) -> None:
+    with Shop() as shop, Node(work) as node:
+        checks.check("a paused polling source ends its query", a_paused_polling_source_ends_its_query, node, shop)

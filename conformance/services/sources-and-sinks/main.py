@@ -33,6 +33,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "restore": recovery.restore,
     "released": released.run,
     "hidden": hidden_changes.run,
+    "polling": application.run_polling,
     "retained": retained_log.run,
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
     **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},

@@ -372,7 +372,8 @@ pub(super) const AREAS: &[Area] = &[
             run: "FIRST_SEED=$from SEEDS=$count ROUNDS=$count \
                   conformance/services/sources-and-sinks/run mysql mariadb types twice-mysql \
                   twice-mariadb application-postgresql application-mysql application-mariadb \
-                  address-postgresql address-mysql address-mariadb retained hidden kills restore",
+                  address-postgresql address-mysql address-mariadb \
+                  polling retained hidden kills restore",
         },
     },
     streams::SQL_PIPELINES,

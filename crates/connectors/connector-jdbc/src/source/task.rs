@@ -19,6 +19,7 @@ const MAX_WAIT: Duration = Duration::from_millis(500);
 pub(super) struct Task {
     batches: mpsc::Receiver<Result<SourceBatch>>,
     reader: JoinHandle<()>,
+    is_interrupted: bool,
 }
 
 impl Task {
@@ -36,7 +37,7 @@ impl Task {
                 let _ = sender.send(Err(error)).await;
             }
         });
-        Self { batches, reader }
+        Self { batches, reader, is_interrupted: false }
     }
 }
 
@@ -59,12 +60,30 @@ async fn run(
 #[async_trait]
 impl SourceTask for Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
+        if self.is_interrupted {
+            return Err(ConnectError::retriable("The poll was interrupted by a pause."));
+        }
+
         match timeout(MAX_WAIT, self.batches.recv()).await {
             Ok(batch) => {
                 batch.unwrap_or_else(|| Err(ConnectError::fatal("The task's reader has panicked.")))
             }
             Err(_) => Ok(SourceBatch::default()),
         }
+    }
+
+    /// Once the channel is full, the reader can wait in the middle of a query, which locks its table.
+    /// The next task reads the waiting batch again, because its offsets were not stored.
+    async fn pause(&mut self) -> Result<()> {
+        if !self.batches.is_empty() {
+            self.reader.abort();
+            self.is_interrupted = true;
+        }
+        Ok(())
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.is_interrupted
     }
 }
 
