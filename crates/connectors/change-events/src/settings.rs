@@ -76,7 +76,8 @@ impl CommonSettings {
 
     /// The name of a column's field. It depends on no other column, so no migration changes it.
     pub fn field_name(&self, column: &str) -> String {
-        let is_nonlatin = !column.is_ascii() && !column.contains(|it: char| it.is_ascii_alphabetic());
+        let is_nonlatin =
+            !column.is_ascii() && !column.contains(|it: char| it.is_ascii_alphabetic());
         match self.events.escapes_names && is_nonlatin {
             true => crate::Adjustment::AvroUnicode.field_name(column),
             false => self.events.field_names.field_name(column),

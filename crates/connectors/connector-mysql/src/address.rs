@@ -49,7 +49,8 @@ pub async fn check(
     let Some(fields) = offsets.get(&partition(&settings.common.prefix)) else {
         return refusal("The source has no position by which to recognize that server.");
     };
-    let reason = startup::missing(&mut connection, settings, &server, &Offset::parse(fields)?).await?;
+    let reason =
+        startup::missing(&mut connection, settings, &server, &Offset::parse(fields)?).await?;
     reason.map_or(Ok(()), |reason| refusal(&reason))
 }
 

@@ -114,7 +114,8 @@ impl SnapshotSession for Reader {
         }
 
         for tables in locked.chunks(PROBED_TABLES) {
-            let queries = tables.iter().map(|id| format!("(SELECT 1 FROM {} LIMIT 0)", id.quoted()));
+            let queries =
+                tables.iter().map(|id| format!("(SELECT 1 FROM {} LIMIT 0)", id.quoted()));
             let probe = Vec::from_iter(queries).join(" UNION ALL ");
             let outcome = self.connection.0.query_drop(probe).await;
 

@@ -51,7 +51,8 @@ impl Provisioner for BinlogConnector {
         context: &Context,
     ) -> Result<()> {
         let former = Settings::parse(*self, former, context).ok();
-        address::check(former.as_ref(), &Settings::parse(*self, properties, context)?, offsets).await
+        address::check(former.as_ref(), &Settings::parse(*self, properties, context)?, offsets)
+            .await
     }
 
     async fn inspect(

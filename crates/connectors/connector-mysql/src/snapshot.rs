@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, Fuse, FutureExt as _};
 use headwater_change_events::time::SECOND_US;
-use headwater_change_events::{Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotGuard, SnapshotMarker};
+use headwater_change_events::{
+    Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotGuard, SnapshotMarker,
+};
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use headwater_connector_api::{Progress, now_us};
 use mysql_async::Value as Wire;

@@ -135,8 +135,10 @@ async fn resumable(
             report_lost_log(cause, &offset.position, session);
 
             let remedy = match session.settings.config.properties.contains_key(OWNER) {
-                true => "Run DROP SOURCE with DELETE TOPICS, after dropping its sinks and views, and \
-                         create them again.",
+                true => {
+                    "Run DROP SOURCE with DELETE TOPICS, after dropping its sinks and views, and \
+                         create them again."
+                }
                 false => "Reset the offsets, or set snapshot.mode=when_needed.",
             };
             Err(ConnectError::fatal(format!(
@@ -261,7 +263,8 @@ async fn begin_transaction(
     let needs_lock = mode == LockingMode::Extended
         || (mode != LockingMode::None && !server.is_mariadb && session.settings.reads_rows());
     connection.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await?;
-    let mut lock = if needs_lock { Some(locks::read_lock(connection, session).await?) } else { None };
+    let mut lock =
+        if needs_lock { Some(locks::read_lock(connection, session).await?) } else { None };
     let position = if server.is_mariadb {
         connection.run(BEGIN).await?;
         connection.snapshot_position().await?

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use headwater_change_events::fingerprints::{key_fingerprint, representation};
 use headwater_change_events::gaps::unrepresentable_values;
 use headwater_change_events::{
-    Change, ColumnDescription, ColumnRules, ConversionFailures, KeyedRow, Mapper, column_names, envelope_schema,
+    Change, ColumnDescription, ColumnRules, ConversionFailures, KeyedRow, Mapper, column_names,
+    envelope_schema,
 };
 use headwater_connect_data::{
     Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
@@ -276,8 +277,7 @@ impl Builder<'_> {
                 continue;
             };
             let (schema, field) = self.field(index, kind, is_value);
-            structure =
-                structure.field(settings.common.field_name(name), schema);
+            structure = structure.field(settings.common.field_name(name), schema);
             fields.push(field);
         }
 
@@ -300,7 +300,8 @@ impl Builder<'_> {
         let schema = mapper
             .iter()
             .fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
-        let is_relaxed = is_value && common.events.has_optional_values && !self.key.contains(&index);
+        let is_relaxed =
+            is_value && common.events.has_optional_values && !self.key.contains(&index);
         let is_required = column.is_required && !is_relaxed;
         let schema = if is_required { schema } else { schema.optional() };
         let schema = comment.into_iter().fold(schema, SchemaBuilder::doc).build();
@@ -316,8 +317,7 @@ impl Builder<'_> {
             ));
         }
 
-        let absent =
-            default.clone().or_else(|| kind.epoch(&schema)).filter(|_| is_required).into();
+        let absent = default.clone().or_else(|| kind.epoch(&schema)).filter(|_| is_required).into();
         (
             schema
                 .to_builder()

@@ -269,10 +269,8 @@ impl Builder<'_> {
             match Kind::of(&column.pg_type, &self.settings.modes) {
                 Some(kind) => {
                     let (schema, field) = self.field(index, kind, is_value);
-                    structure = structure.field(
-                        self.settings.common.field_name(&column.name),
-                        schema,
-                    );
+                    structure =
+                        structure.field(self.settings.common.field_name(&column.name), schema);
                     fields.push(field);
                 }
                 None => self.context.warn(format!(

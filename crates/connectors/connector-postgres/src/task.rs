@@ -5,11 +5,13 @@ use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_change_events::{Batch, POLL_WAIT, SnapshotQueue, Timer, count_repeated_scan, partition};
+use headwater_change_events::{
+    Batch, POLL_WAIT, SnapshotQueue, Timer, count_repeated_scan, partition,
+};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{
-    Boundary, Context, Fields, Progress, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
-    async_trait,
+    Boundary, Context, Fields, Progress, Signal, SignalTopic, SourceBatch, SourceOffsets,
+    SourceTask, async_trait,
 };
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::info;
@@ -360,7 +362,8 @@ async fn first_phase(
 impl SourceTask for Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let outcome = self.next_batch().await;
-        let outcome = if outcome.is_err() { self.leave_ended_snapshot().and(outcome) } else { outcome };
+        let outcome =
+            if outcome.is_err() { self.leave_ended_snapshot().and(outcome) } else { outcome };
         self.note(outcome)
     }
 

@@ -35,7 +35,8 @@ pub(crate) async fn watch(worker: &Worker, connector: &ConnectorConfig, status: 
 
         // The task's own status reports an unavailable database, and the last value stays.
         let context = connector.context(&worker.config);
-        match timeout(QUERY_TIMEOUT, source.retained_bytes(connector.properties(), &context)).await {
+        match timeout(QUERY_TIMEOUT, source.retained_bytes(connector.properties(), &context)).await
+        {
             Ok(Ok(bytes)) => status.context.set_gauge(RETAINED_BYTES, bytes),
             _ => delay = INTERVAL_AFTER_FAILURE,
         }

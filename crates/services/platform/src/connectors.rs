@@ -97,7 +97,8 @@ fn interruption(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
             // Report an unassigned task only if it has run on a worker before; otherwise it is just
             // new. One that reports progress is starting on its worker.
             let former_worker = |run: &RunStatus| {
-                let is_waiting = run.state == RunState::Unassigned && run.details.progress.is_none();
+                let is_waiting =
+                    run.state == RunState::Unassigned && run.details.progress.is_none();
                 run.worker_id.clone().filter(|id| is_waiting && !id.is_empty())
             };
             let detail = format!("It last ran on {}.", status.runs().find_map(former_worker)?);

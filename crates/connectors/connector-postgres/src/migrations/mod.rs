@@ -25,8 +25,8 @@ use crate::setup::Setup;
 use queries::Version;
 pub use queries::{is_empty, versions, writers};
 use renames::{report_absence, report_reused_topic};
-pub use state::{StreamedColumns, StreamedPartition};
 use state::TableState;
+pub use state::{StreamedColumns, StreamedPartition};
 
 /// The only field of a table's source offset: its [`TableState`] as JSON.
 pub const STATE: &str = "headwater_table_state";

@@ -243,11 +243,14 @@ impl<'a> Draft<'a> {
             Plugin::Sink(_) => SourceOffsets::new(),
         };
         // The former URL may refer to a variable that no longer exists.
-        let (former, _) = variables::resolve(&self.worker.config, former);
+        let former = ConnectorConfig::read(&self.worker.config, former);
+        let former = former.map(|former| former.properties().clone()).unwrap_or_default();
         let context = connector.context(&self.worker.config);
         match provisioner.check_address(&former, connector.properties(), &offsets, &context).await {
             Ok(()) => self.plan.can_continue = true,
-            Err(error) => self.plan.address_problem = Some(connector.secrets.scrub(error.message())),
+            Err(error) => {
+                self.plan.address_problem = Some(connector.secrets.scrub(error.message()))
+            }
         }
         Ok(())
     }

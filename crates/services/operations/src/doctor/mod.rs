@@ -46,8 +46,13 @@ impl Finding {
 
 /// The checks that do not change the exit code of `headwater doctor`. A new check belongs here
 /// unless it proves a fault, so that an upgrade raises no alarm on a healthy cluster.
-const ADVISORY_CHECKS: &[&str] =
-    &["group-without-commits", "host-acls", "ignored-setting", "retained-log", "unprotected-shared-names"];
+const ADVISORY_CHECKS: &[&str] = &[
+    "group-without-commits",
+    "host-acls",
+    "ignored-setting",
+    "retained-log",
+    "unprotected-shared-names",
+];
 
 /// The diagnostic rules, the most urgent first.
 const RULES: [fn(&Facts) -> Vec<Finding>; 29] = [

@@ -184,7 +184,8 @@ fn snapshot_progress(source: &ManagedStatus) -> String {
 }
 
 fn managed_sources(output: &mut Output, sources: &[ManagedStatus]) {
-    let titles = ["NAME", "DATABASE", "TABLES", "STATE", "SNAPSHOT", "DELAY_MS", "GAPS", "RETAINED_BYTES"];
+    let titles =
+        ["NAME", "DATABASE", "TABLES", "STATE", "SNAPSHOT", "DELAY_MS", "GAPS", "RETAINED_BYTES"];
     list(output, sources, titles, |it| {
         let tables = Vec::from_iter(it.tables.iter().map(|table| &*table.name)).join(", ");
         [

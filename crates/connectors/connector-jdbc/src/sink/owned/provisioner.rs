@@ -82,7 +82,9 @@ impl Provisioner for TableProvisioner {
     ) -> Result<()> {
         let (database, table) = parse(properties, context)?;
         let exists = !matches!(&database, Database::Sqlite(path) if !path.exists());
-        if exists && table.ownership(&mut Connection::open(&database).await?).await? == Ownership::Own {
+        if exists
+            && table.ownership(&mut Connection::open(&database).await?).await? == Ownership::Own
+        {
             return Ok(());
         }
         Err(ConnectError::config(format!("That database lacks the sink's table {}.", table.name)))

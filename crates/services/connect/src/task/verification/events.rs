@@ -257,7 +257,8 @@ impl Events {
         let row = row_at(&record, topic.path);
         topic.note_defaults(row);
         let keys = record.key.value.as_struct().zip(topic.key_schema.as_ref());
-        let has_unambiguous_key = keys.is_some_and(|(key, present)| keeps_its_meaning(key, present));
+        let has_unambiguous_key =
+            keys.is_some_and(|(key, present)| keeps_its_meaning(key, present));
         let key_form = match keys {
             Some((key, present)) if has_other_columns(key, present) => {
                 KeyForm::Other { successor: row.and_then(|row| present_key(row, present)) }

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use headwater_connector_api::gaps::StoredGap;
 use headwater_connector_api::gaps::kinds::FORMER_KEYS;
-use headwater_connector_api::tables::{ALTERED, CapturedTable, Effect, KEYS_MOVED, SourceTables, TableRow};
+use headwater_connector_api::tables::{
+    ALTERED, CapturedTable, Effect, KEYS_MOVED, SourceTables, TableRow,
+};
 use headwater_connector_api::{Context, Fields};
 use tokio::sync::mpsc;
 
@@ -55,7 +57,8 @@ impl Source<'_> {
     /// Whether the pass leaves each row of a topic with one partition under its present key alone.
     /// That deletes the row and writes it again, which suits only the plain rows of SQL's sources.
     pub(super) fn replaces_former_keys(&self) -> bool {
-        [KEYS_MOVED, FORMER_KEYS].contains(&&*self.gap.gap.kind) && !may_be_summed(&self.job.connector)
+        [KEYS_MOVED, FORMER_KEYS].contains(&&*self.gap.gap.kind)
+            && !may_be_summed(&self.job.connector)
     }
 
     fn may_need_tombstone(&self, record: &Consumed) -> bool {

@@ -219,7 +219,13 @@ impl Writing<'_> {
     }
 
     /// Adds a tombstone for each retained record, except one whose key has the digest `kept`.
-    fn add_tombstones(&self, change: &Change, keys: Vec<Value>, kept: Option<u64>, batch: &mut Batch) {
+    fn add_tombstones(
+        &self,
+        change: &Change,
+        keys: Vec<Value>,
+        kept: Option<u64>,
+        batch: &mut Batch,
+    ) {
         let retained = change.retained.iter().zip(keys);
         for (record, key) in retained.filter(|(record, _)| Some(record.key_digest) != kept) {
             let Value::Bytes(key) = key else { unreachable!("a key is spooled as its bytes") };
