@@ -1,5 +1,6 @@
 """SET URL accepts another address of the same database, and refuses its copies."""
 from pathlib import Path
+from typing import Self
 
 import binlog_source
 from shop import PASSWORD, Node, Shop, must_become_equal
@@ -15,11 +16,14 @@ class Copy(Shop):
         super().__init__()
         self.original = original
 
-    def __enter__(self) -> "Copy":
+    def __enter__(self) -> Self:
         self.unprivileged()
         self.original.output(["cp", "-a", str(self.original.data), str(self.data)])
         self.start()
         return self
+
+    def stop(self) -> None:
+        shut_down(self)
 
 
 def shut_down(shop: Shop) -> None:
@@ -55,13 +59,13 @@ def a_moved_database_is_accepted_and_a_copy_is_not(node: Node, shop: Shop) -> No
         shut_down(shop)
         node.refuses(f"ALTER SOURCE shop SET URL {stale.url('capture')};", "The server's log ends at")
 
-    with Copy(shop) as moved:
-        try:
+        with Copy(shop) as moved:
             node.sql(f"ALTER SOURCE shop SET URL {moved.url('capture')}; ALTER SINK report SET URL {moved.url('writer')};")
             add_order(moved, 4)
             node.must_become_healthy()
-        finally:
-            shut_down(moved)
+
+            node.sql(f"ALTER SINK report SET URL {stale.url('writer')};")
+            node.shows("SHOW SINKS;", "rows differ from their records")
 
 
 def in_mysql(node: Node, database: Server, other: Server) -> None:

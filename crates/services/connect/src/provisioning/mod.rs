@@ -272,6 +272,14 @@ pub(crate) fn provisioner(connector: &ConnectorConfig) -> Result<&'static dyn Pr
     provisioner.ok_or_else(|| ConnectError::config(format!("This connector cannot have {OWNER}.")))
 }
 
+/// The address of the database of a connector that the worker has configured.
+pub(crate) fn address(connector: &ConnectorConfig) -> Option<String> {
+    let properties = connector.properties();
+    let [url_setting, _] = provisioner(connector).ok()?.connection_settings();
+    let url = properties.get(url_setting).filter(|_| properties.contains_key(OWNER))?;
+    Some(connector.secrets.scrub(&url::without_credentials(url)))
+}
+
 pub(crate) fn scrubbed(connector: &ConnectorConfig, error: &ConnectError) -> ConnectError {
     ConnectError::new(error.kind(), connector.secrets.scrub(error.message()))
 }

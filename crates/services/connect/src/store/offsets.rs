@@ -220,15 +220,35 @@ impl OffsetStore {
         identity: &str,
         on_change: impl Future<Output = Result<()>>,
     ) -> Result<()> {
+        self.set_identity(connector, "", identity, on_change).await
+    }
+
+    /// The same for the address of a sink's database, which tells apart copies with one identity.
+    pub(crate) async fn set_address(
+        &self,
+        connector: &str,
+        address: &str,
+        on_change: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
+        self.set_identity(connector, "address", address, on_change).await
+    }
+
+    async fn set_identity(
+        &self,
+        connector: &str,
+        id: &str,
+        identity: &str,
+        on_change: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
         let notes = self.notes(connector, NoteType::Database).await?;
-        match notes.get("").and_then(|it| it.text(IDENTITY)) {
+        match notes.get(id).and_then(|it| it.text(IDENTITY)) {
             Some(stored) if stored == identity => return Ok(()),
             Some(_) => on_change.await?,
             None => {}
         }
 
         let note = Fields::new().with(IDENTITY, identity);
-        self.write_notes(connector, NoteType::Database, vec![(String::new(), Some(note))]).await
+        self.write_notes(connector, NoteType::Database, vec![(id.to_owned(), Some(note))]).await
     }
 
     /// Writes records, and waits until they are durable and applied.

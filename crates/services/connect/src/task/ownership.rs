@@ -8,7 +8,8 @@ use headwater_host::platform::provisioning::{OWNER, OWNER_CLUSTER};
 
 use super::Attempt;
 use crate::clients::connect_error;
-use crate::provisioning::provisioner;
+use crate::provisioning::{address, provisioner};
+use crate::store::checks::CheckKind;
 use crate::store::notes::NoteType;
 use crate::store::statuses::RunState;
 
@@ -30,6 +31,13 @@ pub(super) async fn prepare(attempt: &Attempt<'_>) -> Result<()> {
         let offsets = admin.last_committed_offsets(&group).await.map_err(connect_error)?;
         let has_offsets = offsets.into_iter().any(|(_, committed)| committed.offset > 0);
         provisioner(connector)?.prepare(properties, has_offsets, &task.status.context).await?;
+
+        // The new address may lead to a copy that lacks the last writes.
+        if let Some(address) = address(connector) {
+            let (store, name) = (&task.worker.offsets, connector.name());
+            let check = store.request_check(name, CheckKind::Destination);
+            store.set_address(name, &address, check).await?;
+        }
     }
     Ok(())
 }

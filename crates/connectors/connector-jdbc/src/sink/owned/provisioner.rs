@@ -72,7 +72,7 @@ impl Provisioner for TableProvisioner {
         Ok(found)
     }
 
-    /// A database that lacks the last writes has another identity, so the task compares its table.
+    /// The table may lack the last writes, so the worker compares it after a change of the address.
     async fn check_address(
         &self,
         _former: &Properties,
