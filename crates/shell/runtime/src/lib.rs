@@ -26,6 +26,7 @@ pub mod metrics;
 mod net;
 pub mod os;
 mod panic_policy;
+mod process_locals;
 mod random;
 mod real;
 mod runtime;

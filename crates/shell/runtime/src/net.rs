@@ -275,6 +275,16 @@ impl Stream {
         }
     }
 
+    /// Makes dropping the stream discard the written data that has not reached the peer, instead of
+    /// retransmitting it for minutes (`SO_LINGER` with a timeout of zero). Drop the stream next.
+    #[doc(hidden)]
+    pub fn discard_unsent(&self) -> io::Result<()> {
+        match &self.inner {
+            StreamInner::Real(stream) => stream.discard_unsent(),
+            StreamInner::Sim(stream) => stream.discard_unsent(),
+        }
+    }
+
     /// Sets `TCP_NODELAY`, which is on from the start.
     pub fn set_nodelay(&self, on: bool) -> io::Result<()> {
         match &self.inner {

@@ -3,11 +3,12 @@
 use crate::io_pool::{IoPool, PoolInner};
 use crate::net::{Incoming, IncomingInner, Listener, ListenerInner, Stream, StreamInner};
 use crate::os;
+use crate::process_locals::ProcessLocals;
 use crate::real;
 use crate::simulated::clock::SimSleep;
 use crate::simulated::io_pool::SimIoPool;
 use crate::simulated::{self, SimNode};
-use crate::sync::{Either, Permits, select2};
+use crate::sync::{Either, Permits, lock, select2};
 use crate::task::{TaskHandle, with_handle};
 use crate::tick::Tick;
 use crate::time::{Elapsed, Sleep, SleepInner};
@@ -19,7 +20,7 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Creates the future of a task on the core that will run it.
@@ -444,6 +445,22 @@ impl Runtime {
     }
 
     // ---- the process ----
+
+    /// The process's only value of type `T`, which the first call creates. It replaces a `static`:
+    /// all real runtimes share the value, while each simulated node has its own until it is killed.
+    /// `T::default` must not call the runtime.
+    #[doc(hidden)]
+    pub fn process_local<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
+        static REAL: Mutex<ProcessLocals> = Mutex::new(ProcessLocals::new());
+
+        match &self.ground {
+            Backend::Real(_) => lock(&REAL).get(),
+            Backend::Sim(node) => match node.alive() {
+                Some(mut world) => world.node(node.node).locals.get(),
+                None => Arc::default(),
+            },
+        }
+    }
 
     /// Waits for SIGINT, SIGTERM or SIGHUP, unless SIGHUP was ignored at startup (`nohup`). After
     /// the first call, these signals no longer terminate the process.

@@ -26,6 +26,7 @@
 //! With [`SimConfig::step_one_in`], jobs pause midway, so that tasks, other jobs and crashes
 //! interleave with them (`simulated/steps.rs`).
 
+use crate::process_locals::ProcessLocals;
 use crate::runtime::{Backend, Runtime};
 use crate::simulated::executor::{Entered, Executor};
 use crate::simulated::net::node_ip;
@@ -107,6 +108,7 @@ impl Sim {
             job_delay: Duration::ZERO,
             disks: BTreeMap::new(),
             locks: Vec::new(),
+            locals: ProcessLocals::new(),
             signals: Vec::new(),
             signal_wakers: Vec::new(),
             next_port: 32_767,
@@ -182,6 +184,7 @@ impl Sim {
         state.power = power;
         state.locks.clear();
         state.signals.clear();
+        let locals = std::mem::replace(&mut state.locals, ProcessLocals::new());
         let signal_wakers = std::mem::take(&mut state.signal_wakers);
         state.disks.values().for_each(MemDisk::process_crash);
         if power == Power::Off {
@@ -192,7 +195,7 @@ impl Sim {
         self.inner.shared.finish_jobs(stopped);
         // Drop the node's wakers, jobs and tasks outside the lock, because destructors may call
         // back into the simulation. It ignores calls from the crashed process.
-        drop((wakers, jobs, signal_wakers));
+        drop((wakers, jobs, signal_wakers, locals));
         drop(self.inner.executor.take_tasks(node.0));
         self.set_frozen(node, false);
     }

@@ -292,6 +292,11 @@ impl RealStream {
         Ok(rustix::net::shutdown(&self.socket, rustix::net::Shutdown::Write)?)
     }
 
+    pub(crate) fn discard_unsent(&self) -> io::Result<()> {
+        let linger = Some(std::time::Duration::ZERO);
+        Ok(rustix::net::sockopt::set_socket_linger(&self.socket, linger)?)
+    }
+
     pub(crate) fn set_nodelay(&self, on: bool) -> io::Result<()> {
         self.socket.set_nodelay(on)
     }

@@ -396,6 +396,15 @@ impl World {
         Ok(())
     }
 
+    /// Drops the data that is in transit from one end. The peer can still read what has arrived.
+    pub(crate) fn discard_unsent(&mut self, id: u64, side: usize) {
+        if let Some(connection) = self.network.connections.get_mut(&id) {
+            let peer = &mut connection.ends[1 - side];
+            peer.transit.retain(|packet| !matches!(packet, Packet::Data(_)));
+            peer.transit_bytes = 0;
+        }
+    }
+
     /// Closes one end. As in TCP, unread bytes cause an RST instead of a FIN.
     pub(crate) fn close(&mut self, id: u64, side: usize) {
         let Some(connection) = self.network.connections.get_mut(&id) else { return };

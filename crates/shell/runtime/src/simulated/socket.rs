@@ -220,6 +220,11 @@ impl SimStream {
         self.local
     }
 
+    pub(crate) fn discard_unsent(&self) -> io::Result<()> {
+        self.world()?.discard_unsent(self.connection, self.side);
+        Ok(())
+    }
+
     pub(crate) fn shutdown(&self) -> io::Result<()> {
         self.world()?.shutdown(self.connection, self.side)
     }

@@ -6,6 +6,7 @@ use super::net::{Network, node_ip};
 use super::steps::{InterleavingCounts, Running, Worker};
 use super::trace::{Kind, Trace};
 use crate::Random;
+use crate::process_locals::ProcessLocals;
 use crate::sync::lock;
 use crate::tick::Tick;
 use crate::types::Job;
@@ -183,6 +184,7 @@ pub(crate) struct NodeState {
     pub(crate) disks: BTreeMap<PathBuf, MemDisk>,
     /// Directories locked by the current incarnation.
     pub(crate) locks: Vec<PathBuf>,
+    pub(crate) locals: ProcessLocals,
     pub(crate) signals: Vec<Signal>,
     pub(crate) signal_wakers: Vec<Waker>,
     pub(crate) next_port: u16,

@@ -396,3 +396,25 @@ fn a_clock_that_drifts_ends_sleeps_by_its_own_time() {
     });
     assert_eq!((own.as_millis(), sim.elapsed().as_millis()), (101_000, 100_000));
 }
+
+#[test]
+fn a_process_local_value_belongs_to_one_life_of_one_node() {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    let count = |runtime: &headwater_runtime::Runtime| {
+        runtime.process_local::<AtomicU32>().fetch_add(1, Ordering::Relaxed)
+    };
+    let sim = Sim::new(1);
+    let node = sim.add_node("node", 1);
+    let first = sim.start(node, |_| async {});
+    let other = sim.start(sim.add_node("other", 1), |_| async {});
+    assert_eq!([count(&first), count(&first), count(&other)], [0, 1, 0]);
+
+    sim.kill(node);
+    let second = sim.start(node, |_| async {});
+    assert_eq!([count(&first), count(&second), count(&second)], [0, 0, 1]);
+
+    // Real runtimes of one process share the value.
+    let real = || crate::backends::on_real(|runtime| async move { count(&runtime) });
+    assert_eq!([real(), real()], [0, 1]);
+}
