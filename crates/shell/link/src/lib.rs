@@ -9,6 +9,7 @@
 //! [`headwater_protocol::Request`], and responses arrive in request order. [`LinkConfig`] sets
 //! whether API versions are negotiated, the limit of in-flight requests, and encryption and
 //! authentication ([`Security`]). A [`Destination`] replaces a closed link after a back-off.
+//! A [`LinkWatch`] reports a silent peer before a request times out, and can close the link.
 //!
 //! Invariants
 //! - Every request completes, with a response or with an error that says whether the request may
@@ -37,7 +38,7 @@ pub use destination::Destination;
 pub use error::{LinkError, LinkErrorKind, Result};
 pub use headwater_base::backoff::{self, Backoff};
 pub use kerberos::{GssapiExchange, KerberosTickets};
-pub use link::{Answer, CONNECTED, Link, LinkConfig, NOT_CONNECTED};
+pub use link::{Answer, CONNECTED, Link, LinkConfig, LinkWatch, NOT_CONNECTED};
 pub use outbox::SharedBytes;
 pub use security::{
     ConnectionCredentials, CredentialSource, Encryption, PendingCredentials, Security,

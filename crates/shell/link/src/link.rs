@@ -5,12 +5,14 @@
 //! response is dropped. A request timeout closes the connection, as in Kafka: a broker responds in
 //! order, so all later requests would be blocked too.
 
+mod observer;
 mod task;
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
 use headwater_protocol::{Message, Reader, Request};
@@ -18,6 +20,7 @@ use headwater_runtime::metrics::Counter;
 use headwater_runtime::sync::{Notify, oneshot, watch};
 use headwater_runtime::{Runtime, Tick};
 
+pub use self::observer::LinkWatch;
 use self::task::Task;
 use crate::backoff::Backoff;
 use crate::error::{LinkError, LinkErrorKind, Result};
@@ -87,12 +90,20 @@ enum LinkState {
     Closed(LinkError),
 }
 
+/// A request that awaits its response.
+struct Waiting {
+    response: oneshot::Sender<Result<Answer>>,
+    /// How long the request asks the peer to delay the response.
+    wait: Duration,
+}
+
 struct Inner {
+    runtime: Runtime,
     machine: RefCell<ConnectionMachine>,
     outbox: RefCell<VecDeque<Chunk>>,
     /// Requests held back until authentication completes.
     held: RefCell<VecDeque<Chunk>>,
-    waiting: RefCell<BTreeMap<u64, oneshot::Sender<Result<Answer>>>>,
+    waiting: RefCell<BTreeMap<u64, Waiting>>,
     next_token: Cell<u64>,
     wake: Notify,
     state: watch::Sender<LinkState>,
@@ -102,6 +113,15 @@ struct Inner {
     /// Connection failures are not logged as warnings; the caller reports them.
     is_quiet: Cell<bool>,
     name: String,
+    /// Whether the link has a [`LinkWatch`].
+    is_watched: Cell<bool>,
+    /// When the peer last sent bytes, or when the link stopped being idle if that is later.
+    silent_since: Cell<Tick>,
+    /// When the response that the [`LinkWatch`] waits for is due.
+    watched_due: Cell<Tick>,
+    due_earlier: Notify,
+    /// The reason for [`Link::abort`].
+    aborted: RefCell<Option<LinkError>>,
 }
 
 /// A handle to a connection; clones share it. The connection closes once all handles are dropped
@@ -133,6 +153,7 @@ impl Link {
         let machine =
             ConnectionMachine::new(&config.client_id).with_max_in_flight(config.max_in_flight);
         let inner = Rc::new(Inner {
+            runtime: runtime.clone(),
             machine: RefCell::new(machine),
             outbox: RefCell::default(),
             held: RefCell::default(),
@@ -145,6 +166,11 @@ impl Link {
             closing: Cell::new(false),
             is_quiet: Cell::new(false),
             name: address.to_string(),
+            is_watched: Cell::new(false),
+            silent_since: Cell::new(runtime.now()),
+            watched_due: Cell::new(Tick::NEVER),
+            due_earlier: Notify::new(),
+            aborted: RefCell::default(),
         });
         let task = Task::new(inner.clone(), runtime, config);
         runtime.spawn_detached("link", task.run(address, failures));
@@ -223,7 +249,22 @@ impl Link {
         shared: &[SharedBytes],
         deadline: Tick,
     ) -> Result<oneshot::Receiver<Result<Answer>>> {
-        self.send_dyn(version, request, shared, deadline)
+        self.send_dyn(version, request, shared, Duration::ZERO, deadline)
+    }
+
+    /// Like [`Link::send`], for a request that asks the peer to delay its response for up to
+    /// `wait`. The link is not [overdue](Link::is_overdue) during that time.
+    ///
+    /// # Errors
+    /// As for [`Link::send`].
+    pub fn send_long_poll<R: Request>(
+        &self,
+        version: i16,
+        request: &R,
+        wait: Duration,
+        deadline: Tick,
+    ) -> Result<oneshot::Receiver<Result<Answer>>> {
+        self.send_dyn(version, request, &[], wait, deadline)
     }
 
     fn send_dyn(
@@ -231,13 +272,15 @@ impl Link {
         version: i16,
         request: &dyn DynRequest,
         shared: &[SharedBytes],
+        wait: Duration,
         deadline: Tick,
     ) -> Result<oneshot::Receiver<Result<Answer>>> {
         let token = self.inner.next_token.get();
         self.inner.next_token.set(token + 1);
         self.enqueue(token, version, request, shared, Some(deadline.as_millis()))?;
-        let (sender, receiver) = oneshot::channel();
-        self.inner.waiting.borrow_mut().insert(token, sender);
+        let (response, receiver) = oneshot::channel();
+        self.inner.waiting.borrow_mut().insert(token, Waiting { response, wait });
+        self.inner.wake_watch();
         Ok(receiver)
     }
 
@@ -255,6 +298,7 @@ impl Link {
         self.enqueue(0, version, request, shared, None)?;
         let (sender, receiver) = oneshot::channel();
         self.inner.queue().borrow_mut().push_back(Chunk::Mark(sender));
+        self.inner.wake_watch();
         Ok(receiver)
     }
 
@@ -269,6 +313,10 @@ impl Link {
         if let Some(error) = self.closed() {
             return Err(LinkError { may_have_left: false, ..error });
         }
+        if self.inner.is_idle() {
+            self.inner.restart_silence();
+        }
+
         let outgoing =
             self.inner.machine.borrow_mut().request_dyn(token, version, request, deadline_ms)?;
         put(&mut self.inner.queue().borrow_mut(), outgoing, shared);
@@ -283,6 +331,11 @@ impl Inner {
         if let Some(traffic) = self.traffic.get() {
             counter(traffic).add_shared(amount as u64);
         }
+    }
+
+    /// Whether no request is queued or in flight.
+    fn is_idle(&self) -> bool {
+        self.machine.borrow().in_flight() == 0 && self.outbox.borrow().is_empty()
     }
 
     /// The queue that new requests go to: a holding queue during authentication, otherwise the
@@ -315,8 +368,8 @@ impl Inner {
         let error = &LinkError { may_have_left: true, ..error.clone() };
         unsent.into_iter().for_each(|chunk| chunk.end(Err(error.clone())));
         let waiting = std::mem::take(&mut *self.waiting.borrow_mut());
-        for sender in waiting.into_values() {
-            let _ = sender.send(Err(error.clone()));
+        for request in waiting.into_values() {
+            let _ = request.response.send(Err(error.clone()));
         }
     }
 }

@@ -38,6 +38,8 @@ pub trait Encrypted {
     fn poll_writable(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>>;
     /// Whether the TLS handshake is complete.
     fn is_open(&self) -> bool;
+    /// The socket that carries the encrypted bytes.
+    fn socket(&self) -> &Stream;
     /// The subject name of the peer's certificate, if it presented one.
     ///
     /// # Errors
@@ -182,6 +184,14 @@ impl Transport {
         match self {
             Self::Plain(_) => true,
             Self::Encrypted(stream) => stream.borrow().is_open(),
+        }
+    }
+
+    /// As [`Stream::discard_unsent`].
+    pub(crate) fn discard_unsent(&self) -> io::Result<()> {
+        match self {
+            Self::Plain(stream) => stream.discard_unsent(),
+            Self::Encrypted(stream) => stream.borrow().socket().discard_unsent(),
         }
     }
 

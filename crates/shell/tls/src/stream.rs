@@ -117,6 +117,10 @@ impl Encrypted for TlsStream {
         self.stream.poll_writable(context)
     }
 
+    fn socket(&self) -> &Stream {
+        &self.stream
+    }
+
     fn is_open(&self) -> bool {
         !self.connection.is_handshaking()
     }

@@ -10,6 +10,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
+use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, Sleep, Tick};
 
 use super::{Answer, CONNECTED, Inner, LinkConfig, LinkState, NOT_CONNECTED};
@@ -54,7 +55,7 @@ impl Task {
     }
 
     pub(super) async fn run(mut self, address: HostPort, failures: u32) {
-        let error = match self.prepare(address.clone(), failures).await {
+        let error = match self.prepare_unless_aborted(address.clone(), failures).await {
             Ok((transport, credentials)) => {
                 tracing::debug!(name: CONNECTED, "connected to {}", self.inner.name);
                 let _open = self.inner.traffic.get().map(OpenConnection::new);
@@ -88,6 +89,27 @@ impl Task {
 
         tracing::debug!("{}: {error}", self.inner.name);
         self.inner.close(&error);
+    }
+
+    async fn prepare_unless_aborted(
+        &mut self,
+        address: HostPort,
+        failures: u32,
+    ) -> Result<(Transport, Option<ConnectionCredentials>)> {
+        let inner = Rc::clone(&self.inner);
+        let aborted = async {
+            loop {
+                if let Some(error) = inner.aborted.take() {
+                    return error;
+                }
+                inner.wake.notified().await;
+            }
+        };
+
+        match select2(self.prepare(address, failures), aborted).await {
+            Either::First(outcome) => outcome,
+            Either::Second(error) => Err(error),
+        }
     }
 
     /// Obtains the credentials before connecting, because the peer does not wait long for
@@ -183,6 +205,12 @@ impl Task {
                 continue;
             }
 
+            if let Some(error) = self.inner.aborted.take() {
+                // Ignore a failure, which means that the socket is already closed.
+                let _ = transport.discard_unsent();
+                return Err(error);
+            }
+
             let now = self.runtime.now();
             if self.is_over(now)? {
                 return Ok(());
@@ -215,6 +243,9 @@ impl Task {
 
             if let Some(credentials) = renewed.await {
                 renewal = None;
+                if self.inner.is_idle() {
+                    self.inner.restart_silence();
+                }
                 self.log_in(credentials?)?;
             }
         }
@@ -245,21 +276,16 @@ impl Task {
             return Err(LinkError::new(LinkErrorKind::Timeout, message));
         }
         let idle_ms = now.since(self.last_used).as_millis() as u64;
-        Ok(self.is_idle()
+        Ok(self.inner.is_idle()
             && (self.inner.closing.get()
                 || self.config.max_idle_ms.is_some_and(|most| idle_ms >= most)))
-    }
-
-    /// Whether no request is queued or in flight.
-    fn is_idle(&self) -> bool {
-        self.inner.machine.borrow().in_flight() == 0 && self.inner.outbox.borrow().is_empty()
     }
 
     fn next_due(&self, now: Tick) -> Tick {
         let at = |ms: u64| Tick(ms.saturating_mul(1_000_000)).max(now + Duration::from_millis(1));
         let answer = self.inner.machine.borrow().next_deadline_ms().map(at);
         // The idle timeout does not apply while a response is pending.
-        let idle = self.config.max_idle_ms.filter(|_| self.is_idle());
+        let idle = self.config.max_idle_ms.filter(|_| self.inner.is_idle());
         let idle = idle.map(|most| at(self.last_used.as_millis().saturating_add(most)));
         answer.into_iter().chain(idle).fold(self.log_in_at, Tick::min)
     }
@@ -340,6 +366,7 @@ impl Task {
                 Err(error) => return Err(self.broken(&error)),
             }
             self.used();
+            self.inner.restart_silence();
             if transport.can_move() && self.frames.is_alert() {
                 let message = format!(
                     "{} speaks TLS: security.protocol has to be SSL or SASL_SSL",
@@ -372,9 +399,10 @@ impl Task {
                 self.was_served = true;
                 self.inner.count(|it| &it.responses, 1);
                 let waiting = self.inner.waiting.borrow_mut().remove(&token);
-                if let Some(sender) = waiting {
-                    let _ = sender.send(Ok(Answer { frame, body, version }));
+                if let Some(request) = waiting {
+                    let _ = request.response.send(Ok(Answer { frame, body, version }));
                 }
+                self.inner.wake_watch();
             }
         }
         Ok(())
