@@ -150,7 +150,7 @@ impl VerificationRequest {
                     terms: AddingProducer { producer: self.producer, adds: self.adds },
                     partition: self.partition.clone(),
                 };
-                broker.added_partitions.send(neighbor, errand).await
+                broker.added_partitions.send(neighbor, errand, || broker.image()).await
             }
             Err(error) => error,
         }

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{NodeId, PlantedBug, ProducerId, TopicPartition};
-use headwater_metadata::Image;
 use headwater_protocol::transaction::RecordKey;
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
 use headwater_storage::partition::Partition;
@@ -269,11 +268,11 @@ impl MarkerWriter {
         let writer = self.clone();
         let runtime = runtime.clone();
         let image = image.clone();
-        let mut first = Some(writer.attempt(&runtime, &image.get(), &partition, end));
+        let mut first = Some(writer.attempt(&runtime, &image, &partition, end));
 
         Box::pin(async move {
             loop {
-                let again = || writer.attempt(&runtime, &image.get(), &partition, end);
+                let again = || writer.attempt(&runtime, &image, &partition, end);
                 match first.take().unwrap_or_else(again).await {
                     Ok(()) => return,
                     // Stop retrying: a newer coordinator or producer epoch has superseded this
@@ -305,10 +304,11 @@ impl MarkerWriter {
     fn attempt(
         &self,
         runtime: &Runtime,
-        image: &Image,
+        images: &SharedImage,
         partition: &TopicPartition,
         end: TransactionEnd,
     ) -> LocalBoxFuture<'static, Result<(), ErrorCode>> {
+        let image = &*images.get();
         let config = self.config.file();
         let leader = match leader_of(image, partition) {
             None => return Box::pin(async { Err(ErrorCode::UnknownTopicOrPartition) }),
@@ -323,7 +323,8 @@ impl MarkerWriter {
         };
         let operation =
             PartitionOperation { key: end.producer_id, terms: end, partition: partition.clone() };
-        let outcome = self.senders.send(leader, operation);
+        let images = images.clone();
+        let outcome = self.senders.send(leader, operation, move || images.get());
         Box::pin(async move {
             match outcome.await {
                 ErrorCode::None => Ok(()),

@@ -1,18 +1,22 @@
 //! Sends per-partition operations of one kind to other brokers (`InterBrokerSendThread`), with one
 //! connection and one in-flight request per broker. Operations that arrive meanwhile are batched
 //! into the next request.
+//!
+//! A broker that is frozen or unplugged closes no connection. Operations stop waiting for it once it
+//! is fenced, so that their callers can turn to its successor.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_base::config::node::NodeConfig;
 use headwater_base::{ErrorCode, NodeId, TopicPartition};
-use headwater_link::{Backoff, Destination, LinkConfig, LinkError};
+use headwater_link::{Backoff, Destination, Link, LinkConfig, LinkError};
+use headwater_metadata::Image;
 use headwater_protocol::Request;
 use headwater_runtime::Runtime;
-use headwater_runtime::sync::{lock, mpsc, oneshot};
+use headwater_runtime::sync::{Either, lock, mpsc, oneshot, select2};
 
 use super::RemoteBroker;
 use crate::tls::links::LinkSecurity;
@@ -26,6 +30,10 @@ pub(super) const RECONNECT_MS: (u64, u64) = (50, 1_000);
 pub(super) const SETUP_MS: (u64, u64) = (10_000, 30_000);
 /// The response size limit, well above any real response.
 pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
+
+/// How often a waiting operation checks whether its broker is fenced, and a waiting request whether
+/// it still has a caller.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The operations batched into one inter-broker request: the parameters and partitions of each
 /// request entry, by the entry's key.
@@ -88,19 +96,28 @@ impl<K: OperationKind> BatchSenders<K> {
     }
 
     /// Sends an operation. Returns the broker's error code, or NETWORK_EXCEPTION if it is unknown
-    /// whether the broker received it.
-    pub(crate) fn send(
+    /// whether the broker received it. `image` returns the current metadata.
+    pub(crate) fn send<I: Fn() -> Arc<Image>>(
         &self,
         to: RemoteBroker,
         errand: PartitionOperation<K>,
-    ) -> impl Future<Output = ErrorCode> + 'static + use<K> {
+        image: I,
+    ) -> impl Future<Output = ErrorCode> + use<K, I> {
+        let (runtime, id) = (self.runtime.clone(), to.id);
         let (reply, outcome) = oneshot::channel();
         let mut queues = lock(&self.queues);
         let queue = queues.entry(to.id).or_insert_with(|| self.begin(to.id));
         // If the queue is full, the operation is dropped and its closed reply channel yields
         // NETWORK_EXCEPTION.
         drop(queue.try_send(Waiting { errand, to, reply }));
-        async move { outcome.await.unwrap_or(ErrorCode::NetworkException) }
+
+        async move {
+            let is_fenced = || image().cluster.broker(id).is_none_or(|broker| broker.fenced);
+            match select2(outcome, until(&runtime, is_fenced)).await {
+                Either::First(Ok(verdict)) => verdict,
+                Either::First(Err(_)) | Either::Second(()) => ErrorCode::NetworkException,
+            }
+        }
     }
 
     /// Spawns the task that sends batched requests to the broker `to`, and returns its queue. The
@@ -152,7 +169,22 @@ impl BatchSender {
             waiting = others;
             let Some(last) = together.last() else { continue };
 
-            let outcome = self.ask::<K>(&last.to, K::request(&asked)).await;
+            let link = self.link_to(&last.to).await;
+            let is_abandoned = || together.iter().all(|one| one.reply.is_closed());
+            if is_abandoned() {
+                continue;
+            }
+
+            let asking = self.ask::<K>(&link, K::request(&asked));
+            let Either::First(outcome) = select2(asking, until(&self.runtime, is_abandoned)).await
+            else {
+                // A marker must not be retransmitted after the broker has returned, because it
+                // could then end the producer's next transaction.
+                link.abort("no operation waits for the response".to_owned());
+                self.destination = None;
+                continue;
+            };
+
             let outcome = match outcome {
                 Ok(response) => K::verdicts(response),
                 Err(error) => {
@@ -176,27 +208,40 @@ impl BatchSender {
         }
     }
 
-    async fn ask<K: OperationKind>(
-        &mut self,
-        to: &RemoteBroker,
-        request: K::Request,
-    ) -> Result<<K::Request as Request>::Response, LinkError> {
+    async fn link_to(&mut self, to: &RemoteBroker) -> Link {
         if self.destination.as_ref().is_none_or(|known| *known.address() != to.address) {
             self.destination = None;
         }
         let destination =
             self.destination.get_or_insert_with(|| Destination::new(to.address.clone()));
         let backoff = Backoff::new(RECONNECT_MS.0, RECONNECT_MS.1);
-        let link = loop {
+        loop {
             match destination.link(&self.runtime, &self.link, backoff) {
-                Ok(link) => break link,
+                Ok(link) => return link,
                 Err(retry_at) => self.runtime.sleep_until(retry_at).await,
             }
-        };
+        }
+    }
+
+    async fn ask<K: OperationKind>(
+        &self,
+        link: &Link,
+        request: K::Request,
+    ) -> Result<<K::Request as Request>::Response, LinkError> {
         let version =
             link.ready().await?.pick(<K::Request as Request>::API, K::LOWEST, i16::MAX)?;
         let answer = link.send(version, &request, &[], self.runtime.now() + self.timeout)?;
         answer.await.map_err(|_| LinkError::closed())??.decode::<K::Request>()
+    }
+}
+
+/// Waits until `condition` holds at one of its periodic checks.
+async fn until(runtime: &Runtime, condition: impl Fn() -> bool) {
+    loop {
+        runtime.sleep(CHECK_INTERVAL).await;
+        if condition() {
+            return;
+        }
     }
 }
 
