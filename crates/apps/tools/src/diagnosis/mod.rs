@@ -142,6 +142,9 @@ impl Watchdog {
             return self.listener_fault().await;
         }
         let admin = CloseOnDrop(Admin::new(&self.runtime, self.config.clone()));
+        // The command continues through other brokers if its bootstrap server fails.
+        admin.0.use_brokers_of_process();
+
         let metadata = match admin.0.call(&Target::Any, &self.metadata_request()).await {
             Ok(metadata) => metadata,
             Err(error) if !error.retriable() => return None,

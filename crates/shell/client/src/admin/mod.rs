@@ -246,6 +246,13 @@ impl Admin {
         possible
     }
 
+    /// Lets the client use the brokers that other clients of the process know, whenever its
+    /// bootstrap servers do not respond. It is for a client that diagnoses those other clients.
+    #[doc(hidden)]
+    pub fn use_brokers_of_process(&self) {
+        self.cluster.inner.adopts_any_brokers.set(true);
+    }
+
     /// Closes the connections. Calls in progress finish first.
     pub fn close(&self) {
         self.cluster.close();

@@ -274,7 +274,8 @@ async fn fetch(
     let version = link.ready().await?.pick(ApiKey::Fetch, 4, highest)?;
     let asked = busy.borrow_mut().sessions.entry(node).or_default().ask(wanted);
     let request = request(core, version, asked);
-    let answer = core.cluster.exchange_raw(&link, version, &request, deadline).await?;
+    let wait = core.fetch_wait();
+    let answer = core.cluster.exchange_raw(&link, version, &request, wait, deadline).await?;
     let mut reader = Reader::new(&answer.frame[answer.body..]).records_in_place();
     let response = FetchResponse::decode(&mut reader, version)
         .map_err(|error| Error::new(ErrorKind::Protocol, format!("Fetch response: {error}")))?;

@@ -234,6 +234,12 @@ impl Metadata {
         self.controller = None;
     }
 
+    /// Forgets one broker, so that its partitions have no usable leader.
+    pub(crate) fn forget_broker(&mut self, id: i32) {
+        self.brokers.remove(&id);
+        self.controller = self.controller.filter(|controller| *controller != id);
+    }
+
     /// Adds a broker address from a response.
     pub fn add_broker(&mut self, broker: Broker) {
         self.brokers.insert(broker.id, broker);

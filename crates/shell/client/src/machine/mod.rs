@@ -11,5 +11,6 @@ pub mod metadata;
 pub(crate) mod poll_budget;
 pub mod producer;
 pub(crate) mod record_index;
+pub(crate) mod roster;
 pub mod session;
 pub(crate) mod share;

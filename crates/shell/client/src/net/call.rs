@@ -16,18 +16,21 @@ impl Cluster {
         deadline.min(self.after_ms(self.config().request_timeout_ms))
     }
 
-    /// Sends a request on a connection and waits for the raw response.
+    /// Sends a request on a connection and waits for the raw response. `wait` is the time for which
+    /// the request asks the broker to delay it.
     pub(crate) async fn exchange_raw<R: Request>(
         &self,
         link: &Link,
         version: i16,
         request: &R,
+        wait: Duration,
         deadline: Tick,
     ) -> Result<Answer> {
         // Add a margin to the request timeout, so that a broker that applies the same timeout can
         // respond first.
         let slack = Duration::from_millis(50);
-        let receiver = link.send(version, request, &[], self.request_deadline(deadline) + slack)?;
+        let deadline = self.request_deadline(deadline) + slack;
+        let receiver = link.send_long_poll(version, request, wait, deadline)?;
         Ok(receiver.await.map_err(|_| Error::closed())??)
     }
 
@@ -39,7 +42,8 @@ impl Cluster {
         request: &R,
         deadline: Tick,
     ) -> Result<R::Response> {
-        Ok(self.exchange_raw(link, version, request, deadline).await?.decode::<R>()?)
+        let answer = self.exchange_raw(link, version, request, Duration::ZERO, deadline).await?;
+        Ok(answer.decode::<R>()?)
     }
 
     /// Sends a request with [`Cluster::exchange`] in the highest API version that the client and

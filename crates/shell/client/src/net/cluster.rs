@@ -18,13 +18,12 @@ use headwater_protocol::messages::metadata_request::{MetadataRequest, MetadataRe
 use headwater_protocol::messages::metadata_response::{MetadataResponse, MetadataResponseBroker};
 use headwater_runtime::{Runtime, Tick};
 
+use super::shared_roster::SharedRoster;
 use crate::config::{ClientConfig, RecoveryStrategy};
 use crate::error::{Error, ErrorKind, ErrorReason, Result, check, check_with};
 use crate::machine::connection::MAX_IN_FLIGHT;
 use crate::machine::metadata::Metadata;
-use headwater_link::{
-    Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Traffic, Versions,
-};
+use headwater_link::{Destination, Encryption, Link, LinkConfig, Security, Traffic, Versions};
 use headwater_tls::Connector;
 
 /// Identifies a connection in the pool. It is the broker id for an ordinary connection,
@@ -44,10 +43,6 @@ const BY_ID: i16 = 12;
 /// The capacity of the coordinator cache.
 const MAX_COORDINATORS: usize = 10_000;
 
-/// The number of other brokers that a client connects to when it suspects one. One of them may be
-/// down.
-const ALTERNATIVES: usize = 2;
-
 /// The topics of a Metadata request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Topics {
@@ -63,8 +58,16 @@ pub(crate) struct Inner {
     pub(crate) config: Rc<ClientConfig>,
     pub(crate) metadata: RefCell<Metadata>,
     /// The settings for new connections.
-    links: Rc<LinkConfig>,
-    destinations: RefCell<BTreeMap<NodeKey, Destination>>,
+    pub(super) links: Rc<LinkConfig>,
+    pub(super) destinations: RefCell<BTreeMap<NodeKey, Destination>>,
+    /// What all clients of the process know about the brokers.
+    pub(super) roster: Arc<SharedRoster>,
+    /// The connections on which other brokers are asked about a silent one.
+    pub(super) witnesses: RefCell<Vec<(HostPort, Link)>>,
+    /// Whether the client uses the brokers of the roster even if none has left the cluster.
+    pub(crate) adopts_any_brokers: Cell<bool>,
+    /// When a response last listed the brokers.
+    pub(super) brokers_listed_at: Cell<Option<Tick>>,
     pub(crate) coordinators: RefCell<BTreeMap<(i8, String), i32>>,
     /// The counters that the connections add to.
     traffic: Cell<Option<&'static Arc<Traffic>>>,
@@ -72,7 +75,7 @@ pub(crate) struct Inner {
     /// The time since which the client has been requesting metadata without success.
     asking_since: Cell<Option<Tick>>,
     /// The last broker given to [`Cluster::suspect`].
-    suspected: Cell<Option<NodeKey>>,
+    pub(super) suspected: Cell<Option<NodeKey>>,
     /// Whether coordinators get dedicated connections.
     own_coordinator: Cell<bool>,
     /// The ApiVersions response with the highest finalized features epoch.
@@ -109,6 +112,10 @@ impl Cluster {
         let inner = Inner {
             runtime: runtime.clone(),
             links: Rc::new(link_config(runtime, &config)),
+            roster: SharedRoster::of(runtime, &config),
+            witnesses: RefCell::default(),
+            adopts_any_brokers: Cell::new(false),
+            brokers_listed_at: Cell::new(None),
             config: Rc::new(config),
             metadata: RefCell::default(),
             destinations: RefCell::default(),
@@ -159,16 +166,27 @@ impl Cluster {
     pub(crate) fn close(&self) {
         self.inner.closed.set(true);
         self.inner.destinations.borrow_mut().clear();
+        self.inner.witnesses.borrow_mut().clear();
     }
 
-    fn address_of(&self, node: NodeKey) -> Option<HostPort> {
+    /// The id of the known broker that a connection key stands for.
+    pub(super) fn broker_of(&self, node: NodeKey) -> Option<i32> {
+        if node < 0 {
+            return None;
+        }
+
+        // Try the connection key as a broker id, then as a coordinator key (`i32::MAX` minus the
+        // id). Broker ids are never high enough for the two to collide.
+        let metadata = self.inner.metadata.borrow();
+        [node, as_coordinator(node)].into_iter().find(|id| metadata.broker(*id).is_some())
+    }
+
+    pub(super) fn address_of(&self, node: NodeKey) -> Option<HostPort> {
         if node < 0 {
             return self.config().bootstrap.get((-1 - node) as usize).cloned();
         }
         let metadata = self.inner.metadata.borrow();
-        // Try the connection key as a broker id, then as a coordinator key (`i32::MAX` minus the
-        // id). Broker ids are never high enough for the two to collide.
-        let broker = metadata.broker(node).or_else(|| metadata.broker(as_coordinator(node)))?;
+        let broker = metadata.broker(self.broker_of(node)?)?;
         Some(HostPort { host: broker.host.clone(), port: broker.port })
     }
 
@@ -187,6 +205,14 @@ impl Cluster {
         let address = self.address_of(node).ok_or_else(|| {
             Error::new(ErrorKind::Disconnected, format!("the address of node {node} is not known"))
         })?;
+        if let Some(broker) = self.broker_of(node)
+            && self.is_absent(&address)
+        {
+            self.forget_broker(broker);
+            let message = format!("broker {broker} at {address} has left the cluster");
+            return Err(Error::new(ErrorKind::Disconnected, message));
+        }
+
         let mut destinations = self.inner.destinations.borrow_mut();
         let destination =
             destinations.entry(node).or_insert_with(|| Destination::new(address.clone()));
@@ -199,14 +225,17 @@ impl Cluster {
             &self.inner.links,
             self.config().reconnect_backoff,
         );
-        if let (Ok(link), Some(traffic)) = (&link, self.inner.traffic.get()) {
-            link.count_in(traffic);
+        if let Ok(link) = &link {
+            self.observe(link, node, destination.address());
+            if let Some(traffic) = self.inner.traffic.get() {
+                link.count_in(traffic);
+            }
         }
         Ok(link)
     }
 
     /// The error that closed the last connection to a node, until there is a new one.
-    fn last_error(&self, node: NodeKey) -> Option<Error> {
+    pub(super) fn last_error(&self, node: NodeKey) -> Option<Error> {
         let destinations = self.inner.destinations.borrow();
         destinations.get(&node).and_then(Destination::last_error).cloned().map(Error::from)
     }
@@ -228,77 +257,6 @@ impl Cluster {
                     self.runtime().sleep_until(rest_until).await;
                 }
             }
-        }
-    }
-
-    /// Prefers other brokers for lookups, because `node` has failed as a leader or coordinator. A
-    /// broker that is cut off from its cluster still responds, and keeps naming itself.
-    pub(crate) fn suspect(&self, node: i32) {
-        self.inner.suspected.set(Some(node));
-
-        // Connect in the background, so that no lookup waits for a broker that is down.
-        let others = self.candidates().into_iter().filter(|other| *other >= 0 && *other != node);
-        others.take(ALTERNATIVES).for_each(|other| drop(self.link(other)));
-    }
-
-    /// The nodes for a request that any broker can handle, in order of preference: the least loaded
-    /// connected brokers, other brokers, then the bootstrap servers.
-    pub(super) fn candidates(&self) -> Vec<NodeKey> {
-        let known: Vec<NodeKey> =
-            self.inner.metadata.borrow().brokers().map(|broker| broker.id).collect();
-        let destinations = self.inner.destinations.borrow();
-        let turn = self.runtime().random_u64();
-        let rank = |index: usize, node: &NodeKey| {
-            let link = destinations.get(node).and_then(Destination::current);
-            let ready = link.filter(|link| link.is_ready());
-            let shuffled = (index as u64).wrapping_add(turn) % 64;
-            let is_suspected = self.inner.suspected.get() == Some(*node);
-            (ready.is_none(), is_suspected, ready.map_or(0, Link::in_flight), shuffled)
-        };
-        let mut nodes: Vec<_> =
-            known.iter().enumerate().map(|(index, node)| (rank(index, node), *node)).collect();
-        nodes.sort_unstable();
-        let mut nodes: Vec<NodeKey> = nodes.into_iter().map(|(_, node)| node).collect();
-        if nodes.is_empty() || self.config().recovery == RecoveryStrategy::Rebootstrap {
-            let bootstrap = self.config().bootstrap.len() as NodeKey;
-            let first = (turn % u64::from(bootstrap.unsigned_abs().max(1))) as NodeKey;
-            nodes.extend((0..bootstrap).map(|index| -1 - (index + first) % bootstrap));
-        }
-        nodes
-    }
-
-    /// An open connection to any broker.
-    #[boxed]
-    pub(crate) async fn any(&self, deadline: Tick) -> Result<Link> {
-        let mut last = None;
-        loop {
-            let mut soonest = deadline;
-            for node in self.candidates() {
-                match self.link(node)? {
-                    Ok(link) => match self.runtime().timeout_at(deadline, link.ready()).await {
-                        Ok(Ok(versions)) => {
-                            self.record_features(&versions);
-                            return Ok(link);
-                        }
-                        Ok(Err(error)) if is_final(error.kind) => return Err(error.into()),
-                        Ok(Err(error)) => {
-                            last = Some(error.into());
-                            soonest = soonest.min(self.after_ms(1));
-                        }
-                        Err(_) => return Err(no_node(last.as_ref())),
-                    },
-                    Err(rest_until) => {
-                        soonest = soonest.min(rest_until);
-                        last = last.or_else(|| self.last_error(node));
-                    }
-                }
-            }
-
-            if self.now() >= deadline || soonest >= deadline {
-                self.runtime().sleep_until(deadline).await;
-                return Err(no_node(last.as_ref()));
-            }
-            self.runtime().sleep_until(soonest).await;
         }
     }
 
@@ -353,19 +311,38 @@ impl Cluster {
         create: bool,
         deadline: Tick,
     ) -> Result<MetadataResponse> {
-        let link = self.any(deadline).await?;
         if self.config().controllers {
-            return self.refresh_controllers(&link, deadline).await;
+            return self.refresh_controllers(&self.any(deadline).await?, deadline).await;
         }
 
-        let response = self.metadata_at(&link, topics, create, deadline).await?;
         let all = *topics == Topics::All;
+        let ask = async |link: &Link| self.metadata_at(link, topics, create, deadline).await;
+        let response = match all {
+            // A response with all topics can be slow because it is large, so ask only one broker.
+            true => ask(&self.any(deadline).await?).await?,
+            false => self.look_up(deadline, ask).await?,
+        };
         self.inner.metadata.borrow_mut().apply(&response, all, self.now().as_millis());
         Ok(response)
     }
 
-    /// Requests metadata from one broker, without updating the cache.
+    /// Requests metadata from one broker. Updates the process's roster, but not the cache.
+    #[boxed]
     pub(super) async fn metadata_at(
+        &self,
+        link: &Link,
+        topics: &Topics,
+        create: bool,
+        deadline: Tick,
+    ) -> Result<MetadataResponse> {
+        let response = self.request_metadata(link, topics, create, deadline).await?;
+        self.inner.roster.lock().apply(&response);
+        self.inner.brokers_listed_at.set(Some(self.now()));
+        Ok(response)
+    }
+
+    /// Sends a Metadata request.
+    pub(super) async fn request_metadata(
         &self,
         link: &Link,
         topics: &Topics,
@@ -464,17 +441,8 @@ impl Cluster {
     }
 }
 
-/// Whether a connection error is permanent, so that a retry at any broker would fail too.
-fn is_final(kind: LinkErrorKind) -> bool {
-    match kind {
-        LinkErrorKind::UnsupportedVersion | LinkErrorKind::Handshake => true,
-        LinkErrorKind::Refused(code) => !code.is_retriable(),
-        _ => false,
-    }
-}
-
 /// The timeout error when no node is available, with the last failure as its cause.
-fn no_node(last: Option<&Error>) -> Error {
+pub(super) fn no_node(last: Option<&Error>) -> Error {
     let error =
         Error::timeout("Timed out waiting for a node assignment.").with_reason(ErrorReason::NoNode);
     match last {

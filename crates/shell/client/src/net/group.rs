@@ -16,6 +16,9 @@ use crate::error::{Error, Result, check};
 /// The margin added to the rebalance timeout to get the request timeout, because the coordinator
 /// may delay its response for the whole rebalance timeout.
 const REBALANCE_SLACK_MS: u64 = 5_000;
+/// The time that a heartbeat gets if the session timeout allows it, because a timeout closes the
+/// connection to a coordinator that may only be busy.
+const MIN_HEARTBEAT_MS: u64 = 3_000;
 /// The first version of JoinGroup with static members.
 const JOIN_WITH_INSTANCE: i16 = 5;
 
@@ -44,13 +47,15 @@ impl Cluster {
         self.rebalance_request(&request.group_id, request, 0, timeouts).await
     }
 
-    /// Sends a Heartbeat request and returns the response's error code.
+    /// Sends a Heartbeat request and returns the response's error code. It times out after half the
+    /// session timeout, so that a second attempt on a new connection can still save the session.
     pub(crate) async fn group_heartbeat(
         &self,
         request: &HeartbeatRequest,
         timeouts: GroupTimeouts,
     ) -> Result<i16> {
-        let deadline = self.request_deadline(self.after_ms(timeouts.session_ms));
+        let timeout_ms = (timeouts.session_ms / 2).max(MIN_HEARTBEAT_MS).min(timeouts.session_ms);
+        let deadline = self.request_deadline(self.after_ms(timeout_ms));
         let link = self.route(&Target::Group(request.group_id.clone()), deadline).await?;
         Ok(self.ask(&link, request, deadline).await?.error_code)
     }

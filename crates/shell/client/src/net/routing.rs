@@ -1,6 +1,9 @@
 //! Which broker a request goes to.
 
+use std::time::Duration;
+
 use headwater_base::ErrorCode;
+use headwater_base::config::host_port::HostPort;
 use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
@@ -32,6 +35,9 @@ pub enum Target {
 
 const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
+
+/// The age at which the list of brokers is renewed along with the lookup of a coordinator.
+const BROKERS_MAX_AGE: Duration = Duration::from_secs(1);
 
 impl Cluster {
     /// Finds the node for `target`, such as a partition leader or a coordinator, and returns a
@@ -139,7 +145,30 @@ impl Cluster {
     }
 
     async fn find_coordinator(&self, kind: i8, key: &str, deadline: Tick) -> Result<i32> {
-        let link = self.any(deadline).await?;
+        self.look_up(deadline, async |link| self.coordinator_at(link, kind, key, deadline).await)
+            .await
+    }
+
+    #[boxed]
+    async fn coordinator_at(
+        &self,
+        link: &Link,
+        kind: i8,
+        key: &str,
+        deadline: Tick,
+    ) -> Result<i32> {
+        // A client that only talks to coordinators must know the other brokers too, to ask them for
+        // the successor of its coordinator.
+        let listed_at = self.inner.brokers_listed_at.get();
+        if !self.config().controllers
+            && listed_at.is_none_or(|listed_at| self.now().since(listed_at) >= BROKERS_MAX_AGE)
+        {
+            match self.metadata_at(link, &Topics::None, false, deadline).await {
+                Ok(response) => self.apply_metadata(&[response]),
+                // If the connection has failed, the next request reports that.
+                Err(error) => tracing::debug!(%error, "cannot list the brokers"),
+            }
+        }
 
         let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
             // Any newer FindCoordinator version works: version 6 only adds the share coordinator
@@ -158,7 +187,7 @@ impl Cluster {
             Ok((version, request))
         };
 
-        let response = self.ask_with(&link, make, deadline).await?;
+        let response = self.ask_with(link, make, deadline).await?;
         let found = match response.coordinators.into_iter().find(|found| found.key == key) {
             Some(found) => found,
             None => Coordinator {
@@ -176,6 +205,10 @@ impl Cluster {
 
         let port = u16::try_from(found.port)
             .map_err(|_| Error::api(ErrorCode::CoordinatorNotAvailable, None))?;
+        if let Some(mut roster) = self.roster() {
+            roster.list(found.node_id, HostPort { host: found.host.clone(), port });
+        }
+
         let broker = Broker { id: found.node_id, host: found.host, port, rack: None };
         let mut metadata = self.inner.metadata.borrow_mut();
         if metadata.broker(broker.id).is_none() {

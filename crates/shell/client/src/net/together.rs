@@ -35,6 +35,23 @@ pub(crate) async fn together<F: Future>(futures: impl IntoIterator<Item = F>) ->
     }
 }
 
+/// Waits for the first of `futures`, and returns its index and output. Never returns if there are
+/// none.
+pub(crate) async fn first_of<F: Future>(
+    futures: impl IntoIterator<Item = F>,
+) -> (usize, F::Output) {
+    let mut futures: Vec<_> = futures.into_iter().map(Box::pin).collect();
+    poll_fn(|context| {
+        for (index, future) in futures.iter_mut().enumerate() {
+            if let Poll::Ready(output) = future.as_mut().poll(context) {
+                return Poll::Ready((index, output));
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -278,10 +278,9 @@ impl Core {
         let lowest = if self.config.acquire == AcquireMode::RecordLimit { WITH_RENEWAL } else { 1 };
         let version = link.ready().await?.pick(ApiKey::ShareFetch, lowest, i16::MAX)?;
 
-        let answer = self
-            .cluster
-            .exchange_raw(&link, version, &self.fetch_request(session), deadline)
-            .await?;
+        let request = self.fetch_request(session);
+        let wait = Duration::from_millis(request.max_wait_ms.unsigned_abs().into());
+        let answer = self.cluster.exchange_raw(&link, version, &request, wait, deadline).await?;
         let response = ShareFetchResponse::decode(
             &mut Reader::new(&answer.frame[answer.body..]).records_in_place(),
             version,

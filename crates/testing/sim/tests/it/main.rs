@@ -27,6 +27,7 @@ mod leader_changes;
 mod limits;
 mod long_absences;
 mod lost_logs;
+mod lost_nodes;
 mod moves;
 mod named_cases;
 mod native;
