@@ -1,8 +1,12 @@
-//! A broker that may have been fenced confirms its leadership before it returns stable offsets.
+//! A broker that may have been fenced confirms its leadership before it returns offsets to a
+//! consumer.
 //!
 //! A consumer starts from these offsets. If they came from a coordinator that has unknowingly lost
-//! its leadership, a transactional application would process committed input again, and nothing
-//! would fence it. Apache Kafka answers from its local state.
+//! its leadership, the application would process committed input again, and nothing would fence it.
+//! Apache Kafka answers from its local state.
+//!
+//! A consumer names its partitions or requires stable offsets. Monitoring tools do neither, and get
+//! the local state, so that they also work while the cluster has no controller.
 //!
 //! A broker with a [lease](crate::lease) writes nothing, so consumers can also start while the
 //! partition refuses writes. Any other broker must commit a record first, and closes the connection
@@ -28,7 +32,9 @@ pub(super) fn fetch_offsets(
     fetch: FetchOffsets,
 ) -> impl Future<Output = Option<Result<OffsetFetchResponseGroup, ErrorCode>>> + 'static + use<> {
     let group = &fetch.request.group_id;
-    let must_confirm = fetch.stable && !has_lease(broker) && !broker.groups.has_only_replica(group);
+    let is_for_consumer = fetch.stable || fetch.request.topics.is_some();
+    let must_confirm =
+        is_for_consumer && !has_lease(broker) && !broker.groups.has_only_replica(group);
     let confirm = must_confirm.then(|| ConfirmLeadership { group: group.clone() });
 
     let fetched = broker.groups.ask(fetch);

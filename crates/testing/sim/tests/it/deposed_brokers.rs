@@ -16,7 +16,9 @@ use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use headwater_protocol::messages::offset_commit_response::OffsetCommitResponse;
-use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequest;
+use headwater_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequest, OffsetFetchRequestTopic,
+};
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 use headwater_sim::client::Client;
 use headwater_sim::server::Server;
@@ -84,15 +86,23 @@ fn commit(three: &ThreeNodes, node: &Server, committed_offset: i64) {
     assert_eq!(answer.topics[0].partitions[0].error_code, 0);
 }
 
-/// Fetches the committed offset; `None` if the node closes the connection.
+/// Fetches all offsets of the group, which has one; `None` if the node closes the connection.
 fn fetch(three: &ThreeNodes, node: &Server, require_stable: bool) -> Option<i64> {
-    let request = OffsetFetchRequest {
-        group_id: GROUP.to_owned(),
-        topics: None,
-        require_stable,
-        ..Default::default()
-    };
+    fetch_with(
+        three,
+        node,
+        OffsetFetchRequest { topics: None, require_stable, ..Default::default() },
+    )
+}
 
+/// Fetches the offset as a `read_uncommitted` consumer of librdkafka does.
+fn fetch_uncommitted(three: &ThreeNodes, node: &Server) -> Option<i64> {
+    let topic = OffsetFetchRequestTopic { name: TOPIC.to_owned(), partition_indexes: vec![0] };
+    fetch_with(three, node, OffsetFetchRequest { topics: Some(vec![topic]), ..Default::default() })
+}
+
+fn fetch_with(three: &ThreeNodes, node: &Server, request: OffsetFetchRequest) -> Option<i64> {
+    let request = OffsetFetchRequest { group_id: GROUP.to_owned(), ..request };
     let client = client(three, node);
     let answer: Option<OffsetFetchResponse> = three.sim.run_until(async move {
         let mut connection = client.connect().await.unwrap();
@@ -109,7 +119,7 @@ fn fetch(three: &ThreeNodes, node: &Server, require_stable: bool) -> Option<i64>
 }
 
 #[test]
-fn a_deposed_coordinator_returns_no_stable_offsets() {
+fn a_deposed_coordinator_returns_no_offsets_to_a_consumer() {
     // Each node is the coordinator once, so one of the cases isolates the active controller.
     for replicas in [[1, 2, 3], [2, 3, 1], [3, 1, 2]] {
         let three = cluster(vec![1, 2, 3], replicas.to_vec());
@@ -124,8 +134,10 @@ fn a_deposed_coordinator_returns_no_stable_offsets() {
 
         assert_eq!(fetch(&three, deposed, true), None);
         assert_eq!(fetch(&three, successor, true), Some(200));
+        assert_eq!(fetch_uncommitted(&three, deposed), None);
+        assert_eq!(fetch_uncommitted(&three, successor), Some(200));
 
-        // The record that cannot commit does not block reads that accept old state.
+        // The record that cannot commit does not block monitoring tools.
         assert_eq!(fetch(&three, deposed, false), Some(100));
     }
 }
