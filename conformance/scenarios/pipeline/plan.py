@@ -8,7 +8,7 @@ from typing import NamedTuple
 from faults import FAULTS, Kind
 from world import World
 
-# The session timeout of the services is 10 s, so only the longer faults move tasks.
+# The session timeout of the services is 6 s, so only the longer faults move tasks.
 DURATIONS_S = [3, 8, 14, 20]
 SHORT_DURATION_S = 6
 # The load runs undisturbed for this long before each round.

@@ -38,8 +38,8 @@ pub(crate) const ROWS: &[Definition] = &[
     long("offset.flush.interval.ms", is("60000")).at_least(0.0).doc("The time between offset commits, which is cut to one second. A source with transaction.boundary=interval uses the whole value."),
     text("exactly.once.source.support", is("enabled")).check(Check::OneOfAnyCase(&["disabled", "preparing", "enabled"]))
         .doc("Whether sources write records and offsets in transactions."),
-    int("session.timeout.ms", is("10000")).at_least(1.0).doc("How long after its last heartbeat a worker leaves the group."),
-    int("heartbeat.interval.ms", is("3000")).at_least(1.0).doc("The time between heartbeats."),
+    int("session.timeout.ms", NULL).at_least(1.0).doc("How long after its last heartbeat a worker leaves the group. By default 6000, or the brokers' minimum if that is higher."),
+    int("heartbeat.interval.ms", is("1000")).at_least(1.0).doc("The time between heartbeats."),
     int("rebalance.timeout.ms", is("60000")).at_least(1.0).doc("How long the group waits for a worker in a rebalance."),
     int("scheduled.rebalance.max.delay.ms", is("0")).at_least(0.0).doc("How long the tasks of a lost worker wait for its return."),
     long("task.shutdown.graceful.timeout.ms", is("5000")).at_least(0.0).doc("How long a task may take to stop."),

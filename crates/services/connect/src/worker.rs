@@ -8,6 +8,7 @@ use std::time::Duration;
 use headwater_client::shared::{BaseConfig, ClientThread, SharedAdmin};
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::gaps::GapLedger;
+use headwater_host::DefaultSessionTimeout;
 use headwater_host::platform::provisioning::OWNER_CLUSTER;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -79,9 +80,25 @@ pub(crate) struct Worker {
     /// The last `Assignment::epoch` for which all revoked tasks have stopped.
     pub settled_epoch: watch::Sender<u64>,
     pub is_rebalancing: AtomicBool,
+    /// `session.timeout.ms`, or else what determines its default.
+    session_timeout: SessionTimeout,
+}
+
+enum SessionTimeout {
+    Configured(Duration),
+    Default(DefaultSessionTimeout),
 }
 
 impl Worker {
+    /// The session timeout of the worker's group member, or of a sink's consumer, that sends
+    /// heartbeats at this interval.
+    pub(crate) fn session_timeout(&self, heartbeat_interval: Duration) -> Duration {
+        match self.session_timeout {
+            SessionTimeout::Configured(timeout) => timeout,
+            SessionTimeout::Default(default) => default.with_heartbeat(heartbeat_interval),
+        }
+    }
+
     /// Opens the worker's config, offset and status stores, creating their topics if they do not
     /// exist.
     pub(crate) async fn open(
@@ -110,6 +127,10 @@ impl Worker {
             .map_err(connect_error)?,
             false => (Table::in_memory(), Table::in_memory()),
         };
+        let session_timeout = match config.settings.is_null("session.timeout.ms") {
+            true => SessionTimeout::Default(DefaultSessionTimeout::read(&admin).await),
+            false => SessionTimeout::Configured(config.settings.millis("session.timeout.ms")),
+        };
         let task_thread = ClientThread::start("clients-tasks").map_err(|error| {
             ConnectError::fatal(format!("no thread: {error}")).with_source(error)
         })?;
@@ -130,6 +151,7 @@ impl Worker {
             }),
             settled_epoch: watch::Sender::new(0),
             is_rebalancing: AtomicBool::new(false),
+            session_timeout,
             base,
             config,
         };

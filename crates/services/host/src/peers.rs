@@ -17,6 +17,9 @@ use crate::settings::Settings;
 use crate::tls;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a peer that has been replaced may take to finish a request. It may have handed its role
+/// over in good order.
+const HANDOVER_TIMEOUT: Duration = Duration::from_millis(500);
 
 type Outcome<T = headwater_http::Body> = Result<Response<T>, Box<dyn Error + Send + Sync>>;
 
@@ -79,6 +82,36 @@ impl Peers {
         let url = request.uri().clone();
         let whole = async { Ok(read_body(self.connect_and_send(request).await?).await?) };
         self.within_timeout(&url, whole).await
+    }
+
+    /// As [`Peers::send`], for a request to the instance that has a role, such as a leader.
+    /// `replaced` completes when another instance has that role. The request is then abandoned,
+    /// because a frozen instance would keep it until the timeout.
+    ///
+    /// # Errors
+    /// As [`Peers::send`], and 504 if the request is abandoned. It may have been executed.
+    pub async fn send_until_replaced(
+        &self,
+        request: Request<Bytes>,
+        replaced: impl Future<Output = ()>,
+    ) -> Result<Response<Bytes>, HttpError> {
+        let peer = request.uri().authority().map(ToString::to_string).unwrap_or_default();
+        let abandoned = async {
+            replaced.await;
+            tokio::time::sleep(HANDOVER_TIMEOUT).await;
+        };
+
+        tokio::select! {
+            biased;
+            response = self.send(request) => response,
+            () = abandoned => Err(HttpError::new(
+                StatusCode::GATEWAY_TIMEOUT,
+                format!(
+                    "{peer} did not respond, and another instance has replaced it. The request may \
+                     have been executed."
+                ),
+            )),
+        }
     }
 
     /// As [`Peers::send`], but the body is read as it arrives, without a limit of size or time.

@@ -8,7 +8,7 @@ use headwater_client::messages::describe_groups_response::DescribedGroupMember;
 use headwater_client::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_client::shared::{GroupEvent, GroupMember};
 use headwater_client::{Result, Target};
-use headwater_host::{CancellationToken, Context};
+use headwater_host::{CancellationToken, Context, DefaultSessionTimeout};
 use tokio::sync::watch;
 
 use crate::machine::{self, Identity, Leader, PROTOCOL, PROTOCOL_TYPE};
@@ -49,7 +49,11 @@ impl Election {
         stop.run_until_cancelled(self.remove_predecessor(&members)).await;
 
         let mut identity = self.identity(&members);
-        let settings = self.context.settings();
+        let interval = self.context.settings().millis("kafkagroup.heartbeat.interval.ms");
+        let Some(timeout) = stop.run_until_cancelled(self.session_timeout(interval)).await else {
+            return Ok(());
+        };
+
         let builder = self
             .context
             .clients()
@@ -58,8 +62,8 @@ impl Election {
             .client_id(CLIENT_ID);
         let mut member = builder
             .protocol(PROTOCOL, identity.encode())
-            .session_timeout(settings.millis("kafkagroup.session.timeout.ms"))
-            .heartbeat_interval(settings.millis("kafkagroup.heartbeat.interval.ms"))
+            .session_timeout(timeout?)
+            .heartbeat_interval(interval)
             .build()?;
 
         while let Some(outcome) =
@@ -79,6 +83,17 @@ impl Election {
             );
         }
         Ok(())
+    }
+
+    async fn session_timeout(&self, heartbeat_interval: Duration) -> Result<Duration> {
+        const NAME: &str = "kafkagroup.session.timeout.ms";
+        let settings = self.context.settings();
+        if !settings.is_null(NAME) {
+            return Ok(settings.millis(NAME));
+        }
+
+        let admin = self.context.clients().admin()?;
+        Ok(DefaultSessionTimeout::read(&admin).await.with_heartbeat(heartbeat_interval))
     }
 
     async fn step(&self, member: &mut GroupMember, identity: &mut Identity) -> Result<()> {

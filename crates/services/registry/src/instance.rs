@@ -190,7 +190,9 @@ impl Instance {
                     (Failure::unknown_leader("the instances disagree on it"), deadline)
                 }
                 Leader::Other(url) => {
-                    match self.context.peers().send(forwarded(request, &url)?).await {
+                    let replaced = replaced(leader.clone(), &url);
+                    let peers = self.context.peers();
+                    match peers.send_until_replaced(forwarded(request, &url)?, replaced).await {
                         Ok(response) => return Ok(Some(response)),
                         // Never retry a forwarded DELETE: the leader may have executed it, and
                         // repeating a DELETE of the latest version would delete another version.
@@ -209,6 +211,19 @@ impl Instance {
                 return Err(failure);
             }
         }
+    }
+}
+
+/// Waits until an instance other than the one at `url` leads. An election alone is not enough,
+/// because it may confirm the leader.
+async fn replaced(mut leader: watch::Receiver<Leader>, url: &str) {
+    let is_replaced = |leader: &Leader| match leader {
+        Leader::This => true,
+        Leader::Other(other) => other != url,
+        Leader::Electing | Leader::Unknown(_) => false,
+    };
+    if leader.wait_for(is_replaced).await.is_err() {
+        std::future::pending::<()>().await;
     }
 }
 

@@ -1,14 +1,14 @@
 //! The registry's settings, under Confluent's names.
 
-use headwater_host::definition::{Check, Definition, boolean, int, is, short, text};
+use headwater_host::definition::{Check, Definition, NULL, boolean, int, is, short, text};
 
 #[rustfmt::skip]
 pub(crate) const ROWS: &[Definition] = &[
     text("kafkastore.topic", is("_schemas")).doc("The topic that stores schemas and settings: one partition, compacted."),
     short("kafkastore.topic.replication.factor", is("-1")).at_least(-1.0).doc("The replication factor of a new topic. -1 is 3, or the number of brokers if there are fewer."),
     text("schema.registry.group.id", is("schema-registry")).doc("The group in which instances elect their leader."),
-    int("kafkagroup.session.timeout.ms", is("10000")).at_least(1.0).doc("How long after its last heartbeat an instance leaves the group."),
-    int("kafkagroup.heartbeat.interval.ms", is("3000")).at_least(1.0).doc("The time between heartbeats."),
+    int("kafkagroup.session.timeout.ms", NULL).at_least(1.0).doc("How long after its last heartbeat an instance leaves the group. By default 6000, or the brokers' minimum if that is higher."),
+    int("kafkagroup.heartbeat.interval.ms", is("1000")).at_least(1.0).doc("The time between heartbeats."),
     text("leader.eligibility", is("auto")).check(Check::OneOfAnyCase(&["auto", "true", "false"]))
         .doc("Whether this instance can be the leader. With auto it cannot while an eligible instance of another implementation is in the group."),
     text("schema.compatibility.level", is("backward"))

@@ -14,9 +14,10 @@ use crate::instance::{Instance, ThreadLink};
 use crate::machine::assignment::host_map;
 use crate::machine::member::Step;
 
-/// The timeout of a heartbeat request, short enough for several attempts within the default session
-/// timeout of 45 s.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// The bounds of a request's timeout. Between them it is half the session timeout, so that a second
+/// attempt can still save the session.
+const MIN_REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+const MAX_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Runs until the member has left the group or failed.
@@ -47,7 +48,7 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
                     group_ids: vec![group.to_owned()],
                     ..Default::default()
                 };
-                let response = admin.call_once(&coordinator, &request, REQUEST_TIMEOUT).await;
+                let response = admin.call_once(&coordinator, &request, request_timeout(link)).await;
                 link.member()
                     .on_description(response.as_ref().ok().and_then(|it| it.groups.first()));
             }
@@ -74,6 +75,11 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     link.member().failure().cloned().map_or(Ok(()), Err)
 }
 
+fn request_timeout(link: &ThreadLink) -> Duration {
+    let half = Duration::from_millis(link.member().session_timeout_ms() / 2);
+    half.clamp(MIN_REQUEST_TIMEOUT, MAX_REQUEST_TIMEOUT)
+}
+
 /// Sends a StreamsGroupHeartbeat and applies the response. Returns whether the member's assignment
 /// was stable both before and after it.
 async fn heartbeat(
@@ -83,7 +89,8 @@ async fn heartbeat(
     request: &StreamsGroupHeartbeatRequest,
 ) -> bool {
     let group = &request.group_id;
-    let outcome = admin.call_once(&Target::Group(group.clone()), request, REQUEST_TIMEOUT).await;
+    let outcome =
+        admin.call_once(&Target::Group(group.clone()), request, request_timeout(link)).await;
     let mut member = link.member();
     let now_ms = instance.runtime.now().as_millis();
     let response = match outcome {

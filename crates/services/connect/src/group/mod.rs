@@ -44,14 +44,15 @@ impl<'a> Membership<'a> {
             tasks: BTreeSet::new(),
         };
         let settings = &worker.config.settings;
+        let interval = settings.millis("heartbeat.interval.ms");
         let builder = worker
             .base
             .group_member(worker.config.text("group.id"), PROTOCOL_TYPE)
             .client_id("headwater-connect");
         let member = builder
             .protocol(PROTOCOL, encode(&own))
-            .session_timeout(settings.millis("session.timeout.ms"))
-            .heartbeat_interval(settings.millis("heartbeat.interval.ms"))
+            .session_timeout(worker.session_timeout(interval))
+            .heartbeat_interval(interval)
             .rebalance_timeout(settings.millis("rebalance.timeout.ms"))
             .build()?;
         Ok(Self { worker, member, own, plan: Plan::default(), watches_plan: false })

@@ -160,15 +160,17 @@ impl Call<'_> {
         self.headers.contains_key(FORWARDED)
     }
 
-    /// Forwards the request to another worker of the group, with the caller's credentials.
+    /// Forwards the request to another worker of the group, with the caller's credentials. It is
+    /// abandoned if `replaced` completes, which means that another worker is responsible now.
     pub(crate) async fn forward(
         &self,
         peers: &Peers,
         url: &str,
+        replaced: impl Future<Output = ()>,
     ) -> Result<Response<Bytes>, HttpError> {
         let mut request = request(url, self, self.headers.get(header::AUTHORIZATION))?;
         request.headers_mut().insert(FORWARDED, HeaderValue::from_static("1"));
-        peers.send(request).await
+        peers.send_until_replaced(request, replaced).await
     }
 }
 
@@ -263,7 +265,22 @@ impl JavaWorker {
             );
             let cause = match (leader, state) {
                 (Some(_), _) if call.is_forwarded() => Unavailable::LeaderChanging,
-                (Some(url), _) => return call.forward(self.context.peers(), &url).await,
+                (Some(url), _) => {
+                    let has_moved = |now: &Assignment| now.is_member && now.leader_url != url;
+                    let replaced = async {
+                        // The wait cannot fail, because the worker owns the sender.
+                        let _ = worker.assignment.subscribe().wait_for(has_moved).await;
+                    };
+                    let outcome = call.forward(self.context.peers(), &url, replaced).await;
+
+                    // The former leader may have executed the request, so only one that can be
+                    // repeated goes to the new leader.
+                    let is_repeatable = [Method::GET, Method::PUT].contains(&call.method);
+                    if outcome.is_err() && is_repeatable && has_moved(&assignment.borrow()) {
+                        continue;
+                    }
+                    return outcome;
+                }
                 (None, Ok(child)) => return self.send_to(&child, &call).await,
                 (None, Err(cause)) => cause,
             };

@@ -201,7 +201,7 @@ mod tests {
             ("consumer.sasl.mechanism", "PLAIN"),
             ("value.converter.schemas.enable", "false"),
             ("exactly.once.source.support", "enabled"),
-            ("heartbeat.interval.ms", "3000"),
+            ("heartbeat.interval.ms", "1000"),
             ("consumer.isolation.level", "read_committed"),
             ("session.timeout.ms", "7"),
         ] {

@@ -1,6 +1,8 @@
 //! Starts (POST), shows (GET) and cancels (DELETE) a connector's verification, on the worker that
 //! has its first task.
 
+use std::time::Duration;
+
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::Path;
@@ -19,6 +21,9 @@ use crate::store::TaskId;
 use crate::store::statuses::{RunState, Subject};
 use crate::task::verification;
 use crate::worker::Worker;
+
+/// How often a forwarded request checks whether the task has moved to another worker.
+const OWNER_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) async fn serve(
     instance: State,
@@ -105,7 +110,12 @@ pub(super) async fn forward(
     }
 
     let url = worker.url.replacen(&worker.id, &owner.worker_id, 1);
-    Ok(call.forward(instance.context.peers(), &url).await?.map(Body::from))
+    let replaced = async {
+        while worker.status(&first_task(connector)).worker_id == owner.worker_id {
+            tokio::time::sleep(OWNER_CHECK_INTERVAL).await;
+        }
+    };
+    Ok(call.forward(instance.context.peers(), &url, replaced).await?.map(Body::from))
 }
 
 pub(super) fn not_running(name: &str) -> HttpError {

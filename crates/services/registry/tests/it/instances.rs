@@ -1,6 +1,7 @@
 //! Tests with several registry instances that share one schemas topic.
 
 use std::collections::BTreeSet;
+use std::net::TcpListener;
 use std::time::Duration;
 
 use headwater_client::shared::{GroupEvent, GroupMember, LogEntry, SharedAdmin, TopicLog};
@@ -109,13 +110,10 @@ fn an_exclusive_writer_is_fenced_by_the_next_and_leaves_no_markers() {
 /// Simulates a Confluent Schema Registry instance with a group member that sends Confluent's
 /// metadata. That member's URL sorts last, so it can win the election only through leader
 /// eligibility.
-#[test]
-fn an_instance_yields_to_another_implementation() {
-    let broker = TestBroker::start().unwrap();
-    let registry = Instance::open(&options(broker.bootstrap_servers()));
-    registry.register("before", "before").ok();
-    assert!(registry.is_leader());
-    let metadata = r#"{"host":"localhost","port":1,"master_eligibility":true,"scheme":"http","version":1,"leader":false}"#;
+fn elect_other_implementation(broker: &TestBroker, port: u16) -> GroupMember {
+    let metadata = format!(
+        r#"{{"host":"localhost","port":{port},"master_eligibility":true,"scheme":"http","version":1,"leader":false}}"#
+    );
     let builder = GroupMember::builder(broker.bootstrap_servers(), "schema-registry", "sr")
         .client_id("sr-1")
         .protocol("v0", metadata);
@@ -130,10 +128,58 @@ fn an_instance_yields_to_another_implementation() {
         }
     };
     block_on(async { tokio::time::timeout(Duration::from_secs(60), elected).await }).unwrap();
+    other
+}
+
+#[test]
+fn an_instance_yields_to_another_implementation() {
+    let broker = TestBroker::start().unwrap();
+    let registry = Instance::open(&options(broker.bootstrap_servers()));
+    registry.register("before", "before").ok();
+    assert!(registry.is_leader());
+    let other = elect_other_implementation(&broker, 1);
     assert!(!registry.is_leader());
     block_on(other.leave()).unwrap();
     registry.register("after", "after").ok();
     assert!(registry.is_leader());
+}
+
+#[test]
+fn a_write_does_not_wait_for_a_silent_leader_that_has_been_replaced() {
+    for is_deletion in [false, true] {
+        let broker = TestBroker::start().unwrap();
+        let registry = Instance::open(&options(broker.bootstrap_servers()));
+        registry.register("before", "before").ok();
+
+        let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+        let leader = elect_other_implementation(&broker, silent.local_addr().unwrap().port());
+        let reply = std::thread::scope(|scope| {
+            let write = scope.spawn(|| match is_deletion {
+                true => registry.send(&[], "DELETE /subjects/before", &json!(null)),
+                false => registry.register("during", "during"),
+            });
+            let _forwarded = silent.accept().unwrap();
+            block_on(leader.leave()).unwrap();
+            write.join().unwrap()
+        });
+
+        // The former leader may have executed the deletion, so it is not repeated.
+        if is_deletion {
+            let message = reply.body["message"].as_str().unwrap();
+            assert!(message.contains("another instance has replaced it"), "{message}");
+            assert_eq!(registry.get("/subjects").ok(), json!(["before"]));
+        } else {
+            assert_eq!(reply.ok()["id"], 2);
+        }
+    }
+}
+
+#[test]
+fn an_instance_is_elected_with_the_brokers_minimum_session_timeout() {
+    let broker =
+        TestBroker::builder().set("group.min.session.timeout.ms", "20000").start().unwrap();
+    let registry = Instance::open(&options(broker.bootstrap_servers()));
+    assert_eq!(registry.register("s", "a").ok()["id"], 1);
 }
 
 #[test]

@@ -92,6 +92,7 @@ pub(crate) struct Member {
     due_ms: u64,
     failures: u32,
     polled_ms: u64,
+    session_timeout_ms: u64,
     lease_ms: u64,
     heartbeat_sent_ms: u64,
     lease_end_ms: u64,
@@ -132,6 +133,7 @@ impl Member {
             due_ms: now_ms,
             failures: 0,
             polled_ms: now_ms,
+            session_timeout_ms,
             lease_ms: session_timeout_ms / 3 * 2,
             heartbeat_sent_ms: 0,
             lease_end_ms: 0,
@@ -225,6 +227,10 @@ impl Member {
     }
 
     // ---- for the driver ----
+
+    pub(crate) fn session_timeout_ms(&self) -> u64 {
+        self.session_timeout_ms
+    }
 
     pub(crate) fn next(&mut self, now_ms: u64, task_offsets: impl FnOnce() -> TaskOffsets) -> Step {
         let stall_ms = self.polled_ms + u64::try_from(self.join.rebalance_timeout_ms).unwrap_or(0);
@@ -324,9 +330,10 @@ impl Member {
     /// other heartbeats of the Streams applications in the same thread pool. Their shared heartbeat
     /// thread then wakes up less often.
     pub(crate) fn align_heartbeat(&mut self, now_ms: u64) {
-        const ALIGNMENT_MS: u64 = 500;
-        if self.due_ms >= now_ms + 4 * ALIGNMENT_MS {
-            self.due_ms -= self.due_ms % ALIGNMENT_MS;
+        const ALIGNMENTS_MS: [u64; 2] = [500, 250];
+        let fits = |alignment_ms: &u64| self.due_ms >= now_ms + 4 * alignment_ms;
+        if let Some(alignment_ms) = ALIGNMENTS_MS.into_iter().find(fits) {
+            self.due_ms -= self.due_ms % alignment_ms;
         }
     }
 

@@ -97,8 +97,8 @@ fn demand(member: &Member, arguments: &StartArguments) -> Demand {
 pub fn allow_short_sessions(member: &Member, arguments: &StartArguments, texts: &mut Properties) {
     if member.controller_port.is_some() || demand(member, arguments) != Demand::None {
         texts.extend(properties([
-            ("group.streams.min.session.timeout.ms", "10000"),
-            ("group.streams.min.heartbeat.interval.ms", "2000"),
+            ("group.streams.min.session.timeout.ms", "6000"),
+            ("group.streams.min.heartbeat.interval.ms", "1000"),
         ]));
     }
 }

@@ -131,9 +131,14 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     {
         // Use the worker's session timeout, so that a killed worker's partitions are reassigned as
         // soon as its tasks are.
-        for name in ["session.timeout.ms", "heartbeat.interval.ms"] {
-            settings.set_default(name, worker.config.settings.integer(name));
-        }
+        const INTERVAL: &str = "heartbeat.interval.ms";
+        settings.set_default(INTERVAL, worker.config.settings.integer(INTERVAL));
+
+        // The consumer refuses an interval that is not a number.
+        let interval_ms =
+            settings.overrides.get(INTERVAL).and_then(|text| text.trim().parse().ok());
+        let timeout = worker.session_timeout(Duration::from_millis(interval_ms.unwrap_or(0)));
+        settings.set_default("session.timeout.ms", timeout.as_millis());
     }
 
     let builder = settings
@@ -440,8 +445,9 @@ impl Running<'_, '_> {
     fn lose_partitions(&mut self) {
         if !std::mem::take(&mut self.progress).uncommitted().is_empty() {
             self.attempt.task.status.context.warn(
-                "The task lost its partitions before a commit, so records are written again. If \
-                 the destination is slow, raise consumer.override.max.poll.interval.ms.",
+                "The task lost its partitions before a commit, so records are written again. Either \
+                 its heartbeats did not reach the brokers for session.timeout.ms, or one write to \
+                 the destination took longer than consumer.override.max.poll.interval.ms.",
             );
         }
     }

@@ -246,7 +246,7 @@ fn a_response_does_not_revive_a_member_that_is_leaving() {
 
 #[test]
 fn alignment_moves_only_a_distant_heartbeat_and_never_delays_it() {
-    for (interval_ms, due_ms) in [(2_000, 7_000), (500, 5_900)] {
+    for (interval_ms, due_ms) in [(2_000, 7_000), (1_000, 6_250), (500, 5_900)] {
         let mut member = joined(&[0]);
         heartbeat(&mut member, 5_000);
         member.on_response(
