@@ -39,6 +39,9 @@ headwater.metrics.token: $(HEADWATER_METRICS_TOKEN)
 {{- end }}
 leader.imbalance.check.interval.seconds: 5
 headwater.failover.timeout.ms: 2000
+# These minimums let SQL queries use a short session timeout. Other groups keep the default.
+group.streams.min.session.timeout.ms: 6000
+group.streams.min.heartbeat.interval.ms: 1000
 {{- if .Values.tls.secretName }}
 # A scale-up can add names to the certificate.
 ssl.allow.san.changes: true

@@ -253,8 +253,10 @@ impl Secured {
     }
 
     fn write_librdkafka(&self) -> Result<(), Failure> {
+        // librdkafka leaves a frozen broker only when fresh metadata omits it.
         let librdkafka = format!(
-            "security.protocol=SASL_SSL\nssl.ca.location={}\nsasl.mechanism=PLAIN\n\
+            "topic.metadata.refresh.interval.ms=2000\n\
+             security.protocol=SASL_SSL\nssl.ca.location={}\nsasl.mechanism=PLAIN\n\
              sasl.username={USER}\nsasl.password={}\n",
             self.folder.join(AUTHORITY_FILE).display(),
             self.password
