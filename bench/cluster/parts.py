@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
+import service_pauses
 from brokers import LEAN, LIMIT_S, SERVER_JVM, lean, pairs
 from harness.cluster import BOTH, Cluster, Node
 from harness.results import eventually, must
@@ -240,6 +241,9 @@ class Subject:
         for _ in range(1 if self.quick else ROUNDS):
             with self.fresh() as bench:
                 bench.failures()
+            if self.name == "headwater":
+                for figure, pause_ms in service_pauses.measure_all().items():
+                    self.figures[f"services {figure}"].append(pause_ms)
 
     def partitions(self) -> None:
         if self.name != "under":

@@ -6,6 +6,7 @@ from brokers import NAMES
 from parts import Figures
 from plots import failover
 from report import number, spread
+from service_pauses import FAULTS, PROBES
 
 SUBJECTS = {"kafka": NAMES["kafka"], "headwater": "Headwater", "under": "Headwater under Kafka's controller"}
 
@@ -92,6 +93,8 @@ FAILURES = [
     *pauses("A frozen broker", "frozen", 3000)[:2],
     Row("… of a producer of librdkafka, which waits for its own timeout, ms", "frozen application"),
     *pauses("A frozen broker that is the active controller", "frozen controller", 5000),
+    *(Row(f"{f'{fault_words}, with the services' if index == 0 else '…'}: {words}, ms", f"services {fault} {probe}", most)
+      for fault, fault_words in FAULTS.items() for index, (probe, (words, most)) in enumerate(PROBES.items())),
 ]
 PARTITIONS = [
     Row("Created, until each has taken a record, ms", "created"),
@@ -111,7 +114,8 @@ PARTS = {
     "failures": ("Failures", FAILURES,
                  ("A partition's pause is its longest time without an acknowledgement while a record is offered to every broker each 10 ms. "
                   "That of librdkafka includes its own back-off. To the other nodes a power loss or a network partition looks like a frozen broker. "
-                  "Under its own controllers, Headwater has the failover timeout of `headwater start`.")),
+                  "Under its own controllers, Headwater has the failover timeout of `headwater start`. "
+                  "In the rows with the services, each of the three nodes fails in turn, and a value is the longest of the three pauses.")),
     "partitions": ("10,000 partitions", PARTITIONS, "Ten topics. Headwater syncs each record on all replicas; Kafka does not."),
 }
 
@@ -133,6 +137,8 @@ def section(part: str, command: str, about: str, measured: dict[str, Figures]) -
         if ours and theirs and median(theirs) > 0:
             ratio = median(ours) / median(theirs)
             judged = [number(ratio), row.verdict(median(ours), ratio)]
+        elif ours and row.most:
+            judged = ["", row.verdict(median(ours), 0)]
         if any(values.values()):
             table.append([row.words, *map(spread, values.values()), *judged])
     return "\n".join([f"### {title}", "", f"    {command}", "", f"{about} {words}", "", *(f"| {' | '.join(cells)} |" for cells in table), ""])
