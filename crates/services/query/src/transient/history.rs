@@ -151,8 +151,9 @@ impl Read {
             // are only in its topic.
             let store_has_all =
                 query.is_some_and(|it| it.plan.sink.is_some() && it.plan.uses_watermarks());
+            // After a failed lookup in a view, only its store still gives one committed state.
             if store_has_all
-                && input.bounds.keys.is_none()
+                && (input.bounds.keys.is_none() || source.is_view)
                 && let Some(scan) = table.scan(call).await
             {
                 if let Some(query) = query
