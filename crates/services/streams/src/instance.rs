@@ -44,6 +44,9 @@ impl Status {
     }
 }
 
+/// Receives the input partitions of the tasks that have been drained.
+pub(crate) type DrainRequest = oneshot::Sender<Vec<TopicPartition>>;
+
 /// The state and wake-up signals that a stream thread shares with its group member, whose
 /// heartbeats run on the control thread.
 pub(crate) struct ThreadLink {
@@ -52,7 +55,7 @@ pub(crate) struct ThreadLink {
     pub(crate) wake_member: Notify,
     is_running: AtomicBool,
     /// The callers of [`Running::drain`](crate::Running::drain) who wait for this thread.
-    drains: Mutex<Vec<oneshot::Sender<Vec<TopicPartition>>>>,
+    drains: Mutex<Vec<DrainRequest>>,
 }
 
 impl ThreadLink {
@@ -69,14 +72,8 @@ impl ThreadLink {
         receiver
     }
 
-    pub(crate) fn is_draining(&self) -> bool {
-        lock(&self.drains).iter().any(|caller| !caller.is_closed())
-    }
-
-    pub(crate) fn complete_drain(&self, partitions: &[TopicPartition]) {
-        for caller in std::mem::take(&mut *lock(&self.drains)) {
-            let _ = caller.send(partitions.to_vec());
-        }
+    pub(crate) fn take_drain_requests(&self) -> Vec<DrainRequest> {
+        std::mem::take(&mut *lock(&self.drains))
     }
 
     /// Updates the stream thread's group member state, and wakes its heartbeat task to act on the

@@ -2,6 +2,8 @@
 //! different speeds, so its timestamps do not show whether older records will still arrive. The
 //! runtime derives watermarks from the upstream tasks' commits instead.
 
+use std::ops::RangeInclusive;
+
 use super::Task;
 use super::metadata::{DELAYED_WATERMARK, EARLIEST_DELAYED, EARLIEST_HELD, WATERMARK};
 use crate::dataflow::{Context, Environment, WatermarkKind};
@@ -66,6 +68,13 @@ impl Task {
             .max()?;
         let releases = |it: &Watermark| it.kind == WatermarkKind::Alignment && it.time >= latest;
         (!self.watermarks.iter().any(releases)).then_some(latest)
+    }
+
+    /// The timestamps of the records that are buffered to put the inputs in time order.
+    #[doc(hidden)]
+    pub fn held_times(&self) -> Option<RangeInclusive<i64>> {
+        let held = self.nodes.iter().filter_map(|node| self.state.nodes[node.0].held);
+        Some(self.earliest_held()..=held.map(|held| held.latest).max()?)
     }
 
     /// Queues a watermark. [`Task::process`] applies it once the task has reached the watermark's

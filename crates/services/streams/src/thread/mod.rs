@@ -7,6 +7,7 @@
 //! the commit took effect, and cheap because the committed state is still there.
 
 mod active;
+mod drain;
 mod opening;
 mod output;
 mod probe;

@@ -13,6 +13,7 @@ use headwater_runtime::sync::select3;
 use headwater_topology::{Environment, ReadStore};
 
 use super::active::{ActiveTask, TURN_TIME};
+use super::drain::Drain;
 use super::opening::{Opening, RestoredTask};
 use super::output::Output;
 use super::watermarks::Watermarks;
@@ -20,7 +21,7 @@ use crate::config::with_client_id;
 use crate::error::{Error, ErrorKind, Result};
 use crate::global;
 use crate::instance::{Instance, ThreadLink};
-use crate::machine::assignment::Role;
+use crate::machine::assignment::{Role, TaskId};
 use crate::metrics::{TaskState, TaskStatus};
 use crate::state::{CommittedStore, StoreStatus};
 
@@ -47,6 +48,7 @@ pub(super) struct Worker {
     opening: Opening,
     watermarks: Watermarks,
     recommit_at: Tick,
+    drain: Drain<TaskId>,
     last_work_at: Tick,
     /// When the tasks last had nothing to commit. The current transaction is not older.
     pub(super) clean_at: Tick,
@@ -95,6 +97,7 @@ impl Worker {
             consumer: Rc::new(consumer),
             watermarks: Watermarks::new(instance, index, Admin::clone(&admin)),
             recommit_at: instance.runtime.now() + RECOMMIT_INTERVAL,
+            drain: Drain::new(),
             opening: Opening::new(
                 Arc::clone(instance),
                 index,
@@ -179,7 +182,9 @@ impl Worker {
             let fetched = consumer.next_fetch();
             let restore_fetched = restore_consumer.next_fetch();
 
-            let is_draining = link.is_draining();
+            let held =
+                self.active.iter().filter_map(|task| Some((task.id, task.task.held_times()?)));
+            let is_draining = self.drain.advance(|| link.take_drain_requests(), held);
             let has_progressed = self.restore()?
                 | self.run_turns(output, self.commit_at(began), is_draining).await?
                 | self.watermarks.advance(&mut self.active)?;
@@ -195,7 +200,7 @@ impl Worker {
                     break;
                 }
                 let drained = self.active.iter().filter(|task| task.has_run);
-                link.complete_drain(&Vec::from_iter(drained.flat_map(ActiveTask::partitions)));
+                self.drain.complete(&Vec::from_iter(drained.flat_map(ActiveTask::partitions)));
                 // Buffered records do not wake the thread.
                 link.wake_thread.notify_one();
             }
