@@ -43,6 +43,7 @@
 pub mod audit;
 mod authentication;
 mod base_path;
+mod broker_settings;
 mod caller;
 mod clients;
 mod config;
@@ -76,6 +77,7 @@ pub use headwater_runtime::metrics::text as metrics_text;
 pub use tokio_util::sync::CancellationToken;
 
 pub use authentication::basic_authorization;
+pub use broker_settings::read_broker_numbers;
 pub use caller::{Caller, Resource};
 pub use clients::Clients;
 pub use config::{Config, HOST_SETTINGS, Options, is_setting};

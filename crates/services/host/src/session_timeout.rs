@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::shared::SharedAdmin;
-use headwater_client::{Admin, Result};
+
+use crate::broker_settings::read_broker_numbers;
 
 /// Kafka's default minimum. A shorter timeout would evict busy members.
 const SHORTEST: Duration = Duration::from_secs(6);
@@ -23,12 +23,8 @@ pub struct DefaultSessionTimeout {
 impl DefaultSessionTimeout {
     /// Asks a broker for the shortest session timeout that it accepts.
     pub async fn read(admin: &SharedAdmin) -> Self {
-        let minimum = admin.run(async |admin| read_minimum(admin).await).await.flatten();
-        let minimum = minimum.unwrap_or_else(|error| {
-            tracing::debug!(%error, "cannot read {MINIMUM}");
-            None
-        });
-        Self { minimum }
+        let [minimum_ms] = read_broker_numbers(admin, [MINIMUM]).await;
+        Self { minimum: minimum_ms.map(Duration::from_millis) }
     }
 
     /// Six seconds, or the brokers' minimum if that is higher. It is ten seconds if the minimum is
@@ -38,19 +34,6 @@ impl DefaultSessionTimeout {
         let for_interval = interval.saturating_mul(3).clamp(SHORTEST, USUAL);
         for_interval.max(self.minimum.unwrap_or(USUAL))
     }
-}
-
-async fn read_minimum(admin: &Admin) -> Result<Option<Duration>> {
-    let cluster = admin.describe_cluster(false).await?;
-    let Some(broker) = cluster.brokers.first() else { return Ok(None) };
-
-    let resource = ConfigResource::new(ResourceType::Broker, &broker.broker_id.to_string());
-    let wanted = vec![(resource, Some(vec![MINIMUM.to_owned()]))];
-    let (_, settings) = admin.describe_configs(wanted, false, false).await.swap_remove(0);
-
-    let value = settings?.into_iter().find(|setting| setting.name == MINIMUM);
-    let minimum_ms = value.and_then(|setting| setting.value?.parse().ok());
-    Ok(minimum_ms.map(Duration::from_millis))
 }
 
 #[cfg(test)]

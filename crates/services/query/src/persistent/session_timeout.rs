@@ -5,7 +5,9 @@
 //! setting. Kafka's default and default minimum are both 45 seconds.
 
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
-use headwater_client::{Admin, Result};
+use headwater_client::shared::SharedAdmin;
+use headwater_client::{Admin, ErrorCode, Result};
+use headwater_host::read_broker_numbers;
 
 use crate::server::Server;
 
@@ -25,20 +27,17 @@ const FALLBACK_MS: [u64; 2] = [10_000, 2_000];
 const DYNAMIC_GROUP_CONFIG: i8 = 8;
 
 /// A setting in a DescribeConfigs response.
-#[derive(Default)]
 struct Setting {
     value_ms: Option<u64>,
     is_overridden: bool,
 }
 
 /// Shortens the session timeout of a query's group to six seconds, or to the brokers' minimum if
-/// that is higher, unless the group already overrides it. If the brokers reject the change, their
+/// that is higher, unless the group has members or already overrides it.
+/// If the brokers reject the change, their
 /// default applies.
 pub(crate) async fn shorten(server: &Server, application: &str) {
-    let group = ConfigResource::new(ResourceType::Group, &server.name(application));
-    let change = async {
-        server.context.clients().admin()?.run(async move |admin| set(admin, group).await).await?
-    };
+    let change = async { set(&server.context.clients().admin()?, server.name(application)).await };
     if let Err(error) = change.await {
         tracing::info!(
             query = application, %error, "cannot shorten the session timeout of a query's group"
@@ -59,52 +58,57 @@ pub(crate) async fn forget(server: &Server, application: &str) {
     }
 }
 
-async fn set(admin: &Admin, group: ConfigResource) -> Result<()> {
-    let current = describe(admin, group.clone(), [TIMEOUT, INTERVAL]).await?;
-    // An override stays even if an earlier release has set it, because running members derive their
-    // leases from it.
-    if current.iter().any(|setting| setting.is_overridden) {
+async fn set(admin: &SharedAdmin, id: String) -> Result<()> {
+    let group = ConfigResource::new(ResourceType::Group, &id);
+    let described = group.clone();
+    let current = admin.run(async move |admin| describe(admin, described).await).await??;
+
+    // A member derives its lease from the timeout at its start. After a shorter session it would
+    // still write, so neither an override nor the timeout of running members changes.
+    if current.iter().any(|setting| setting.is_overridden)
+        || admin.run(async move |admin| has_members(admin, id).await).await??
+    {
         return Ok(());
     }
 
     // Without the permission to read the minimums, the brokers refuse a value that is too low.
-    let minimums = broker_minimums(admin).await.unwrap_or_default();
-    let timeout_ms = SHORT_TIMEOUT_MS.max(minimums[0].value_ms.unwrap_or(0));
+    let [min_timeout_ms, min_interval_ms] = read_broker_numbers(admin, BROKER_MINIMUMS).await;
+    let timeout_ms = SHORT_TIMEOUT_MS.max(min_timeout_ms.unwrap_or(0));
     if current[0].value_ms.is_some_and(|current_ms| current_ms <= timeout_ms) {
         return Ok(());
     }
 
-    let interval_ms = SHORT_INTERVAL_MS.max(minimums[1].value_ms.unwrap_or(0));
+    let interval_ms = SHORT_INTERVAL_MS.max(min_interval_ms.unwrap_or(0));
     let interval_ms = current[1].value_ms.map_or(interval_ms, |now_ms| now_ms.min(interval_ms));
-    let outcome = alter(admin, group.clone(), Some([timeout_ms, interval_ms])).await;
-    if outcome.is_err() && minimums[0].value_ms.is_none() {
-        return alter(admin, group, Some(FALLBACK_MS)).await;
+    let change = async move |admin: &Admin| {
+        let outcome = alter(admin, group.clone(), Some([timeout_ms, interval_ms])).await;
+        if outcome.is_err() && min_timeout_ms.is_none() {
+            return alter(admin, group, Some(FALLBACK_MS)).await;
+        }
+        outcome
+    };
+    admin.run(change).await?
+}
+
+async fn has_members(admin: &Admin, id: String) -> Result<bool> {
+    match admin.describe_streams_groups(&[id]).await.swap_remove(0).1 {
+        Ok(group) => Ok(!group.members.is_empty()),
+        Err(error) if error.is(ErrorCode::GroupIdNotFound) => Ok(false),
+        Err(error) => Err(error),
     }
-    outcome
 }
 
 async fn delete(admin: &Admin, group: ConfigResource) -> Result<()> {
-    let current = describe(admin, group.clone(), [TIMEOUT, INTERVAL]).await?;
+    let current = describe(admin, group.clone()).await?;
     match current.iter().any(|setting| setting.is_overridden) {
         true => alter(admin, group, None).await,
         false => Ok(()),
     }
 }
 
-/// The shortest session timeout and heartbeat interval that a broker accepts.
-async fn broker_minimums(admin: &Admin) -> Result<[Setting; 2]> {
-    let cluster = admin.describe_cluster(false).await?;
-    let Some(broker) = cluster.brokers.first() else { return Ok(Default::default()) };
-
-    let broker = ConfigResource::new(ResourceType::Broker, &broker.broker_id.to_string());
-    describe(admin, broker, BROKER_MINIMUMS).await
-}
-
-async fn describe(
-    admin: &Admin,
-    resource: ConfigResource,
-    names: [&str; 2],
-) -> Result<[Setting; 2]> {
+/// The group's session timeout and heartbeat interval.
+async fn describe(admin: &Admin, resource: ConfigResource) -> Result<[Setting; 2]> {
+    let names = [TIMEOUT, INTERVAL];
     let wanted = vec![(resource, Some(names.map(str::to_owned).to_vec()))];
     let described = admin.describe_configs(wanted, false, false).await.swap_remove(0).1?;
 
