@@ -13,7 +13,7 @@ use axum::response::{IntoResponse as _, Response};
 use headwater_connector_api::gaps::{GapState, StoredGap};
 use headwater_host::HttpError;
 use headwater_host::platform::provisioning::CatchUp;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::verification::{first_task, forward};
 use super::{Result, State, connector_not_found, find};
@@ -44,15 +44,26 @@ pub(super) async fn serve(
 /// Returns `None` if the task is interrupted, or does not have the connector's latest settings. An
 /// earlier task would not know a table that has been added.
 async fn catch_up(worker: &Worker, name: &str) -> Option<()> {
+    let asked_at = Instant::now();
     worker.configs.table.refresh().await.ok()?;
     let stored = worker.configs.table.read(|configs| configs.connectors.get(name).cloned())?;
     let task = worker.local.get(&first_task(name)).filter(|task| {
         stored.config == stored.applied_config
             && task.tasks_version.get() == Some(&stored.tasks_version)
-    });
-    let task = Arc::downgrade(&task?);
+    })?;
+    let turn = Arc::clone(&task.verification.caught_up_from);
+    let weak_task = Arc::downgrade(&task);
+    drop(task);
 
-    drop(Barrier::reach(&task).await.ok()?);
+    // Each SQL server asks for each table, and one barrier answers all who asked before it.
+    let mut caught_up_from = turn.lock().await;
+    if caught_up_from.is_none_or(|from| from <= asked_at) {
+        let requested_at = Instant::now();
+        drop(Barrier::reach(&weak_task).await.ok()?);
+        *caught_up_from = Some(requested_at);
+    }
+    drop(caught_up_from);
+
     while is_reading_tables(worker, name).await? {
         sleep(POLL_INTERVAL).await;
     }

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use headwater_host::platform::verification::{Report, State};
 use tokio::sync::watch;
@@ -19,6 +19,8 @@ pub(crate) struct VerificationSlot {
     /// Each comparison waits for at most one barrier.
     barriers: Mutex<VecDeque<BarrierRequest>>,
     starts: AtomicU64,
+    /// When the last barrier that a catch-up has reached was requested. It is locked while one waits.
+    pub caught_up_from: Arc<tokio::sync::Mutex<Option<tokio::time::Instant>>>,
     pub prune: PruneSlot,
 }
 

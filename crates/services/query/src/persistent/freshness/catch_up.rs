@@ -62,7 +62,7 @@ pub(super) enum Goal {
 
 pub(super) struct CatchUp<'a> {
     pub server: &'a Arc<Server>,
-    /// The credentials for requests to other SQL servers.
+    /// The credentials for requests to other servers, if the services have none of their own.
     pub authorization: Option<&'a HeaderValue>,
     pub goal: Goal,
 }
@@ -222,6 +222,9 @@ impl CatchUp<'_> {
     async fn drain(&self, request: &DrainRequest, inputs: &Ends) -> Result<()> {
         let mut pending =
             Drained::from_iter(inputs.keys().map(|it| (it.topic.clone(), it.partition.0)));
+        // The caller may read only the last view of the lineage.
+        let authorization = self.server.connect_authorization(self.authorization);
+
         let began = Instant::now();
         loop {
             let drained = drain_here(self.server, &request.application).await?;
@@ -233,7 +236,7 @@ impl CatchUp<'_> {
             for address in self.other_members(&request.application).await? {
                 let url = format!("{}://{address}{DRAIN_PATH}", self.server.context.scheme());
                 let body = Some(to_sorted(request));
-                match self.server.send_as(self.authorization, Method::POST, &url, body).await {
+                match self.server.send_as(authorization.as_ref(), Method::POST, &url, body).await {
                     Ok((status, _)) if REFUSALS.contains(&status) => {
                         return self.refused(&format!("The SQL server {address}"), status);
                     }

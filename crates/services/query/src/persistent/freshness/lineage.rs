@@ -117,8 +117,9 @@ impl<'a> Lineage<'a> {
             for (table, source) in &self.tables {
                 let is_building = self.state.builds.contains_key(&table.name);
                 let snapshot = is_building.then_some((Building, "has not finished its snapshot"));
-                let conditions =
-                    source_condition(table, source, &statuses).into_iter().chain(snapshot);
+                let conditions = source_condition(table, is_building, source, &statuses)
+                    .into_iter()
+                    .chain(snapshot);
                 findings.extend(conditions.map(|(state, condition)| Finding {
                     state,
                     subject: Subject::Source(source.name.clone()),
@@ -151,10 +152,14 @@ fn view_name(query: &PersistentQuery) -> Option<&str> {
 
 fn source_condition(
     table: &Source,
+    is_building: bool,
     source: &ManagedConnector,
     statuses: &Statuses,
 ) -> Option<(FreshnessState, &'static str)> {
-    if matches!(source.phase, ConnectorPhase::Creating | ConnectorPhase::Dropping) {
+    // No build of a source ends before its last statement has.
+    if matches!(source.phase, ConnectorPhase::Creating | ConnectorPhase::Dropping)
+        || (is_building && source.phase != ConnectorPhase::Ready)
+    {
         return Some((Stopped, "has an unfinished statement"));
     }
 
