@@ -3,6 +3,10 @@
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{Inspection, TableName, properties};
 
+/// Why a source cannot get another address while the server at its former one refuses it.
+pub const UNINSPECTABLE_FORMER: &str = "The former server responds, but cannot be compared with that one. \
+    Stop it, or first set its new password with its former address";
+
 /// The setting that replaces those of the server's address, the user, the database and TLS.
 pub const URL: &str = "headwater.database.url";
 pub const CONNECTION_SETTINGS: [&str; 2] = [URL, "database.password"];

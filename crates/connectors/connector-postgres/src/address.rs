@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use headwater_change_events::partition;
+use headwater_change_events::provisioning::UNINSPECTABLE_FORMER;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::SourceOffsets;
 use tokio::time::timeout;
@@ -53,13 +54,16 @@ pub async fn check(
 
     let present = primary_start(&mut catalog.connection).await?;
     catalog.connection.close().await;
-    if let Some(former) = former
-        && let Ok(Ok(Some(started))) = timeout(FORMER_TIMEOUT, former_start(former)).await
-        && present.is_some_and(|present| present != started)
-    {
-        return refusal("The former server is still a primary, so that one is a copy of it");
+    let Some(former) = former else { return Ok(()) };
+
+    match timeout(FORMER_TIMEOUT, former_start(former)).await {
+        Ok(Ok(Some(started))) if present.is_some_and(|present| present != started) => {
+            refusal("The former server is still a primary, so that one is a copy of it")
+        }
+        // A server that refuses the connection may still be a primary.
+        Ok(Err(error)) if !error.is_retriable() => Err(error.context(UNINSPECTABLE_FORMER)),
+        Ok(_) | Err(_) => Ok(()),
     }
-    Ok(())
 }
 
 /// The start time of a primary, which tells it from other servers; `None` for a standby.
