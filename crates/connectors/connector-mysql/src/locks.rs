@@ -19,7 +19,7 @@ const ACCESS_DENIED: [u16; 4] = [1044, 1045, 1142, 1227];
 const LOCK_WAIT_TIMEOUT: u16 = 1205;
 const GLOBAL_LOCK: &str = "FLUSH TABLES WITH READ LOCK";
 /// The time limit of a whole attempt. The server's own limit applies to each table separately.
-const ATTEMPT_LIMIT: Duration = Duration::from_secs(2);
+const ATTEMPT_LIMIT: Duration = Duration::from_secs(3);
 /// How many tables one query of the guard opens.
 const PROBED_TABLES: usize = 50;
 
@@ -56,7 +56,7 @@ pub async fn read_lock(other: &mut Connection, session: &Session) -> Result<Conn
 
     tracing::info!("acquiring a read lock for the snapshot, which blocks writers");
     let id = connection.0.id();
-    let error = match timeout(limit, run_first_allowed(&mut connection, statements)).await {
+    let error = match timeout(limit, take_either(&mut connection, statements, !is_extended)).await {
         Ok(Ok(())) => return Ok(connection),
         Ok(Err(error)) => error,
         Err(_) => {
@@ -72,10 +72,22 @@ pub async fn read_lock(other: &mut Connection, session: &Session) -> Result<Conn
     ))
 }
 
-async fn run_first_allowed(connection: &mut Connection, [first, second]: [&str; 2]) -> Result<()> {
+/// Takes the first lock, or else the second. The table locks also wait for idle transactions that
+/// have written, so on a busy server only the global lock can be had.
+async fn take_either(
+    connection: &mut Connection,
+    [first, second]: [&str; 2],
+    retries_timeout: bool,
+) -> Result<()> {
+    let has_code = |error: &mysql_async::Error, codes: &[u16]| matches!(error, mysql_async::Error::Server(error) if codes.contains(&error.code));
+
     match connection.0.query_drop(first).await {
-        Err(mysql_async::Error::Server(error)) if ACCESS_DENIED.contains(&error.code) => {
-            connection.run(second).await
+        Err(error) if has_code(&error, &ACCESS_DENIED) => connection.run(second).await,
+        Err(timed_out) if retries_timeout && has_code(&timed_out, &[LOCK_WAIT_TIMEOUT]) => {
+            match connection.0.query_drop(second).await {
+                Err(error) if has_code(&error, &ACCESS_DENIED) => Err(driver_error(timed_out)),
+                outcome => outcome.map_err(driver_error),
+            }
         }
         outcome => outcome.map_err(driver_error),
     }
