@@ -359,9 +359,10 @@ impl Reader<'_> {
                 .write(&lines.text, &lines.ends, first)
                 .map_err(|error| Failure::about("standard output", error))?;
 
-            if let Some(group) = self.arguments.group.as_ref().filter(|_| next > first) {
+            let arrived = output.take_arrived();
+            if let Some(group) = self.arguments.group.as_ref().filter(|_| arrived > 0) {
                 let mut offsets = Offsets::new();
-                offsets.extend(lines.next_offsets[first..next].iter().cloned());
+                offsets.extend(lines.next_offsets[first..first + arrived].iter().cloned());
                 self.watch.run(commit(self.admin, group, offsets)).await?;
             }
             first = next;

@@ -6,7 +6,7 @@
 //! time.
 
 use std::io::{self, Write};
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, BorrowedFd};
 use std::time::{Duration, Instant};
 
 use headwater_runtime::os::is_pipe_read_by_ancestor;
@@ -23,6 +23,8 @@ const FIRST_LINE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The same for the program that has started the command, for which that is a usual way to work.
 /// The next command of a shell's pipeline cannot wait so.
 const PARENT_TIMEOUT: Duration = Duration::from_millis(500);
+/// The program that has started the command may also read some lines, and then wait for its end.
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long lines are written before the caller can commit them.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 const MIN_POLL_INTERVAL: Duration = Duration::from_micros(50);
@@ -34,7 +36,13 @@ pub struct Output<W> {
     confirmed_lines: usize,
     lines_per_write: usize,
     first_line_timeout: Duration,
+    stall_timeout: Duration,
+    is_read_by_parent: fn(BorrowedFd<'_>) -> bool,
     is_closed: bool,
+    /// Whether the reader has stopped taking lines, and may be waiting for the command to end.
+    is_stalled: bool,
+    /// The lines that have arrived since the last call of [`Self::take_arrived`].
+    arrived: usize,
 }
 
 impl<W: Write + AsFd> Output<W> {
@@ -45,7 +53,11 @@ impl<W: Write + AsFd> Output<W> {
             confirmed_lines: 0,
             lines_per_write: 1,
             first_line_timeout: FIRST_LINE_TIMEOUT,
+            stall_timeout: STALL_TIMEOUT,
+            is_read_by_parent: is_pipe_read_by_ancestor,
             is_closed: false,
+            is_stalled: false,
+            arrived: 0,
         }
     }
 
@@ -54,8 +66,13 @@ impl<W: Write + AsFd> Output<W> {
         self.is_closed
     }
 
+    /// The number of lines that have arrived since the last call, and may be committed.
+    pub fn take_arrived(&mut self) -> usize {
+        std::mem::take(&mut self.arrived)
+    }
+
     /// Writes `text`, whose lines end at `line_ends`, from the line `first` on. Returns the index
-    /// of the first line that has not arrived. For a slow reader, the call returns before the end.
+    /// of the first line that is not written. For a slow reader, the call returns before the end.
     pub fn write(&mut self, text: &[u8], line_ends: &[usize], first: usize) -> io::Result<usize> {
         let commit_at = Instant::now() + COMMIT_INTERVAL;
         let mut next = first;
@@ -73,6 +90,7 @@ impl<W: Write + AsFd> Output<W> {
             }
 
             next += count;
+            self.arrived += if self.is_stalled { 0 } else { count };
             self.adapt_to_reader(count, sent_at.elapsed());
         }
         Ok(next)
@@ -88,6 +106,7 @@ impl<W: Write + AsFd> Output<W> {
 
     fn wait_for_reader(&mut self, sent_at: Instant) {
         let mut is_reader_unknown = self.confirmed_lines == 0;
+        let mut may_be_parent = self.confirmed_lines > 0;
 
         while self.confirms_lines && !self.is_closed {
             let waited = sent_at.elapsed();
@@ -96,7 +115,7 @@ impl<W: Write + AsFd> Output<W> {
                 Some(PipeState::Abandoned) => self.is_closed = true,
                 Some(PipeState::Unread) if is_reader_unknown && waited >= PARENT_TIMEOUT => {
                     is_reader_unknown = false;
-                    self.confirms_lines = !is_pipe_read_by_ancestor(self.out.as_fd());
+                    self.confirms_lines = !(self.is_read_by_parent)(self.out.as_fd());
                 }
                 Some(PipeState::Unread)
                     if self.confirmed_lines == 0 && waited >= self.first_line_timeout =>
@@ -107,6 +126,17 @@ impl<W: Write + AsFd> Output<W> {
                          seconds. From now on, records are committed as soon as they are written.",
                         waited.as_secs()
                     );
+                }
+                Some(PipeState::Unread) if may_be_parent && waited >= self.stall_timeout => {
+                    may_be_parent = false;
+                    if (self.is_read_by_parent)(self.out.as_fd()) {
+                        (self.confirms_lines, self.is_stalled) = (false, true);
+                        eprintln!(
+                            "Warning: the pipe's reader has taken no record for {} seconds. The \
+                             remaining records are written, but not committed.",
+                            waited.as_secs()
+                        );
+                    }
                 }
                 Some(PipeState::Unread) => {
                     std::thread::sleep((waited / 8).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL));
@@ -137,11 +167,11 @@ mod tests {
     /// Writes lines of two bytes, and returns how many have arrived.
     fn write_lines(output: &mut Output<PipeWriter>, count: usize) -> usize {
         let ends = Vec::from_iter((1..=count).map(|line| 2 * line));
-        let mut arrived = 0;
-        while arrived < count && !output.is_closed() {
-            arrived = output.write(&b"a\n".repeat(count), &ends, arrived).expect("written");
+        let mut next = 0;
+        while next < count && !output.is_closed() {
+            next = output.write(&b"a\n".repeat(count), &ends, next).expect("written");
         }
-        arrived
+        output.take_arrived()
     }
 
     fn patient(writer: PipeWriter) -> Output<PipeWriter> {
@@ -184,6 +214,22 @@ mod tests {
         let arrived = write_lines(&mut patient(writer), 2 * taken);
         assert!((taken - MAX_LINES_PER_WRITE..=taken).contains(&arrived), "{arrived}");
         head.join().expect("no panic").expect("read");
+    }
+
+    #[test]
+    fn a_parent_that_stops_reading_gets_the_rest_without_a_commit() {
+        let (mut reader, writer) = io::pipe().expect("a pipe");
+        let first = std::thread::spawn(move || reader.read_exact(&mut [0; 2]).map(|()| reader));
+        let mut output = patient(writer);
+        assert_eq!(write_lines(&mut output, 1), 1);
+        let mut reader = first.join().expect("no panic").expect("read");
+
+        output.stall_timeout = Duration::ZERO;
+        output.is_read_by_parent = |_| true;
+        assert_eq!(write_lines(&mut output, 3), 0);
+
+        drop(output);
+        assert_eq!(reader.read_to_end(&mut Vec::new()).expect("read"), 6);
     }
 
     #[test]
