@@ -9,6 +9,7 @@ mod checks;
 mod configuration;
 mod existing;
 mod files;
+mod in_sync;
 mod join;
 mod member;
 mod private;

@@ -21,6 +21,7 @@ use super::background::{Detached, INTERVAL};
 use super::configuration::configuration;
 use super::existing;
 use super::files::{self, PUBLIC};
+use super::in_sync;
 use super::member::{CONTROLLER, Member};
 use super::reserved_port::ReservedPort;
 use super::secure::{self, Secured};
@@ -61,19 +62,15 @@ pub fn run(
     let root = data_directory::of_cluster(
         ephemeral.as_ref().map(Ephemeral::path).or(arguments.data.as_deref()),
     )?;
-    let PreparedCluster { directories, plan, _controller_ports } =
-        prepare(&root, count, arguments)?;
+    let cluster = prepare(&root, count, arguments)?;
 
     headwater_client::run(async |runtime| {
         let mut started = Started(Vec::new());
         let mut signal = pin!(runtime.shutdown_signal());
 
         if let Some(companion) = companion {
-            let nodes = match select2(
-                signal.as_mut(),
-                started.start(&runtime, &directories, plan.as_ref(), arguments),
-            )
-            .await
+            let nodes = match select2(signal.as_mut(), started.start(&runtime, &cluster, arguments))
+                .await
             {
                 Either::First(_) => return Ok(ExitCode::SUCCESS),
                 Either::Second(nodes) => nodes?,
@@ -94,7 +91,7 @@ pub fn run(
         }
 
         let serve = async {
-            let nodes = started.start(&runtime, &directories, plan.as_ref(), arguments).await?;
+            let nodes = started.start(&runtime, &cluster, arguments).await?;
             let _port_file = announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
             if arguments.background {
                 started.0.clear();
@@ -115,6 +112,7 @@ struct PreparedCluster {
     directories: Vec<PathBuf>,
     /// The configuration of the services that the first node runs, if any.
     plan: Option<Plan>,
+    is_new: bool,
     /// The ports of a new cluster's voters, which must stay reserved until the nodes have bound
     /// them.
     _controller_ports: Vec<ReservedPort>,
@@ -189,7 +187,7 @@ fn prepare(
     }
     members.iter().zip(&directories).try_for_each(|(member, directory)| member.save(directory))?;
 
-    Ok(PreparedCluster { directories, plan: services, _controller_ports: ports })
+    Ok(PreparedCluster { directories, plan: services, is_new, _controller_ports: ports })
 }
 
 fn format(
@@ -263,10 +261,10 @@ impl Started {
     async fn start(
         &mut self,
         runtime: &Runtime,
-        directories: &[PathBuf],
-        plan: Option<&Plan>,
+        cluster: &PreparedCluster,
         arguments: &StartArguments,
     ) -> Result<Vec<Running>, Failure> {
+        let (directories, plan) = (&cluster.directories, cluster.plan.as_ref());
         for directory in directories {
             if nodes::node_on(directory)?.is_none() {
                 let services = match *directory == directories[0] {
@@ -288,9 +286,12 @@ impl Started {
                 .iter()
                 .map(|directory| nodes::node_on(directory))
                 .collect::<Result<_, _>>()?;
-            if let Some(all) =
-                found.into_iter().map(|node| node.filter(Running::is_ready)).collect()
-            {
+            let ready: Option<Vec<Running>> =
+                found.into_iter().map(|node| node.filter(Running::is_ready)).collect();
+            if let Some(all) = ready {
+                if !cluster.is_new {
+                    in_sync::wait(runtime, &all).await;
+                }
                 return Ok(all);
             }
 
