@@ -120,7 +120,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: '{{ or $labels.subject "a connector" }} has a gap: its topic or destination may differ from its source'}
       - alert: HeadwaterConnectorRetainsLog
-        expr: max without (instance) (headwater_connect_retained_log_bytes > 2^30 and delta(headwater_connect_retained_log_bytes[15m]) > 0)
+        expr: max without (instance) (headwater_connect_retained_log_bytes * (delta(headwater_connect_retained_log_bytes[15m]) > bool 0)) > 2^30
         for: 15m
         labels: {severity: warning}
         annotations: {summary: 'The database of {{ $labels.connector }} retains over 1 GiB of log for it, and the amount grows'}
