@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use headwater_base::{NodeId, Offset, TopicIdPartition};
+use headwater_base::{LeaderEpoch, NodeId, Offset, TopicIdPartition};
 use headwater_log::disk::{Disk, MemDisk};
 use headwater_metadata::Partition as Registration;
 use headwater_records::batches;
@@ -111,10 +111,12 @@ impl World {
         let disks = self.server(node).disks();
         let Some(last) = self.replicas.last_committed(partition.id) else {
             // All committed records were deleted. A log that ends before them is still no copy: as
-            // leader it would reuse their offsets.
+            // leader it would reuse their offsets. Neither is the log of a former leader that
+            // reaches them only with its own uncommitted records.
             let start = self.replicas.log_start(partition.id);
+            let epoch = self.replicas.last_committed_epoch(partition.id);
             return start == Offset::ZERO
-                || disks.iter().any(|disk| reaches(disk, &partition.folder, start));
+                || disks.iter().any(|disk| reaches(disk, &partition.folder, start, epoch));
         };
         if self.replicas.is_tiered(partition.id)
             && disks.iter().any(|disk| first_segment(disk, &partition.folder) >= Some(last.end))
@@ -140,10 +142,12 @@ impl World {
     }
 }
 
-/// Whether the log in `directory` ends at or after `offset`.
-fn reaches(disk: &MemDisk, directory: &str, offset: Offset) -> bool {
+/// Whether the log in `directory` ends at or after `offset`, in `epoch` or a later one.
+fn reaches(disk: &MemDisk, directory: &str, offset: Offset, epoch: LeaderEpoch) -> bool {
     let reaches_offset = |segment: &Vec<u8>| {
-        batches(segment).map_while(Result::ok).any(|it| it.next_offset() >= offset)
+        batches(segment)
+            .map_while(Result::ok)
+            .any(|it| it.next_offset() >= offset && it.header().leader_epoch >= epoch)
     };
     first_segment(disk, directory) >= Some(offset)
         || segments(disk, directory).unwrap_or_default().iter().any(reaches_offset)

@@ -13,7 +13,7 @@ use headwater_records::BatchHeader;
 pub(super) struct Batch {
     base: Offset,
     pub end: Offset,
-    epoch: LeaderEpoch,
+    pub epoch: LeaderEpoch,
     pub producer: ProducerId,
     pub last_sequence: i32,
     /// The batch's CRC; `None` if compaction may rewrite the batch.

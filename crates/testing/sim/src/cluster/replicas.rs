@@ -103,6 +103,12 @@ impl ReplicaWatch {
         known.ledger.last().filter(|batch| batch.end > known.start)
     }
 
+    /// The leader epoch of a partition's last committed batch, even if that was deleted.
+    pub(super) fn last_committed_epoch(&self, id: TopicIdPartition) -> LeaderEpoch {
+        let last = self.partitions.get(&id).and_then(|known| known.ledger.last());
+        last.map_or(LeaderEpoch::NONE, |batch| batch.epoch)
+    }
+
     /// The highest log start offset that any replica of a partition has had.
     pub(super) fn log_start(&self, id: TopicIdPartition) -> Offset {
         self.partitions.get(&id).map_or(Offset::ZERO, |known| known.start)
