@@ -174,11 +174,11 @@ impl Log {
             return Ok(None);
         }
 
-        let found = self.find_earlier_batches(header, oldest.first_offset(), false)?;
+        let found = self.find_earlier_batches(header, oldest, false)?;
         if !found.iter().any(|it| it.has_sequences_of(header)) {
             // No duplicate was found, so repeat the search with CRC checks: the original batch may
             // have a corrupt producer id or sequence number.
-            self.find_earlier_batches(header, oldest.first_offset(), true)?;
+            self.find_earlier_batches(header, oldest, true)?;
         }
 
         let searched_from =
@@ -211,32 +211,49 @@ impl Log {
             .and_then(|it| it.find_duplicate(header)))
     }
 
-    /// Scans a limited part of the log before offset `oldest` for batches with the same producer id
-    /// and epoch as `wanted`, and returns them in offset order.
+    /// Scans a limited part of the log before the batch `oldest` for batches with the same producer
+    /// id and epoch as `wanted`, and returns them in offset order.
     fn find_earlier_batches(
         &self,
         wanted: &BatchHeader,
-        oldest: Offset,
+        oldest: BatchMetadata,
         verifies_crcs: bool,
     ) -> Result<Vec<BatchMetadata>, LogError> {
+        let before = oldest.first_offset();
         let mut found = Vec::new();
         let mut bytes_left = LOOK_BACK_BYTES;
-        for segment in self.segments[..=self.segment_for(oldest)].iter().rev() {
-            if found.len() >= BATCHES_TO_RETAIN || bytes_left == 0 {
+        for index in (0..=self.segment_for(before)).rev() {
+            let segment = &self.segments[index];
+            if found.len() >= BATCHES_TO_RETAIN || bytes_left == 0 || before < segment.base() {
                 break;
             }
 
-            let mut here = Vec::new();
             let size = segment.size()?;
-            let end = segment
-                .locate(oldest, size, ReadMode::MayWait)?
-                .map_or(size, |located| located.position);
+            let located = segment.locate(before, size, ReadMode::MayWait)?;
+            let end = located.map_or(size, |located| located.position);
             let start = end.saturating_sub(bytes_left);
             bytes_left -= end - start;
             let start =
                 if start == 0 { 0 } else { segment.aligned_end(0, start, ReadMode::MayWait)? };
 
+            // The CRC does not cover a base offset. One that is too high shows only as an overlap
+            // with the next batch or segment, so the walk must reach `oldest` or the segment's end.
+            let end = located
+                .filter(|located| BatchMetadata::of(&located.header) == oldest)
+                .map_or(size, |located| located.end());
+            let end_offset =
+                self.segments.get(index + 1).map_or(self.log_end_offset(), |next| next.base());
+
+            let mut here = Vec::new();
             segment.walk_bytes(start, end, &mut |header, batch| {
+                if header.next_offset() > end_offset {
+                    let base = format!("base offset {}", header.base_offset);
+                    return Err(segment.damaged(start, segment.base(), "a batch", base));
+                }
+                if header.base_offset >= before {
+                    return Ok(());
+                }
+
                 if verifies_crcs
                     && let Err(error) = BatchView::parse(&batch()?).and_then(|it| it.verify_crc())
                 {
@@ -250,7 +267,7 @@ impl Log {
                 let same = header.producer_id == wanted.producer_id
                     && header.producer_epoch == wanted.producer_epoch
                     && !header.is_control();
-                if same && header.base_offset < oldest {
+                if same {
                     here.push(BatchMetadata::of(header));
                 }
                 Ok(())

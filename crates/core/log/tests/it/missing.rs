@@ -447,6 +447,32 @@ fn a_resent_batch_is_not_out_of_order_if_the_original_has_a_corrupt_header() {
 }
 
 #[test]
+fn a_resent_batch_is_a_duplicate_or_is_refused_whichever_bit_of_a_header_is_flipped() {
+    let original = MemDisk::new();
+    let mut log = create(&original, config());
+    append(&mut log, records(1).of(1, 0, 0));
+    let resent = log.size_bytes().unwrap();
+    (1..=2).for_each(|sequence| _ = append(&mut log, records(1).of(1, 0, sequence)));
+    log.close().unwrap();
+
+    let path = format!("{DIR}/{:020}.log", 0);
+    for (byte, bit) in (0..61).flat_map(|byte| (0..8).map(move |bit| (byte, bit))) {
+        let disk = original.fork();
+        let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
+        log.size_bytes().unwrap();
+        flip_bit(&disk, &path, resent + byte, bit);
+
+        match try_append(&mut log, records(1).of(1, 0, 1).bytes(), Origin::Client) {
+            Ok(Append::Duplicate(place)) => {
+                assert_eq!(place.base_offset, Offset(1), "{byte}.{bit}")
+            }
+            Err(AppendError::Log(LogError::Corrupt { .. } | LogError::Damaged(_))) => {}
+            outcome => panic!("bit {bit} of byte {byte}: {outcome:?}"),
+        }
+    }
+}
+
+#[test]
 fn an_aborted_transaction_leaves_the_index_with_its_marker() {
     let disk = MemDisk::new();
     let mut log = create(&disk, config());

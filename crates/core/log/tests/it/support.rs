@@ -152,10 +152,14 @@ pub fn contents(log: &Log) -> Vec<(i64, i32)> {
 
 /// Flips a bit of a file.
 pub fn flip(disk: &MemDisk, path: &str, position: u64) {
+    flip_bit(disk, path, position, 4);
+}
+
+pub fn flip_bit(disk: &MemDisk, path: &str, position: u64, bit: u8) {
     let file = disk.open(path, headwater_log::OpenMode::Existing).unwrap();
     let mut byte = [0];
     assert_eq!(file.read_at(&mut byte, position).unwrap(), 1, "{path} has no byte {position}");
-    file.write_at(&[byte[0] ^ 0x10], position).unwrap();
+    file.write_at(&[byte[0] ^ (1 << bit)], position).unwrap();
 }
 
 pub fn files(disk: &MemDisk) -> Vec<String> {
