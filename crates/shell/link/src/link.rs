@@ -10,6 +10,7 @@ mod task;
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -113,6 +114,8 @@ struct Inner {
     /// Connection failures are not logged as warnings; the caller reports them.
     is_quiet: Cell<bool>,
     name: String,
+    /// The address to which the name has led; `None` until the socket is connected.
+    peer: Cell<Option<SocketAddr>>,
     /// Whether the link has a [`LinkWatch`].
     is_watched: Cell<bool>,
     /// When the peer last sent bytes, or when the link stopped being idle if that is later.
@@ -166,6 +169,7 @@ impl Link {
             closing: Cell::new(false),
             is_quiet: Cell::new(false),
             name: address.to_string(),
+            peer: Cell::new(None),
             is_watched: Cell::new(false),
             silent_since: Cell::new(runtime.now()),
             watched_due: Cell::new(Tick::NEVER),

@@ -128,6 +128,12 @@ impl Roster {
         self.brokers.values().any(|entry| entry.unlisted_at > Some(revision))
     }
 
+    /// The address of each broker, and whether the broker is listed.
+    pub(crate) fn addresses(&self) -> Vec<(HostPort, bool)> {
+        let brokers = self.brokers.values();
+        brokers.map(|entry| (entry.address.clone(), entry.unlisted_at.is_none())).collect()
+    }
+
     /// The addresses of the listed brokers. It is empty for a cluster that never had a second
     /// broker, because no other broker could tell anything about the first.
     pub(crate) fn witnesses(&self) -> Vec<HostPort> {

@@ -38,6 +38,8 @@ const LONG_INQUIRY_PAUSE: Duration = Duration::from_millis(750);
 const INQUIRY_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long an inquiry waits for the other answer, because a second broker may be down.
 const SECOND_ANSWER: Duration = Duration::from_millis(250);
+/// How long the name of a broker may take to resolve. That of a lost one may no longer exist.
+const RESOLVE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The number of brokers that an inquiry asks.
 const WITNESSES: usize = 2;
 
@@ -119,7 +121,10 @@ impl Observer {
             };
             is_holder = !answers.is_empty();
 
-            if self.watch.is_overdue(OVERDUE) && self.judge(&cluster, broker, &answers) {
+            let may_be_lost = broker.is_none() && self.may_lead_to_departed(&cluster).await;
+            if self.watch.is_overdue(OVERDUE)
+                && broker.map_or(may_be_lost, |broker| self.judge(&cluster, broker, &answers))
+            {
                 return self.abort();
             }
 
@@ -129,17 +134,27 @@ impl Observer {
         }
     }
 
-    /// Decides whether the silent connection must be closed, and tells the other clients if its
-    /// broker is absent.
-    fn judge(&self, cluster: &Cluster, broker: Option<i32>, answers: &[MetadataResponse]) -> bool {
-        let Some(broker) = broker else {
-            // A bootstrap address such as a load balancer's can lead to any broker. If one has left
-            // since the connection was opened, it may be this one.
-            return cluster
-                .roster()
-                .is_some_and(|roster| roster.has_departure_after(self.opened_at));
-        };
+    /// Whether a bootstrap address that no broker advertises may have led to a broker that has left
+    /// since. A load balancer's can lead to any broker, and another name of a broker only to that.
+    async fn may_lead_to_departed(&self, cluster: &Cluster) -> bool {
+        let roster = cluster.roster().filter(|roster| roster.has_departure_after(self.opened_at));
+        let Some(brokers) = roster.map(|roster| roster.addresses()) else { return false };
+        let Some(peer) = self.watch.peer() else { return true };
 
+        let listing_if_peer = async |(address, is_listed): (HostPort, bool)| {
+            let resolve = self.runtime.resolve(&address.host, address.port);
+            let sockets = self.runtime.timeout(RESOLVE_TIMEOUT, resolve).await.ok()?.ok()?;
+            sockets.contains(&peer).then_some(is_listed)
+        };
+        let listings = together(brokers.into_iter().map(listing_if_peer)).await;
+
+        // Several brokers have one socket address behind a proxy that routes by their TLS names.
+        !listings.into_iter().flatten().eq([true])
+    }
+
+    /// Decides whether the silent connection to `broker` must be closed, and tells the other clients
+    /// if that broker is absent.
+    fn judge(&self, cluster: &Cluster, broker: i32, answers: &[MetadataResponse]) -> bool {
         let mut listed = answers.iter().flat_map(|answer| &answer.brokers);
         if answers.is_empty() || listed.any(|listed| listed.node_id == broker) {
             return false;

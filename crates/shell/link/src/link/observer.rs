@@ -1,5 +1,6 @@
 //! Observes whether the peer of a connection responds, and closes the connection if it is gone.
 
+use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -38,6 +39,12 @@ impl Link {
 }
 
 impl LinkWatch {
+    /// The socket address of the peer; `None` until the socket is connected.
+    #[must_use]
+    pub fn peer(&self) -> Option<SocketAddr> {
+        self.inner.peer.get()
+    }
+
     /// As [`Link::is_overdue`].
     #[must_use]
     pub fn is_overdue(&self, margin: Duration) -> bool {

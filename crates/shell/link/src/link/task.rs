@@ -144,6 +144,7 @@ impl Task {
             let connect = self.runtime.connect(address);
             match self.runtime.timeout(Duration::from_millis(allowed), connect).await {
                 Ok(Ok(stream)) => {
+                    self.inner.peer.set(Some(address));
                     let Some(encryption) = &self.config.security.encryption else {
                         return Ok(Transport::Plain(stream));
                     };

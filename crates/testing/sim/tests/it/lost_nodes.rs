@@ -11,6 +11,7 @@ use headwater_client::admin::NewTopic;
 use headwater_client::config::{Properties, properties};
 use headwater_client::consumer::GroupMetadata;
 use headwater_client::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
+use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
 use headwater_client::producer::TransactionalProducer;
 use headwater_client::shared::{BaseConfig, ClientThread, GroupEvent};
 use headwater_client::{Admin, Consumer, ErrorKind, Producer, Record, Runtime, Target};
@@ -263,6 +264,22 @@ fn a_slow_broker_that_is_listed_keeps_its_request_timeout() {
         let began = scene.runtime.now();
         assert_eq!(producer.send(record(0, 2)).await.unwrap_err().kind(), ErrorKind::Timeout);
         assert!(scene.runtime.now().since(began) >= 30 * SECOND);
+    });
+}
+
+#[test]
+fn a_slow_bootstrap_server_under_another_name_outlasts_the_loss_of_another_broker() {
+    Scene::new(0, 0).play(async |scene| {
+        let admin = Admin::from_properties(&scene.runtime, &scene.only(0, &[])).unwrap();
+        admin.describe_cluster(false).await.unwrap();
+        scene.runtime.sleep(2 * SECOND).await;
+
+        scene.sim().set_link_delay(scene.machine, scene.three.nodes[0].node(), 5 * SECOND);
+        scene.set_fault(1, Fault::Frozen, true);
+        let request = DescribeClusterRequest::default();
+        let call = admin.call_once(&Target::Any, &request, 30 * SECOND);
+        let took = scene.time(async { call.await.unwrap() }).await;
+        assert!(took >= 10 * SECOND, "another broker has answered after {took:?}");
     });
 }
 
