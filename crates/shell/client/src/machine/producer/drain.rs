@@ -174,6 +174,8 @@ impl<T> ProducerMachine<T> {
             self.bump();
             return self.ready(now_ms, hurry);
         }
+        self.set_idle_aside();
+
         let moment = self.moment(now_ms, hurry);
         let mut ready = Vec::new();
         for (topic, partitions) in &self.topics {

@@ -160,6 +160,11 @@ impl<T> Queue<T> {
         self.waiting.front().into_iter().chain(&self.in_flight).chain(&self.open)
     }
 
+    /// Whether the queue has no batch, and no sequence numbers to settle.
+    fn is_idle(&self) -> bool {
+        self.oldest().next().is_none() && !(self.gap || self.unresolved || self.restart)
+    }
+
     /// Re-enqueues a batch at its position in creation order.
     fn put_back(&mut self, batch: Batch<T>) {
         let at =
@@ -205,7 +210,10 @@ pub struct ProducerMachine<T> {
     limits: Limits,
     /// Batches belong to transactions. Epochs then come from the coordinator alone.
     transactional: bool,
+    /// The queues that are not [idle](Queue::is_idle). The sender visits only these.
     topics: BTreeMap<String, BTreeMap<i32, Queue<T>>>,
+    /// The other queues, which keep their sequence numbers for the next record.
+    idle: BTreeMap<String, BTreeMap<i32, Queue<T>>>,
     /// The estimated compression ratio of each topic.
     ratios: BTreeMap<String, Ratio>,
     identity: Option<Identity>,
@@ -238,6 +246,7 @@ impl<T> ProducerMachine<T> {
             limits,
             transactional: false,
             topics: BTreeMap::new(),
+            idle: BTreeMap::new(),
             ratios: BTreeMap::new(),
             identity: None,
             next_id: 0,
@@ -290,7 +299,10 @@ impl<T> ProducerMachine<T> {
         };
         let queue = match partitions.get_mut(&partition) {
             Some(queue) => queue,
-            None => partitions.entry(partition).or_default(),
+            None => {
+                let idle = self.idle.get_mut(topic).and_then(|idle| idle.remove(&partition));
+                partitions.entry(partition).or_insert(idle.unwrap_or_default())
+            }
         };
 
         let ratio = self.ratios.get(topic).copied().unwrap_or(Ratio::NONE);
@@ -356,9 +368,13 @@ impl<T> ProducerMachine<T> {
 
     /// The number of unsent batches in each partition of `topic` that this producer has used.
     pub fn waiting(&self, topic: &str) -> impl Iterator<Item = (i32, usize)> {
-        let partitions = self.topics.get(topic).into_iter().flatten();
-        partitions
-            .map(|(index, queue)| (*index, queue.waiting.len() + usize::from(queue.open.is_some())))
+        let queues =
+            [&self.topics, &self.idle].into_iter().filter_map(|it| it.get(topic)).flatten();
+        let unsent = |queue: &Queue<T>| queue.waiting.len() + usize::from(queue.open.is_some());
+
+        let mut waiting = Vec::from_iter(queues.map(|(index, queue)| (*index, unsent(queue))));
+        waiting.sort();
+        waiting.into_iter()
     }
 
     /// Makes all existing batches ready without lingering. Returns the argument for
@@ -376,6 +392,19 @@ impl<T> ProducerMachine<T> {
 
     fn queues(&self) -> impl Iterator<Item = &Queue<T>> {
         self.topics.values().flat_map(BTreeMap::values)
+    }
+
+    /// Moves the idle queues out of the sender's way.
+    fn set_idle_aside(&mut self) {
+        self.topics.retain(|topic, queues| {
+            for (partition, queue) in queues.extract_if(.., |_, queue| queue.is_idle()) {
+                match self.idle.get_mut(topic) {
+                    Some(idle) => _ = idle.insert(partition, queue),
+                    None => _ = self.idle.insert(topic.clone(), [(partition, queue)].into()),
+                }
+            }
+            !queues.is_empty()
+        });
     }
 
     fn queue(&mut self, topic: &str, partition: i32) -> Option<&mut Queue<T>> {
