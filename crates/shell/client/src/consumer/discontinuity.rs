@@ -52,7 +52,9 @@ impl Consumer {
     /// The offsets from [`Consumer::positions`], and their commits, then include the topic id,
     /// which [`LogPosition::from`] extracts. [`Consumer::seek`] keeps a partition's topic id.
     pub fn report_discontinuities(&self) {
-        self.core.state.borrow_mut().reports_discontinuities = true;
+        let mut state = self.core.state.borrow_mut();
+        state.reports_discontinuities = true;
+        state.partitions.activate_all();
     }
 
     /// How often this consumer has kept a partition's offset although its topic was recreated,
@@ -173,7 +175,7 @@ impl Core {
     pub(super) async fn check_suspects(&self) -> bool {
         let mut versions = Vec::new();
         let mut positions = Vec::new();
-        for (key, it) in &self.state.borrow().partitions {
+        for (key, it) in self.state.borrow().partitions.active() {
             // Check a position only once the partition's buffer is empty, so that records fetched
             // from a deleted topic are returned first.
             if it.continuity == Continuity::Suspect

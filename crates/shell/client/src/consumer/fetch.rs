@@ -15,12 +15,13 @@ use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData}
 use headwater_protocol::{ApiKey, Reader};
 use headwater_runtime::sync::select2;
 
-use super::state::{Assigned, Fetched};
+use super::schedule::{BrokerFetches, Round, Schedule};
+use super::state::Fetched;
 use super::{Core, positions};
 use crate::admin::{IsolationLevel, partition};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::metadata::Broker;
-use crate::machine::session::{Asked, FetchSession, Wanted};
+use crate::machine::session::Asked;
 use crate::net::cluster::Topics;
 use crate::net::routing::Target;
 use headwater_link::{Answer, Link};
@@ -35,10 +36,15 @@ const IDLE_TICK: Duration = Duration::from_secs(30);
 /// The fetch sessions and the background requests in flight.
 #[derive(Default)]
 pub(super) struct InFlightRequests {
-    sessions: BTreeMap<i32, FetchSession>,
-    fetching: BTreeSet<i32>,
+    schedule: Schedule,
     resolving: bool,
     refreshing: bool,
+}
+
+impl InFlightRequests {
+    fn broker(&mut self, node: i32) -> &mut BrokerFetches {
+        self.schedule.brokers.entry(node).or_default()
+    }
 }
 
 type Shared = Rc<RefCell<InFlightRequests>>;
@@ -77,68 +83,27 @@ fn schedule_fetches(core: &Rc<Core>, busy: &Shared) -> Duration {
     }
 
     let now = core.cluster.now();
-    let mut by_node: BTreeMap<i32, BTreeMap<(String, i32), Wanted>> = BTreeMap::new();
-    let (mut homeless, mut supplied) = (BTreeSet::new(), BTreeSet::new());
-    let mut recreations = 0;
-    let checks_topic_ids = core.state.borrow().reports_discontinuities;
-    for (key, it) in &mut core.state.borrow_mut().partitions {
-        let offset = it.fetch_offset(now);
-        if offset.is_none() && !it.is_supplied() {
-            continue;
-        }
-
+    let Round { due, mut leaderless, needs_timer } = {
+        let (mut busy, mut state) = (busy.borrow_mut(), core.state.borrow_mut());
         let metadata = core.cluster.inner.metadata.borrow();
-        let topic = metadata.topic(&key.topic);
-        let found = topic.and_then(|topic| topic.partition(key.partition.0));
-        let leader = found
-            .and_then(|found| found.leader)
-            .filter(|leader| metadata.broker(*leader).is_some());
-        let preferred =
-            it.preferred.filter(|(node, until)| now < *until && metadata.broker(*node).is_some());
-        let (Some(topic), Some(found), Some(leader)) = (topic, found, leader) else {
-            homeless.insert(key.topic.clone());
-            continue;
-        };
-
-        let node = preferred.map_or(leader, |(node, _)| node);
-        if offset.is_none() {
-            supplied.insert(node);
-        } else if (!checks_topic_ids || it.accept_topic_id(topic.id))
-            && let Some(offset) = it.fetch_offset_in_epoch(found.leader_epoch, now)
-        {
-            recreations += u64::from(!checks_topic_ids && it.passes_recreation(topic.id, offset));
-            let wanted = Wanted { topic_id: topic.id, offset, leader_epoch: found.leader_epoch };
-            by_node.entry(node).or_default().insert((key.topic.clone(), key.partition.0), wanted);
+        let round = busy.schedule.run_round(&mut state, &metadata, now);
+        if core.cluster.runtime().is_simulated() {
+            busy.schedule.assert_idle_entries(&state, &metadata, now);
         }
-    }
-    core.state.borrow_mut().passed_recreations += recreations;
+        round
+    };
 
     let old = core.cluster.inner.metadata.borrow().updated_at_ms.is_some_and(|at| {
         now.as_millis() >= at.saturating_add(core.config.client.metadata_max_age_ms)
     });
     if old {
-        homeless.extend(core.state.borrow().partitions.keys().map(|key| key.topic.clone()));
+        leaderless.extend(core.state.borrow().partitions.keys().map(|key| key.topic.clone()));
     }
-    if !homeless.is_empty() {
-        refresh(core, busy, homeless, old);
-    }
-
-    // A partition needs no timer if it is ready for a fetch, is in one, or has a full buffer. It
-    // then waits for a response or a poll, and both wake the fetch task.
-    let ready: usize = by_node.values().map(BTreeMap::len).sum();
-    let is_unserved = |it: &&Assigned| !it.in_flight && !it.is_supplied();
-    let needs_timer = core.state.borrow().partitions.values().filter(is_unserved).count() > ready;
-
-    // Do not fetch from a broker while one of its partitions has a full buffer. A fetch that omits
-    // that partition could long-poll on an idle partition, and the full buffer would run empty long
-    // before the response arrives.
-    by_node.retain(|node, _| !supplied.contains(node));
-    for (node, wanted) in by_node {
-        if busy.borrow_mut().fetching.insert(node) {
-            spawn_fetch(core, busy, node, wanted);
-        }
+    if !leaderless.is_empty() {
+        refresh(core, busy, leaderless, old);
     }
 
+    due.into_iter().for_each(|node| spawn_fetch(core, busy, node));
     if needs_timer { TICK } else { IDLE_TICK }
 }
 
@@ -177,52 +142,30 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
     });
 }
 
-/// The fetch offset and seek version of each requested partition, for processing the response.
-type RequestedPartitions = BTreeMap<TopicPartition, (i64, u64)>;
-
-fn spawn_fetch(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i32), Wanted>) {
-    let mut questions = RequestedPartitions::new();
-    for ((topic, index), wanted) in &wanted {
-        let key = partition(topic, *index);
-        if let Some(it) = core.state.borrow_mut().partitions.get_mut(&key) {
-            it.in_flight = true;
-            it.fetch_epoch = wanted.leader_epoch;
-            questions.insert(key, (wanted.offset, it.version));
-        }
-    }
-
+fn spawn_fetch(core: &Rc<Core>, busy: &Shared, node: i32) {
     let core = core.clone();
     let busy = busy.clone();
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("consumer-fetch", async move {
-        let outcome = fetch(&core, &busy, node, wanted).await;
+        let outcome = fetch(&core, &busy, node).await;
         if let Ok((_, response)) = &outcome {
-            confirm_leaders_if_out_of_range(&core, response, &questions).await;
-        }
-
-        for (key, (_, version)) in &questions {
-            if let Some(it) =
-                core.state.borrow_mut().partitions.get_mut(key).filter(|it| it.version == *version)
-            {
-                it.in_flight = false;
-            }
+            confirm_leaders_if_out_of_range(&core, &busy, node, response).await;
         }
 
         core.counters.borrow_mut().fetches += 1;
         match outcome {
             Ok((answer, response)) => {
-                take_response(&core, &busy, node, answer, response, &questions)
+                take_response(&core, busy.borrow_mut().broker(node), node, answer, response)
             }
             Err(error) => {
                 tracing::debug!(%node, %error, "fetch failed");
                 core.counters.borrow_mut().failed_fetches += 1;
-                busy.borrow_mut().sessions.entry(node).or_default().lost();
-                failed(&core, node, &questions, error);
+                failed(&core, busy.borrow_mut().broker(node), node, error);
                 core.cluster.runtime().sleep(positions::PAUSE).await;
             }
         }
 
-        busy.borrow_mut().fetching.remove(&node);
+        busy.borrow_mut().broker(node).is_in_flight = false;
         core.wake.notify_one();
         core.arrived.notify_waiters();
     });
@@ -232,27 +175,32 @@ fn spawn_fetch(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(Stri
 /// leaders, so that such a response resets no position.
 async fn confirm_leaders_if_out_of_range(
     core: &Core,
+    busy: &Shared,
+    node: i32,
     response: &FetchResponse,
-    questions: &RequestedPartitions,
 ) {
     let mut partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
     if !partitions.any(|it| it.error_code == ErrorCode::OffsetOutOfRange.code()) {
         return;
     }
 
-    let topics: BTreeSet<&String> = questions.keys().map(|key| &key.topic).collect();
-    let topics = Topics::Named(topics.into_iter().cloned().collect());
+    let topics: BTreeSet<String> =
+        busy.borrow_mut().broker(node).requested.keys().map(|key| key.topic.clone()).collect();
+    let topics = Topics::Named(topics.into_iter().collect());
     let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
     core.cluster.confirm_leaders(&topics, core.fetch_wait(), deadline).await;
 }
 
 /// Handles a fetch without a response. The partitions' leaders may have changed.
-fn failed(core: &Core, node: i32, questions: &RequestedPartitions, error: Error) {
+fn failed(core: &Core, fetches: &mut BrokerFetches, node: i32, error: Error) {
+    fetches.session.lost();
+
     let mut state = core.state.borrow_mut();
-    for key in questions.keys() {
-        if let Some(it) = state.partitions.get_mut(key)
-            && it.preferred.take().is_none_or(|(preferred, _)| preferred != node)
-        {
+    for key in fetches.requested.keys() {
+        let Some(it) = state.partitions.get_mut(key) else { continue };
+        // Another broker may serve the partition at once, while this one is backing off.
+        it.fetched_from.take_if(|from| *from == node);
+        if it.preferred.take().is_none_or(|(preferred, _)| preferred != node) {
             core.cluster.lost(&Target::Leader(key.topic.clone(), key.partition.0));
         }
     }
@@ -261,18 +209,13 @@ fn failed(core: &Core, node: i32, questions: &RequestedPartitions, error: Error)
     }
 }
 
-async fn fetch(
-    core: &Core,
-    busy: &Shared,
-    node: i32,
-    wanted: BTreeMap<(String, i32), Wanted>,
-) -> Result<(Answer, FetchResponse)> {
+async fn fetch(core: &Core, busy: &Shared, node: i32) -> Result<(Answer, FetchResponse)> {
     let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
     let link = core.cluster.connection(node, deadline).await?;
-    let with_ids = wanted.values().all(|wanted| !wanted.topic_id.is_zero());
-    let highest = if with_ids { i16::MAX } else { BY_NAME };
-    let version = link.ready().await?.pick(ApiKey::Fetch, 4, highest)?;
-    let asked = busy.borrow_mut().sessions.entry(node).or_default().ask(wanted);
+    let versions = link.ready().await?;
+    let with_ids = busy.borrow_mut().broker(node).session.has_topic_ids();
+    let version = versions.pick(ApiKey::Fetch, 4, if with_ids { i16::MAX } else { BY_NAME })?;
+    let asked = busy.borrow_mut().broker(node).session.ask_for_changes();
     let request = request(core, version, asked);
     let wait = core.fetch_wait();
     let answer = core.cluster.exchange_raw(&link, version, &request, wait, deadline).await?;
@@ -331,28 +274,20 @@ fn request(core: &Core, version: i16, asked: Asked) -> FetchRequest {
 
 fn take_response(
     core: &Rc<Core>,
-    busy: &Shared,
+    fetches: &mut BrokerFetches,
     node: i32,
     answer: Answer,
     response: FetchResponse,
-    questions: &RequestedPartitions,
 ) {
     let code = ErrorCode::from_code(response.error_code);
-    let names: BTreeMap<Uuid, String> = {
-        let mut busy = busy.borrow_mut();
-        let session = busy.sessions.entry(node).or_default();
-        let ids = response.responses.iter().map(|topic| topic.topic_id);
-        let names = ids.filter_map(|id| Some((id, session.topic(id)?.to_owned()))).collect();
-        session.answered(code, response.session_id);
-        names
-    };
+    fetches.session.answered(code, response.session_id);
 
     if code.is_error() {
         tracing::debug!(%node, %code, "fetch refused");
         if code == ErrorCode::FetchSessionTopicIdError {
             // The client's or the broker's topic ids are stale. Refresh metadata before the next
             // fetch.
-            for key in questions.keys() {
+            for key in fetches.requested.keys() {
                 core.cluster.lost(&Target::Leader(key.topic.clone(), key.partition.0));
             }
         }
@@ -370,14 +305,14 @@ fn take_response(
     let source = Arc::new(answer.frame);
     for topic in response.responses {
         let name = if topic.topic.is_empty() {
-            names.get(&topic.topic_id).cloned()
+            fetches.session.topic(topic.topic_id).map(str::to_owned)
         } else {
             Some(topic.topic)
         };
         let Some(name) = name else { continue };
         for data in topic.partitions {
             let key = partition(&name, data.partition_index);
-            if let Some((offset, version)) = questions.get(&key) {
+            if let Some((offset, version)) = fetches.requested.get(&key) {
                 take_partition(
                     core,
                     &key,
@@ -497,7 +432,8 @@ fn handle_partition_error(
 async fn close_sessions(core: &Core, busy: &Shared) {
     let sessions: Vec<(i32, Asked)> = {
         let busy = busy.borrow();
-        busy.sessions.iter().filter_map(|(node, session)| Some((*node, session.close()?))).collect()
+        let brokers = busy.schedule.brokers.iter();
+        brokers.filter_map(|(node, fetches)| Some((*node, fetches.session.close()?))).collect()
     };
     let soon = core.cluster.after_ms(200);
     for (node, asked) in sessions {

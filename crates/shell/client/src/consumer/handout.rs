@@ -101,7 +101,7 @@ impl Core {
     /// The budget of a poll. It counts the batches that earlier polls have begun, or each partition
     /// could keep one.
     pub(super) fn poll_budget(&self, state: &State) -> PollBudget {
-        let readable = state.partitions.values().filter(|it| it.is_readable());
+        let readable = state.partitions.active().map(|(_, it)| it).filter(|it| it.is_readable());
         let begun = readable.filter_map(|it| it.fetched.front());
         PollBudget {
             decompressed_bytes: begun.map(|it| it.decompressed_bytes()).sum(),
@@ -124,21 +124,17 @@ impl Core {
         let mut budget = self.poll_budget(state);
 
         // A partition keeps its turn until a poll can begin a batch, so that none is starved.
-        let count = state.partitions.len().max(1);
-        let first = state.turn % count;
-        state.turn = state.turn.wrapping_add(usize::from(budget.admits_batch()));
+        let places = Vec::from_iter(state.partitions.with_records(state.turn));
+        if let Some(first) = places.first() {
+            state.turn = first + usize::from(budget.admits_batch());
+        }
 
         let mut scratch = self.scratch.borrow_mut();
         let mut total = 0;
         let mut trouble = None;
-        let order = (0..count).map(|index| (index + first) % count);
-        let mut partitions: Vec<_> = state.partitions.values_mut().collect();
 
-        for index in order {
-            let Some(it) = partitions.get_mut(index).filter(|it| it.is_readable()) else {
-                continue;
-            };
-            let (taken, outcome) = take(it, &mut budget, &mut scratch);
+        for place in places {
+            let (taken, outcome) = take(state.partitions.at(place).1, &mut budget, &mut scratch);
             total += taken;
             trouble = outcome.err().or(trouble);
         }
@@ -161,10 +157,9 @@ impl Core {
     /// Whether a poll has records or an error to return.
     pub(super) fn has_news(&self) -> bool {
         let state = self.state.borrow();
-        let readable = |it: &Assigned| it.is_readable() && !it.fetched.is_empty();
         !state.errors.is_empty()
             || state.may_have_discontinuity
-            || state.partitions.values().any(readable)
+            || state.partitions.with_records(0).next().is_some()
     }
 
     /// Returns one record. Moves on to the next partition when the current fetch is exhausted.
@@ -175,13 +170,14 @@ impl Core {
         }
 
         let mut scratch = self.scratch.borrow_mut();
-        let count = state.partitions.len();
-        for _ in 0..count {
-            let turn = state.turn % count;
-            let Some(it) = state.partitions.values_mut().nth(turn) else { return Ok(None) };
-            while let Some(fetched) =
-                it.fetched.front_mut().filter(|_| !it.paused && it.reset.is_none())
-            {
+        loop {
+            let Some(place) = state.partitions.with_records(state.turn).next() else {
+                return Ok(None);
+            };
+
+            state.turn = place;
+            let (_, it) = state.partitions.at(place);
+            while let Some(fetched) = it.fetched.front_mut() {
                 let taken = fetched.take_one(&mut scratch);
                 let epoch = fetched.last_epoch();
                 let position = fetched.position();
@@ -197,7 +193,7 @@ impl Core {
                 match taken {
                     Ok(Some(located)) => {
                         if done {
-                            state.turn = state.turn.wrapping_add(1);
+                            state.turn += 1;
                         }
                         self.counters.borrow_mut().records += 1;
                         let topic = it.topic.clone();
@@ -213,9 +209,7 @@ impl Core {
                 }
             }
 
-            state.turn = state.turn.wrapping_add(1);
+            state.turn += 1;
         }
-
-        Ok(None)
     }
 }

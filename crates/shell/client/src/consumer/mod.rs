@@ -6,6 +6,7 @@
 //! positions are committed manually or periodically. Partitions are assigned manually, or by the
 //! group (`group.protocol`) after a subscription.
 
+mod assignment;
 mod by_partition;
 mod commit;
 mod config;
@@ -18,6 +19,7 @@ mod handout;
 mod leaders;
 mod positions;
 mod records;
+mod schedule;
 mod state;
 mod stream;
 mod subscribe;
@@ -147,7 +149,7 @@ impl Consumer {
     /// their positions.
     pub fn assign(&self, partitions: Vec<TopicPartition>) {
         self.leave_soon();
-        self.core.state.borrow_mut().assign(partitions);
+        self.core.state.borrow_mut().partitions.replace(partitions);
         self.core.wake.notify_one();
     }
 

@@ -33,7 +33,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
 
     {
         let state = core.state.borrow();
-        for (key, it) in &state.partitions {
+        for (key, it) in state.partitions.active() {
             if it.failed
                 || it.continuity != Continuity::Intact
                 || core.cluster.now() < it.rest_until

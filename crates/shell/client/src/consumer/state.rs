@@ -1,11 +1,12 @@
 //! The state of a consumer's assigned partitions.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use headwater_base::{TopicPartition, Uuid};
 use headwater_runtime::Tick;
 
+use super::assignment::{Assignment, Place};
 use crate::admin::OffsetSpec;
 use crate::error::Error;
 use crate::machine::decode::BatchReader;
@@ -71,8 +72,9 @@ pub(super) struct Assigned {
     pub(super) paused: bool,
     pub(super) hold: DeferredWork,
     pub(super) fetched: VecDeque<Fetched>,
-    /// Whether a fetch for the partition is in flight.
-    pub(super) in_flight: bool,
+    /// The broker whose fetches include the partition. While one of them is in flight, the partition
+    /// is not requested again.
+    pub(super) fetched_from: Option<i32>,
     /// Incremented by each seek, so that responses to earlier requests are discarded.
     pub(super) version: u64,
     pub(super) high_watermark: Option<i64>,
@@ -101,7 +103,7 @@ impl Assigned {
             paused: false,
             hold: DeferredWork::Nothing,
             fetched: VecDeque::new(),
-            in_flight: false,
+            fetched_from: None,
             version: 0,
             high_watermark: None,
             last_stable_offset: None,
@@ -122,7 +124,7 @@ impl Assigned {
         self.fetched_topic_id = Uuid::ZERO;
         self.continuity = Continuity::Intact;
         self.fetched.clear();
-        self.in_flight = false;
+        self.fetched_from = None;
         self.version += 1;
         self.checked_epoch = -1;
         self.failed = false;
@@ -148,6 +150,11 @@ impl Assigned {
         !self.paused && self.reset.is_none()
     }
 
+    /// Whether a poll can return records of the partition.
+    pub(super) fn has_records(&self) -> bool {
+        self.is_readable() && !self.fetched.is_empty()
+    }
+
     /// Whether the partition is readable and its prefetch buffer is full.
     pub(super) fn is_supplied(&self) -> bool {
         self.is_readable() && self.fetched.len() >= AHEAD
@@ -157,15 +164,15 @@ impl Assigned {
     pub(super) fn drop_fetched(&mut self) {
         self.fetched.clear();
         self.version += 1;
-        self.in_flight = false;
+        self.fetched_from = None;
     }
 
     /// The partition's next fetch offset; `None` if it must not be fetched now, for example while
     /// it is paused or backing off.
     pub(super) fn fetch_offset(&self, now: Tick) -> Option<i64> {
         let position = self.position.filter(|_| self.continuity == Continuity::Intact)?;
-        let idle = !self.paused && !self.in_flight && !self.failed && self.reset.is_none();
-        if !idle
+        let is_running = !self.paused && !self.failed && self.reset.is_none();
+        if !is_running
             || self.hold != DeferredWork::Nothing
             || self.fetched.len() >= AHEAD
             || now < self.rest_until
@@ -192,13 +199,11 @@ impl Assigned {
 /// The consumer's assignment and pending errors.
 #[derive(Default)]
 pub(super) struct State {
-    pub(super) partitions: BTreeMap<TopicPartition, Assigned>,
+    pub(super) partitions: Assignment,
     /// Errors for the next polls to return.
     pub(super) errors: VecDeque<Error>,
-    /// A round-robin counter that selects the assigned partition from which the next poll takes
-    /// records first.
-    pub(super) turn: usize,
-    pub(super) next_version: u64,
+    /// Where the next poll begins to look for records, so that the partitions take turns.
+    pub(super) turn: Place,
     /// Whether the application polls partitions individually, and so may consume them at different
     /// rates.
     pub(super) is_polled_by_partition: bool,
@@ -217,7 +222,8 @@ impl State {
     /// repeated until the application resolves it.
     pub(super) fn next_error(&mut self) -> Option<Error> {
         if self.may_have_discontinuity {
-            if let Some(discontinuity) = self.partitions.values().find_map(Assigned::discontinuity)
+            if let Some(discontinuity) =
+                self.partitions.active().find_map(|(_, it)| it.discontinuity())
             {
                 return Some(discontinuity.clone().into());
             }
@@ -229,18 +235,6 @@ impl State {
     pub(super) fn tell(&mut self, error: Error) {
         if self.errors.len() < MAX_ERRORS {
             self.errors.push_back(error);
-        }
-    }
-
-    /// Replaces the assignment. Partitions that stay assigned keep their positions.
-    pub(super) fn assign(&mut self, keys: Vec<TopicPartition>) {
-        let mut old = std::mem::take(&mut self.partitions);
-        for key in keys {
-            let assigned = old.remove(&key).unwrap_or_else(|| {
-                self.next_version += 1 << 32;
-                Assigned { version: self.next_version, ..Assigned::new(&key) }
-            });
-            self.partitions.insert(key, Assigned { hold: DeferredWork::Nothing, ..assigned });
         }
     }
 }

@@ -116,7 +116,7 @@ impl Consumer {
     pub(super) async fn end_reading(&self, deadline: Tick) -> Result<()> {
         let outcome = self.core.commit_at_the_end(deadline).await;
         let leave_request = self.core.end_membership();
-        self.core.state.borrow_mut().assign(Vec::new());
+        self.core.state.borrow_mut().partitions.replace(Vec::new());
         if let Some(leave_request) = leave_request
             && let Err(error) = self.core.leave(leave_request, deadline).await
         {
@@ -151,7 +151,7 @@ impl Core {
         let mut membership = self.membership.borrow_mut();
         if membership.subscription.is_none() {
             // A subscription replaces a manual assignment.
-            self.state.borrow_mut().assign(Vec::new());
+            self.state.borrow_mut().partitions.replace(Vec::new());
         }
         membership.subscription = Some(subscription.clone());
         membership.subscribed += 1;

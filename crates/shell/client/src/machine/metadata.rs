@@ -74,6 +74,8 @@ pub struct Metadata {
     pub controller: Option<i32>,
     brokers: BTreeMap<i32, Broker>,
     topics: BTreeMap<String, Topic>,
+    /// Increases whenever a broker, a topic or a leader may have changed.
+    revision: u64,
     /// Incremented for each applied Metadata response.
     pub generation: u64,
     /// When all tracked topics were last refreshed, in milliseconds. A response for only some of
@@ -119,6 +121,7 @@ impl Metadata {
     /// are removed.
     pub fn apply(&mut self, response: &MetadataResponse, all: bool, now_ms: u64) {
         self.generation += 1;
+        self.revision += 1;
         if all || self.updated_at_ms.is_none() {
             self.updated_at_ms = Some(now_ms);
         }
@@ -145,6 +148,17 @@ impl Metadata {
     /// Records that all tracked topics have been refreshed by name.
     pub fn renewed(&mut self, now_ms: u64) {
         self.updated_at_ms = Some(now_ms);
+    }
+
+    pub(crate) fn revision(&self) -> u64 {
+        self.revision
+    }
+
+    fn partition_mut(&mut self, topic: &str, index: i32) -> Option<&mut Partition> {
+        self.revision += 1;
+        let partitions = &mut self.topics.get_mut(topic)?.partitions;
+        let at = partitions.binary_search_by_key(&index, |partition| partition.index).ok()?;
+        partitions.get_mut(at)
     }
 
     fn apply_topic(&mut self, topic: &MetadataResponseTopic, replaced: &BTreeMap<String, Topic>) {
@@ -201,10 +215,7 @@ impl Metadata {
     /// Applies a leader hint from a response (KIP-951), if its epoch is newer.
     pub fn leader_hint(&mut self, topic: &str, index: i32, leader: i32, leader_epoch: i32) -> bool {
         let known = self.brokers.contains_key(&leader);
-        let partition = self.topics.get_mut(topic).and_then(|topic| {
-            topic.partitions.iter_mut().find(|partition| partition.index == index)
-        });
-        match partition {
+        match self.partition_mut(topic, index) {
             Some(partition) if known && leader_epoch > partition.leader_epoch => {
                 (partition.leader, partition.leader_epoch) = (Some(leader), leader_epoch);
                 true
@@ -215,33 +226,34 @@ impl Metadata {
 
     /// Marks the partition's leader as unknown until a response reports it.
     pub fn forget_leader(&mut self, topic: &str, index: i32) {
-        if let Some(topic) = self.topics.get_mut(topic)
-            && let Some(partition) =
-                topic.partitions.iter_mut().find(|partition| partition.index == index)
-        {
+        if let Some(partition) = self.partition_mut(topic, index) {
             partition.leader = None;
         }
     }
 
     /// Removes a topic from the cache until a response includes it.
     pub fn forget_topic(&mut self, topic: &str) {
+        self.revision += 1;
         self.topics.remove(topic);
     }
 
     /// Forgets all brokers, so that the next request goes to a bootstrap server.
     pub fn forget_brokers(&mut self) {
+        self.revision += 1;
         self.brokers.clear();
         self.controller = None;
     }
 
     /// Forgets one broker, so that its partitions have no usable leader.
     pub(crate) fn forget_broker(&mut self, id: i32) {
+        self.revision += 1;
         self.brokers.remove(&id);
         self.controller = self.controller.filter(|controller| *controller != id);
     }
 
     /// Adds a broker address from a response.
     pub fn add_broker(&mut self, broker: Broker) {
+        self.revision += 1;
         self.brokers.insert(broker.id, broker);
     }
 }

@@ -8,6 +8,7 @@
 //! | any | | unknown session: restart without an id; wrong epoch or no response: restart and close the old session |
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use headwater_base::{ErrorCode, Uuid};
 
@@ -31,6 +32,11 @@ pub struct FetchSession {
     id: i32,
     epoch: i32,
     partitions: BTreeMap<Key, Wanted>,
+    /// The partitions that have changed since the last request, each with the entry that the broker
+    /// has for it.
+    changed: BTreeMap<Key, Option<Wanted>>,
+    /// The name of each topic id in `partitions`, and how many entries have that id.
+    topics: BTreeMap<Uuid, (String, usize)>,
 }
 
 /// The session fields of a Fetch request.
@@ -50,34 +56,75 @@ impl FetchSession {
     /// Builds the next Fetch request's changes to the fetch session, so that the session contains
     /// exactly the `wanted` partitions.
     pub fn ask(&mut self, wanted: BTreeMap<Key, Wanted>) -> Asked {
+        let unwanted = self.partitions.keys().filter(|key| !wanted.contains_key(*key)).cloned();
+        for key in Vec::from_iter(unwanted) {
+            self.want(key, None);
+        }
+
+        wanted.into_iter().for_each(|(key, wanted)| self.want(key, Some(wanted)));
+        self.ask_for_changes()
+    }
+
+    /// Sets a partition's entry for the next request, or removes it.
+    pub(crate) fn want(&mut self, key: Key, wanted: Option<Wanted>) {
+        let before = match wanted {
+            Some(wanted) => self.partitions.insert(key.clone(), wanted),
+            None => self.partitions.remove(&key),
+        };
+
+        if let Some(Wanted { topic_id, .. }) = wanted {
+            self.topics.entry(topic_id).or_insert_with(|| (key.0.clone(), 0)).1 += 1;
+        }
+        if let Some(Entry::Occupied(mut topic)) = before.map(|it| self.topics.entry(it.topic_id)) {
+            topic.get_mut().1 -= 1;
+            if topic.get().1 == 0 {
+                topic.remove();
+            }
+        }
+        self.changed.entry(key).or_insert(before);
+    }
+
+    /// Builds the next request. Within a session, it costs only the entries that have been
+    /// [set](Self::want) since the last one.
+    pub(crate) fn ask_for_changes(&mut self) -> Asked {
+        let (id, epoch) = (self.id, self.epoch);
+        let changed = std::mem::take(&mut self.changed);
+        if epoch == 0 {
+            let named = self.partitions.iter().map(|(key, now)| (key.clone(), *now)).collect();
+            return Asked { id, epoch, named, forgotten: Vec::new() };
+        }
+
         let (mut named, mut forgotten) = (Vec::new(), Vec::new());
-        for (key, now) in &wanted {
-            if self.epoch == 0 || self.partitions.get(key) != Some(now) {
-                named.push((key.clone(), *now));
-            }
+        for (key, before) in changed {
+            let now = self.partitions.get(&key).copied();
+
+            // Remove partitions that are no longer wanted from the fetch session, and those of a
+            // recreated topic under its old topic id.
+            let is_gone = |before: &Wanted| now.is_none_or(|now| now.topic_id != before.topic_id);
+            forgotten.extend(before.filter(is_gone).map(|before| (key.clone(), before.topic_id)));
+            named.extend(now.filter(|_| now != before).map(|now| (key, now)));
         }
-        if self.epoch != 0 {
-            for (key, before) in &self.partitions {
-                // Remove partitions that are no longer wanted from the fetch session, and those of
-                // a recreated topic under its old topic id.
-                if wanted.get(key).is_none_or(|now| now.topic_id != before.topic_id) {
-                    forgotten.push((key.clone(), before.topic_id));
-                }
-            }
-        }
-        self.partitions = wanted;
-        Asked { id: self.id, epoch: self.epoch, named, forgotten }
+        Asked { id, epoch, named, forgotten }
+    }
+
+    pub(crate) fn wanted(&self, key: &Key) -> Option<Wanted> {
+        self.partitions.get(key).copied()
+    }
+
+    /// Whether the id of every partition's topic is known.
+    pub(crate) fn has_topic_ids(&self) -> bool {
+        !self.topics.contains_key(&Uuid::ZERO)
     }
 
     /// Handles a response's error code and session id.
     pub fn answered(&mut self, code: ErrorCode, id: i32) {
         match code {
-            ErrorCode::None if id == 0 => *self = FetchSession::default(),
+            ErrorCode::None if id == 0 => (self.id, self.epoch) = (0, 0),
             ErrorCode::None => {
                 self.id = id;
                 self.epoch = self.epoch.checked_add(1).unwrap_or(1);
             }
-            ErrorCode::FetchSessionIdNotFound => *self = FetchSession::default(),
+            ErrorCode::FetchSessionIdNotFound => (self.id, self.epoch) = (0, 0),
             _ => self.lost(),
         }
     }
@@ -86,7 +133,6 @@ impl FetchSession {
     /// old one.
     pub fn lost(&mut self) {
         self.epoch = 0;
-        self.partitions.clear();
     }
 
     /// The request that closes the session, if there is one.
@@ -99,10 +145,7 @@ impl FetchSession {
     /// Resolves a topic id to its name, using the partitions of the session's last Fetch request.
     #[must_use]
     pub fn topic(&self, id: Uuid) -> Option<&str> {
-        self.partitions
-            .iter()
-            .find(|(_, wanted)| wanted.topic_id == id)
-            .map(|((topic, _), _)| topic.as_str())
+        self.topics.get(&id).map(|(name, _)| name.as_str())
     }
 }
 
@@ -164,8 +207,26 @@ mod tests {
     }
 
     #[test]
+    fn entries_stay_until_they_are_set_again_and_enter_a_new_session() {
+        let mut session = FetchSession::default();
+        let entries = wanted(&[("a", 0, 1, 5), ("b", 0, 2, 7), ("c", 0, 3, 9)]);
+        session.ask(entries.clone());
+        session.answered(ErrorCode::None, 99);
+
+        // An entry that is removed and restored between two requests is no change.
+        let (a, b) = (("a".to_owned(), 0), ("b".to_owned(), 0));
+        session.want(a.clone(), None);
+        session.want(a.clone(), Some(entries[&a]));
+        session.want(b, None);
+        assert_eq!(names(&session.ask_for_changes()), (1, vec![], vec![("b", 2)]));
+
+        session.answered(ErrorCode::FetchSessionIdNotFound, 0);
+        assert_eq!(names(&session.ask_for_changes()), (0, vec![("a", 5), ("c", 9)], vec![]));
+    }
+
+    #[test]
     fn epochs_wrap_to_one() {
-        let mut session = FetchSession { id: 9, epoch: i32::MAX, partitions: BTreeMap::new() };
+        let mut session = FetchSession { id: 9, epoch: i32::MAX, ..FetchSession::default() };
         session.answered(ErrorCode::None, 9);
         assert_eq!(session.epoch, 1);
     }

@@ -276,13 +276,11 @@ impl Core {
             let state = &mut *self.state.borrow_mut();
             let added: Vec<_> =
                 target.iter().filter(|key| !state.partitions.contains_key(*key)).cloned().collect();
-            state.assign(target);
+            state.partitions.replace(target);
             if reports_events {
                 for key in &added {
-                    state
-                        .partitions
-                        .entry(key.clone())
-                        .and_modify(|it| it.hold = DeferredWork::Everything);
+                    let it = state.partitions.get_mut(key).expect("it has just been assigned");
+                    it.hold = DeferredWork::Everything;
                 }
                 self.membership.borrow_mut().interrupted = Some(Interrupted::BeforeFetch);
             }

@@ -142,7 +142,7 @@ impl Core {
         offsets.extend(
             self.with_listener(|listener| listener.revoked(partitions)).unwrap_or_default(),
         );
-        self.state.borrow_mut().assign(kept);
+        self.state.borrow_mut().partitions.replace(kept);
         // The full buffer of a revoked partition may have held back the fetches from its broker.
         self.wake.notify_one();
         offsets
@@ -153,7 +153,7 @@ impl Core {
         let partitions = self.assignment();
         if !partitions.is_empty() {
             self.with_listener(|listener| listener.lost(&partitions));
-            self.state.borrow_mut().assign(Vec::new());
+            self.state.borrow_mut().partitions.replace(Vec::new());
         }
     }
 
