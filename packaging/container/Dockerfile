@@ -11,7 +11,7 @@ FROM debian:trixie-slim
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libgssapi-krb5-2 curl wget netcat-openbsd && rm -r /var/lib/apt/lists/*
 RUN --mount=type=bind,source=packaging/container,target=/image \
     --mount=type=bind,from=build,source=/src/target/release,target=/built \
-    mkdir /tmp/image && cp -r /image/install.sh /image/confluent /image/run /image/cluster /image/health /image/cub /image/ksql /image/nc /tmp/image && \
+    mkdir /tmp/image && cp -r /image/install.sh /image/confluent /image/run /image/defaults.properties /image/cluster /image/health /image/cub /image/ksql /image/nc /tmp/image && \
     cp /built/headwater /built/LICENSE /built/THIRD-PARTY-NOTICES.txt /tmp/image && \
     /tmp/image/install.sh && rm -r /tmp/image
 USER appuser

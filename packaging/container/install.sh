@@ -11,6 +11,7 @@ in_root() { if [ "$root" = / ]; then "$@"; else chroot "$root" "$@"; fi; }
 in_root sh -c 'id appuser >/dev/null 2>&1 || useradd --uid 1000 --create-home --shell /bin/bash appuser'
 install -D -m 755 "$here/headwater" "$root/usr/local/bin/headwater"
 install -D -m 755 "$here/run" "$root/etc/kafka/docker/run"
+install -D -m 644 "$here/defaults.properties" "$root/etc/kafka/docker/defaults.properties"
 install -D -m 755 "$here/cluster" "$root/etc/kafka/docker/cluster"
 install -D -m 755 "$here/health" "$root/etc/kafka/docker/health"
 for command in cub ksql nc; do

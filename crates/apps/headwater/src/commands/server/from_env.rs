@@ -8,6 +8,7 @@
 //! controller, whatever else is set.
 
 mod bitnami;
+mod image_defaults;
 mod jaas_file;
 mod log_directory;
 mod secrets;
@@ -113,6 +114,7 @@ pub fn read() -> Result<FromEnv, Failure> {
         );
     }
 
+    image_defaults::apply(&mut found.texts)?;
     log_directory::choose(&mut found.texts, has_roles, Path::new("/"));
     Ok(found)
 }
