@@ -45,9 +45,13 @@ class Namespaces(Loopback):
             holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
             must(holder.stdout and holder.stdout.readline(), f"no namespace for node {node}")
             self.holders[node] = holder
-            self.ip(CLIENTS, f"link add name to{node} up master nodes type veth peer name nodes netns {holder.pid}")
-            self.ip(node, "link set lo up", "link set nodes up", f"address add {self.host(node)}/24 dev nodes")
+            self.attach(node)
         return ["nsenter", f"--net=/proc/{self.holders[node].pid}/ns/net"]
+
+    def attach(self, node: int) -> None:
+        """Connects the new namespace of a node to the others."""
+        self.ip(CLIENTS, f"link add name to{node} up master nodes type veth peer name nodes netns {self.holders[node].pid}")
+        self.ip(node, "link set lo up", "link set nodes up", f"address add {self.host(node)}/24 dev nodes")
 
     def drop_late_requests(self) -> None:
         """What a closed connection has not delivered is given up at once, instead of minutes later."""

@@ -362,6 +362,7 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     streams::SQL_VIEWS_SIMULATED,
+    streams::SQL_LOST_NODES,
     Area {
         name: "sources-and-sinks",
         what: "SQL's sources and sinks with MySQL and MariaDB, after kills and after a restore",
@@ -534,10 +535,11 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "scale",
-        what: "100 brokers with 3,000 partitions, and ten minutes of saturated CPUs and slow syncs",
+        what: "100 brokers with 3,000 partitions; ten minutes of saturated CPUs, with slow syncs and \
+               with the services on distant nodes",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["brokers-100", "overload-600"],
+            names: &["brokers-100", "overload-600", "services-600"],
             run: "TIMES=1 conformance/scenarios/scale/run ${part/-/ }",
         },
     },

@@ -11,7 +11,7 @@
 //! are those of release 0.2.0, whose faults the cases must find. `HEADWATER_PLANTED_BUG` brings back
 //! a bug of the Streams library, such as `UnforwardedLookup`.
 
-#![allow(clippy::unwrap_used)]
+#![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod batch;
 mod case;
@@ -19,6 +19,7 @@ mod check;
 mod cluster;
 mod coverage;
 mod generate;
+mod lost_nodes;
 mod named;
 mod planning;
 mod shrink;

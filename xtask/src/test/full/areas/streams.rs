@@ -26,6 +26,18 @@ pub(super) const SQL_VIEWS_SIMULATED: Area = Area {
     },
 };
 
+pub(super) const SQL_LOST_NODES: Area = Area {
+    name: "sql-lost-nodes",
+    what: "a view in the simulation while one of three machines is lost and returns",
+    build: &[CHECKED],
+    parts: Parts::Counted {
+        total: 1000,
+        count: 250,
+        run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
+              pipelines lost_nodes",
+    },
+};
+
 pub(super) const SQL_PIPELINES_ON_NODES: Area = Area {
     name: "sql-pipelines-duckdb",
     what: "generated chains of SQL queries on two servers with pauses and kills, beside DuckDB",
