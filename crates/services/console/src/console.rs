@@ -96,6 +96,8 @@ pub(crate) struct Call {
     /// The Kafka client that has the caller's permissions.
     pub(crate) kafka: Kafka,
     pub(crate) authorization: Option<HeaderValue>,
+    /// Whether the request has `force=true`, which permits damage to a source, view or sink.
+    pub(crate) is_forced: bool,
 }
 
 impl Call {
@@ -125,6 +127,8 @@ impl FromRequestParts<Arc<Console>> for Call {
         let authorization =
             parts.headers.get(header::AUTHORIZATION).filter(|_| caller.is_authenticated()).cloned();
         let kafka = Kafka::new(caller.clients().admin()?, caller.name());
-        Ok(Self { console: Arc::clone(console), caller, kafka, authorization })
+        let query = parts.uri.query().unwrap_or_default();
+        let is_forced = query.split('&').any(|parameter| parameter == "force=true");
+        Ok(Self { console: Arc::clone(console), caller, kafka, authorization, is_forced })
     }
 }

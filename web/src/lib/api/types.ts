@@ -478,7 +478,14 @@ original?: string, };
 
 export type Produced = { partition: number, offset: Int64, warning?: string, };
 
-export type RecordCheck = {
+/**
+ * The check of a record, and the doubt about its partition.
+ */
+export type RecordPreview = {
+/**
+ * Why the key's other records may be in another partition.
+ */
+warning: string | null,
 /**
  * The partition to which the record would be produced; `null` if it could be any partition.
  */

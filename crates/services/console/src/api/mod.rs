@@ -13,6 +13,8 @@
 //!   the body, never in the path.
 //! - In read-only mode every route that changes something responds with 403 and the kind
 //!   `read_only`.
+//! - A change that would damage a source, view or sink has the kind `conflict`, unless its query
+//!   has `force=true`.
 
 mod access;
 mod brokers;

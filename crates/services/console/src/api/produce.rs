@@ -4,7 +4,7 @@
 //! | Route | Request | Response |
 //! | --- | --- | --- |
 //! | `POST /topics/{topic}/records` | [`NewRecord`] | [`Produced`] |
-//! | `POST /topics/{topic}/check` | [`NewRecord`]; writes nothing | [`RecordCheck`] |
+//! | `POST /topics/{topic}/check` | [`NewRecord`]; writes nothing | [`RecordPreview`] |
 //! | `POST /topics/{topic}/copy` | [`CopyRecords`]; `{topic}` is the destination | [`ProducedMany`] |
 //! | `POST /topics/{topic}/import` | query [`ImportQuery`]; the file as `application/octet-stream`, at most 8 MiB | [`ProducedMany`] |
 
@@ -97,6 +97,16 @@ pub struct RecordCheck {
     pub key_error: Option<String>,
     pub value_error: Option<String>,
     pub headers_error: Option<String>,
+}
+
+/// The check of a record, and the doubt about its partition.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct RecordPreview {
+    #[serde(flatten)]
+    pub check: RecordCheck,
+    /// Why the key's other records may be in another partition.
+    pub warning: Option<String>,
 }
 
 /// A request to produce byte-for-byte copies of existing records, with a new timestamp.

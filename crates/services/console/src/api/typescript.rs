@@ -22,7 +22,7 @@ fn the_typescript_types_are_current() {
         GroupQuery, GroupSummary, Pace, Group, Member, GroupPartition, Rebalance, ResetRequest, ResetTarget,
         ResetPlan, OffsetChange, SetOffsets, Health, Overview, Problem, FindingsQuery, Finding,
         Link, Rates, ReassignmentTarget, ReplicaChange, BusyTopic, NewRecord, NewHeader,
-        Input, Produced, RecordCheck, CopyRecords, RecordId, ImportQuery, DecimalSign, ImportFormat, ProducedMany,
+        Input, Produced, RecordPreview, CopyRecords, RecordId, ImportQuery, DecimalSign, ImportFormat, ProducedMany,
         RedriveRequest, RedriveEvent, DeadLetters, DeadLetterCause, SkippedLetters, RedriveTarget,
         FilterQuery, FilterInfo, FilterKind, Direction, ScanQuery, FormatQuery, DownloadQuery, DownloadFormat,
         DownloadPreview, Format, ScanEvent, Progress, EndReason, TailEvent, Row, TransactionOutcome, Preview, Field, FieldKind,

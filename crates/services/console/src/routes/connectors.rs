@@ -33,7 +33,7 @@ pub(super) async fn forward(
 
     let deletes_connector = method == Method::DELETE
         && path.strip_prefix("/connectors/").is_some_and(|name| !name.contains('/'));
-    if deletes_connector {
+    if deletes_connector && !call.is_forced {
         require_no_owner(&call, path, &headers).await?;
     }
     send(&call, method, path, uri.query().unwrap_or_default(), &headers, body).await

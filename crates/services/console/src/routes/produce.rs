@@ -90,7 +90,7 @@ pub(super) async fn check(
     call: Call,
     Path(name): Path<String>,
     Json(record): Json<NewRecord>,
-) -> Result<Json<RecordCheck>> {
+) -> Result<Json<RecordPreview>> {
     let topic = call.kafka.topic(&name).await?;
     let key = encode(|| call.registry(), &topic_subject(&name, Part::Key), &record.key).await;
     let mut trial = [Record {
@@ -98,17 +98,20 @@ pub(super) async fn check(
         key: key.clone().unwrap_or_default(),
         ..Record::default()
     }];
-    let doubts = place(&call, &topic, &mut trial, PREVIEW_SEARCH_TIME).await?;
+    let mut doubts = place(&call, &topic, &mut trial, PREVIEW_SEARCH_TIME).await?;
+    // The write searches for longer, so this only means that the partition is not known yet.
+    let is_unknown = doubts.remove(&Doubt::IncompleteSearch);
 
-    Ok(Json(RecordCheck {
-        partition: trial[0].partition.filter(|_| !doubts.contains(&Doubt::IncompleteSearch)),
+    let check = RecordCheck {
+        partition: trial[0].partition.filter(|_| !is_unknown),
         key_error: key.err().map(|error| error.message),
         value_error: encode(|| call.registry(), &topic_subject(&name, Part::Value), &record.value)
             .await
             .err()
             .map(|error| error.message),
         headers_error: encode_headers(&call, &record).await.err().map(|error| error.message),
-    }))
+    };
+    Ok(Json(RecordPreview { check, warning: messages(&doubts).pop() }))
 }
 
 pub(super) async fn produce(

@@ -9,6 +9,7 @@ use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, Resou
 use headwater_client::messages::describe_configs_response::DescribeConfigsResourceResult;
 
 use super::DONE;
+use super::sql::require_no_owner;
 use crate::api::{ApiError, Setting, SettingChanges};
 use crate::console::Call;
 use crate::error::Result;
@@ -42,6 +43,11 @@ pub(super) async fn change_topic(
     Path(name): Path<String>,
     Json(changes): Json<SettingChanges>,
 ) -> Result<StatusCode> {
+    let policy = changes.changes.get("cleanup.policy");
+    if policy.is_some_and(|policy| policy.as_deref() != Some("compact")) {
+        require_no_owner(&call, &name).await?;
+    }
+
     change(&call, ConfigResource::new(ResourceType::Topic, &name), changes).await
 }
 

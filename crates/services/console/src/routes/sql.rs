@@ -13,7 +13,7 @@ use crate::api::{ApiError, ErrorKind};
 use crate::console::Call;
 use crate::error::Result;
 
-const RESOURCES: [&str; 3] = ["names", "queries", "script"];
+const RESOURCES: [&str; 5] = ["ksql", "names", "owned-topics", "queries", "script"];
 /// With this header the SQL service refuses statements that change anything.
 const READ_ONLY: &str = "x-headwater-read-only";
 const OWNER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -24,9 +24,13 @@ fn url(call: &Call) -> Option<String> {
     configured.map(|url| url.trim_end_matches('/').to_owned()).or_else(|| context.url_of("sql"))
 }
 
-/// Refuses to change the topic of a source or a view. A SQL service that does not respond must not
-/// block the changes of all other topics, so it refuses nothing.
+/// Refuses to change the topic of a source or a view, unless the request is forced. A SQL service
+/// that does not respond must not block the changes of all other topics, so it refuses nothing.
 pub(super) async fn require_no_owner(call: &Call, topic: &str) -> Result<()> {
+    if call.is_forced {
+        return Ok(());
+    }
+
     let owned = tokio::time::timeout(OWNER_TIMEOUT, owned_topics(call)).await.ok().flatten();
 
     match owned.into_iter().flatten().find(|owned| owned.topic == topic) {

@@ -134,6 +134,9 @@ fn a_key_of_a_compacted_topic_stays_in_its_partition_although_no_sample_has_it()
     assert!(succeeded(insert).contains(doubt));
     let record =
         json!({"key": {"type": "text", "text": "eve"}, "value": {"type": "text", "text": ""}});
+    // A preview whose search has timed out knows neither the partition nor a doubt.
+    let (_, preview) = cluster.http("POST", "/api/topics/tail/check", &record.to_string());
+    assert!(preview.contains(doubt) || preview.contains(r#""partition":null"#), "{preview}");
     assert!(
         cluster.http("POST", "/api/topics/tail/records", &record.to_string()).1.contains(doubt)
     );
@@ -361,9 +364,11 @@ fn the_topic_of_a_view_shows_its_sums_and_is_protected_from_the_commands() {
     assert!(!is_ok && output.contains(statement), "{output}");
 
     let record = json!({"key": {"type": "null"}, "value": {"type": "null"}}).to_string();
-    for (method, path, body) in
-        [("DELETE", "/api/topics/V", ""), ("POST", "/api/topics/V/records", &record)]
-    {
+    for (method, path, body) in [
+        ("DELETE", "/api/topics/V", ""),
+        ("POST", "/api/topics/V/records?force=false", &record),
+        ("PATCH", "/api/topics/V/settings", r#"{"changes": {"cleanup.policy": null}}"#),
+    ] {
         let (is_ok, response) = cluster.http(method, path, body);
         assert!(!is_ok && response.contains(statement), "{response}");
     }
