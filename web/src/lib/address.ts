@@ -26,7 +26,14 @@ export const groupAddress = (id: string) => `${base}/groups/${segment(id)}`
 export const subjectAddress = (name: string) => `${base}/schemas/${segment(name)}`
 export const connectorAddress = (name: string) => `${base}/connectors/${segment(name)}`
 export const queryAddress = (name: string) => withQuery(`${base}/queries/running`, { q: name })
+export const editorAddress = (sql: string) => withQuery(`${base}/queries`, { sql })
 export const brokerAddress = (id: number) => `${base}/brokers/${id}`
+
+export type SqlKind = 'source' | 'view' | 'sink'
+
+/** The page of a source, view or sink, optionally with the form of an action. */
+export const objectAddress = (kind: SqlKind, name: string, action?: string) =>
+  withQuery(`${base}/views/${kind}/${segment(name)}`, { action, on: action && `${kind}:${name}` })
 
 /** A partition from one offset on, with the record there selected. */
 export function recordAddress(topic: string, partition: number, offset: string): string {

@@ -1,7 +1,7 @@
 <script lang="ts">
   import CircleCheck from '@lucide/svelte/icons/circle-check'
   import { base } from '$app/paths'
-  import { brokerAddress, connectorAddress, groupAddress, queryAddress, topicAddress } from '$lib/address'
+  import { brokerAddress, connectorAddress, groupAddress, topicAddress } from '$lib/address'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import type { Link } from '$lib/api/types'
@@ -37,7 +37,7 @@
     if (link.type === 'topic') return topicAddress(link.name, 'partitions')
     if (link.type === 'group') return groupAddress(link.id)
     if (link.type === 'connector') return connectorAddress(link.name)
-    if (link.type === 'query') return queryAddress(link.name)
+    if (link.type === 'query') return frame.platform.addressOfQuery(link.name)
     if (link.type === 'dead_letters') return topicAddress(link.name, 'dead-letters')
     return link.type === 'broker' ? brokerAddress(link.id) : `${base}/${link.type}`
   }

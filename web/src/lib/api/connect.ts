@@ -30,7 +30,8 @@ function connector(name: string) {
     repairGap: ({ id }: ConnectorGap) => request('POST', `${path}/gaps/${encodeURIComponent(id)}/repair`),
     acknowledgeGap: ({ id, revision }: ConnectorGap) =>
       request('POST', `${path}/gaps/${encodeURIComponent(id)}/acknowledge`, { query: { revision } }),
-    delete: () => request('DELETE', path),
+    /** Only `force` deletes the connector of a source or sink. */
+    delete: (force: boolean) => request('DELETE', path, { query: { force } }),
   }
 }
 

@@ -19,20 +19,23 @@ export type SettingsApi = ReturnType<typeof settingsOf>
 /** An address leaves out what is false, but `all_partitions` is true by default. */
 const scanParameters = (query: T.ScanQuery) => ({ ...query, all_partitions: query.all_partitions?.toString() })
 
-function topic(name: string) {
+/** With `force`, the changes are allowed to damage the source or view that owns the topic. */
+function topic(name: string, force = false) {
   const path = `/topics/${encodeURIComponent(name)}`
+  const change = <R = void>(resource: string, body: unknown) =>
+    request<R>('POST', `${path}/${resource}`, { body, query: { force } })
   const recordPath = (id: T.RecordId) => `${path}/records/${id.partition}/${id.offset}`
   return {
     ...settingsOf(path),
     describe: (signal?: AbortSignal) => get<T.Topic>(path, signal),
-    delete: () => remove(path),
-    addPartitions: (body: T.AddPartitions) => post(`${path}/partitions`, body),
+    delete: () => remove(path, { force }),
+    addPartitions: (body: T.AddPartitions) => change('partitions', body),
     reassignments: (signal: AbortSignal) => get<T.ReplicaChange[]>(`${path}/reassignment`, signal),
     previewReassignment: (body: T.ReassignmentTarget, signal: AbortSignal) =>
       post<T.ReplicaChange[]>(`${path}/reassignment-preview`, body, signal),
     reassign: (body: T.ReplicaChange[]) => put(`${path}/reassignment`, body),
     cancelReassignments: () => remove(`${path}/reassignment`),
-    empty: (body: T.EmptyTopic) => post(`${path}/empty`, body),
+    empty: (body: T.EmptyTopic) => change('empty', body),
     groups: (signal: AbortSignal) => get<T.TopicGroup[]>(`${path}/groups`, signal),
     producers: (signal: AbortSignal) => get<T.Producer[]>(`${path}/producers`, signal),
     schemas: (signal: AbortSignal) => get<T.TopicSchemas>(`${path}/schemas`, signal),
@@ -46,14 +49,14 @@ function topic(name: string) {
     previewDownload: (query: T.ScanQuery, signal: AbortSignal) =>
       get<T.DownloadPreview>(`${path}/download-preview`, signal, scanParameters(query)),
     downloadAddress: (query: T.ScanQuery & T.DownloadQuery) => withQuery(`${base}/api${path}/download`, scanParameters(query)),
-    produce: (body: T.NewRecord) => post<T.Produced>(`${path}/records`, body),
-    check: (body: T.NewRecord, signal: AbortSignal) => post<T.RecordCheck>(`${path}/check`, body, signal),
-    copy: (body: T.CopyRecords) => post<T.ProducedMany>(`${path}/copy`, body),
+    produce: (body: T.NewRecord) => change<T.Produced>('records', body),
+    check: (body: T.NewRecord, signal: AbortSignal) => post<T.RecordPreview>(`${path}/check`, body, signal),
+    copy: (body: T.CopyRecords) => change<T.ProducedMany>('copy', body),
     deadLetters: (body: T.RedriveRequest, signal: AbortSignal) =>
       stream<T.RedriveEvent>(`${path}/dead-letters`, {}, signal, body),
     redrive: (body: T.RedriveRequest, signal: AbortSignal) => stream<T.RedriveEvent>(`${path}/redrive`, {}, signal, body),
     import: (body: Blob, query: T.ImportQuery, signal?: AbortSignal) =>
-      request<T.ProducedMany>('POST', `${path}/import`, { body, query, signal }),
+      request<T.ProducedMany>('POST', `${path}/import`, { body, query: { ...query, force }, signal }),
   }
 }
 export type TopicApi = ReturnType<typeof topic>

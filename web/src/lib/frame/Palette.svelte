@@ -8,7 +8,6 @@
     brokerAddress,
     connectorAddress,
     groupAddress,
-    queryAddress,
     recordAddress,
     routeName,
     subjectAddress,
@@ -43,6 +42,7 @@
       : []),
     ...(page.params.group ? [link('Action', `Reset offsets of ${routeName('group')}`, `${page.url.pathname}?reset=true`)] : []),
     link('Action', 'Create a topic', `${base}/topics?create=true`),
+    ...['source', 'view', 'sink'].map(kind => link('Action', `Create a ${kind}`, `${base}/views?action=create-${kind}`)),
     link('Action', 'Register a schema', `${base}/schemas?register=true`),
     link('Action', 'Grant access', `${base}/access?edit=acl`),
   ])
@@ -56,8 +56,8 @@
     ...(names.data?.groups ?? []).map(id => link('Group', id, groupAddress(id))),
     ...(frame.subjects.data ?? []).map(name => link('Schema', name, subjectAddress(name))),
     ...(connectors.data ?? []).map(name => link('Connector', name, connectorAddress(name))),
-    ...frame.platform.jobs.flatMap(({ subject: { kind, name } }) =>
-      kind === 'query' ? link('Query', name, queryAddress(name)) : [],
+    ...frame.platform.jobs.flatMap(({ subject: { kind, name }, freshness }) =>
+      kind === 'query' ? link(freshness ? 'View' : 'Query', name, frame.platform.addressOfQuery(name)) : [],
     ),
     ...(names.data?.brokers ?? []).map(id => link('Broker', `Broker ${id}`, brokerAddress(id))),
     ...(['light', 'dark', 'system'] as const).map(theme => ({

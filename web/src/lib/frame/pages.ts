@@ -9,6 +9,7 @@ import ScrollText from '@lucide/svelte/icons/scroll-text'
 import Server from '@lucide/svelte/icons/server'
 import Shield from '@lucide/svelte/icons/shield'
 import SquareTerminal from '@lucide/svelte/icons/square-terminal'
+import Table2 from '@lucide/svelte/icons/table-2'
 import Users from '@lucide/svelte/icons/users'
 import Workflow from '@lucide/svelte/icons/workflow'
 import { base } from '$app/paths'
@@ -19,6 +20,7 @@ const ENTRIES = [
   { label: 'Topics', address: '/topics', key: 't', icon: Rows3 },
   { label: 'Groups', address: '/groups', key: 'g', icon: Users },
   { label: 'Dead letters', address: '/dead-letters', key: 'd', icon: MailWarning },
+  { label: 'Sources and views', address: '/views', key: 'v', icon: Table2 },
   { label: 'SQL', address: '/queries', key: 'q', icon: SquareTerminal },
   { label: 'Schemas', address: '/schemas', key: 's', icon: Braces },
   { label: 'Connectors', address: '/connectors', key: 'c', icon: Plug },

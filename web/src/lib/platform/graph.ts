@@ -1,8 +1,9 @@
 // The nodes and edges of the pipeline, with their states and figures.
-import { connectorAddress, groupAddress, queryAddress, topicAddress } from '../address'
+import { connectorAddress, groupAddress, topicAddress } from '../address'
 import type { JobState, ProblemKind, Subject } from '../api/platform'
 import type { GroupSummary, Rates } from '../api/types'
-import { count, rate } from '../text/numbers'
+import { bytes, count, rate } from '../text/numbers'
+import { describeFreshness } from './freshness'
 import type { Edge } from './layout'
 import { subjectKey, type Platform } from './report'
 
@@ -46,11 +47,13 @@ export function buildGraph(platform: Platform, groups: GroupSummary[], rates: Ra
 
   function add(node: PipelineNode): string {
     const problems = platform.problemsOf(node.subject)
-    const warning = problems.length && node.tone !== 'bad' ? { tone: 'warn', state: STATES[problems[0].kind] ?? node.state } : {}
+    // A view that is not current keeps that state, whatever else its problem is.
+    const state = node.problem ? undefined : STATES[problems[0]?.kind]
+    const warning = problems.length && node.tone !== 'bad' ? { tone: 'warn', state: state ?? node.state } : {}
     nodes.set(subjectKey(node.subject), {
       ...node,
       ...warning,
-      problem: problems.map(({ title, detail }) => `${title}. ${detail}`).join(' '),
+      problem: [node.problem, ...problems.map(({ title, detail }) => `${title}. ${detail}`)].filter(Boolean).join(' '),
     })
     return subjectKey(node.subject)
   }
@@ -66,16 +69,21 @@ export function buildGraph(platform: Platform, groups: GroupSummary[], rates: Ra
     })
   }
 
-  for (const { subject, state, inputs, outputs, group } of platform.jobs) {
+  for (const { subject, state, inputs, outputs, group, freshness, retained_bytes } of platform.jobs) {
     const isQuery = subject.kind === 'query'
     const queryRole = /-\d+-CMV_/.test(group ?? '') ? 'View' : 'Query'
+    const view = freshness && describeFreshness(freshness)
     const id = add({
       subject,
-      state,
-      tone: TONES[state],
+      state: view?.text ?? state,
+      tone: view?.tone ?? TONES[state],
+      problem: view?.cause ?? undefined,
       role: isQuery ? queryRole : group === null ? 'Source' : 'Sink',
-      address: (isQuery ? queryAddress : connectorAddress)(subject.name),
-      figures: figures(groupRates.get(group), lags.get(group)),
+      address: (isQuery ? platform.addressOfQuery : connectorAddress)(subject.name),
+      figures:
+        typeof retained_bytes === 'number'
+          ? `${bytes(retained_bytes)} of log retained`
+          : figures(groupRates.get(group), lags.get(group)),
     })
     const style = (topic: string) =>
       state === 'failed' ? 'failed' : state === 'running' && topicRates.get(topic) ? 'flowing' : 'idle'

@@ -11,15 +11,17 @@
     title: string
     verb: string
     name?: string
+    /** False while the content's own fields are incomplete. */
+    ready?: boolean
     onconfirm: () => Promise<unknown>
     onclose: () => void
     children: Snippet
   }
-  let { title, verb, name = '', onconfirm, onclose, children }: Props = $props()
+  let { title, verb, name = '', ready: isComplete = true, onconfirm, onclose, children }: Props = $props()
 
   const action = new Action()
   let typed = $state('')
-  const ready = $derived(typed.trim() === visible(name).trim())
+  const ready = $derived(isComplete && typed.trim() === visible(name).trim())
 
   function confirm(event: Event) {
     event.preventDefault()

@@ -20,7 +20,7 @@
   <div class="grow">
     <b><Text text={what} /></b>
     <p>
-      <Text text={detail.message} multiline />
+      <span class="message"><Text text={detail.message} multiline /></span>
       {#if detail.kafka_code}<code class="muted">{detail.kafka_code}</code>{/if}
     </p>
     {#if detail.missing_acl}<p class="muted">
@@ -43,6 +43,9 @@
     border-radius: 0 var(--radius) var(--radius) 0;
     background: var(--panel);
     overflow-wrap: anywhere;
+  }
+  .message {
+    white-space: pre-wrap;
   }
   .flush {
     margin: 0;

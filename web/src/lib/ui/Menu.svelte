@@ -64,6 +64,11 @@
 </Popover>
 
 <style>
+  /* A menu can be in a cell that is aligned to the right. */
+  button,
+  p {
+    text-align: left;
+  }
   p {
     padding: 0 8px 4px;
     white-space: normal;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { connectorAddress, groupAddress, parameter, queryAddress, topicAddress } from '$lib/address'
+  import { connectorAddress, groupAddress, parameter, topicAddress } from '$lib/address'
   import { useFrame } from '$lib/frame/context'
   import Graph from '$lib/platform/Graph.svelte'
   import Problems from '$lib/platform/Problems.svelte'
@@ -14,7 +14,7 @@
 
   const ADDRESSES = {
     connector: connectorAddress,
-    query: queryAddress,
+    query: (name: string) => frame.platform.addressOfQuery(name),
     group: groupAddress,
     topic: (name: string) => topicAddress(name, 'dead-letters'),
     service: () => undefined,

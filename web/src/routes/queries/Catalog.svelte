@@ -1,6 +1,7 @@
 <!-- @component Streams and tables with their columns, and topics. A click inserts a name into the editor. -->
 <script lang="ts">
   import type { SqlNames } from '$lib/api/sql'
+  import { useFrame } from '$lib/frame/context'
   import { count } from '$lib/text/numbers'
   import { matches } from '$lib/text/safe'
   import Text from '$lib/ui/Text.svelte'
@@ -8,10 +9,16 @@
   let { names, oninsert }: { names: SqlNames; oninsert: (name: string) => void } = $props()
 
   const MAX_SHOWN = 50
+  const frame = useFrame()
   let search = $state('')
   const sources = $derived(names.sources.filter(({ name, columns }) => matches([name, ...columns].join(' '), search)))
   const topics = $derived(names.topics.filter(name => matches(name, search)))
   const omitted = $derived(Math.max(0, sources.length - MAX_SHOWN) + Math.max(0, topics.length - MAX_SHOWN))
+
+  function describe(name: string, kind: string | undefined) {
+    const state = frame.platform.freshnessOf(name.replaceAll('`', ''))?.state
+    return [kind, state].filter(Boolean).join(', ').toLowerCase()
+  }
 </script>
 
 {#snippet entry(name: string, note = '', isColumn = false)}
@@ -25,7 +32,7 @@
   <input aria-label="Find a name or column" placeholder="Find a name or column" spellcheck="false" bind:value={search} />
   {#each sources.slice(0, MAX_SHOWN) as { name, kind, columns, types } (name)}
     <section>
-      {@render entry(name, kind?.toLowerCase())}
+      {@render entry(name, describe(name, kind))}
       {#each columns as column, index (index)}{@render entry(column, types?.[index], true)}{/each}
     </section>
   {/each}

@@ -91,9 +91,28 @@ export class Script {
   }
 }
 
-/** Runs one statement whose result is only its success. */
-export async function execute(statement: string) {
+/** Runs a statement that has no rows. Returns its messages. */
+export async function execute(statement: string): Promise<string[]> {
   const script = new Script()
   await script.run(statement)
+  if (script.error) {
+    // The server puts a script's line before an error that has no position of its own.
+    const { detail, unreachable } = script.error
+    throw new Failure({ ...detail, message: detail.message.replace(/^line \d+: /, '') }, unreachable)
+  }
+  return script.outputs.filter(output => typeof output === 'string')
+}
+
+/** Runs a SELECT to its end. */
+export async function select(statement: string, signal: AbortSignal): Promise<Result> {
+  const script = new Script()
+  const stop = () => script.stop()
+  signal.throwIfAborted()
+  signal.addEventListener('abort', stop)
+  await script.run(statement)
+  signal.removeEventListener('abort', stop)
+
+  signal.throwIfAborted()
   if (script.error) throw script.error
+  return script.result!
 }

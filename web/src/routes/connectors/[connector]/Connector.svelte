@@ -1,19 +1,20 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
   import { base } from '$app/paths'
-  import { groupAddress, parameter, setParameters, withQuery } from '$lib/address'
+  import { groupAddress, objectAddress, parameter, setParameters } from '$lib/address'
   import { connect } from '$lib/api/connect'
   import type { ConnectorGap } from '$lib/api/platform'
   import { Action, Resource } from '$lib/api/resource.svelte'
   import { useFrame } from '$lib/frame/context'
   import Graph from '$lib/platform/Graph.svelte'
-  import { plural } from '$lib/text/numbers'
+  import { bytes, plural } from '$lib/text/numbers'
+  import { identifier } from '$lib/text/sql'
   import ActionButton from '$lib/ui/ActionButton.svelte'
   import Confirm from '$lib/ui/Confirm.svelte'
   import Empty from '$lib/ui/Empty.svelte'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Load from '$lib/ui/Load.svelte'
-  import Menu from '$lib/ui/Menu.svelte'
+  import Menu, { type MenuItem } from '$lib/ui/Menu.svelte'
   import PageHead from '$lib/ui/PageHead.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
@@ -36,11 +37,19 @@
   const forbidden = $derived(frame.forbidden('ALTER'))
   const isHalted = $derived(status?.connector.state === 'PAUSED' || status?.connector.state === 'STOPPED')
   const hasFailed = $derived(!!status && describeConnector(status).tone === 'bad')
-  // The words by which statements name the source or sink that owns the connector.
-  const sqlObject = $derived(status && config.data?.['headwater.owner'] ? `${status.type.toUpperCase()} ${name}` : undefined)
-  const inEditor = (statement: string) => withQuery(`${base}/queries`, { sql: statement })
+  /** The source or sink that owns the connector, which has its name in lower case. */
+  const owner = $derived(
+    config.data?.['headwater.owner']
+      ? ({ kind: status?.type === 'sink' ? 'sink' : 'source', name: name.toUpperCase() } as const)
+      : undefined,
+  )
 
   let deleting = $state(false)
+  let isForced = $state(false)
+  const removals: MenuItem[] = $derived([
+    ...(owner ? [{ label: `Drop the ${owner.kind}…`, run: () => goto(objectAddress(owner.kind, owner.name, 'drop')) }] : []),
+    { label: owner ? 'Delete only the connector…' : 'Delete the connector…', run: () => ([deleting, isForced] = [true, false]) },
+  ])
   const action = new Action()
   const act = (work: () => Promise<unknown>, done: string) =>
     action.run(async () => {
@@ -56,7 +65,7 @@
   }
 
   async function remove() {
-    await api.delete()
+    await api.delete(isForced)
     showToast(`Deleted ${name}`)
     await goto(`${base}/connectors`)
   }
@@ -94,9 +103,7 @@
       items={[
         { label: 'Restart', forbidden, run: () => act(() => api.restart(false), 'Restarting') },
         { label: 'Stop and close its connections', forbidden, run: () => act(() => api.set('stop'), 'Stopping') },
-        sqlObject
-          ? { label: 'Drop it in SQL…', danger: true, divided: true, forbidden, run: () => goto(inEditor(`DROP ${sqlObject};`)) }
-          : { label: 'Delete the connector…', danger: true, divided: true, forbidden, run: () => (deleting = true) },
+        ...removals.map((item, index) => ({ ...item, danger: true, divided: index === 0, forbidden })),
       ]}
     />
   {/if}
@@ -109,12 +116,15 @@
       {const { text, tone } = $derived(describeConnector(status))}
       <div class="summary">
         <h2 class="lead {tone === 'muted' ? '' : tone}">{text}</h2>
-        {#if sqlObject}
+        {#if owner}
           <p class="muted">
-            SQL owns this connector as <a href={inEditor(`DESCRIBE ${sqlObject};`)}><Text text={sqlObject} /></a>. Change it with
-            ALTER, and remove it with DROP.
+            This connector belongs to the {owner.kind}
+            <a href={objectAddress(owner.kind, owner.name)}><Text text={owner.name} /></a>. Change or drop it there.
           </p>
         {/if}
+        {#if typeof job?.retained_bytes === 'number'}<p class="muted">
+            Its database retains {bytes(job.retained_bytes)} of log for it.
+          </p>{/if}
         {#if status.lag !== null}
           <p class="muted">
             {plural(status.lag, 'record')} left to write.
@@ -154,13 +164,30 @@
         {/snippet}
       </Load>
       {#if deleting}
-        <Confirm title="Delete {name}?" verb="Delete the connector" {name} onconfirm={remove} onclose={() => (deleting = false)}>
+        <Confirm
+          title="Delete {name}?"
+          verb="Delete the connector"
+          {name}
+          ready={!owner || isForced}
+          onconfirm={remove}
+          onclose={() => (deleting = false)}
+        >
           <p>
             This stops its tasks and deletes its settings. Its topics and offsets stay, so a new connector with this name
             continues where it stopped.
           </p>
           {#if config.data?.['connector.class']?.includes('Postgres')}
             <p class="warn">Its replication slot stays too. PostgreSQL keeps all WAL until you drop the slot.</p>
+          {/if}
+          {#if owner}
+            <p>
+              It belongs to the {owner.kind}
+              <Text text={owner.name} />, which cannot run without it.
+              <code><Text text="DROP {owner.kind.toUpperCase()} {identifier(owner.name)}" /></code> removes both.
+            </p>
+            <label class="inline bad">
+              <input type="checkbox" bind:checked={isForced} /> Delete it anyway, although this damages its owner
+            </label>
           {/if}
         </Confirm>
       {/if}

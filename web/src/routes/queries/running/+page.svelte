@@ -1,14 +1,16 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
   import { base } from '$app/paths'
-  import { groupAddress, parameter, withQuery } from '$lib/address'
+  import { editorAddress, groupAddress, objectAddress, parameter } from '$lib/address'
   import type { Job, Subject } from '$lib/api/platform'
   import { Action, REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { sql, type RunningQuery } from '$lib/api/sql'
   import { useFrame } from '$lib/frame/context'
+  import { describeFreshness } from '$lib/platform/freshness'
   import Graph from '$lib/platform/Graph.svelte'
   import Problems from '$lib/platform/Problems.svelte'
   import { matches } from '$lib/text/safe'
+  import { identifier } from '$lib/text/sql'
   import Amount from '$lib/ui/Amount.svelte'
   import Confirm from '$lib/ui/Confirm.svelte'
   import Empty from '$lib/ui/Empty.svelte'
@@ -39,18 +41,24 @@
       error ? { severity: 'critical', title: `Query ${id} has failed`, detail: error, record: null } : [],
     ),
   ])
-  const asJob = ({ id, state, sourceTopics, sinkTopic, group }: RunningQuery): Job => ({
+  const asJob = ({ id, state, sourceTopics, sinkTopic, group, freshness }: RunningQuery): Job => ({
     subject: { kind: 'query', name: id },
     state: ({ RUNNING: 'running', PAUSED: 'paused', ERROR: 'failed' } as const)[state],
     inputs: sourceTopics,
     outputs: sinkTopic ? [sinkTopic] : [],
     dead_letter_topic: null,
     group,
+    freshness,
   })
+
+  const stateOf = ({ state, error, freshness }: RunningQuery) =>
+    freshness ? describeFreshness(freshness) : { text: state.toLowerCase(), tone: TONES[state], cause: error }
+  /** The name of a view has no backquotes of its own. */
+  const viewAddress = (view: string, action?: string) => objectAddress('view', view.replaceAll('`', ''), action)
 
   const columns: Column<RunningQuery>[] = [
     { title: 'Query', sort: query => query.id },
-    { title: 'State', width: 76, sort: query => query.state },
+    { title: 'State', width: 88, sort: query => stateOf(query).text },
     { title: 'Statement', wide: true },
     { title: 'Created by', width: 140, wide: true },
     { title: 'Skipped', width: 88, right: true, wide: true, sort: query => query.skippedRecords },
@@ -58,10 +66,8 @@
     { title: 'Actions', width: 60, right: true, untitled: true },
   ]
 
-  const change = (verb: string, { id }: RunningQuery, done: string) => submit(`${verb} \`${id.replaceAll('`', '``')}\`;`, done)
-
-  async function submit(statement: string, done: string) {
-    await execute(statement)
+  async function change(verb: string, { id }: RunningQuery, done: string) {
+    await execute(`${verb} ${identifier(id)};`)
     showToast(done)
     terminating = undefined
     await Promise.all([queries.refresh(), frame.report.refresh()])
@@ -70,7 +76,7 @@
   function menu(query: RunningQuery): MenuItem[] {
     const forbidden = frame.forbidden()
     return [
-      { label: 'Open in the editor', run: () => goto(withQuery(`${base}/queries`, { sql: query.statement })) },
+      { label: 'Open in the editor', run: () => goto(editorAddress(query.statement)) },
       ...(query.state === 'ERROR'
         ? [{ label: 'Restart', forbidden, run: () => action.run(() => change('RESUME', query, 'Restarted the query')) }]
         : []),
@@ -78,11 +84,11 @@
         ? { label: 'Resume', forbidden, run: () => action.run(() => change('RESUME', query, 'Resumed the query')) }
         : { label: 'Pause', forbidden, run: () => action.run(() => change('PAUSE', query, 'Paused the query')) },
       {
-        label: query.view ? 'Drop the view' : 'Terminate',
+        label: query.view ? 'Drop the view…' : 'Terminate',
         forbidden,
         danger: true,
         divided: true,
-        run: () => (terminating = query),
+        run: () => (query.view ? goto(viewAddress(query.view, 'drop')) : (terminating = query)),
       },
     ]
   }
@@ -100,8 +106,9 @@
       {#if rows.length}
         <Table label="Running queries" {columns} {rows} key={query => query.id}>
           {#snippet row(query)}
-            <td><a href={groupAddress(query.group)}><Text text={query.id} /></a></td>
-            <td class={TONES[query.state]} title={query.error}>{query.state.toLowerCase()}</td>
+            {const { text, tone, cause } = $derived(stateOf(query))}
+            <td><a href={query.view ? viewAddress(query.view) : groupAddress(query.group)}><Text text={query.id} /></a></td>
+            <td class={tone} title={cause}>{text}</td>
             <td class="wide mono" title={query.statement}><Text text={query.statement.replace(/\s+/g, ' ')} /></td>
             <td class="wide muted"><Text text={query.createdBy} /></td>
             <td class="wide right warn"><Amount value={query.skippedRecords} /></td>
@@ -125,18 +132,7 @@
   </Load>
 </div>
 
-{#if terminating?.view}
-  {const view = $derived(terminating.view)}
-  <Confirm
-    title="Drop the view {view}?"
-    verb="Drop"
-    name={view}
-    onconfirm={() => submit(`DROP MATERIALIZED VIEW ${view};`, 'Dropped the view')}
-    onclose={() => (terminating = undefined)}
-  >
-    <p>This removes the view, and the state and offsets of its query. Its topic stays.</p>
-  </Confirm>
-{:else if terminating}
+{#if terminating}
   {const query = $derived(terminating)}
   <Confirm
     title="Terminate {query.id}?"

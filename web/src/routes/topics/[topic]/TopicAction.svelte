@@ -2,9 +2,10 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
   import { base } from '$app/paths'
+  import { api } from '$lib/api/routes'
   import type { Topic } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
-  import { describeSubject, groupLabel } from '$lib/platform/report'
+  import { groupLabel } from '$lib/platform/report'
   import { preferences } from '$lib/preferences.svelte'
   import { bytes, plural } from '$lib/text/numbers'
   import Confirm from '$lib/ui/Confirm.svelte'
@@ -13,6 +14,7 @@
   import Text from '$lib/ui/Text.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
   import { useTopic } from './context'
+  import Damage from './Damage.svelte'
 
   let { action, details, onclose }: { action: 'partitions' | 'empty' | 'delete'; details: Topic; onclose: () => void } = $props()
 
@@ -24,6 +26,9 @@
   const owner = $derived(frame.platform.owner('topic', topic.name))
   const isInternal = $derived(details.internal || !!owner)
   let total = $derived(partitions + 1)
+  let isForced = $state(false)
+  const ready = $derived(!topic.owner || isForced)
+  const changes = $derived(api.topic(topic.name, isForced))
 
   async function finish(done: string) {
     showToast(done)
@@ -33,7 +38,7 @@
   }
 
   async function remove() {
-    await topic.api.delete()
+    await changes.delete()
     showToast(`Deleted ${topic.name}`)
     preferences.pinnedTopics = preferences.pinnedTopics.filter(name => name !== topic.name)
     frame.cluster.refresh()
@@ -56,8 +61,8 @@
   </p>
   {#if isInternal}
     <p class="bad">
-      This is an internal topic{#if owner}, owned by <b><Text text={describeSubject(owner)} /></b>{/if}. The state that is stored
-      in it will be lost.
+      This is an internal topic{#if owner}, owned by <b><Text text={frame.platform.describe(owner)} /></b>{/if}. The state that is
+      stored in it will be lost.
     </p>
   {/if}
 {/snippet}
@@ -67,7 +72,8 @@
     title="Add partitions"
     submit="Add {plural(Math.max(0, total - partitions), 'partition')}"
     {onclose}
-    onsubmit={() => topic.api.addPartitions({ total }).then(() => finish('Added the partitions'))}
+    {ready}
+    onsubmit={() => changes.addPartitions({ total }).then(() => finish('Added the partitions'))}
   >
     <Field label="Partitions afterwards" hint="{topic.name} has {plural(partitions, 'partition')} now.">
       <input type="number" min={partitions + 1} bind:value={total} required data-autofocus />
@@ -76,6 +82,7 @@
       Partitions cannot be removed again. Most keys will hash to another partition, so their new records can be read before their
       old ones.
     </p>
+    <Damage verb="Add partitions" bind:isForced />
   </Sheet>
 {:else if action === 'empty'}
   <Confirm
@@ -83,13 +90,16 @@
     verb="Empty the topic"
     name={topic.name}
     {onclose}
-    onconfirm={() => topic.api.empty({}).then(() => finish(`Emptied ${topic.name}`))}
+    {ready}
+    onconfirm={() => changes.empty({}).then(() => finish(`Emptied ${topic.name}`))}
   >
     {@render consequence()}
     <p class="muted">The topic and its settings stay, and offsets continue where they are.</p>
+    <Damage verb="Empty the topic" bind:isForced />
   </Confirm>
 {:else}
-  <Confirm title="Delete {topic.name}?" verb="Delete the topic" name={topic.name} {onclose} onconfirm={remove}>
+  <Confirm title="Delete {topic.name}?" verb="Delete the topic" name={topic.name} {ready} {onclose} onconfirm={remove}>
     {@render consequence()}
+    <Damage verb="Delete the topic" bind:isForced />
   </Confirm>
 {/if}

@@ -5,11 +5,12 @@
   import { base } from '$app/paths'
   import { page } from '$app/state'
   import { parameter, setParameters, topicAddress } from '$lib/address'
+  import { listings } from '$lib/api/listings'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import { useFrame } from '$lib/frame/context'
   import { useShortcuts } from '$lib/keys.svelte'
-  import { describeSubject } from '$lib/platform/report'
+  import { describeFreshness } from '$lib/platform/freshness'
   import { preferences, toggled } from '$lib/preferences.svelte'
   import { bytes, duration, plural, rate } from '$lib/text/numbers'
   import ActionButton from '$lib/ui/ActionButton.svelte'
@@ -18,6 +19,7 @@
   import PageHead from '$lib/ui/PageHead.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { setTopic } from './context'
+  import { describeOwner } from './owner'
   import ImportFile from './produce/ImportFile.svelte'
   import Produce from './produce/Produce.svelte'
   import { tierTotal } from './tiers'
@@ -36,7 +38,25 @@
   const revision = $state({ value: 0 })
   const forbidden = (operation: string) =>
     details.error?.detail.kind === 'forbidden' ? details.error.message : frame.forbidden(operation, details.data?.denied ?? [])
-  setTopic({ name, api: topicApi, details, groups, producers, schemas, revision, forbidden })
+  // Without a SQL service that responds, no topic has an owner.
+  const ownedTopics = new Resource(listings.ownedTopics, { everyMs: 3 * REFRESH_MS })
+  const sqlOwner = $derived.by(() => {
+    const explanation = ownedTopics.data?.find(({ topic }) => topic === name)?.explanation
+    return explanation ? describeOwner(name, explanation, frame.platform) : undefined
+  })
+  setTopic({
+    name,
+    api: topicApi,
+    details,
+    groups,
+    producers,
+    schemas,
+    revision,
+    forbidden,
+    get owner() {
+      return sqlOwner
+    },
+  })
 
   const missing = $derived(details.error?.detail.kind === 'not_found')
   const pinned = $derived(preferences.pinnedTopics.includes(name))
@@ -53,7 +73,7 @@
       : retention_ms !== null && `kept ${retention_ms < 0 ? 'forever' : duration(retention_ms)}`
     const owner = frame.platform.owner('topic', name)
     return [
-      owner && `owned by ${describeSubject(owner)}`,
+      owner && `owned by ${frame.platform.describe(owner)}`,
       plural(details.data.partitions.length, 'partition'),
       records !== null && `${records ? 'up to ' : ''}${plural(records, 'record')}`,
       size_bytes !== null && `${tiers ? 'local ' : ''}${bytes(size_bytes)}`,
@@ -105,7 +125,7 @@
 <PageHead title={name} parent={['Topics', `${base}/topics`]} {facts} tabs={missing ? undefined : tabs}>
   {#if !missing}
     <ActionButton
-      primary={page.url.pathname !== deadLetters.address}
+      primary={!sqlOwner && page.url.pathname !== deadLetters.address}
       label="Produce"
       forbidden={forbidden('WRITE')}
       onclick={() => produce('new')}
@@ -128,6 +148,16 @@
     </div>
   </Empty>
 {:else}
+  {#if sqlOwner?.object}
+    {const { kind, name: owner, address, freshness } = $derived(sqlOwner.object)}
+    <p class="problem">
+      This topic belongs to the {kind} <a href={address}><Text text={owner} /></a>{#if freshness}{const { text, tone, cause } =
+          $derived(describeFreshness(freshness))}, which is
+        <b class={tone}>{text}</b>. <Text text={cause ?? ''} />{:else}, and changes only with its database.{/if}
+    </p>
+  {:else if sqlOwner}
+    <p class="problem"><Text text={sqlOwner.explanation} /></p>
+  {/if}
   {#each tiers?.problems ?? [] as problem, index (index)}
     <p class="problem" role="status"><b class="bad">Tiered storage:</b> <Text text={problem} /></p>
   {/each}

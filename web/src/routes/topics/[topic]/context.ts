@@ -3,6 +3,7 @@ import { createContext } from 'svelte'
 import type { Resource } from '$lib/api/resource.svelte'
 import type { TopicApi } from '$lib/api/routes'
 import type { Producer, Topic, TopicGroup, TopicSchemas } from '$lib/api/types'
+import type { TopicOwner } from './owner'
 
 export interface TopicContext {
   name: string
@@ -11,6 +12,8 @@ export interface TopicContext {
   groups: Resource<TopicGroup[]>
   producers: Resource<Producer[]>
   schemas: Resource<TopicSchemas>
+  /** Set if the topic belongs to a source or a view. */
+  owner: TopicOwner | undefined
   /** Why the user may not make a change to this topic, or undefined. */
   forbidden(operation: string): string | undefined
   /** Raised when this page has written or deleted records, so that the messages are read again. */

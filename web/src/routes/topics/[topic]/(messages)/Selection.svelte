@@ -10,6 +10,7 @@
   import TopicInput from '$lib/ui/TopicInput.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
   import { useTopic } from '../context'
+  import Damage from '../Damage.svelte'
   import { parseRecordKey } from './records'
 
   let { checked, onclear }: { checked: string[]; onclear: () => void } = $props()
@@ -20,17 +21,22 @@
   let destination = $state(topic.name)
   // The key's producer may hash differently, so a copy within the topic stays in its partition.
   let keepPartition = $derived(destination === topic.name)
+  let isForced = $state(false)
+  const isOwned = $derived(destination === topic.name && !!topic.owner)
+  /** The doubts about the partitions of the keys that were written. */
+  let doubts = $state<string[]>([])
 
   async function produce() {
     // In the order of the log, whatever the order of the selection.
     const records = checked.map(key => parseRecordKey(key)!).sort((a, b) => Number(BigInt(a.offset) - BigInt(b.offset)))
-    const { written, error } = await api
-      .topic(destination)
+    const { written, error, warnings } = await api
+      .topic(destination, isOwned && isForced)
       .copy({ source_topic: topic.name, records, keep_partition: keepPartition })
     if (error) throw new Failure({ ...error, message: `${written} of ${records.length} records were written. ${error.message}` })
     showToast(`Produced ${plural(written, 'record')} to ${destination}`)
     if (destination === topic.name) topic.revision.value++
-    onclear()
+    doubts = warnings
+    if (!doubts.length) onclear()
   }
 </script>
 
@@ -49,16 +55,22 @@
   <button type="button" class="link" onclick={onclear}>Clear</button>
 </div>
 
-{#if open}
+{#if doubts.length}
+  <Sheet title="The records were produced" onclose={onclear}>
+    {#each doubts as doubt (doubt)}<p class="warn" role="alert">{doubt}</p>{/each}
+  </Sheet>
+{:else if open}
   <Sheet
     title="Produce {plural(checked.length, 'record')} again"
     submit="Produce"
+    ready={!isOwned || isForced}
     onclose={() => (open = false)}
     onsubmit={produce}
   >
     <p>Keys, values and headers are copied byte for byte. The copies get new timestamps.</p>
     <Field label="To topic"><TopicInput bind:value={destination} /></Field>
     <label class="inline"><input type="checkbox" bind:checked={keepPartition} /> Keep each record's partition number</label>
+    {#if isOwned}<Damage verb="Produce" bind:isForced />{/if}
   </Sheet>
 {/if}
 

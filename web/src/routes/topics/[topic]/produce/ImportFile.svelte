@@ -2,6 +2,7 @@
 <script lang="ts">
   import { Failure } from '$lib/api/client'
   import { pause, Resource } from '$lib/api/resource.svelte'
+  import { api } from '$lib/api/routes'
   import type { DecimalSign, ImportFormat, ImportQuery } from '$lib/api/types'
   import { bytes, plural } from '$lib/text/numbers'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
@@ -9,6 +10,7 @@
   import Sheet from '$lib/ui/Sheet.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
   import { useTopic } from '../context'
+  import Damage from '../Damage.svelte'
 
   let { onclose }: { onclose: () => void } = $props()
 
@@ -35,6 +37,7 @@
   let keepSchemaIds = $state(false)
   let keepPartitions = $state(true)
   let keepTimestamps = $state(true)
+  let isForced = $state(false)
   /** It outlasts a check, so that the options of a format stay while they are changed. */
   let detected = $state<ImportFormat | null>(null)
 
@@ -67,7 +70,7 @@
   })
 
   async function send() {
-    const { written, records, error } = await topic.api.import(file!, query)
+    const { written, records, error } = await api.topic(topic.name, isForced).import(file!, query)
     topic.revision.value++
     topic.details.refresh()
     if (error) throw new Failure({ ...error, message: `${written} of ${records} records were written. ${error.message}` })
@@ -79,10 +82,11 @@
 <Sheet
   title="Produce from a file"
   submit={check.data ? `Produce ${plural(check.data.records, 'record')}` : 'Produce'}
-  ready={!!check.data?.records}
+  ready={!!check.data?.records && (!topic.owner || isForced)}
   onsubmit={send}
   {onclose}
 >
+  <Damage verb="Produce" bind:isForced />
   <Field
     label="File"
     hint="At most 8 MiB. Nothing is written unless the whole file is valid."

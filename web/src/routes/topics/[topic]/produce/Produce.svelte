@@ -4,6 +4,7 @@
   import { page } from '$app/state'
   import { setParameters, topicAddress } from '$lib/address'
   import { pause, Resource } from '$lib/api/resource.svelte'
+  import { api } from '$lib/api/routes'
   import type { NewRecord, Produced } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
   import Field from '$lib/ui/Field.svelte'
@@ -12,6 +13,7 @@
   import Text from '$lib/ui/Text.svelte'
   import { DELETE_PREFIX, parseRecordKey, recordKey } from '../(messages)/records'
   import { useTopic } from '../context'
+  import Damage from '../Damage.svelte'
   import { copyDraft, inputOf, isUnedited, newDraft, type Draft } from './draft'
   import DraftField from './DraftField.svelte'
 
@@ -24,6 +26,7 @@
   let form = $state<Form>()
   let partition = $state<number | null>(null)
   let produced = $state<Produced>()
+  let isForced = $state(false)
 
   async function initialForm(key: string, signal: AbortSignal): Promise<Form> {
     const isDeletion = key.startsWith(DELETE_PREFIX)
@@ -68,15 +71,20 @@
   )
   const invalid = $derived(!check.pending && !!(check.data?.key_error || check.data?.value_error || check.data?.headers_error))
   const target = $derived(check.data?.partition ?? null)
+  const deletesKey = $derived(form?.value.type === 'null' && keptPartition === undefined)
   const hint = $derived.by(() => {
     if (partition !== null) return ''
-    if (target === null) return 'Any partition.'
-    const deletesKey = form?.value.type === 'null' && keptPartition === undefined
-    return deletesKey ? 'Every partition that has this key.' : `This key goes to partition ${target}.`
+    if (record?.key.type === 'null' && target === null) return 'Any partition.'
+    if (deletesKey) return 'Every partition that has this key.'
+    return target === null ? 'The partition of this key is looked up when you produce.' : `This key goes to partition ${target}.`
   })
+  // A write searches for its key longer than the check, and can have another doubt.
+  const warnings = $derived(
+    [...new Set([!deletesKey && check.data?.warning, produced?.warning])].filter(warning => typeof warning === 'string'),
+  )
 
   async function send() {
-    produced = await topic.api.produce(record!)
+    produced = await api.topic(topic.name, isForced).produce(record!)
     if (page.url.pathname === topicAddress(topic.name)) await setParameters({ record: recordKey(produced) })
     topic.revision.value++
     topic.details.refresh()
@@ -87,10 +95,11 @@
   title="Produce to {topic.name}"
   submit="Produce"
   width={560}
-  ready={!!record && !invalid && !frame.forbidden()}
+  ready={!!record && !invalid && !frame.forbidden() && (!topic.owner || isForced)}
   onsubmit={send}
   {onclose}
 >
+  <Damage verb="Produce" bind:isForced />
   <Load resource={initial} what="the record" rows={4}>
     {#if form}
       <DraftField label="Key" bind:draft={form.key} error={check.data?.key_error} />
@@ -137,7 +146,7 @@
           placeholder={keptPartition === undefined ? 'By the key' : 'That of the original'}
         />
       </Field>
-      {#if produced?.warning}<p class="warn" role="alert">{produced.warning}</p>{/if}
+      {#each warnings as warning (warning)}<p class="warn" role="alert">{warning}</p>{/each}
     {/if}
   </Load>
   {#snippet status()}
