@@ -1,4 +1,5 @@
 """See `run`. Each part starts a cluster and fills it; the checks themselves are in `walk/`."""
+import json
 import os
 import re
 import signal
@@ -13,6 +14,7 @@ import providers
 import recipes
 from harness.broker import Broker
 from harness.cluster import BOTH, Cluster
+from harness.databases import PostgreSQL
 from harness.ports import free_port
 from harness.paths import HEADWATER
 from harness.processes import Process
@@ -162,6 +164,21 @@ def connectors(run: Run) -> None:
     run.walk(["connectors"], url, FILES=str(files))
 
 
+def views(run: Run) -> None:
+    database = run.cleanup.enter_context(PostgreSQL())
+    (database.data / "pg_hba.conf").write_text("host all postgres all trust\nhost all all all md5\n")
+    database.sql("SELECT pg_reload_conf()")
+
+    bootstrap, url = run.broker_with_services("views")
+    server = ["--bootstrap-server", bootstrap]
+    subprocess.run([HEADWATER, "topics", "create", "mixed:6", "-c", "cleanup.policy=compact", *server], check=True, capture_output=True)
+    for partitioner, keys in ("crc32", ["ann", *range(40)]), ("murmur2", range(40, 80)):
+        command = [HEADWATER, "produce", "mixed", "--key-separator", "=", "--partitioner", partitioner, *server]
+        subprocess.run(command, input="".join(f"{key}=old\n" for key in keys), text=True, check=True, capture_output=True)
+
+    run.walk(["views"], url, PSQL=json.dumps(database.client()), DATABASE_PORT=str(database.port))
+
+
 def cluster_with_services(run: Run, name: str, more: dict[str, str]) -> tuple[str, str]:
     """Three nodes and a process for the services. Returns the bootstrap servers and the console's URL."""
     (run.work / name).mkdir()
@@ -207,7 +224,8 @@ def main() -> int:
     run = Run(kind, Path(work))
     names = names or ["messages", "pages"]
     own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture,
-                                                     "pipeline": pipeline, "failures": failures, "recipes": sign_on_recipes, "clients": clients}
+                                                     "pipeline": pipeline, "failures": failures, "recipes": sign_on_recipes, "clients": clients,
+                                                     "views": views}
     own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak),
                     "base-path": lambda run: sign_on(run, providers.mock, "/tools/kafka")}
     if modules := [name for name in names if name not in own_cluster]:

@@ -69,6 +69,10 @@ check('a user acts with their own rights, and a forbidden action names the missi
   await open('/topics/salaries')
   await see(main, 'TOPIC_AUTHORIZATION_FAILED')
   await inspect('forbidden-topic')
+  await open('/views?action=create-source')
+  await see(dialog, 'User:alice needs ALTER on the cluster')
+  await click('Close', dialog)
+  await see(main, 'No sources, views or sinks yet')
 })
 
 check('an administrator removes an ACL and the user', async () => {

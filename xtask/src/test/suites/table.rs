@@ -407,6 +407,11 @@ pub const SUITES: &[Suite] = &[
         ..DEFAULTS
     },
     Suite {
+        name: "console-views",
+        run: "conformance/services/console/run headwater views",
+        ..DEFAULTS
+    },
+    Suite {
         name: "console-sign-on",
         run: "conformance/services/console/run headwater sign-on recipes",
         ..DEFAULTS
