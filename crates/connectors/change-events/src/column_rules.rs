@@ -51,7 +51,9 @@ impl<'a> ColumnRules<'a> {
                 false => !lists.exclude.matches(&name),
             }
         };
-        lists.accepts(&format!("{}.{column}", self.table)) && self.origins.iter().all(is_allowed_by)
+        lists.accepts(&format!("{}.{column}", self.table))
+            && self.settings.captured_columns.includes(&self.table, column)
+            && self.origins.iter().all(is_allowed_by)
     }
 
     /// The column's mapper. An origin's mask or truncation wins over a rule that shows more.

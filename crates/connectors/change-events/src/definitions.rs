@@ -9,6 +9,7 @@ use headwater_connect_data::{
     Validator, choices, settings,
 };
 
+use crate::captured_columns::{CAPTURED_COLUMNS, CapturedColumns};
 use crate::patterns::Patterns;
 
 pub fn topic_part(name: &str) -> Setting {
@@ -116,6 +117,9 @@ settings! {
                 format!("Regular expressions for the {namespace}.TABLE.COLUMN names to leave out \
                          of values.")
             );
+        /// The column lists and the escaped field names of a source's tables, as JSON. CREATE SOURCE
+        /// and ALTER SOURCE set this.
+        captured_columns: CapturedColumns = string(CAPTURED_COLUMNS).default("").low();
     }
 }
 

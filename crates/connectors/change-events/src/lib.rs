@@ -7,7 +7,8 @@
 //! masks one column. [`ColumnRules`] chooses a table's columns and mappers. [`SnapshotQueue`] turns
 //! signals and requested repairs into incremental snapshots. [`gaps`] has the reports of changes
 //! that have no events, and [`fingerprints`] detect them across restarts. A [`SnapshotGuard`] ends a
-//! snapshot that is in the way of other sessions.
+//! snapshot that is in the way of other sessions. For a source of SQL, [`captured_columns`] has the
+//! column lists, and [`isolation`] lets one table fail alone.
 //!
 //! Invariants
 //! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance
@@ -17,13 +18,16 @@
 //! that they add to an event's `source` block.
 
 mod batch;
+pub mod captured_columns;
 mod chunk_backoff;
+mod column_choice;
 pub mod column_names;
 mod column_rules;
 pub mod definitions;
 mod envelope;
 pub mod fingerprints;
 pub mod gaps;
+pub mod isolation;
 pub mod kafka_signals;
 mod mappers;
 mod patterns;

@@ -3,6 +3,8 @@
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{Inspection, TableName, properties};
 
+use crate::captured_columns::{self, CAPTURED_COLUMNS};
+
 /// Why a source cannot get another address while the server at its former one refuses it.
 pub const UNINSPECTABLE_FORMER: &str = "The former server responds, but cannot be compared with that one. \
     Stop it, or first set its new password with its former address";
@@ -79,7 +81,11 @@ pub fn without_tables(given: &Properties, tables: &[String]) -> Result<Propertie
     if kept.is_empty() {
         return Err(ConnectError::config("A source needs at least one table."));
     }
-    Ok(properties([(INCLUDED_TABLES, kept.join(",").as_str())]))
+
+    let mut changes = properties([(INCLUDED_TABLES, kept.join(",").as_str())]);
+    let columns = captured_columns::without_tables(given, tables);
+    changes.extend(columns.map(|text| (CAPTURED_COLUMNS.to_owned(), text)));
+    Ok(changes)
 }
 
 #[cfg(test)]

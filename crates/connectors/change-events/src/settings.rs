@@ -6,6 +6,7 @@ use std::fmt::Display;
 use headwater_connect_data::{ConnectError, Result, SchemaBuilder, Value};
 use headwater_connector_api::Context;
 
+use crate::captured_columns::CapturedColumns;
 use crate::definitions::{
     EventsConfig, FailureMode, IncrementalConfig, KafkaSignalConfig, SkippedOperations,
 };
@@ -28,6 +29,10 @@ pub struct CommonSettings {
     pub events: EventsConfig,
     pub incremental: IncrementalConfig,
     pub kafka_signals: KafkaSignalConfig,
+    pub captured_columns: CapturedColumns,
+    /// Whether a table's problem becomes its gap, as in the task of a source of SQL. The scan of a
+    /// verification must fail instead, or the table's rows would count as deleted.
+    pub isolates_tables: bool,
 }
 
 impl CommonSettings {
@@ -72,16 +77,6 @@ impl CommonSettings {
     pub fn hides(&self, table: &impl Display, column: &str) -> bool {
         let name = format!("{table}.{column}");
         self.columns.exclude.matches(&name) || self.mappers.masks(&name)
-    }
-
-    /// The name of a column's field. It depends on no other column, so no migration changes it.
-    pub fn field_name(&self, column: &str) -> String {
-        let is_nonlatin =
-            !column.is_ascii() && !column.contains(|it: char| it.is_ascii_alphabetic());
-        match self.events.escapes_names && is_nonlatin {
-            true => crate::Adjustment::AvroUnicode.field_name(column),
-            false => self.events.field_names.field_name(column),
-        }
     }
 
     /// The columns that `message.key.columns` makes the key of a table, if any.

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::tables::ScanInterrupted;
 use headwater_connector_api::{Context, async_trait};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -113,7 +114,8 @@ impl SnapshotGuard {
             State::Watching | State::Disarmed => Ok(()),
             State::Interrupted(reason) => Err(ConnectError::retriable(format!(
                 "The read of the tables was interrupted, because {reason}."
-            ))),
+            ))
+            .with_source(ScanInterrupted)),
             State::Failed(error) => Err(error.clone()),
         }
     }

@@ -92,8 +92,9 @@ pub fn absent_columns<'a>(
 ) -> Vec<String> {
     let row = table.blank.value.value.get("after");
     let is_absent = |column: &&str| {
-        let field = settings.field_name(column);
+        let field = settings.field_name(&table.name, column);
         settings.columns.accepts(&format!("{}.{column}", table.name))
+            && settings.captured_columns.includes(&table.name, column)
             && row.and_then(|row| row.get(&field)).is_none()
     };
     let sentence =

@@ -50,7 +50,9 @@ impl Catalog {
                 Ok((sql, definition)) => {
                     catalog.tables.push(Entry { id, definition, estimated_rows, sql })
                 }
-                Err(error) if error.is_retriable() || settings.captures(&id) => return Err(error),
+                Err(error) if error.is_retriable() || settings.captures(&id) => {
+                    settings.common.isolate::<()>(Err(error), &id, &session.context)?;
+                }
                 // Ignore a failure to read an uncaptured table's definition, because the user may
                 // have no privileges on it.
                 Err(_) => {}

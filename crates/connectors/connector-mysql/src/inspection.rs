@@ -234,6 +234,11 @@ async fn table_warnings(
 
     // Each table has its own warning, so that a new cascade changes the task's status.
     for id in cascading_tables(connection, settings, server).await? {
+        // In a source of SQL it is a gap, which also ends with its cause.
+        if settings.common.isolates_tables {
+            continue;
+        }
+
         let message = format!(
             "A foreign key of {id} cascades. The binary log may lack the rows that a cascade \
              changes, and they then have no events. {CASCADE_REMEDY}"
@@ -293,16 +298,26 @@ pub async fn report_cascades(connection: &mut Connection, session: &Session) -> 
         return Ok(());
     }
 
-    for id in cascading_tables(connection, settings, server).await? {
-        let cause =
-            format!("A foreign key of {id} cascades, and the rows that it changes have no events.");
-        let remedy = format!(
-            "{CASCADE_REMEDY} Then run headwater connectors verify {} --repair, and acknowledge this \
-             gap.",
-            context.connector_name()
-        );
-        let gap = gaps::undelivered(&id, cause).with_remedy(remedy);
-        context.report_gap(gap.at(format_args!("time {} µs", now_us())));
+    let cause = |table: &str| {
+        format!("A foreign key of {table} cascades, and the rows that it changes have no events.")
+    };
+    let position = format!("time {} µs", now_us());
+    let tables = cascading_tables(connection, settings, server).await?;
+    let tables = Vec::from_iter(tables.iter().map(TableId::to_string));
+
+    for table in &tables {
+        let remedy = format!("{CASCADE_REMEDY} The source then reads the table again.");
+        context
+            .report_gap(gaps::undelivered(table, cause(table)).with_remedy(remedy).at(&position));
+    }
+
+    // This report replaces that of the cascade, and can be repaired.
+    for open in context.open_gaps() {
+        let table = open.gap.subject.name().to_owned();
+        if open.gap.cause == cause(&table) && !tables.contains(&table) {
+            let cause = format!("A former foreign key of {table} has changed rows without events.");
+            context.report_gap(gaps::missed_changes(&table, cause).at(&position));
+        }
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use mysql_async::prelude::Queryable as _;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use crate::offset::Position;
 use crate::schema::TableId;
 use crate::server::{Connection, driver_error};
 use crate::session::Session;
@@ -19,13 +20,25 @@ const ACCESS_DENIED: [u16; 4] = [1044, 1045, 1142, 1227];
 const LOCK_WAIT_TIMEOUT: u16 = 1205;
 const GLOBAL_LOCK: &str = "FLUSH TABLES WITH READ LOCK";
 /// The time limit of a whole attempt. The server's own limit applies to each table separately.
-const ATTEMPT_LIMIT: Duration = Duration::from_secs(3);
+const ATTEMPT_LIMIT: Duration = Duration::from_millis(1500);
 /// How many tables one query of the guard opens.
 const PROBED_TABLES: usize = 50;
 
-/// Opens a connection and takes the snapshot's read lock on it. Writes to the captured tables are
-/// blocked until the connection is closed. `other` ends an attempt that takes too long.
-pub async fn read_lock(other: &mut Connection, session: &Session) -> Result<Connection> {
+/// How a snapshot gets a position of the binary log before which it sees every transaction.
+pub enum Start {
+    /// Writes to the captured tables are blocked until this connection is closed.
+    Locked(Connection),
+    /// The log was rotated after this position. The stream may repeat a few of the snapshot's rows.
+    Rotated(Position),
+}
+
+pub fn is_denied(error: &ConnectError) -> bool {
+    matches!(error.find_source(), Some(mysql_async::Error::Server(it)) if ACCESS_DENIED.contains(&it.code))
+}
+
+/// Takes the snapshot's read lock on a new connection, or else rotates the binary log. `other` ends
+/// an attempt that takes too long.
+pub async fn start(other: &mut Connection, session: &Session) -> Result<Start> {
     let Session { settings, server, context, .. } = session;
     let is_extended = settings.config.locking_mode == LockingMode::Extended;
     let mut connection = Connection::open(settings).await?;
@@ -38,32 +51,29 @@ pub async fn read_lock(other: &mut Connection, session: &Session) -> Result<Conn
         false => format!("LOCK TABLES {locks}"),
     };
 
-    // The global lock waits for every running query. Even after its timeout, the table of such a
-    // query stays blocked until that query ends.
-    let statements = match is_extended {
-        true => [GLOBAL_LOCK, &table_locks],
-        false => [&table_locks, GLOBAL_LOCK],
-    };
-
     // A pending request already blocks writers, so it is short unless a setting asks otherwise.
     let is_patient =
         is_extended || settings.config.properties.contains_key("snapshot.lock.timeout.ms");
-    let (wait_s, limit) = match is_patient {
-        true => (settings.config.lock_timeout.as_secs().max(1), Duration::MAX),
-        false => (1, ATTEMPT_LIMIT),
-    };
+    let wait_s = if is_patient { settings.config.lock_timeout.as_secs().max(1) } else { 1 };
     connection.run(&format!("SET lock_wait_timeout = {wait_s}")).await?;
 
     tracing::info!("acquiring a read lock for the snapshot, which blocks writers");
-    let id = connection.0.id();
-    let error = match timeout(limit, take_either(&mut connection, statements, !is_extended)).await {
-        Ok(Ok(())) => return Ok(connection),
-        Ok(Err(error)) => error,
-        Err(_) => {
-            other.run(&format!("KILL {id}")).await?;
-            ConnectError::retriable("The attempt took too long.")
-        }
+    let outcome = match (is_extended, is_patient) {
+        (true, _) => take_either(&mut connection, [GLOBAL_LOCK, &table_locks]).await,
+        (_, true) => take_either(&mut connection, [&table_locks, GLOBAL_LOCK]).await,
+        _ => take_briefly(&mut connection, &table_locks, other).await,
     };
+    let Err(mut error) = outcome else { return Ok(Start::Locked(connection)) };
+
+    // The global lock is no alternative. It waits for every running query, and even after its
+    // timeout, the table of such a query stays blocked until that query ends.
+    if !is_patient {
+        match rotate_log(other, session).await {
+            Ok(position) => return Ok(Start::Rotated(position)),
+            Err(refusal) if is_denied(&refusal) => {}
+            Err(failure) => error = failure,
+        }
+    }
 
     context.postpone_retry(LOCK_BACKOFF);
     Err(error.context(
@@ -72,25 +82,35 @@ pub async fn read_lock(other: &mut Connection, session: &Session) -> Result<Conn
     ))
 }
 
-/// Takes the first lock, or else the second. The table locks also wait for idle transactions that
-/// have written, so on a busy server only the global lock can be had.
-async fn take_either(
-    connection: &mut Connection,
-    [first, second]: [&str; 2],
-    retries_timeout: bool,
-) -> Result<()> {
-    let has_code = |error: &mysql_async::Error, codes: &[u16]| matches!(error, mysql_async::Error::Server(error) if codes.contains(&error.code));
-
-    match connection.0.query_drop(first).await {
-        Err(error) if has_code(&error, &ACCESS_DENIED) => connection.run(second).await,
-        Err(timed_out) if retries_timeout && has_code(&timed_out, &[LOCK_WAIT_TIMEOUT]) => {
-            match connection.0.query_drop(second).await {
-                Err(error) if has_code(&error, &ACCESS_DENIED) => Err(driver_error(timed_out)),
-                outcome => outcome.map_err(driver_error),
-            }
-        }
-        outcome => outcome.map_err(driver_error),
+/// Takes the first lock, or the second if the user may not take the first.
+async fn take_either(connection: &mut Connection, [first, second]: [&str; 2]) -> Result<()> {
+    match connection.run(first).await {
+        Err(error) if is_denied(&error) => connection.run(second).await,
+        outcome => outcome,
     }
+}
+
+async fn take_briefly(
+    connection: &mut Connection,
+    locks: &str,
+    other: &mut Connection,
+) -> Result<()> {
+    let id = connection.0.id();
+    if let Ok(outcome) = timeout(ATTEMPT_LIMIT, connection.run(locks)).await {
+        return outcome;
+    }
+
+    other.run(&format!("KILL {id}")).await?;
+    Err(ConnectError::retriable("The attempt took too long."))
+}
+
+/// A transaction is in the binary log before queries see it. MySQL closes a file of the log only when
+/// all its transactions are visible, and waits for no query and no idle transaction to do so.
+async fn rotate_log(connection: &mut Connection, session: &Session) -> Result<Position> {
+    let position = connection.position(&session.server).await?;
+    connection.run("FLUSH LOCAL BINARY LOGS").await?;
+    tracing::info!("rotated the binary log, because the tables could not be locked");
+    Ok(position)
 }
 
 struct Reader {

@@ -1,8 +1,9 @@
 //! Checks a server for a source that the worker configures. That source creates nothing there.
 
+use headwater_change_events::CommonSettings;
 use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
 use headwater_connect_data::{Properties, Result};
-use headwater_connector_api::provisioning::{Inspection, Provisioner, TableName};
+use headwater_connector_api::provisioning::{ColumnRequest, Inspection, Provisioner, TableName};
 use headwater_connector_api::{Context, SourceOffsets, async_trait};
 use headwater_database::mysql::{Grants, quote_account};
 
@@ -10,6 +11,7 @@ use crate::address;
 use crate::class::BinlogConnector;
 use crate::ddl::cascades;
 use crate::inspection::{CASCADE_REMEDY, log_problems, wrong_variables};
+use crate::locks::is_denied;
 use crate::schema::{TableId, quoted};
 use crate::server::{Connection, Server};
 use crate::settings::Settings;
@@ -61,7 +63,17 @@ impl Provisioner for BinlogConnector {
         wanted: &[TableName],
         context: &Context,
     ) -> Result<Inspection> {
-        let settings = Settings::parse(*self, properties, context)?;
+        self.inspect_columns(properties, wanted, &[], context).await
+    }
+
+    async fn inspect_columns(
+        &self,
+        properties: &Properties,
+        wanted: &[TableName],
+        columns: &[ColumnRequest],
+        context: &Context,
+    ) -> Result<Inspection> {
+        let mut settings = Settings::parse(*self, properties, context)?;
         let mut connection = Connection::open(&settings).await?;
         let server = Server::inspect(&mut connection).await?;
         let [user] = connection.row("SELECT CURRENT_USER()").await?;
@@ -71,9 +83,9 @@ impl Provisioner for BinlogConnector {
             Inspector { connection, server, account, grants, found: Inspection::default() };
 
         inspector.check_server();
-        let tables = inspector.find(wanted, &settings).await?;
-        for id in &tables {
-            inspector.check_table(id).await?;
+        let tables = inspector.find(wanted, columns, &settings).await?;
+        for (id, request) in &tables {
+            inspector.check_table(id, request, &mut settings.common).await?;
         }
         if !properties.contains_key(INCLUDED_TABLES) {
             inspector.choose_locking(&tables);
@@ -98,6 +110,10 @@ fn server_id(owner: &str) -> u32 {
     let hash =
         owner.bytes().fold(0_u32, |hash, byte| hash.wrapping_mul(131).wrapping_add(byte.into()));
     hash | 1 << 31
+}
+
+fn select_list(columns: &[String]) -> String {
+    Vec::from_iter(columns.iter().map(|name| quoted(name))).join(", ")
 }
 
 struct Inspector {
@@ -130,12 +146,18 @@ impl Inspector {
         }
     }
 
-    async fn find(&mut self, wanted: &[TableName], settings: &Settings) -> Result<Vec<TableId>> {
+    async fn find(
+        &mut self,
+        wanted: &[TableName],
+        columns: &[ColumnRequest],
+        settings: &Settings,
+    ) -> Result<Vec<(TableId, ColumnRequest)>> {
         let all = self.connection.tables(&self.server).await?;
         let names = Vec::from_iter(all.iter().map(|(id, _)| (&*id.database, &*id.name)));
 
         let mut tables = Vec::new();
-        for table in wanted {
+        for (place, table) in wanted.iter().enumerate() {
+            let request = columns.get(place).cloned().unwrap_or_default();
             let Some(database) = table.schema.as_ref().or(settings.url_database.as_ref()) else {
                 let name = &table.name;
                 self.found
@@ -144,7 +166,7 @@ impl Inspector {
                 continue;
             };
             let Some(index) = find_table(table, settings.url_database.as_slice(), &names) else {
-                self.require_select(&self.server.table_id(database, &table.name));
+                self.require_select(&self.server.table_id(database, &table.name), &request.listed);
                 continue;
             };
 
@@ -156,14 +178,18 @@ impl Inspector {
                 &id.to_string(),
             );
             self.found.tables.push((id.database.to_string(), id.name.to_string()));
-            tables.push(id.clone());
+            tables.push((id.clone(), request));
         }
         Ok(tables)
     }
 
     /// The server hides the tables for which a user has no privilege.
-    fn require_select(&mut self, id: &TableId) {
-        let scope = format!("{}.*", quoted(&id.database));
+    fn require_select(&mut self, id: &TableId, listed: &[String]) {
+        // SHOW CREATE TABLE needs some privilege on the whole table, and SHOW VIEW reveals no row.
+        let privileges = match listed {
+            [] => format!("SELECT ON {}.*", quoted(&id.database)),
+            _ => format!("SELECT ({}), SHOW VIEW ON {}", select_list(listed), id.quoted()),
+        };
         match self.grants.has_any(&["SELECT"], &id.database, "") {
             true => self
                 .found
@@ -171,21 +197,43 @@ impl Inspector {
                 .push(format!("There is no table {id}. A view cannot be captured.")),
             false => self.found.require(
                 format!("The table {id} does not exist, or the user may not read it."),
-                format!("GRANT SELECT ON {scope} TO {}", self.account),
+                format!("GRANT {privileges} TO {}", self.account),
             ),
         }
     }
 
-    async fn check_table(&mut self, id: &TableId) -> Result<()> {
-        match self.connection.run(&format!("SELECT * FROM {} LIMIT 0", id.quoted())).await {
+    async fn check_table(
+        &mut self,
+        id: &TableId,
+        request: &ColumnRequest,
+        common: &mut CommonSettings,
+    ) -> Result<()> {
+        let (sql, definition) = match self.connection.definition(id).await {
+            Err(error) if is_denied(&error) => {
+                let stored = common.captured_columns.list(&id.to_string());
+                self.require_select(
+                    id,
+                    if request.listed.is_empty() { stored } else { &request.listed },
+                );
+                return Ok(());
+            }
+            outcome => outcome?,
+        };
+
+        let names = Vec::from_iter(definition.columns.iter().map(|column| column.name.as_str()));
+        let captured =
+            common.choose_columns(id, (&names, &definition.key), request, &mut self.found);
+        let captured = Vec::from_iter(captured.into_iter().map(str::to_owned));
+        let query = format!("SELECT {} FROM {} LIMIT 0", select_list(&captured), id.quoted());
+        match self.connection.run(&query).await {
             Err(error) if !error.is_retriable() => {
-                self.require_select(id);
+                let has_list = !common.captured_columns.list(&id.to_string()).is_empty();
+                self.require_select(id, if has_list { &captured } else { &[] });
                 return Ok(());
             }
             outcome => outcome?,
         }
 
-        let (sql, definition) = self.connection.definition(id).await?;
         let is_required = |name: &String| {
             definition.position(name).is_some_and(|it| definition.columns[it].is_required)
         };
@@ -209,15 +257,28 @@ impl Inspector {
 
     /// Without GTIDs, only a lock gives a snapshot its position. Such a snapshot never starts again
     /// by itself, because it blocks writers.
-    fn choose_locking(&mut self, tables: &[TableId]) {
+    fn choose_locking(&mut self, tables: &[(TableId, ColumnRequest)]) {
         if self.server.has_gtids {
             return self.found.set("snapshot.locking.mode", "none");
         }
 
         self.found.set("snapshot.mode", "initial");
-        for id in tables {
+        for (id, request) in tables {
             let scope = format!("{}.*", quoted(&id.database));
-            if !self.grants.has_any(&["LOCK TABLES", "RELOAD"], &id.database, "") {
+
+            // LOCK TABLES also needs the privilege to read all columns.
+            if !request.listed.is_empty()
+                && !self.grants.has_any(&["SELECT"], &id.database, &id.name)
+            {
+                if !self.grants.has_any(&["RELOAD"], "", "") {
+                    self.found.require(
+                        format!(
+                            "Without gtid_mode=ON, the snapshot of {id} must rotate the binary log."
+                        ),
+                        format!("GRANT RELOAD ON *.* TO {}", self.account),
+                    );
+                }
+            } else if !self.grants.has_any(&["LOCK TABLES", "RELOAD"], &id.database, "") {
                 self.found.require(
                     format!("Without gtid_mode=ON, the snapshot must briefly lock {id}."),
                     format!("GRANT LOCK TABLES ON {scope} TO {}", self.account),

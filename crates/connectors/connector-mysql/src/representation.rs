@@ -1,6 +1,7 @@
 //! The settings that decide which columns events have, and in which form. They are copied into the
 //! source offset, because a change of them has the same effect on earlier records as a migration.
 
+use headwater_change_events::captured_columns::CAPTURED_COLUMNS;
 use headwater_change_events::gaps::{self, ColumnChange};
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::{Context, Fields, FileAccess};
@@ -17,7 +18,8 @@ use crate::table::Table;
 pub const FIELD: &str = "headwater_representation";
 
 /// The names of the settings, or the starts of the names that contain arguments.
-const SETTINGS: [&str; 9] = [
+const SETTINGS: [&str; 10] = [
+    CAPTURED_COLUMNS,
     "column.include.list",
     "column.exclude.list",
     "column.mask.",
@@ -75,8 +77,12 @@ pub fn report_changes(offset: &Fields, schemas: &Schemas, session: &Session) -> 
             continue;
         }
 
-        let before = Table::new(id.clone(), definition.clone(), &former)?;
-        let after = Table::new(id.clone(), definition.clone(), session)?;
+        // The repair of a stopped table compares all its columns.
+        let table = |session| {
+            let outcome = Table::new(id.clone(), definition.clone(), session);
+            settings.common.isolate(outcome, id, context)
+        };
+        let (Some(after), Some(before)) = (table(session)?, table(&former)?) else { continue };
         if before.key_fingerprint() != after.key_fingerprint() {
             context.report_gap(gaps::keys_moved(id).at(&position));
         }

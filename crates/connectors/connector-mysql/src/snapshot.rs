@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, Fuse, FutureExt as _};
 use headwater_change_events::time::SECOND_US;
 use headwater_change_events::{
-    Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotGuard, SnapshotMarker,
+    Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotGuard, SnapshotMarker, gaps,
 };
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use headwater_connector_api::{Progress, now_us};
@@ -20,6 +20,7 @@ use tracing::info;
 use crate::binlog::ChangedTables;
 use crate::catalog::{Catalog, Entry};
 use crate::events::Source;
+use crate::key_range::KeyRange;
 use crate::locks;
 use crate::offset::{Cursor, Offset, Position};
 use crate::schema::{Family, TableId, is_same_name, quoted};
@@ -72,11 +73,28 @@ impl Snapshot {
             entries.get(cursor.index).is_some_and(|it| it.id.to_string() == cursor.table)
         };
         let cursor = offset.snapshot.clone().filter(is_valid);
-        let scans =
-            entries.iter().enumerate().skip(cursor.as_ref().map_or(0, |cursor| cursor.index));
-        let scans = scans
-            .map(|(index, entry)| Scan::new(index, entry, cursor.as_ref(), &session))
-            .collect::<Result<_>>()?;
+        let mut scans = Vec::new();
+        for (index, entry) in
+            entries.iter().enumerate().skip(cursor.as_ref().map_or(0, |it| it.index))
+        {
+            // Periodic migrations could keep a table without a position from ever being read in one
+            // query. A source of SQL repairs its gaps by itself, in chunks that continue.
+            let begins_again =
+                cursor.as_ref().is_some_and(|it| it.index == index && it.key.is_none());
+            if begins_again
+                && common.isolates_tables
+                && KeyRange::new(&entry.definition, None).is_ok()
+            {
+                let Position { file, offset, .. } = &offset.position;
+                session
+                    .context
+                    .report_gap(gaps::unread(&entry.id).at(format_args!("{file}:{offset}")));
+                continue;
+            }
+
+            let scan = Scan::new(index, entry, cursor.as_ref(), &session);
+            scans.extend(common.isolate(scan, &entry.id, &session.context)?);
+        }
 
         let file = offset.position.file.as_str().into();
         let snapshot = Some(SnapshotMarker::Middle);
@@ -236,8 +254,11 @@ impl Reader {
         connection.run("SET character_set_results = binary").await?;
         for scan in &scans {
             info!(table = %scan.table.id, "reading a table for the snapshot");
-            self.lock_unchanged(&mut connection, scan).await?;
-            self.read(&mut connection, scan).await?;
+            let outcome = match self.lock_unchanged(&mut connection, scan).await {
+                Ok(()) => self.read(&mut connection, scan).await,
+                failure => failure,
+            };
+            self.session.settings.common.isolate(outcome, &scan.table.id, &self.session.context)?;
 
             // While MariaDB writes a binlog, it keeps the locks until the transaction ends.
             if !self.session.server.is_mariadb {

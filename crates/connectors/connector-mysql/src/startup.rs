@@ -11,7 +11,7 @@ use headwater_connector_api::tables::LOST_LOG;
 use crate::binlog::{self, ChangedTables};
 use crate::catalog::Catalog;
 use crate::history::Schemas;
-use crate::locks;
+use crate::locks::{self, Start};
 use crate::offset::{Cursor, Offset, Position, Progress};
 use crate::schema::{Definition, TableId};
 use crate::server::{Connection, Server};
@@ -263,15 +263,22 @@ async fn begin_transaction(
     let needs_lock = mode == LockingMode::Extended
         || (mode != LockingMode::None && !server.is_mariadb && session.settings.reads_rows());
     connection.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await?;
-    let mut lock =
-        if needs_lock { Some(locks::read_lock(connection, session).await?) } else { None };
+    let start = if needs_lock { Some(locks::start(connection, session).await?) } else { None };
+    let (mut lock, rotated_at) = match start {
+        Some(Start::Locked(lock)) => (Some(lock), None),
+        Some(Start::Rotated(position)) => (None, Some(position)),
+        None => (None, None),
+    };
     let position = if server.is_mariadb {
         connection.run(BEGIN).await?;
         connection.snapshot_position().await?
     } else {
         // Read the binlog position before the snapshot transaction begins. If no table lock is
         // held, changes made in between are then streamed a second time instead of being lost.
-        let position = connection.position(server).await?;
+        let position = match rotated_at {
+            Some(position) => position,
+            None => connection.position(server).await?,
+        };
         connection.run(BEGIN).await?;
         position
     };

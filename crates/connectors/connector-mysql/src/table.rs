@@ -73,6 +73,13 @@ impl Table {
             ));
         }
 
+        // The event of a TRUNCATE can have a definition without columns.
+        if session.settings.config.properties.contains_key(OWNER) && !names.is_empty() {
+            let columns = Vec::from_iter(included.iter().map(|index| names[*index]));
+            let key = Vec::from_iter(key.iter().map(|index| names[*index].to_owned()));
+            common.require_capturable(&id, &columns, &key, &session.context)?;
+        }
+
         rules.warn_of_hidden_key(key.iter().map(|index| names[*index]), &session.context);
         let hides_columns = names.iter().any(|name| rules.hides(name) || !rules.includes(name));
         if hides_columns && session.settings.config.includes_queries {
@@ -277,7 +284,7 @@ impl Builder<'_> {
                 continue;
             };
             let (schema, field) = self.field(index, kind, is_value);
-            structure = structure.field(settings.common.field_name(name), schema);
+            structure = structure.field(settings.common.field_name(id, name), schema);
             fields.push(field);
         }
 

@@ -7,7 +7,7 @@ use headwater_change_events::verification::{
     absent_columns, absent_tables, altered_during_scan, captured_table, needs_long_lock,
     require_same_server, require_stream, scan_properties,
 };
-use headwater_change_events::{Change, ChunkBackoff, Operation, SnapshotMarker};
+use headwater_change_events::{Change, ChunkBackoff, Operation, SnapshotMarker, isolation};
 use headwater_connect_data::{ConnectError, ErrorKind, Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, Listing, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait, now_us};
@@ -99,6 +99,7 @@ impl SourceTables for BinlogConnector {
             own.insert(LOCKING.to_owned(), "minimal".to_owned());
         }
         session.settings = Settings::parse(*self, &own, context)?;
+        session.settings.common.isolates_tables = false;
 
         let streamed = StreamedDefinitions::parse(task_position)?;
         let mut snapshot = startup::begin_scan(connection, &Arc::new(session), |id, definition| {
@@ -191,8 +192,15 @@ async fn list_tables(
             continue;
         }
 
-        let definition = streamed.or_catalog(&id, connection.definition(&id).await?.1);
-        let table = Table::new(id.clone(), definition, &session)?;
+        let definition = connection.definition(&id).await;
+        let definition = definition.map(|(_, catalog)| streamed.or_catalog(&id, catalog));
+        let table = match definition.and_then(|it| Table::new(id.clone(), it, &session)) {
+            Err(error) if wanted.is_none() && settings.common.isolates(&error) => {
+                listing.omissions.push(isolation::omission(&id, &error));
+                continue;
+            }
+            table => table?,
+        };
         let nulls =
             table.convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
 

@@ -5,13 +5,15 @@
 
 use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
 use headwater_connect_data::{Properties, Result};
-use headwater_connector_api::provisioning::{Inspection, OWNER, Provisioner, TableName};
+use headwater_connector_api::provisioning::{
+    ColumnRequest, Inspection, OWNER, Provisioner, TableName,
+};
 use headwater_connector_api::{Context, SourceOffsets, async_trait};
 
 use crate::address;
 use crate::catalog::{Catalog, TableEntry};
 use crate::connector::PostgresConnector;
-use crate::publication::{Member, OPERATIONS, Publication};
+use crate::publication::{OPERATIONS, Publication, published_part};
 use crate::settings::{PublicationMode, Settings};
 use crate::setup::{options, table_list};
 use crate::wire::{identifier, literal};
@@ -51,13 +53,24 @@ impl Provisioner for PostgresConnector {
         wanted: &[TableName],
         context: &Context,
     ) -> Result<Inspection> {
+        self.inspect_columns(properties, wanted, &[], context).await
+    }
+
+    async fn inspect_columns(
+        &self,
+        properties: &Properties,
+        wanted: &[TableName],
+        columns: &[ColumnRequest],
+        context: &Context,
+    ) -> Result<Inspection> {
         let settings = Settings::parse(properties, context)?;
         let mut catalog = Catalog::new(settings.connect(false).await?);
         let all = catalog.tables().await?;
         let user = identifier(catalog.connection.query_one("SELECT current_user").await?.text(0));
         let mut inspector = Inspector { settings, catalog, user, found: Inspection::default() };
 
-        let tables = inspector.find(wanted, &all).await?;
+        let (tables, indexes): (Vec<_>, Vec<_>) =
+            inspector.find(wanted, &all).await?.into_iter().unzip();
         if !properties.contains_key("slot.name") {
             inspector.choose_names(&tables).await?;
         }
@@ -67,8 +80,10 @@ impl Provisioner for PostgresConnector {
         let existing = Publication::find(&mut inspector.catalog, &inspector.settings).await?;
         let planned = inspector.planned(existing.as_ref(), &tables);
         let mut publishable = Vec::new();
-        for table in tables {
-            inspector.check_access(table).await?;
+        for (table, index) in tables.into_iter().zip(indexes) {
+            let request = columns.get(index).cloned().unwrap_or_default();
+            let captured = inspector.choose_columns(table, &request).await?;
+            inspector.check_access(table, &captured).await?;
             inspector.exclude_unstreamed_columns(table, &planned).await?;
             if inspector.check_table(table, &all, &planned).await? {
                 publishable.push(table);
@@ -140,11 +155,12 @@ impl Inspector {
         .await
     }
 
+    /// Returns the tables that exist, each with its index in `wanted`.
     async fn find<'a>(
         &mut self,
         wanted: &[TableName],
         all: &'a [TableEntry],
-    ) -> Result<Vec<&'a TableEntry>> {
+    ) -> Result<Vec<(&'a TableEntry, usize)>> {
         if let Some(path) = &self.settings.server.search_path {
             let sql = format!("SELECT set_config('search_path', {}, false)", literal(path));
             self.catalog.connection.query(&sql).await?;
@@ -154,7 +170,7 @@ impl Inspector {
         let names = Vec::from_iter(all.iter().map(|it| (&*it.id.schema, &*it.id.name)));
 
         let mut tables = Vec::new();
-        for name in wanted {
+        for (place, name) in wanted.iter().enumerate() {
             let Some(table) = find_table(name, &search_path, &names).map(|index| &all[index])
             else {
                 let schemas = name.schema.clone().unwrap_or_else(|| search_path.join(" or "));
@@ -168,7 +184,7 @@ impl Inspector {
             let given = &self.settings.config.properties;
             add_to_list(&mut self.found, given, INCLUDED_TABLES, &table.id.to_string());
             self.found.tables.push((table.id.schema.to_string(), table.id.name.to_string()));
-            tables.push(table);
+            tables.push((table, place));
         }
         Ok(tables)
     }
@@ -257,8 +273,42 @@ impl Inspector {
         planned
     }
 
-    async fn check_access(&mut self, TableEntry { id, .. }: &TableEntry) -> Result<()> {
+    /// Returns the captured columns. The list is never put into the publication, because PostgreSQL
+    /// would then refuse the updates of a table with REPLICA IDENTITY FULL.
+    async fn choose_columns(
+        &mut self,
+        TableEntry { id, .. }: &TableEntry,
+        request: &ColumnRequest,
+    ) -> Result<Vec<String>> {
+        let whole = self.catalog.define(id.clone()).await?;
+        let (published, _) = published_part(&mut self.catalog, &self.settings, id).await?;
+        if published.key != whole.key {
+            self.found.refusals.push(format!(
+                "The table {id} cannot be captured: the column list of its publication lacks a \
+                 column of its key."
+            ));
+        }
+
+        let names = Vec::from_iter(published.columns.iter().map(|column| column.name.as_str()));
+        let table = (&names[..], &whole.key[..]);
+        let captured = self.settings.common.choose_columns(id, table, request, &mut self.found);
+        Ok(captured.into_iter().map(str::to_owned).collect())
+    }
+
+    async fn check_access(
+        &mut self,
+        TableEntry { id, .. }: &TableEntry,
+        columns: &[String],
+    ) -> Result<()> {
         let (user, oid) = (self.user.clone(), id.oid);
+        let has_list = !self.settings.common.captured_columns.list(&id.to_string()).is_empty();
+        let quoted = Vec::from_iter(columns.iter().map(|name| identifier(name))).join(", ");
+        let (scope, advice) = match has_list {
+            true => (format!(" ({quoted})"), ""),
+            false => (String::new(), " To capture only some columns, list them after its name."),
+        };
+        let names = Vec::from_iter(columns.iter().map(|name| literal(name))).join(", ");
+
         let checks = [
             (
                 format!("has_schema_privilege({}, 'USAGE')", literal(&id.schema)),
@@ -266,9 +316,12 @@ impl Inspector {
                 format!("GRANT USAGE ON SCHEMA {} TO {user}", identifier(&id.schema)),
             ),
             (
-                format!("has_table_privilege({oid}::oid, 'SELECT')"),
-                format!("The user may not read {id}."),
-                format!("GRANT SELECT ON {} TO {user}", id.quoted()),
+                format!(
+                    "coalesce(bool_and(has_column_privilege({oid}::oid, name, 'SELECT')), true) FROM \
+                     unnest(ARRAY[{names}]::text[]) name"
+                ),
+                format!("The user may not read {id}.{advice}"),
+                format!("GRANT SELECT{scope} ON {} TO {user}", id.quoted()),
             ),
             (
                 format!("NOT row_security_active({oid}::oid)"),
@@ -347,7 +400,6 @@ impl Inspector {
             && !table.is_partitioned;
         let has_captured_partition =
             all.iter().any(|it| it.ancestors.contains(&table.id) && self.is_captured_already(it));
-        let is_restricted = |it: &Member| it.has_column_list || it.has_row_filter;
 
         let obstacles = [
             (
@@ -378,8 +430,8 @@ impl Inspector {
                 "one source cannot have both a table and its partition. Use another source",
             ),
             (
-                planned.tables.get(&oid).is_some_and(is_restricted),
-                "its publication has a row filter or a column list. Publish the whole table",
+                planned.tables.get(&oid).is_some_and(|member| member.has_row_filter),
+                "its publication has a row filter. Publish all its rows",
             ),
         ];
         Ok(obstacles.into_iter().find_map(|(applies, reason)| applies.then_some(reason)))
@@ -410,6 +462,9 @@ impl Inspector {
 
             let given = &self.settings.config.properties;
             add_to_list(&mut self.found, given, EXCLUDED_COLUMNS, &column);
+            if !self.settings.common.captured_columns.includes(&id.to_string(), row.text(0)) {
+                continue;
+            }
             self.found.notes.push(format!(
                 "The generated column {column} is left out, because PostgreSQL does not replicate \
                  it. A view can compute it."

@@ -81,6 +81,9 @@ impl<'a> Setup<'a> {
         // waited for another's, PostgreSQL could end a deadlock by aborting a migration.
         let sql = statements.join("; ");
         let outcome = match phase {
+            _ if self.settings.common.isolates_tables && self.publication.is_some() => {
+                execute_each(catalog, &steps).await
+            }
             SetupPhase::Start => match catalog.connection.query(&format!("{NO_WAIT}; {sql}")).await
             {
                 Err(error) if error.is_retriable() => execute(catalog, &steps).await,
@@ -92,6 +95,7 @@ impl<'a> Setup<'a> {
         let new_tables = self.new_tables.clone();
         *self = Self { new_tables, ..Self::read(catalog, self.settings).await? };
         match outcome {
+            Ok(()) if self.plan(phase).is_ok_and(|plan| plan.statements == statements) => {}
             Ok(()) => info!(sql, "changed the source database"),
             Err(error) if self.plan(phase)?.statements == statements => {
                 if statements.iter().any(|statement| statement.starts_with("ALTER TABLE")) {
@@ -271,7 +275,9 @@ impl<'a> Setup<'a> {
             .map(|id| id.oid)
             .collect();
         missing.retain(|table| {
-            let waits = blocked.contains(&table.id.oid) && self.new_tables.contains(&table.id.oid);
+            let may_wait = self.new_tables.contains(&table.id.oid)
+                || (self.settings.common.isolates_tables && self.publication.is_some());
+            let waits = blocked.contains(&table.id.oid) && may_wait;
             if waits {
                 publication.tables.remove(&table.id.oid);
             }
@@ -344,6 +350,20 @@ impl<'a> Setup<'a> {
 async fn execute(catalog: &mut Catalog, transactions: &[String]) -> Result<()> {
     for sql in transactions {
         catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await?;
+    }
+    Ok(())
+}
+
+/// Like [`execute`], but continues after a refusal, such as that for a table with another owner. The
+/// check of the publication then reports that table.
+async fn execute_each(catalog: &mut Catalog, transactions: &[String]) -> Result<()> {
+    for sql in transactions {
+        match execute(catalog, std::slice::from_ref(sql)).await {
+            Err(error) if !error.is_retriable() => {
+                tracing::debug!(sql, %error, "a statement was refused")
+            }
+            outcome => outcome?,
+        }
     }
     Ok(())
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use headwater_change_events::values::{leading_number, to_hex};
-use headwater_change_events::{Batch, Change, Operation, SnapshotGuard, SnapshotMarker};
+use headwater_change_events::{Batch, Change, Operation, SnapshotGuard, SnapshotMarker, gaps};
 use headwater_connect_data::{ConnectError, Result, Struct, Value};
 use headwater_connector_api::{Context, Fields, Progress, now_us};
 use md5::{Digest as _, Md5};
@@ -61,6 +61,10 @@ pub struct Snapshot {
     /// The snapshot position after the last row that was converted.
     cursor: SnapshotCursor,
     rows: u64,
+    /// Whether the query of the current table has failed, which stops only that table.
+    has_failed_scan: bool,
+    /// The index of the table in which an earlier attempt was interrupted.
+    interrupted_table: Option<usize>,
     is_complete: bool,
 }
 
@@ -117,6 +121,7 @@ impl Snapshot {
         let hash = to_hex(&Md5::digest(
             tables.iter().flat_map(|table| table.id.oid.to_be_bytes()).collect::<Vec<_>>(),
         ));
+        let interrupted_table = stored.as_ref().filter(|it| it.tables == hash).map(|it| it.table);
         let cursor = match stored {
             Some(cursor) if cursor.tables == hash => cursor,
             _ => SnapshotCursor {
@@ -148,6 +153,8 @@ impl Snapshot {
             held: None,
             cursor,
             rows: 0,
+            has_failed_scan: false,
+            interrupted_table,
             is_complete: false,
         })
     }
@@ -159,7 +166,8 @@ impl Snapshot {
     /// The table that is being read, if the next attempt must begin it again.
     pub fn table_without_position(&self) -> Option<&TableId> {
         let scan = self.scan.as_ref()?;
-        (!scan.has_addresses || !self.settings.streams()).then_some(&scan.table.id)
+        let begins_again = !scan.has_addresses || !self.settings.streams();
+        (begins_again && !self.settings.common.isolates_tables).then_some(&scan.table.id)
     }
 
     /// Ends the snapshot, and returns its connection and the LSN at which streaming starts.
@@ -186,9 +194,14 @@ impl Snapshot {
             };
 
             let frame = self.catalog.connection.buffered()?.map(Frame::checked).transpose();
-            match frame
-                .map_err(|error| error.context(format_args!("Cannot read {}", scan.table.id)))?
-            {
+            let id = &scan.table.id;
+            let frame = frame.map_err(|error| error.context(format_args!("Cannot read {id}")));
+            let Some(frame) = self.settings.common.isolate(frame, id, &self.context)? else {
+                self.has_failed_scan = true;
+                continue;
+            };
+
+            match frame {
                 Some(Frame { tag: Frame::DATA_ROW, body }) => {
                     let is_first_in_table =
                         self.held.as_ref().is_none_or(|held| held.scan.index != scan.index);
@@ -226,8 +239,22 @@ impl Snapshot {
             return self.catalog.connection.query("COMMIT").await.map(drop);
         };
 
-        info!(table = %entry.id, "reading a table for the snapshot");
+        let id = entry.id.clone();
+        info!(table = %id, "reading a table for the snapshot");
         self.catalog.connection.query("SAVEPOINT scan").await?;
+
+        let outcome = self.begin_scan(events).await;
+        self.settings.common.isolate(outcome, &id, &self.context)?;
+        if self.scan.is_none() {
+            self.leave_table().await?;
+        }
+        Ok(())
+    }
+
+    /// Sends the query for the next table, unless that is left to an incremental snapshot.
+    async fn begin_scan(&mut self, events: &Events) -> Result<()> {
+        let index = self.next_table;
+        let entry = &self.tables[index];
         let own_query = self.settings.common.snapshot_queries.get(&entry.id.to_string());
         if own_query.is_none() {
             lock(&mut self.catalog.connection, &entry.id).await?;
@@ -244,6 +271,18 @@ impl Snapshot {
             && filter == "true"
             && own_query.is_none()
             && !table.columns.is_empty();
+
+        // Periodic migrations could keep such a table from ever being read in one query. A source of
+        // SQL repairs its gaps by itself, in chunks that give way and that continue.
+        if !has_addresses
+            && self.interrupted_table == Some(index)
+            && self.settings.common.isolates_tables
+        {
+            let gap = gaps::unread(&entry.id).at(format_args!("LSN {}", self.lsn));
+            self.context.report_gap(gap);
+            return Ok(());
+        }
+
         let columns = table.quoted_columns(0..table.columns.len());
         let name = entry.id.quoted();
         let sql = match (own_query, self.cursor.row) {
@@ -283,8 +322,13 @@ impl Snapshot {
     /// Ends a table's scan and checks the table for DDL again, because a custom snapshot query
     /// takes its locks only when it runs.
     async fn end_scan(&mut self) -> Result<()> {
-        check_unchanged(&mut self.catalog.connection, &self.tables[self.next_table].id).await?;
+        if !std::mem::take(&mut self.has_failed_scan) {
+            check_unchanged(&mut self.catalog.connection, &self.tables[self.next_table].id).await?;
+        }
+        self.leave_table().await
+    }
 
+    async fn leave_table(&mut self) -> Result<()> {
         // The rollback releases the table's lock and keeps the snapshot. If the lock were held during a
         // wait for the next table, PostgreSQL could end a deadlock by aborting a migration.
         self.catalog.connection.query("ROLLBACK TO scan; RELEASE scan").await?;

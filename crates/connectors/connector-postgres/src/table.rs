@@ -38,6 +38,8 @@ pub struct Table {
     key: Option<Projection>,
     value: Projection,
     failures: ConversionFailures,
+    /// Whether the table belongs to a source of SQL, whose user cannot change a setting.
+    is_owned: bool,
     context: Context,
 }
 
@@ -87,6 +89,14 @@ impl Table {
 
         let record_key = settings.common.custom_key(&id, &names).unwrap_or_else(|| key.clone());
         rules.warn_of_hidden_key(record_key.iter().map(String::as_str), context);
+
+        // The definition of a dropped table has no columns.
+        if settings.config.properties.contains_key(OWNER) && !columns.is_empty() {
+            let included = columns.iter().filter(|column| is_included(column));
+            let included = Vec::from_iter(included.map(|column| column.name.as_str()));
+            settings.common.require_capturable(&id, &included, &record_key, context)?;
+        }
+
         if which == Columns::Needed {
             columns.retain(|column| {
                 is_included(column)
@@ -123,6 +133,7 @@ impl Table {
             value,
             unique_columns: indexes(&key),
             failures: ConversionFailures::new(settings.config.conversion_failures, context),
+            is_owned: settings.config.properties.contains_key(OWNER),
             context: context.clone(),
             topic: topic.into(),
             columns,
@@ -231,6 +242,10 @@ impl Table {
     #[cold]
     fn unrepresentable(&self, column: &ColumnDefinition) -> Result<Value> {
         let advice = match column.pg_type.name.as_str() {
+            "numeric" if self.is_owned && column.pg_type.array_delimiter.is_none() => {
+                " A NUMERIC field cannot hold NaN or infinity."
+            }
+            "timestamp" if self.is_owned && column.pg_type.array_delimiter.is_none() => "",
             _ if column.pg_type.array_delimiter.is_some() => " Arrays must have one dimension.",
             "numeric" => " NaN and infinity need decimal.handling.mode=string or double.",
             "timestamp" => " Choose a coarser time.precision.mode.",
@@ -269,8 +284,8 @@ impl Builder<'_> {
             match Kind::of(&column.pg_type, &self.settings.modes) {
                 Some(kind) => {
                     let (schema, field) = self.field(index, kind, is_value);
-                    structure =
-                        structure.field(self.settings.common.field_name(&column.name), schema);
+                    structure = structure
+                        .field(self.settings.common.field_name(self.id, &column.name), schema);
                     fields.push(field);
                 }
                 None => self.context.warn(format!(

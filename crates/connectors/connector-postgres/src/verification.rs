@@ -6,7 +6,9 @@ use headwater_change_events::verification::{
     absent_columns, absent_tables, altered_during_scan, captured_table, fill_required,
     needs_long_lock, require_same_server, require_stream, scan_properties,
 };
-use headwater_change_events::{Batch, Change, ChunkBackoff, Envelopes, Operation, SnapshotMarker};
+use headwater_change_events::{
+    Batch, Change, ChunkBackoff, Envelopes, Operation, SnapshotMarker, isolation,
+};
 use headwater_connect_data::{Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, Listing, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait, now_us};
@@ -59,7 +61,9 @@ impl SourceTables for PostgresConnector {
         task_position: &Fields,
         sender: Sender<Vec<Record>>,
     ) -> Result<()> {
-        let settings = Arc::new(Settings::parse(&scan_properties(properties, tables), context)?);
+        let mut settings = Settings::parse(&scan_properties(properties, tables), context)?;
+        settings.common.isolates_tables = false;
+        let settings = Arc::new(settings);
         let mut catalog = connect_for_scan(&settings).await?;
         begin_snapshot(&mut catalog.connection).await?;
         require_same_server(task_position.text(SERVER), &server_identity(&mut catalog).await?)?;
@@ -137,7 +141,13 @@ async fn list_tables(
         }
 
         let (definition, _) = published_part(&mut catalog, &settings, &entry.id).await?;
-        let table = Table::new(definition, Columns::Needed, &settings, context)?;
+        let table = match Table::new(definition, Columns::Needed, &settings, context) {
+            Err(error) if wanted.is_none() && settings.common.isolates(&error) => {
+                listing.omissions.push(isolation::omission(&entry.id, &error));
+                continue;
+            }
+            table => table?,
+        };
         let source = events.source(Some(&table.id), &source);
         let mut event = |change| events.change(&table, change, source.clone(), Value::Null);
         let [nulls, unchanged] =

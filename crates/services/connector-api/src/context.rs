@@ -145,6 +145,23 @@ impl Context {
         }
     }
 
+    /// Reports that changes of a table, or of its topic, are skipped because of `reason`. The worker
+    /// tries the gap's repair periodically, until the cause is gone. Call it for each skipped change.
+    pub fn report_stopped_table(&self, subject: GapSubject, reason: &ConnectError) {
+        let cause = format!(
+            "Changes of {} are skipped, while the other tables continue. {}.",
+            subject.name(),
+            reason.message().trim_end_matches('.')
+        );
+        let gap = Gap::new(subject, gaps::kinds::STOPPED_TABLE, cause);
+
+        // The repair of an open gap has yet to begin, so it will include this change.
+        if self.gaps.state(&gap.id()) != Some(GapState::Open) {
+            let gap = gap.repaired_by(gaps::Repair::Verification);
+            self.report_gap(gap.at(format_args!("time {} µs", crate::now_us())));
+        }
+    }
+
     /// Reports a [gap](crate::gaps). The worker stores it before the offsets of the current call to
     /// the task, also if that call fails.
     pub fn report_gap(&self, gap: Gap) {

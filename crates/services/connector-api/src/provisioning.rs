@@ -41,6 +41,20 @@ pub trait Provisioner: Sync {
         context: &Context,
     ) -> Result<Inspection>;
 
+    /// Like [`Self::inspect`] for a source, with a request for the columns of each table.
+    async fn inspect_columns(
+        &self,
+        properties: &Properties,
+        tables: &[TableName],
+        columns: &[ColumnRequest],
+        context: &Context,
+    ) -> Result<Inspection> {
+        if columns.iter().any(|request| !request.listed.is_empty()) {
+            return Err(ConnectError::config("This connector cannot leave out columns."));
+        }
+        self.inspect(properties, tables, context).await
+    }
+
     /// Checks that a connector with the `former` settings can continue at the address in `properties`
     /// without losing a change. A sink has no `offsets`. It changes nothing.
     async fn check_address(
@@ -73,6 +87,16 @@ pub trait Provisioner: Sync {
         Ok(())
     }
 
+    /// Whether a sink's table has any row. A sink without offsets must then remove the stale ones.
+    async fn has_rows(&self, _properties: &Properties, _context: &Context) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// Deletes all rows of the table of a sink that is about to write it from the start of its topic.
+    async fn delete_rows(&self, _properties: &Properties, _context: &Context) -> Result<()> {
+        Err(ConnectError::config("This connector has no table."))
+    }
+
     /// Removes what the stopped connector has created in the database, if it still exists.
     async fn remove(&self, _properties: &Properties, _context: &Context) -> Result<()> {
         Ok(())
@@ -86,6 +110,25 @@ pub struct TableName {
     pub schema: Option<String>,
     /// The name within the schema.
     pub name: String,
+}
+
+/// What a source is to capture of one table.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ColumnRequest {
+    /// The only columns to capture. If it is empty, the table keeps its present list, or has none.
+    pub listed: Vec<String>,
+    /// The columns that already have readers, whose fields must keep their names. SQL may have put
+    /// a name in upper case.
+    pub declared: Vec<String>,
+}
+
+impl ColumnRequest {
+    /// A request with these [listed](Self::listed) and [declared](Self::declared) columns.
+    #[must_use]
+    pub fn new(listed: Vec<String>, declared: Vec<String>) -> Self {
+        Self { listed, declared }
+    }
 }
 
 /// The result of [`Provisioner::inspect`].

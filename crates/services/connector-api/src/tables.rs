@@ -26,6 +26,12 @@ pub const NEW_TOPIC: &str = "new_topic";
 /// requests that snapshot if it cannot write the rows.
 pub const DEFERRED_SNAPSHOT: &str = "deferred_snapshot";
 
+/// The [source](headwater_connect_data::ConnectError::with_source) of the error of a
+/// [scan](SourceTables::scan) that has given way to another session. The verification begins again.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error("the scan was interrupted")]
+pub struct ScanInterrupted;
+
 /// Lists and scans the database tables of a source connector that writes Debezium change events,
 /// for verification. The connector's task must implement
 /// [`SourceTask::has_reached`](crate::SourceTask::has_reached).

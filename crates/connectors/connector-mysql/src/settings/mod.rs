@@ -5,6 +5,7 @@ mod definitions;
 use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
+use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
@@ -107,6 +108,8 @@ fn common(config: &BinlogConfig) -> Result<CommonSettings, ConfigProblem> {
         events: config.events.clone(),
         incremental: config.incremental.clone(),
         kafka_signals: config.kafka_signals.clone(),
+        captured_columns: lists.captured_columns.clone(),
+        isolates_tables: config.properties.contains_key(OWNER),
     })
 }
 

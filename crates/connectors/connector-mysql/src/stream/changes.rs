@@ -148,26 +148,36 @@ impl Changes {
                     self.incremental.signal(&signal, &self.session).await?;
                 }
             }
-            Message::UnreadableRows { table_number, setting }
-                if self.tables.captured(table_number)?.is_some() =>
-            {
-                return Err(unreadable(setting));
+            Message::UnreadableRows { table_number, setting } => {
+                self.tables.report_if_stopped(table_number, &self.session);
+                if let Some(captured) = self.tables.captured(table_number)? {
+                    self.stop_table(&captured.table.id, unreadable(setting))?;
+                }
             }
             Message::Unreadable { setting } => return Err(unreadable(setting)),
+            Message::Incident if self.session.settings.common.isolates_tables => {
+                let cause =
+                    "The binary log has an incident event: the server has left changes out.";
+                self.reporter().report(gaps::of_all_tables(kinds::LOST_LOG, cause.to_owned()));
+            }
             Message::Incident => {
                 return Err(ConnectError::fatal(
                     "The binary log has an incident event: the server has left changes out. Reset \
                      the offsets for a new snapshot.",
                 ));
             }
-            Message::RowsQuery(_)
-            | Message::UnreadableRows { .. }
-            | Message::Heartbeat
-            | Message::Other => {}
+            Message::RowsQuery(_) | Message::Heartbeat | Message::Other => {}
         }
 
         self.transactions.count_event();
         Ok(())
+    }
+
+    /// Skips a change of the table, or fails if the connector does not let a table stop alone.
+    fn stop_table(&mut self, id: &TableId, reason: ConnectError) -> Result<()> {
+        self.incremental.table_changed(id);
+        let Session { settings, context, .. } = &*self.session;
+        settings.common.isolate::<()>(Err(reason), id, context).map(drop)
     }
 
     fn begin(&mut self, batch: &mut Batch) {
@@ -276,8 +286,14 @@ impl Changes {
         }
         // Use an empty table definition if none is known: a truncate event has no row data, so it
         // needs no columns.
-        let table =
-            self.tables.table(id, &schemas.get(id).cloned().unwrap_or_default(), &self.session)?;
+        let table = match self.tables.table(
+            id,
+            &schemas.get(id).cloned().unwrap_or_default(),
+            &self.session,
+        ) {
+            Ok(table) => table,
+            Err(reason) => return self.stop_table(id, reason),
+        };
         self.send(
             &table,
             Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null),
@@ -295,15 +311,17 @@ impl Changes {
     ) -> Result<()> {
         let sent = self.transactions.sent_rows();
         let is_wanted = sent != i64::MAX && !self.session.settings.common.skips(operation.code());
+        self.tables.report_if_stopped(rows.table_number, &self.session);
         let Some(captured) = self.tables.captured(rows.table_number)?.filter(|_| is_wanted) else {
             return Ok(());
         };
 
         if !rows.has_all_columns {
-            return Err(ConnectError::fatal(format!(
+            let reason = ConnectError::fatal(format!(
                 "A change of {} lacks columns. Every session needs binlog_row_image=FULL.",
                 captured.table.id
-            )));
+            ));
+            return self.stop_table(&captured.table.id, reason);
         }
 
         batch.bytes += event.data().len();

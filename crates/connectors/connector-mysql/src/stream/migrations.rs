@@ -84,7 +84,8 @@ impl Reporter<'_> {
                     }
                 }
                 if id == new_id && self.follows(id) {
-                    self.columns(id, &migration, (old, new)).await?;
+                    let outcome = self.columns(id, &migration, (old, new)).await;
+                    self.session.settings.common.isolate(outcome, id, &self.session.context)?;
                 }
             }
             Statement::RenameTables(pairs) => {
@@ -200,7 +201,15 @@ impl Reporter<'_> {
         let key = |definition: &Arc<Definition>| {
             Table::new(id.clone(), definition.clone(), self.session).map(|it| it.key_fingerprint())
         };
-        if old != new && key(old)? != key(new)? {
+        if old == new {
+            return Ok(());
+        }
+
+        // The key of a stopped table is not known, so it counts as another one.
+        let Session { settings, context, .. } = self.session;
+        let former = settings.common.isolate(key(old), id, context)?;
+        let present = settings.common.isolate(key(new), id, context)?;
+        if present.is_some() && former != present {
             self.report(gaps::keys_moved(id));
         }
         Ok(())

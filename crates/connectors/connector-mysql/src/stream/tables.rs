@@ -6,6 +6,8 @@ use std::sync::Arc;
 use headwater_change_events::definitions::FailureMode;
 use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::gaps::kinds::STOPPED_TABLE;
+use headwater_connector_api::gaps::{GapState, GapSubject};
 
 use super::migrations::Reporter;
 use super::unlogged::contradicts;
@@ -31,6 +33,8 @@ pub struct MappedTable {
 struct Mapping {
     event: Vec<u8>,
     captured: Option<Arc<MappedTable>>,
+    /// A captured table whose rows are skipped, with the reason.
+    stopped: Option<(TableId, ConnectError)>,
 }
 
 #[derive(Default)]
@@ -51,6 +55,13 @@ impl Tables {
             )
         };
         Ok(mapping.ok_or_else(error)?.captured.clone())
+    }
+
+    /// Reports that rows of the table with this number are skipped, if it is stopped.
+    pub fn report_if_stopped(&self, number: u64, session: &Session) {
+        if let Some((id, reason)) = self.mappings.get(&number).and_then(|it| it.stopped.as_ref()) {
+            session.context.report_stopped_table(GapSubject::Table(id.to_string()), reason);
+        }
     }
 
     /// Clears the table map cache if it is too large. That is safe between statements, because each
@@ -89,11 +100,35 @@ impl Tables {
         schemas: &mut Schemas,
         session: &Session,
     ) -> Result<()> {
-        if self.mappings.get(&map.number).is_some_and(|known| known.event == event) {
+        let number = map.number;
+        let known = self.mappings.get(&number).filter(|known| known.event == event);
+
+        // The cause of a stop can end without DDL, as a missing privilege does. The next attempt
+        // waits for the gap's repair, because it needs a connection.
+        if known.is_some_and(|known| {
+            known.stopped.as_ref().is_none_or(|(id, _)| is_stopped(id, session))
+        }) {
             return Ok(());
         }
 
         let id = session.server.table_id(map.database, map.name);
+        let (captured, stopped) =
+            match self.resolve(id.clone(), map, position, schemas, session).await {
+                Err(error) if session.settings.common.isolates(&error) => (None, Some((id, error))),
+                outcome => (outcome?, None),
+            };
+        self.mappings.insert(number, Mapping { event: event.to_vec(), captured, stopped });
+        Ok(())
+    }
+
+    async fn resolve(
+        &mut self,
+        id: TableId,
+        map: TableMap<'_>,
+        position: &Position,
+        schemas: &mut Schemas,
+        session: &Session,
+    ) -> Result<Option<Arc<MappedTable>>> {
         let mut captured = None;
         if session.settings.captures(&id) {
             let unsupported = || {
@@ -141,9 +176,18 @@ impl Tables {
             }
         }
 
-        self.mappings.insert(map.number, Mapping { event: event.to_vec(), captured });
-        Ok(())
+        Ok(captured)
     }
+}
+
+/// Whether the table has the gap of a stop, and that is not being repaired.
+fn is_stopped(id: &TableId, session: &Session) -> bool {
+    let subject = GapSubject::Table(id.to_string());
+    session.context.open_gaps().iter().any(|open| {
+        open.gap.kind == STOPPED_TABLE
+            && open.gap.subject == subject
+            && open.state == GapState::Open
+    })
 }
 
 /// The table definition for decoding row events; `None` if the rows must be skipped.
@@ -176,6 +220,9 @@ async fn definition(
         position.file, position.offset
     );
     match settings.config.unknown_definitions {
+        FailureMode::Fail if settings.common.isolates_tables => {
+            return Err(ConnectError::fatal(cause));
+        }
         FailureMode::Fail => {
             return Err(ConnectError::fatal(format!(
                 "{cause} Reset the offsets for a new snapshot, or see \

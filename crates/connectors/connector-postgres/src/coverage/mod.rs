@@ -8,9 +8,10 @@ mod partitions;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_change_events::list;
+use headwater_connect_data::ConnectError;
 use headwater_connector_api::Problem;
 
-use crate::catalog::TableEntry;
+use crate::catalog::{TableEntry, TableId};
 use crate::publication::Publication;
 use crate::settings::{PublicationMode, Settings};
 use crate::setup::{Setup, table_list};
@@ -44,6 +45,11 @@ impl Fault {
             | Self::UnderUncapturedRoot
             | Self::MissingOperations => true,
         }
+    }
+
+    /// Whether the fault stops only its table, as it does in a source of SQL.
+    fn is_isolated(self, settings: &Settings) -> bool {
+        settings.common.isolates_tables && matches!(self, Self::Unlogged | Self::Unpublished)
     }
 
     fn message(
@@ -137,6 +143,32 @@ fn delivered(setup: &Setup<'_>) -> BTreeSet<u32> {
     tables.filter(|(_, status)| status.is_ok()).map(|(table, _)| table.id.oid).collect()
 }
 
+/// The tables of a source of SQL whose changes do not arrive, each with the reason and its remedy.
+fn stopped_tables<'a>(setup: &'a Setup<'_>) -> Vec<(&'a TableId, ConnectError)> {
+    let reason = |table: &TableEntry, fault| match fault {
+        Fault::Unlogged => format!(
+            "It is unlogged. In the database, run: ALTER TABLE {} SET LOGGED",
+            table.id.quoted()
+        ),
+        // PostgreSQL would refuse the updates of such a table once it is published.
+        _ if !table.has_identity => "It is not published, and has no primary key or no replica \
+                                     identity. Give it a key and REPLICA IDENTITY DEFAULT"
+            .to_owned(),
+        _ => format!(
+            "It is not published. In the database, run: ALTER PUBLICATION {} ADD TABLE ONLY {}",
+            identifier(&setup.settings.publication),
+            table.id.quoted()
+        ),
+    };
+
+    let tables = setup.publication.iter().flat_map(|publication| assess(setup, publication));
+    let stopped = tables.filter_map(|(table, status)| {
+        let fault = status.err().filter(|fault| fault.is_isolated(setup.settings))?;
+        Some((&table.id, ConnectError::fatal(reason(table, fault))))
+    });
+    stopped.collect()
+}
+
 /// Warns of a publication for all tables that the connector is about to create.
 pub fn creation_warning(setup: &Setup<'_>, planned: &Publication) -> Option<Problem> {
     let message = format!(
@@ -157,7 +189,9 @@ pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
 
     let mut faults: BTreeMap<Fault, Vec<&TableEntry>> = BTreeMap::new();
     for (table, status) in assess(setup, publication) {
-        if let Err(fault) = status {
+        if let Err(fault) = status
+            && !fault.is_isolated(setup.settings)
+        {
             faults.entry(fault).or_default().push(table);
         }
     }

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_change_events::{SnapshotRequest, Timer, gaps, list};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::gaps::RepairOutcome;
+use headwater_connector_api::gaps::{GapSubject, RepairOutcome};
 use headwater_connector_api::tables::DEFERRED_SNAPSHOT;
 use headwater_connector_api::{Context, Fields};
 
 use super::history::{Gap, History, MAX_STORED_TABLES};
 use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
-use super::{creation_warning, delivered, problems};
+use super::{creation_warning, delivered, problems, stopped_tables};
 use crate::catalog::TableId;
 use crate::incremental;
 use crate::migrations::{Migrations, StreamedPartition, is_empty, writers};
@@ -161,10 +161,11 @@ impl Monitor {
     }
 
     fn report_undelivered(&self, setup: &Setup<'_>, context: &Context) {
+        let stopped = BTreeSet::from_iter(stopped_tables(setup).into_iter().map(|(id, _)| id));
         for (id, was_delivered) in self.history.undelivered(setup) {
             let cause = format!("The changes of {id} are not published, so they have no events.");
             match was_delivered {
-                _ if is_shadow_table(id) => {}
+                _ if is_shadow_table(id) || stopped.contains(id) => {}
                 true => context.report_gap(gaps::undelivered(id, cause)),
                 false => context.report_gap(gaps::never_delivered(id)),
             }
@@ -179,6 +180,10 @@ impl Monitor {
     }
 
     fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
+        for (id, reason) in stopped_tables(setup) {
+            context.report_stopped_table(GapSubject::Table(id.to_string()), &reason);
+        }
+
         for problem in setup.publication.iter().flat_map(|publication| problems(setup, publication))
         {
             if !problem.is_warning {
@@ -327,7 +332,8 @@ async fn plan_gap_snapshots(
         });
     }
 
-    if !lost.is_empty() {
+    // In a source of SQL, the gap stays open until the table has a key again.
+    if !lost.is_empty() && !session.settings.common.isolates_tables {
         let advice = " It has no key, or the snapshot settings do not allow reading it. Reset the \
                       offsets for a new snapshot, or restart the task to accept the gap.";
         outcome.failure = Some(ConnectError::fatal(missing(&list(&lost)) + advice));

@@ -179,4 +179,13 @@ mod tests {
         assert_eq!(Partitions::parse(stored), Some(partitions));
         assert_eq!(["", "1:", "1,x"].map(Partitions::parse), [None, None, None]);
     }
+
+    #[test]
+    fn a_streamed_partition_keeps_its_stored_hash() {
+        let mut partitions = Partitions::default();
+        partitions.add_streamed(16_385, 16_390);
+
+        let stored = include_str!("../../testdata/stored-streamed-partition.txt").trim_end();
+        assert_eq!(Partitions::parse(stored), Some(partitions));
+    }
 }

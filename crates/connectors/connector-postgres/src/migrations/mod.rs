@@ -166,7 +166,10 @@ impl Migrations {
         if previous.is_none_or(|check| check.version != *hash) {
             let Some(mut state) = queries::state(session, id).await? else { return Ok(false) };
             let name = id.to_string();
-            if session.settings.common.restricts_columns() {
+
+            // A source of SQL excludes only generated columns, which are not confidential.
+            let common = &session.settings.common;
+            if common.restricts_columns() && !common.isolates_tables {
                 for old in self.states.values().filter(|old| old.oid == id.oid) {
                     require_hidden_after_renames(old, &state, session).await?;
                 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use headwater_change_events::fingerprints::key_fingerprint;
 use headwater_connect_data::Result;
+use headwater_connector_api::gaps::GapSubject;
 
 use super::state::{ColumnState, TableState};
 use crate::catalog::{Catalog, TableId};
@@ -88,7 +89,10 @@ pub async fn state(session: &mut Session, id: &TableId) -> Result<Option<TableSt
     session.catalog.connection.query("ROLLBACK").await?;
 
     if let Some(error) = outcome.as_ref().err().filter(|error| !error.is_retriable()) {
-        session.context.warn(format!("Cannot check {id} for migrations: {error}"));
+        match session.settings.common.isolates(error) {
+            true => session.context.report_stopped_table(GapSubject::Table(id.to_string()), error),
+            false => session.context.warn(format!("Cannot check {id} for migrations: {error}")),
+        }
     }
     Ok(outcome.ok().filter(|state| state.last_number > 0))
 }

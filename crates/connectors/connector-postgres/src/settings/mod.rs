@@ -156,5 +156,7 @@ fn common(config: &PostgresConfig) -> Result<CommonSettings, ConfigProblem> {
         events: config.events.clone(),
         incremental: config.incremental.clone(),
         kafka_signals: config.kafka_signals.clone(),
+        captured_columns: lists.captured_columns.clone(),
+        isolates_tables: config.properties.contains_key(OWNER),
     })
 }

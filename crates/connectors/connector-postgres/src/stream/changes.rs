@@ -7,6 +7,7 @@ use std::sync::Arc;
 use headwater_change_events::fingerprints::key_fingerprint;
 use headwater_change_events::{Batch, Change, Operation, gaps};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, StructTemplate, Value};
+use headwater_connector_api::gaps::GapSubject;
 use headwater_connector_api::now_us;
 
 use super::rows::{changes_key, complete_from_old, reread_unchanged};
@@ -76,6 +77,8 @@ pub struct Changes {
     described: BTreeMap<u32, BTreeMap<String, u32>>,
     /// The tables by OID; `None` for a table that is published but not captured.
     relations: BTreeMap<u32, Option<Arc<CapturedRelation>>>,
+    /// The captured tables whose changes are skipped, with the reason.
+    stopped: BTreeMap<u32, (TableId, ConnectError)>,
     /// The position of the current transaction's last replication message, whether its event was
     /// emitted in this run or before a restart.
     step: Step,
@@ -99,6 +102,7 @@ impl Changes {
             last_relation: None,
             described: BTreeMap::new(),
             relations: BTreeMap::new(),
+            stopped: BTreeMap::new(),
             step: Step::default(),
             recent_xids: VecDeque::new(),
             has_warned_of_toast: false,
@@ -149,7 +153,7 @@ impl Changes {
             Message::Origin { name, lsn } => self.source.origin = Some((name.into(), lsn)),
             Message::Relation(relation) => {
                 self.last_relation = Some(relation.oid);
-                self.define(&relation, session).await?;
+                self.define_or_stop(&relation, session).await?;
             }
             Message::Type => {}
             Message::Row(change) => {
@@ -242,13 +246,42 @@ impl Changes {
         transaction_block(transaction, self.step.lsn, order)
     }
 
-    async fn define(&mut self, relation: &Relation<'_>, session: &mut Session) -> Result<()> {
+    /// A stopped table stays so until its next Relation message, which follows each migration.
+    async fn define_or_stop(
+        &mut self,
+        relation: &Relation<'_>,
+        session: &mut Session,
+    ) -> Result<()> {
         let id = TableId {
             oid: relation.oid,
             schema: relation.schema.into(),
             name: relation.name.into(),
         };
 
+        self.stopped.remove(&id.oid);
+        match self.define(id.clone(), relation, session).await {
+            Err(error) if session.settings.common.isolates(&error) => {
+                self.incremental.table_changed(id.oid);
+                self.relations.insert(id.oid, None);
+                self.stopped.insert(id.oid, (id, error));
+                Ok(())
+            }
+            outcome => outcome,
+        }
+    }
+
+    fn report_if_stopped(&self, oid: u32, session: &Session) {
+        if let Some((id, reason)) = self.stopped.get(&oid) {
+            session.context.report_stopped_table(GapSubject::Table(id.to_string()), reason);
+        }
+    }
+
+    async fn define(
+        &mut self,
+        id: TableId,
+        relation: &Relation<'_>,
+        session: &mut Session,
+    ) -> Result<()> {
         let mut captured = None;
         if session.settings.captures(&id) {
             // Wait until the current transaction is visible before reading the catalog, because it
@@ -335,7 +368,9 @@ impl Changes {
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<()> {
-        let Some(captured) = self.captured(oid)? else { return Ok(()) };
+        let captured = self.captured(oid)?;
+        self.report_if_stopped(oid, session);
+        let Some(captured) = captured else { return Ok(()) };
         self.step = self.step.next_row(lsn);
         if !self.advance("TRUNCATE")? {
             return Ok(());
@@ -362,6 +397,7 @@ impl Changes {
         let RowChange { relation, operation, old, new } = change;
         self.step = self.step.next_row(lsn);
         let is_new = self.advance(["INSERT", "UPDATE", "DELETE"][operation as usize])?;
+        self.report_if_stopped(relation, session);
         let Some(mut captured) = self.captured(relation)?.filter(|_| is_new) else { return Ok(()) };
 
         if let Some(relaxed) = captured.relaxed((old.as_deref(), new.as_deref()), session)? {

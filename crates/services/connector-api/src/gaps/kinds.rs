@@ -57,6 +57,8 @@ kinds! {
     ABANDONED_SNAPSHOT = "abandoned-snapshot", WRITES, Event;
     /// Rows of a table may have come or gone without events.
     MISSED_CHANGES = "missed-changes", ALL, Condition;
+    /// A source of SQL skips changes of one table, for a cause that has to be removed first.
+    STOPPED_TABLE = "stopped-table", ALL, Event;
     /// A connector has skipped a part of its database's log.
     LOST_LOG = "lost-log", ALL, Event;
     /// The binary log has a statement in place of its rows.

@@ -168,6 +168,10 @@ impl GapLedger {
         true
     }
 
+    pub(crate) fn state(&self, id: &str) -> Option<GapState> {
+        self.lock().gaps.get(id).map(|(_, it)| it.state)
+    }
+
     pub(crate) fn is_open(&self, id: &str) -> bool {
         self.lock().gaps.get(id).is_some_and(|(_, it)| it.state.is_open())
     }
