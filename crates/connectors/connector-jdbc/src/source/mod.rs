@@ -2,6 +2,7 @@
 //! turn.
 
 mod bounds;
+mod lock_watch;
 mod migrations;
 mod poller;
 mod rows;

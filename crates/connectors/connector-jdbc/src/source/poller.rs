@@ -7,9 +7,10 @@ use headwater_connect_data::{ConnectError, Record, Result, Schema, SchemaAndValu
 use headwater_connector_api::{Context, SourceBatch, SourceOffsets};
 use headwater_database::{Cell, Column, Connection, Dialect, Table, TableName};
 use tokio::sync::mpsc;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::bounds::{Order, Position};
+use super::lock_watch::{STALL_LIMIT, interruption, until_blocking};
 use super::migrations::{Migrations, removed};
 use super::rows;
 use super::settings::{Mode, Settings, WAIT_FOR_WRITERS};
@@ -144,7 +145,18 @@ impl Poller {
             else {
                 return Ok(false);
             };
-            let has_read = self.read(connection, &sql, &order, settings, context, batches).await?;
+            let subject = self.subject.clone();
+            let last_batch = tokio::select! {
+                read = self.read(connection, &sql, &order, settings, context, batches) => read?,
+                () = until_blocking(&settings.database, &subject) => {
+                    return Err(interruption("another session waited for its table"));
+                }
+            };
+            let has_read = last_batch.is_some();
+            if let Some(records) = last_batch {
+                self.send(records, batches).await?;
+            }
+
             // Poll again immediately if `query.suffix` is set, because it may contain a LIMIT that
             // left rows unread.
             let has_more = settings.mode != Mode::Bulk && !settings.query_suffix.is_empty();
@@ -295,7 +307,8 @@ impl Poller {
         Ok(Position { instant: Some((now - settings.delay).div_euclid(SECOND) * SECOND), id: None })
     }
 
-    /// Runs the polling query, and returns whether it found rows.
+    /// Runs the polling query, and sends all its batches but the last, which it returns. That one can
+    /// wait for the worker without a lock.
     async fn read(
         &mut self,
         connection: &mut Connection,
@@ -304,7 +317,7 @@ impl Poller {
         settings: &Settings,
         context: &Context,
         batches: &Batches,
-    ) -> Result<bool> {
+    ) -> Result<Option<Vec<Record>>> {
         let (columns, schema) = self.shape.clone().expect("the poll has described the columns");
         let key_count = order.expressions().len();
         let mut cursor = connection.cursor(sql).await?;
@@ -326,7 +339,9 @@ impl Poller {
             let is_full = records.len() >= BATCH_RECORDS || bytes >= BATCH_BYTES;
             if is_full {
                 changed.report(&self.subject, context);
-                self.send(std::mem::take(&mut records), batches).await?;
+                let sent =
+                    timeout(STALL_LIMIT, self.send(std::mem::take(&mut records), batches)).await;
+                sent.map_err(|_| interruption("the task has made no progress"))??;
                 bytes = 0;
             }
 
@@ -336,10 +351,10 @@ impl Poller {
             records.push(Record::new(Arc::clone(&self.topic), SchemaAndValue::NULL, value.into()));
         }
 
-        let Some(newest) = newest else { return Ok(false) };
+        let Some(newest) = newest else { return Ok(None) };
         self.last = newest;
         changed.report(&self.subject, context);
-        self.send(records, batches).await.map(|()| true)
+        Ok(Some(records))
     }
 
     async fn send(&self, records: Vec<Record>, batches: &Batches) -> Result<()> {

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::tables::ScanInterrupted;
 use headwater_connector_api::{Context, SourceBatch, SourceTask, async_trait};
 use headwater_database::Connection;
 use tokio::sync::mpsc;
@@ -65,6 +66,10 @@ impl SourceTask for Task {
         }
 
         match timeout(MAX_WAIT, self.batches.recv()).await {
+            Ok(Some(Err(error))) if error.find_source::<ScanInterrupted>().is_some() => {
+                self.is_interrupted = true;
+                Err(error)
+            }
             Ok(batch) => {
                 batch.unwrap_or_else(|| Err(ConnectError::fatal("The task's reader has panicked.")))
             }
