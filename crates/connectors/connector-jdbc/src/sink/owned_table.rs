@@ -11,6 +11,7 @@ settings! {
     pub(super) struct OwnedConfig {
         .group("Owned table");
         owner: Option<String> = external(OWNER);
+        sink: Option<String> = external("name");
         /// The columns of a table that the sink creates and marks with headwater.owner, as JSON.
         /// CREATE SINK sets this.
         columns: Option<String> = string(TABLE_COLUMNS).low();
@@ -28,6 +29,8 @@ pub(super) struct OwnedTable {
     pub has_json_keys: bool,
     /// The table's comment. It is stored in the database, so it must not change.
     pub marker: String,
+    /// The name of the sink, for messages.
+    sink: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -66,6 +69,7 @@ impl OwnedTable {
             follows_migrations: config.follows_migrations,
             has_json_keys: config.has_json_keys,
             marker: format!("Written by the Headwater sink {owner}."),
+            sink: config.sink.clone().unwrap_or_else(|| "NAME".to_owned()),
         }))
     }
 
@@ -98,17 +102,16 @@ impl OwnedTable {
 
     /// Fails unless the table that the sink has created still exists.
     pub(super) async fn require(&self, connection: &mut Connection) -> Result<()> {
-        const REWRITE: &str = "run DROP SINK and CREATE SINK; without SQL, stop the connector, \
-                               reset its offsets, and resume it";
-        let Self { name, marker, .. } = self;
+        let Self { name, marker, sink, .. } = self;
+        let rewrite = format!("run: ALTER SINK {sink} REPAIR");
         Err(ConnectError::fatal(match self.ownership(connection).await? {
             Ownership::Own => return Ok(()),
             Ownership::Missing => format!(
-                "The table {name} was dropped or renamed. To create it again with all rows, {REWRITE}."
+                "The table {name} was dropped or renamed. To create it again with all rows, {rewrite}"
             ),
             Ownership::Foreign => format!(
                 "The sink has not created the table {name}: its comment lacks \"{marker}\" Restore \
-                 that comment; or rename the table, {REWRITE}."
+                 that comment; or rename the table, and {rewrite}"
             ),
         }))
     }

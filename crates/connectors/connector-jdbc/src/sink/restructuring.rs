@@ -351,8 +351,8 @@ async fn set_first_type(
             Err(error) if rejects_value(&error) => {}
             Err(error) if !error.is_retriable() => {
                 return Err(error.context(format_args!(
-                    "Change the type of the column {column:?} of {table} to {sql_type}, and restart \
-                     the task. The sink could not"
+                    "Change the type of the column {column:?} of {table} to {sql_type}, and run \
+                     ALTER SINK … RESUME. The sink could not"
                 )));
             }
             outcome => return outcome,

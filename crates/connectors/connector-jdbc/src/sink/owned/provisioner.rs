@@ -6,6 +6,8 @@ use headwater_connector_api::{Context, SourceOffsets, async_trait};
 use headwater_database::{Connection, Database, Dialect, ErrorKind, TableName, mysql};
 
 use crate::connection::URL;
+use crate::sink::catalog::cascading_child;
+use crate::sink::column_marks;
 use crate::sink::owned_table::{OwnedTable, Ownership};
 use crate::sink::restructuring::{self, Shape};
 use crate::sink::settings::{Flavor, Settings};
@@ -46,6 +48,7 @@ impl Provisioner for TableProvisioner {
             return Err(ConnectError::config("A sink writes one table."));
         };
         let name = TableName { schema: schema.clone(), name: name.clone() };
+        let is_new = !properties.contains_key(TABLE);
         let mut properties = properties.clone();
         properties.insert(TABLE.to_owned(), Dialect::Postgres.quote_table(&name));
         let (database, mut table) = parse(&properties, context)?;
@@ -60,11 +63,15 @@ impl Provisioner for TableProvisioner {
                 Dialect::Sqlite => {}
             }
 
-            if table.ownership(&mut connection).await? == Ownership::Foreign {
-                found.refusals.push(format!(
+            match table.ownership(&mut connection).await? {
+                Ownership::Foreign => found.refusals.push(format!(
                     "The table {name} exists, and this sink has not created it. Drop or rename it, \
                      or give the sink another table."
-                ));
+                )),
+                Ownership::Own if is_new => {
+                    check_return(&mut connection, &table, &mut found).await?
+                }
+                Ownership::Own | Ownership::Missing => {}
             }
         }
 
@@ -113,6 +120,29 @@ impl Provisioner for TableProvisioner {
         Ok(())
     }
 
+    async fn has_rows(&self, properties: &Properties, context: &Context) -> Result<bool> {
+        let (database, table) = parse(properties, context)?;
+        let sql = format!("SELECT 1 FROM {} LIMIT 1", database.dialect().quote_table(&table.name));
+        Ok(!Connection::open(&database).await?.query(&sql).await?.is_empty())
+    }
+
+    async fn delete_rows(&self, properties: &Properties, context: &Context) -> Result<()> {
+        let (database, table) = parse(properties, context)?;
+        let connection = &mut Connection::open(&database).await?;
+        table.require(connection).await?;
+
+        if let Some(child) = cascading_child(connection, &table.name).await? {
+            return Err(ConnectError::fatal(format!(
+                "The stale rows of {} cannot be removed, because a foreign key of {child} has an ON \
+                 DELETE action. Drop that key, and run ALTER SINK {} RESUME.",
+                table.name,
+                context.connector_name()
+            )));
+        }
+        let sql = format!("DELETE FROM {}", database.dialect().quote_table(&table.name));
+        restructuring::run(connection, &sql).await
+    }
+
     async fn remove(&self, properties: &Properties, context: &Context) -> Result<()> {
         let (database, table) = parse(properties, context)?;
         if matches!(&database, Database::Sqlite(path) if !path.exists()) {
@@ -138,6 +168,45 @@ fn parse(properties: &Properties, context: &Context) -> Result<(Database, OwnedT
     let Settings { database, owned, .. } = Settings::parse(Flavor::Confluent, properties, context)?;
     let missing = || ConnectError::config("headwater.owner needs headwater.table.columns.");
     Ok((database, owned.ok_or_else(missing)?))
+}
+
+/// Checks the table of a dropped sink, to which a new one returns.
+async fn check_return(
+    connection: &mut Connection,
+    table: &OwnedTable,
+    found: &mut Inspection,
+) -> Result<()> {
+    let OwnedTable { name, columns, .. } = table;
+    let Some(present) = connection.table(name).await? else { return Ok(()) };
+    let dialect = connection.dialect();
+    let declared = |name: &str| columns.iter().find(|it| dialect.is_same_column(&it.name, name));
+
+    let key_length = columns.iter().filter(|column| column.is_key).count();
+    let is_in_key = |name: &String| declared(name).is_some_and(|column| column.is_key);
+    if present.primary_key.len() != key_length || !present.primary_key.iter().all(is_in_key) {
+        found.refusals.push(format!(
+            "The table {name} of a dropped sink has another key. Drop or rename it, or give the \
+             sink another table."
+        ));
+    }
+    if let Some(child) = cascading_child(connection, name).await? {
+        found.refusals.push(format!(
+            "The stale rows of {name} cannot be removed, because a foreign key of {child} has an ON \
+             DELETE action. Drop that key."
+        ));
+    }
+
+    // The sink of a captured table drops the marked columns that its records lack.
+    let marked = column_marks::read(connection, name).await?;
+    for column in present.columns.iter().filter(|column| declared(&column.name).is_none()) {
+        if !(table.follows_migrations && marked.contains(&column.name)) {
+            found.notes.push(format!(
+                "The sink does not write the column {} of {name}, which keeps its values.",
+                column.name
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Returns `None` after a refusal, and for a SQLite file that the task will create.
