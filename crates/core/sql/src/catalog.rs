@@ -134,6 +134,8 @@ pub struct Catalog {
     queries: BTreeMap<String, Arc<PersistentQuery>>,
     types: Arc<BTreeMap<String, Type>>,
     connectors: BTreeMap<String, Arc<ManagedConnector>>,
+    /// The last sinks that were dropped, oldest first. A new sink can return to their tables.
+    dropped_sinks: Arc<Vec<Arc<ManagedConnector>>>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
     /// reuses the state of an old one.
     pub(crate) started_queries: u64,

@@ -10,6 +10,10 @@ pub const OWNER: &str = "headwater.owner";
 /// The connector setting with the id of the only Kafka cluster in which the connector runs.
 pub const OWNER_CLUSTER: &str = "headwater.owner.cluster";
 
+/// The header, without a value, of a tombstone that removes a row's former key from a compacted topic.
+/// The row has a record under its present key, so sinks and views skip that tombstone.
+pub const FORMER_KEY_HEADER: &str = "__headwater.repair.former.key";
+
 /// If a source or sink of SQL owns a connector, sentences that name it and its statements. `info`
 /// is the response to `GET /connectors/NAME`.
 pub fn explain_owner(info: &serde_json::Value) -> Option<String> {
@@ -35,6 +39,18 @@ pub struct SourceRequest {
     pub topic_prefix: String,
     /// The tables to capture, in addition to those that an existing connector captures.
     pub tables: Vec<TableName>,
+    /// What to capture of each of those tables; empty for all columns of all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub columns: Vec<TableColumns>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TableColumns {
+    /// The only columns to capture. If it is empty, the table keeps its present list, or has none.
+    pub listed: Vec<String>,
+    /// The SQL names of the columns that are declared so far, whose fields must keep their names.
+    pub declared: Vec<String>,
 }
 
 /// The body of `POST /provisioning/connectors/NAME/exclusions`, which ends the capture of tables.

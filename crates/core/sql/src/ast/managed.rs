@@ -53,6 +53,13 @@ pub enum ManageAction {
     },
     /// Declares a source's tables with the columns that the database has now.
     Refresh,
+    /// Repairs one gap of a source, or all. A sink writes its whole table again.
+    Repair {
+        gap: Option<String>,
+        is_forced: bool,
+    },
+    /// Ends the gap with this id, and changes no data.
+    Acknowledge(String),
     SetUrl(DatabaseUrl),
     SetPaused(bool),
     Adopt,
@@ -82,6 +89,9 @@ pub struct TableMapping {
     pub schema: Option<String>,
     pub table: String,
     pub sql_name: String,
+    /// The only columns that a source captures; empty for all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub columns: Vec<String>,
 }
 
 impl TableMapping {

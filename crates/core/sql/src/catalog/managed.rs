@@ -11,6 +11,8 @@ use crate::ast::{ConnectorKind, TableMapping};
 use crate::error::{Error, Result};
 use crate::source::Source;
 
+const MAX_DROPPED_SINKS: usize = 1000;
+
 /// A source or a sink. Its settings and its password are only in Connect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManagedConnector {
@@ -95,8 +97,18 @@ impl Catalog {
         sinks.filter(|sink| sink.table(table).is_some()).collect()
     }
 
+    /// The dropped sinks of this cluster that have written a table with this name, newest first.
+    /// Only the token in the table's comment tells whether it is the same table.
+    pub fn dropped_sinks(&self, table: &str, cluster_id: &str) -> Vec<&ManagedConnector> {
+        let sinks = self.dropped_sinks.iter().rev().map(|sink| &**sink);
+        sinks
+            .filter(|sink| sink.tables[0].table == table && sink.cluster_id == cluster_id)
+            .collect()
+    }
+
     pub(super) fn put_connector(&mut self, connector: &ManagedConnector, tables: &[Source]) {
         self.connectors.insert(connector.name.clone(), Arc::new(connector.clone()));
+        Arc::make_mut(&mut self.dropped_sinks).retain(|dropped| dropped.token != connector.token);
         self.sources.extend(tables.iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
         self.sources.retain(|name, table| {
             table.capture.as_ref().is_none_or(|it| it.source != connector.name)
@@ -105,7 +117,12 @@ impl Catalog {
     }
 
     pub(super) fn drop_connector(&mut self, name: &str) {
-        self.connectors.remove(name);
+        if let Some(sink) = self.connectors.remove(name).filter(|it| it.kind == ConnectorKind::Sink)
+        {
+            let dropped = Arc::make_mut(&mut self.dropped_sinks);
+            dropped.push(sink);
+            dropped.drain(..dropped.len().saturating_sub(MAX_DROPPED_SINKS));
+        }
         self.sources.retain(|_, table| table.capture.as_ref().is_none_or(|it| it.source != name));
     }
 
@@ -135,6 +152,16 @@ impl Catalog {
                 }
                 (ConnectorKind::Source, _) => self.check_tables(connector, tables),
                 (ConnectorKind::Sink, ConnectorPhase::Creating) => {
+                    let is_rival = |it: &&ManagedConnector| {
+                        it.token == connector.token && it.name != connector.name
+                    };
+                    if let Some(other) = self.connectors().find(is_rival) {
+                        return Err(Error::new(format!(
+                            "The sink {} writes that table.",
+                            other.name
+                        )));
+                    }
+
                     let input = &connector.tables[0].sql_name;
                     self.require(input)?;
                     self.require_captured(input)?;

@@ -46,7 +46,7 @@ impl Cursor<'_, '_> {
             ManageAction::CreateSink {
                 if_not_exists,
                 url,
-                table: TableMapping { schema, table, sql_name },
+                table: TableMapping { schema, table, sql_name, columns: Vec::new() },
             }
         };
         Ok(Statement::Manage(Manage { kind, name, action }))
@@ -54,21 +54,25 @@ impl Cursor<'_, '_> {
 
     pub(super) fn alter_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
         type Rule = fn(&mut Cursor<'_, '_>) -> Result<ManageAction>;
-        const OF_SOURCES: [(&str, Rule); 3] = [
+        const OF_SOURCES: [(&str, Rule); 4] = [
             ("ADD", |it| it.table_list(Cursor::source_table).map(ManageAction::AddTables)),
             ("DROP", |it| it.drop_tables()),
             ("REFRESH", |_| Ok(ManageAction::Refresh)),
+            ("REPAIR", |it| it.repair_source()),
         ];
-        const OF_BOTH: [(&str, Rule); 4] = [
+        const OF_SINKS: [(&str, Rule); 1] =
+            [("REPAIR", |_| Ok(ManageAction::Repair { gap: None, is_forced: false }))];
+        const OF_BOTH: [(&str, Rule); 5] = [
             ("SET URL", |it| it.string().map(DatabaseUrl).map(ManageAction::SetUrl)),
             ("PAUSE", |_| Ok(ManageAction::SetPaused(true))),
             ("RESUME", |_| Ok(ManageAction::SetPaused(false))),
             ("ADOPT", |_| Ok(ManageAction::Adopt)),
+            ("ACKNOWLEDGE GAP", |it| it.string().map(ManageAction::Acknowledge)),
         ];
 
         let name = self.managed_name()?;
-        let rules = OF_SOURCES.into_iter().filter(|_| kind == ConnectorKind::Source).chain(OF_BOTH);
-        let rule = self.choose(&Vec::from_iter(rules))?;
+        let own = if kind == ConnectorKind::Source { &OF_SOURCES[..] } else { &OF_SINKS };
+        let rule = self.choose(&[own, &OF_BOTH].concat())?;
         Ok(Statement::Manage(Manage { kind, name, action: rule(self)? }))
     }
 
@@ -129,8 +133,9 @@ impl Cursor<'_, '_> {
         let schema = self.database_schema()?;
         let position = self.position();
         let table = self.database_identifier()?;
+        let columns = self.column_list()?;
         if self.take("AS") {
-            return Ok(TableMapping { schema, table, sql_name: self.source_name()?.text });
+            return Ok(TableMapping { schema, table, sql_name: self.source_name()?.text, columns });
         }
 
         let sql_name = default_sql_name(&table);
@@ -138,7 +143,22 @@ impl Cursor<'_, '_> {
             let message = "SQL does not allow this name. Give the table another one with AS.";
             return Err(Error::at(position, message));
         }
-        Ok(TableMapping { schema, table, sql_name })
+        Ok(TableMapping { schema, table, sql_name, columns })
+    }
+
+    fn column_list(&mut self) -> Result<Vec<String>> {
+        if !self.take_token(&Token::LParen) {
+            return Ok(Vec::new());
+        }
+
+        let columns = self.list(|it| it.name_in_database("the name of a column"))?;
+        self.expect_token(&Token::RParen)?;
+        Ok(columns)
+    }
+
+    fn repair_source(&mut self) -> Result<ManageAction> {
+        let gap = if self.take("GAP") { Some(self.string()?) } else { None };
+        Ok(ManageAction::Repair { gap, is_forced: self.take("FORCE") })
     }
 
     fn database_schema(&mut self) -> Result<Option<String>> {
@@ -150,12 +170,16 @@ impl Cursor<'_, '_> {
         Ok(Some(schema))
     }
 
-    /// Parses a name by PostgreSQL's rule: without quotes, it is in lower case.
     fn database_identifier(&mut self) -> Result<String> {
+        self.name_in_database("the name of a table")
+    }
+
+    /// Parses a name by PostgreSQL's rule: without quotes, it is in lower case.
+    fn name_in_database(&mut self, expected: &str) -> Result<String> {
         let name = match self.peek(0) {
             Token::Word(word) if word.quote_style.is_none() => word.value.to_lowercase(),
             Token::Word(word) if !word.value.is_empty() => word.value.clone(),
-            _ => return Err(self.expected_among("the name of a table", &[])),
+            _ => return Err(self.expected_among(expected, &[])),
         };
         self.advance();
         Ok(name)

@@ -36,6 +36,12 @@ pub(super) fn corrected(
     Ok(row)
 }
 
+/// Whether a tombstone with these headers only removes a row's former key from the topic. Connect
+/// writes that header, and the row's record under its present key.
+pub(crate) fn removes_former_key(headers: &[headwater_topology::Header]) -> bool {
+    headers.iter().any(|(name, _)| name == "__headwater.repair.former.key")
+}
+
 pub(crate) enum Verdict {
     Use,
     /// The record has a former primary key. The source has written its row again with the new one.

@@ -27,7 +27,7 @@ use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::{ComparedColumns, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
-use crate::record::migration::{MigrationCheck, Verdict};
+use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::source::SourceKind;
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
@@ -402,6 +402,10 @@ impl Builder {
         let local = self.local.clone();
         let flow = self.graph.transform(&stream, false, move |mut record, out| {
             if let Some(migrations) = &migrations {
+                if record.value.is_none() && removes_former_key(record.headers.as_slice()) {
+                    return Ok(());
+                }
+
                 let offset = record.offset();
                 let value = record.value.as_mut().map(graph::Value::get_mut::<Row>);
                 match migrations.check(offset, split_key(record.key.as_ref(), false).0, value) {

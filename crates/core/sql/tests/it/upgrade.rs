@@ -124,3 +124,30 @@ fn the_stored_commands_of_a_pipeline_are_applied() {
     }
     assert!(catalog.source("ITEMS").is_none() && catalog.capturer("ORDERS").is_some());
 }
+
+#[test]
+fn a_stored_column_list_is_read_and_written() {
+    let line = include_str!("../../testdata/views/stored-column-list.jsonl").trim_end();
+    let command: Command = serde_json::from_str(line).expect(line);
+    let mut catalog = headwater_sql::Catalog::default();
+    catalog.apply(&command).expect(line);
+
+    let tables = &catalog.connector("CRM").expect("a source").tables;
+    assert!(tables[0].columns == ["id", "Name"] && tables[1].columns.is_empty());
+    assert_eq!(serde_json::to_string(&command).expect("JSON"), line);
+}
+
+#[test]
+fn a_sink_that_an_earlier_release_has_dropped_is_known_only_in_its_cluster() {
+    let mut catalog = headwater_sql::Catalog::default();
+    for line in include_str!("../../testdata/views/stored-pipeline.jsonl").lines() {
+        catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+    }
+
+    let tokens = |table, cluster| {
+        Vec::from_iter(catalog.dropped_sinks(table, cluster).iter().map(|it| it.token.as_str()))
+    };
+    assert_eq!(tokens("revenue", "GtZsGhOsQI2lmY4Rzu-WBQ"), ["ae8c945286f3e139"]);
+    assert!(tokens("revenue", "another").is_empty());
+    assert!(tokens("orders", "GtZsGhOsQI2lmY4Rzu-WBQ").is_empty());
+}

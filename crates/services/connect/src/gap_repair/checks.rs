@@ -125,7 +125,7 @@ impl Job {
         let connector = self.connector().ok_or_else(not_ready)?;
         let (worker, task) = (Arc::clone(&self.worker), Weak::clone(&self.task));
         if matches!(check.kind, CheckKind::Destination | CheckKind::Replay) {
-            let (count, is_incomplete) = count_lost_writes(worker, connector, task).await?;
+            let (count, is_incomplete) = count_lost_writes(worker, connector, Some(task)).await?;
             let evidence = (count > 0).then(|| format!("{count} rows differ from their records."));
             return Ok(Finding { evidence, is_repeated: false, is_incomplete });
         }

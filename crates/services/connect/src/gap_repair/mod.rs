@@ -3,6 +3,7 @@
 //! verification has compared its table and found none.
 
 mod checks;
+mod stopped_tables;
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -11,7 +12,7 @@ use std::time::Duration;
 
 use headwater_base::backoff::Backoff;
 use headwater_connect_data::{ConnectError, Properties, Result};
-use headwater_connector_api::gaps::kinds::UNSENT_TRUNCATE;
+use headwater_connector_api::gaps::kinds::{FORMER_KEYS, STOPPED_TABLE, UNSENT_TRUNCATE};
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
 use headwater_connector_api::{Plugin, now_us};
@@ -22,7 +23,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::sleep;
 use tracing::Instrument as _;
 
-use crate::capture::may_be_summed;
+use crate::capture::{Capture, may_be_summed};
 use crate::config::ConnectorConfig;
 use crate::consumers::require_consumers_moved;
 use crate::java::JavaWorker;
@@ -62,6 +63,7 @@ enum Work {
 pub(crate) async fn run(worker: &Arc<Worker>, java: Option<&JavaWorker>) -> ! {
     let mut jobs = JoinSet::new();
     let mut running = BTreeMap::<(String, Work), AbortHandle>::new();
+    let mut schedule = stopped_tables::Schedule::default();
     loop {
         sleep(CHECK_INTERVAL).await;
         while jobs.try_join_next().is_some() {}
@@ -72,6 +74,8 @@ pub(crate) async fn run(worker: &Arc<Worker>, java: Option<&JavaWorker>) -> ! {
             if id.task != 0 || !is_ready(&task) {
                 continue;
             }
+
+            schedule.advance(worker, &id.connector, &task, CHECK_INTERVAL).await;
 
             let is_due = |work: &Work| {
                 !running.contains_key(&(id.connector.clone(), *work))
@@ -259,7 +263,31 @@ impl Job {
                     outcome => gap.finish_repair(outcome),
                 }
             });
-        stored.await
+        stored.await?;
+
+        let has_removed_obstacle = outcome == RepairOutcome::Repaired
+            && [KEYS_MOVED, FORMER_KEYS, STOPPED_TABLE].contains(&&*gap.gap.kind)
+            && !may_be_summed(connector);
+        if has_removed_obstacle {
+            self.repeat_failed_repairs().await?;
+        }
+        Ok(())
+    }
+
+    /// Other repairs may have failed because a table was stopped, or because its former keys counted
+    /// as extra rows.
+    async fn repeat_failed_repairs(&self) -> Result<()> {
+        let mut gaps = self.worker.gaps.of(&self.name).unwrap_or_default();
+        gaps.retain(|it| {
+            it.state == GapState::Open
+                && it.gap.kind != STOPPED_TABLE
+                && it.repair_error.as_ref().is_some_and(|reason| reason != CANCELLED)
+        });
+
+        for gap in gaps {
+            self.worker.gaps.request_repair(&self.name, gap, Capture::default(), false).await?;
+        }
+        Ok(())
     }
 
     /// Opens the gaps whose repair is requested again. They then wait for an operator.

@@ -4,18 +4,21 @@
 //! so that a source's topics suit SQL and the sink: flat rows in Avro, with tombstones as deletes.
 
 mod columns;
+pub(crate) mod remedies;
 mod url;
 
 use std::collections::BTreeMap;
 
-use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
+use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{
-    self as api, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, Provisioner, TABLE_COLUMNS, properties,
+    self as api, ColumnRequest, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, Provisioner, TABLE_COLUMNS,
+    properties,
 };
 use headwater_connector_api::tables::{CapturedTable, Listing};
 use headwater_connector_api::{Fields, Plugin, SourceOffsets};
 use headwater_host::platform::provisioning::{
-    Column, ColumnType, Format, OWNER_CLUSTER, Plan, Rows, SinkRequest, SourceRequest, TableName,
+    Column, ColumnType, Format, OWNER_CLUSTER, Plan, Rows, SinkRequest, SourceRequest,
+    TableColumns, TableName,
 };
 
 use crate::config::common::TRUNCATE_AS_TOMBSTONES;
@@ -120,6 +123,17 @@ impl<'a> Draft<'a> {
         !self.is_new && self.unchanged.is_empty()
     }
 
+    /// Whether an existing connector gets another address.
+    pub(crate) fn is_moved(&self) -> bool {
+        let url = |config: &Properties| {
+            let provisioner = provisioner(&self.connector().ok()?).ok()?;
+            config
+                .get(provisioner.connection_settings()[0])
+                .map(|url| url::without_credentials(url))
+        };
+        self.former.as_ref().is_some_and(|former| url(former).as_ref() != Some(&self.plan.database))
+    }
+
     pub(crate) async fn into_source(mut self, request: &SourceRequest) -> Result<Plan> {
         let is_new = self.is_new;
         if is_new && request.tables.is_empty() {
@@ -133,16 +147,12 @@ impl<'a> Draft<'a> {
             }
         }
 
-        let names = self.inspect(&request.tables).await?;
+        let columns = request.columns.iter().cloned();
+        let columns =
+            columns.map(|TableColumns { listed, declared }| ColumnRequest::new(listed, declared));
+        let names = self.inspect(&request.tables, &Vec::from_iter(columns)).await?;
         self.check_address().await?;
-        let listing = match list(self.worker, &self.connector()?).await {
-            // Two columns have the same field name, as names without Latin letters often do.
-            Err(error) if error.kind() == ErrorKind::Data && is_new => {
-                self.set(&[("field.name.adjustment.mode", "avro_unicode")]);
-                list(self.worker, &self.connector()?).await?
-            }
-            outcome => outcome?,
-        };
+        let listing = list(self.worker, &self.connector()?).await?;
         require_own_topics(&listing)?;
 
         for (schema, name) in names {
@@ -181,7 +191,7 @@ impl<'a> Draft<'a> {
             ("consumer.override.allow.auto.create.topics", "false"),
             (TABLE_COLUMNS, &api::Column::format_list(&columns)?),
         ]);
-        self.inspect(std::slice::from_ref(&request.table)).await?;
+        self.inspect(std::slice::from_ref(&request.table), &[]).await?;
         self.check_address().await?;
         Ok(self.plan)
     }
@@ -196,7 +206,11 @@ impl<'a> Draft<'a> {
     }
 
     /// Checks the database, and returns its spelling of a source's tables.
-    async fn inspect(&mut self, tables: &[TableName]) -> Result<Vec<(String, String)>> {
+    async fn inspect(
+        &mut self,
+        tables: &[TableName],
+        columns: &[ColumnRequest],
+    ) -> Result<Vec<(String, String)>> {
         let connector = self.connector()?;
         let context = connector.context(&self.worker.config);
         let tables = Vec::from_iter(
@@ -205,8 +219,9 @@ impl<'a> Draft<'a> {
                 .cloned()
                 .map(|TableName { schema, name }| api::TableName { schema, name }),
         );
-        let outcome =
-            provisioner(&connector)?.inspect(connector.properties(), &tables, &context).await;
+        let outcome = provisioner(&connector)?
+            .inspect_columns(connector.properties(), &tables, columns, &context)
+            .await;
         let found = outcome.map_err(|error| scrubbed(&connector, &error))?;
 
         // These texts have names from the catalog, and no secret. Hiding a name that equals the
@@ -231,9 +246,7 @@ impl<'a> Draft<'a> {
         let connector = self.connector()?;
         let provisioner = provisioner(&connector)?;
 
-        let [url_setting, _] = provisioner.connection_settings();
-        let address = former.get(url_setting).map(|url| url::without_credentials(url));
-        if address.as_ref() == Some(&self.plan.database) {
+        if !self.is_moved() {
             self.plan.can_continue = true;
             return Ok(());
         }
@@ -321,7 +334,13 @@ async fn list(worker: &Worker, connector: &ConnectorConfig) -> Result<Listing> {
 
 fn find_table<'a>(listing: &'a Listing, name: &str) -> Result<&'a CapturedTable> {
     let table = listing.tables.iter().find(|table| table.name == name);
-    table.ok_or_else(|| ConnectError::config(format!("The source has no table {name}.")))
+    table.ok_or_else(|| {
+        let prefix = format!("{name} was not compared: ");
+        let reason = listing.omissions.iter().find_map(|omission| omission.strip_prefix(&prefix));
+        ConnectError::config(
+            reason.map_or(format!("The source has no table {name}."), str::to_owned),
+        )
+    })
 }
 
 /// A topic's name has an underscore for each character that it cannot have.

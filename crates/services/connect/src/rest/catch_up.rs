@@ -16,7 +16,7 @@ use headwater_host::platform::provisioning::CatchUp;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::verification::{first_task, forward};
-use super::{Result, State, connector_not_found, find};
+use super::{Parameters, Result, State, connector_not_found, find};
 use crate::status::barrier::Barrier;
 use crate::worker::Worker;
 
@@ -27,6 +27,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 pub(super) async fn serve(
     instance: State,
     Path(name): Path<String>,
+    parameters: Parameters,
     request: Parts,
 ) -> Result<Response> {
     // The status 404 tells SQL that a worker lacks this resource, so a missing connector gets another.
@@ -37,13 +38,15 @@ pub(super) async fn serve(
         return forward(&instance, &worker, &name, request, Bytes::new()).await;
     }
 
-    let has_caught_up = matches!(timeout(MAX_WAIT, catch_up(&worker, &name)).await, Ok(Some(())));
+    let awaits_repairs = parameters.flag("repairs") != Some(false);
+    let outcome = timeout(MAX_WAIT, catch_up(&worker, &name, awaits_repairs)).await;
+    let has_caught_up = matches!(outcome, Ok(Some(())));
     Ok(Json(CatchUp { has_caught_up }).into_response())
 }
 
 /// Returns `None` if the task is interrupted, or does not have the connector's latest settings. An
 /// earlier task would not know a table that has been added.
-async fn catch_up(worker: &Worker, name: &str) -> Option<()> {
+async fn catch_up(worker: &Worker, name: &str, awaits_repairs: bool) -> Option<()> {
     let asked_at = Instant::now();
     worker.configs.table.refresh().await.ok()?;
     let stored = worker.configs.table.read(|configs| configs.connectors.get(name).cloned())?;
@@ -64,7 +67,7 @@ async fn catch_up(worker: &Worker, name: &str) -> Option<()> {
     }
     drop(caught_up_from);
 
-    while is_reading_tables(worker, name).await? {
+    while awaits_repairs && is_reading_tables(worker, name).await? {
         sleep(POLL_INTERVAL).await;
     }
     Some(())

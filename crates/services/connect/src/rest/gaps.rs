@@ -8,6 +8,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::gaps::{self, Repair, StoredGap};
+use headwater_connector_api::provisioning::{OWNER, TABLE_COLUMNS};
 use headwater_host::HttpError;
 use headwater_host::platform::gaps::{ConnectorGap, GapList, GapState};
 
@@ -15,6 +16,7 @@ use super::{Parameters, Result, State, bad_request, connector_not_found, find, n
 use crate::capture::{Capture, expects_added_tables};
 use crate::config::ConnectorConfig;
 use crate::instance::Instance;
+use crate::provisioning::remedies;
 use crate::worker::Worker;
 
 pub(super) async fn list(instance: State, Path(name): Path<String>) -> Result<Json<GapList>> {
@@ -96,6 +98,7 @@ pub(super) fn open(worker: &Worker, name: &str, config: &Properties) -> Option<V
 }
 
 fn shown(worker: &Worker, connector: &str, stored: StoredGap) -> ConnectorGap {
+    let stored = with_statements(worker, connector, stored);
     let gap = stored.gap;
     ConnectorGap {
         repair_summary: worker.gaps.details(connector, &stored.id).summary,
@@ -119,6 +122,19 @@ fn shown(worker: &Worker, connector: &str, stored: StoredGap) -> ConnectorGap {
         is_repairable: gap.repair != Repair::Manual,
         repair_error: stored.repair_error,
     }
+}
+
+/// Gives the gap of a source or sink of SQL a remedy that needs only statements.
+fn with_statements(worker: &Worker, name: &str, mut stored: StoredGap) -> StoredGap {
+    let config = worker.configs.table.read(|it| Some(Arc::clone(&it.connectors.get(name)?.config)));
+    let Some(config) = config.filter(|config| config.contains_key(OWNER)) else { return stored };
+
+    stored.gap.remedy = match config.contains_key(TABLE_COLUMNS) {
+        true => remedies::of_sink(name, &stored),
+        false => remedies::of_source(name, &stored),
+    };
+    stored.repair_error = stored.repair_error.map(|it| it.replace(remedies::FORCE_OPTION, "FORCE"));
+    stored
 }
 
 fn conflict(message: String) -> HttpError {

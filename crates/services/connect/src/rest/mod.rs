@@ -79,6 +79,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/provisioning/connectors/{name}", delete(provisioning::remove)),
         ("/provisioning/connectors/{name}/catch-up", post(catch_up::serve)),
         ("/provisioning/connectors/{name}/exclusions", post(provisioning::exclude_tables)),
+        ("/provisioning/connectors/{name}/rewrite", post(provisioning::rewrite)),
     ];
 
     let mut router = Router::new().route("/", get(admin::root));

@@ -1,5 +1,6 @@
 //! The requests with which SQL plans its sources and sinks, and removes them.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Bytes;
@@ -10,6 +11,8 @@ use headwater_client::shared::LogEntry;
 use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::GapSubject;
+use headwater_connector_api::gaps::kinds::{COERCED_VALUES, ROUNDED_VALUES};
+use headwater_connector_api::provisioning::TABLE_COLUMNS;
 use headwater_host::HttpError;
 use headwater_host::audit::Effect;
 use headwater_host::platform::connect::OUTPUT_TOPICS;
@@ -18,7 +21,7 @@ use headwater_host::platform::provisioning::{
     ExclusionRequest, OWNER, Plan, SinkRequest, SourceRequest,
 };
 use serde::de::DeserializeOwned;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{
     Parameters, Result, State, bad_request, connector_not_found, connectors, find, json_body,
@@ -29,10 +32,13 @@ use crate::provisioning::{Direction, Draft, provisioner, scrubbed};
 use crate::store::checks::CheckKind;
 use crate::store::configs::TargetState;
 use crate::store::statuses::topic_key;
+use crate::task::verification::count_lost_writes;
 use crate::worker::Worker;
 
 /// How long the database work of one request may take.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(25);
+/// How long the request for a sink's new address may take with the comparison of its table.
+const COMPARISON_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a removal is repeated, because a slot stays in use for a moment after its task.
 const REMOVAL_RETRY_TIME: Duration = Duration::from_secs(5);
 const REMOVAL_PAUSE: Duration = Duration::from_millis(200);
@@ -56,7 +62,66 @@ pub(super) async fn sink(instance: State, body: Bytes) -> Result<PlanResponse> {
     instance.prepare_files_directory();
     let worker = instance.for_writing().await?;
     let draft = draft(&worker, Direction::Sink, connector, owner, url.as_deref()).await?;
-    Ok((disclosure(&draft), Json(in_time(draft.into_sink(&request)).await?)))
+    let (disclosure, is_moved) = (disclosure(&draft), draft.is_moved());
+
+    let deadline = Instant::now() + COMPARISON_TIMEOUT;
+    let mut plan = in_time(draft.into_sink(&request)).await?;
+    if is_moved && plan.can_continue {
+        refuse_stale_copy(&worker, &mut plan, deadline).await?;
+    }
+    Ok((disclosure, Json(plan)))
+}
+
+/// Compares the table at a sink's new address with the records that the sink has written. If that
+/// takes too long, the comparison that follows each move reports a stale copy as a gap.
+async fn refuse_stale_copy(worker: &Arc<Worker>, plan: &mut Plan, deadline: Instant) -> Result<()> {
+    let connector = ConnectorConfig::read(&worker.config, &plan.config).map_err(bad_request)?;
+
+    // With these gaps, rows differ at the present address too.
+    let gaps = worker.gaps.of(connector.name()).unwrap_or_default();
+    let has_inexact_rows =
+        gaps.iter().any(|it| [COERCED_VALUES, ROUNDED_VALUES].contains(&&*it.gap.kind));
+
+    let comparison = Box::pin(count_lost_writes(Arc::clone(worker), connector, None));
+    match timeout_at(deadline, comparison).await {
+        Ok(Ok((0, _))) => {}
+        Ok(Ok((rows, _))) if !has_inexact_rows => {
+            plan.can_continue = false;
+            plan.address_problem = Some(format!(
+                "Its table is a stale copy: {rows} rows differ from those that the sink has written."
+            ));
+        }
+        _ => plan.notes.push(
+            "The table at the new address has not been compared yet. If it is a stale copy, the \
+             sink reports a gap."
+                .to_owned(),
+        ),
+    }
+    Ok(())
+}
+
+/// Has a sink write its table from the start of its topic, and remove the stale rows. Its gaps are
+/// forgotten and not acknowledged, so that it reports a cause that lasts again.
+pub(super) async fn rewrite(instance: State, Path(name): Path<String>) -> Result<StatusCode> {
+    let (_, stored) = find(&instance, &name, connector_not_found).await?;
+    if !stored.config.contains_key(TABLE_COLUMNS) {
+        return Err(bad_request(format!("Connector {name} owns no table.")));
+    }
+
+    let worker = instance.for_writing().await?;
+    let path = || Path(name.clone());
+    connectors::stop(instance.clone(), path()).await?;
+    drop(offsets::reset(instance.clone(), path()).await?);
+
+    worker.gaps.refresh().await.map_err(bad_request)?;
+    let mut gaps = worker.gaps.of(&name).unwrap_or_default();
+    gaps.retain(|gap| gap.state.is_open());
+    worker.gaps.forget(&name, &gaps).await.map_err(bad_request)?;
+
+    match stored.target {
+        TargetState::Paused => connectors::pause(instance, path()).await,
+        _ => connectors::resume(instance, path()).await,
+    }
 }
 
 fn disclosure(draft: &Draft<'_>) -> Option<Extension<Effect>> {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::Result;
+use headwater_connector_api::gaps::kinds::STOPPED_TABLE;
 use headwater_connector_api::gaps::{GapState, MAX_GAPS, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::tables::{ALTERED, DEFERRED_SNAPSHOT, UNREAD_ROWS};
 
@@ -88,12 +89,14 @@ impl GapStore {
     }
 
     /// The open gaps that can be repaired, unless a repair of their latest occurrence has failed.
+    /// Those of stopped tables have a schedule of their own.
     pub(crate) fn untried(&self, connector: &str) -> Vec<StoredGap> {
         let mut gaps = self.of(connector).unwrap_or_default();
         gaps.retain(|it| {
             it.state == GapState::Open
                 && it.gap.repair != Repair::Manual
                 && it.repair_error.is_none()
+                && it.gap.kind != STOPPED_TABLE
         });
         gaps
     }

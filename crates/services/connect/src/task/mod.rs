@@ -8,6 +8,7 @@
 //! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
 //! | `recreated_topics.rs` | reports a gap if a topic of the task gets a new id |
 //! | `table_topics.rs` | the gaps that the topics of captured tables cause by their earlier records or their compaction |
+//! | `stopped_tables.rs` | skips the changes of a source of SQL that cannot become records |
 //! | `truncation.rs` | the tombstones that replace a truncate event |
 //! | `ownership.rs` | pauses a connector of another cluster, and has a sink create its own table |
 //! | `signals.rs` | reads a source's signal topic |
@@ -21,6 +22,7 @@ mod recreated_topics;
 mod signals;
 mod sink;
 mod source;
+mod stopped_tables;
 pub(crate) mod table_topics;
 mod topic_creation;
 mod truncation;

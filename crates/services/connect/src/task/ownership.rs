@@ -1,13 +1,17 @@
 //! What precedes each start of a task whose connector owns something in its database.
 
+use std::sync::Arc;
+
 use headwater_connect_data::Result;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
-use headwater_connector_api::{Plugin, now_us};
+use headwater_connector_api::{Plugin, Progress, now_us};
 use headwater_host::platform::connect::OUTPUT_TOPICS;
 use headwater_host::platform::provisioning::{OWNER, OWNER_CLUSTER};
 
 use super::Attempt;
+use super::verification::remove_stale_rows;
 use crate::clients::connect_error;
+use crate::config::ConnectorConfig;
 use crate::provisioning::{address, provisioner};
 use crate::store::checks::CheckKind;
 use crate::store::notes::NoteType;
@@ -31,6 +35,11 @@ pub(super) async fn prepare(attempt: &Attempt<'_>) -> Result<()> {
         let offsets = admin.last_committed_offsets(&group).await.map_err(connect_error)?;
         let has_offsets = offsets.into_iter().any(|(_, committed)| committed.offset > 0);
         provisioner(connector)?.prepare(properties, has_offsets, &task.status.context).await?;
+        if !has_offsets
+            && provisioner(connector)?.has_rows(properties, &task.status.context).await?
+        {
+            clean_table(attempt).await?;
+        }
 
         // The new address may lead to a copy that lacks the last writes.
         if let Some(address) = address(connector) {
@@ -39,6 +48,32 @@ pub(super) async fn prepare(attempt: &Attempt<'_>) -> Result<()> {
             store.set_address(name, &address, check).await?;
         }
     }
+    Ok(())
+}
+
+/// Removes the stale rows of a table that the sink is about to write again.
+async fn clean_table(Attempt { task, connector, properties, .. }: &Attempt<'_>) -> Result<()> {
+    let context = &task.status.context;
+    context.set_progress(Some(Progress {
+        description: "removing stale rows".to_owned(),
+        done: 0,
+        total: None,
+    }));
+
+    let own = ConnectorConfig::read(&task.worker.config, &task.connector_config)?;
+    match remove_stale_rows(Arc::clone(&task.worker), own).await {
+        Err(error) if !error.is_retriable() => {
+            let reason = connector.secrets.scrub(error.message());
+            tracing::info!(
+                reason,
+                "deleting all rows, because the stale ones cannot be told apart"
+            );
+            provisioner(connector)?.delete_rows(properties, context).await?;
+        }
+        outcome => outcome?,
+    }
+
+    context.set_progress(None);
     Ok(())
 }
 

@@ -321,6 +321,7 @@ impl Running<'_, '_> {
 
         let is_idle = records.is_empty() && offsets.is_empty() && !confirm;
         let has_tables = self.attempt.has_tables();
+        let size_limit = self.attempt.size_limit_of_isolated_tables();
         if has_tables && !confirm && records.iter().any(|it| it.key.value.is_null()) {
             records = self.replace_truncates(records).await?;
         }
@@ -336,11 +337,17 @@ impl Running<'_, '_> {
 
             match self.pipeline.encode(index, record, &mut encoded).await {
                 Ok(()) => {
+                    if let Some(limit) = size_limit {
+                        self.attempt.withdraw_oversized_change(index, limit, &mut encoded);
+                    }
                     if let Some(table) = truncated {
                         self.withdraw_refused_truncate(table, index, &mut encoded).await?;
                     }
                 }
                 Err(failure) if !failure.is_fault_of_record() => return Err(failure.error),
+                Err(failure) if size_limit.is_some() => {
+                    self.attempt.stop_table(&topic, &failure.error)
+                }
                 Err(failure) if confirm => {
                     failures.push(RecordFailure { index, message: failure.error.to_string() })
                 }

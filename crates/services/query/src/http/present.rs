@@ -221,10 +221,8 @@ fn managed_problems(output: &mut Output, status: &ManagedStatus) {
     let gaps = status.gaps.iter().map(|it| {
         let failure =
             or_empty(it.repair_error.as_ref().map(|it| format!(" Its repair has failed: {it}")));
-        format!(
-            "Gap in {}: {}{failure} For its remedy, run: headwater connectors status {}",
-            it.subject, it.cause, status.connector
-        )
+        let subject = if it.subject.is_empty() { "all tables" } else { &it.subject };
+        format!("Gap in {subject}: {}{failure} {}", it.cause, it.remedy)
     });
     for problem in status.problems.iter().cloned().chain(gaps) {
         message(output, format!("{}: {problem}", status.name));

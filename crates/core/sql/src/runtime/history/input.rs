@@ -15,7 +15,7 @@ use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::planner::Select;
 use crate::record::RecordQueue;
-use crate::record::migration::{MigrationCheck, Verdict};
+use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::report;
 use crate::runtime::source::{TopicFormat, is_null_key};
@@ -228,6 +228,10 @@ impl InputDecoder {
         let text_key = if checks_key { None } else { self.decoder.unused_text_key(record) };
         let key = if text_key.is_some() { Key::default() } else { self.decoder.key(record)? };
         if let Some(migrations) = &self.migrations {
+            if record.value.is_none() && removes_former_key(&record.headers) {
+                return Ok(());
+            }
+
             // Only the key is checked: a value that does not fit gets a warning.
             let mut value = record.value.map(|_| Row::new());
             match migrations.check(record.offset, &key.0, value.as_mut()) {

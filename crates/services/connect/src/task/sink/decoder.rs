@@ -13,6 +13,7 @@ use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{Header, Record, Result, Value};
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, Partition};
+use headwater_host::platform::provisioning::{FORMER_KEY_HEADER, OWNER};
 
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Part, TaskConverter};
@@ -23,6 +24,8 @@ pub(in crate::task) struct Decoder {
     pub(super) pipeline: Pipeline,
     /// `None` if the connector has no `ExtractNewRecordState`.
     bypass: Option<Bypass>,
+    /// Only a sink of SQL is known to keep a row under one key whatever that key's bytes are.
+    skips_former_keys: bool,
 }
 
 /// What a record needs to pass the connector's transforms without `ExtractNewRecordState`.
@@ -46,10 +49,11 @@ impl Decoder {
         connector: &ConnectorConfig,
     ) -> Result<Self> {
         let properties = connector.properties();
+        let skips_former_keys = properties.contains_key(OWNER);
         let mut transforms = TransformChain::new(properties)?;
         let deletes = transforms.remove_unwrapping();
         if deletes.is_empty() {
-            return Ok(Self { pipeline, bypass: None });
+            return Ok(Self { pipeline, bypass: None, skips_former_keys });
         }
 
         let bypass = Bypass {
@@ -61,7 +65,7 @@ impl Decoder {
             context: None,
             last_offsets: HashMap::new(),
         };
-        Ok(Self { pipeline, bypass: Some(bypass) })
+        Ok(Self { pipeline, bypass: Some(bypass), skips_former_keys })
     }
 
     /// Reports the deletes that cannot be recovered as gaps.
@@ -77,12 +81,18 @@ impl Decoder {
         self
     }
 
-    /// Deserializes and transforms a record; `None` if a transform drops it.
+    /// Deserializes and transforms a record; `None` if a transform drops it, or if it is a tombstone
+    /// that deletes no row.
     pub(in crate::task) async fn decode(
         &mut self,
         topic: &Arc<str>,
         consumed: &ConsumedRecord<'_>,
     ) -> std::result::Result<Option<Record>, StageError> {
+        let is_marked = || consumed.headers().any(|(name, _)| name == FORMER_KEY_HEADER.as_bytes());
+        if self.skips_former_keys && consumed.value().is_none() && is_marked() {
+            return Ok(None);
+        }
+
         let Some(bypass) = &mut self.bypass else {
             return self.pipeline.decode(topic, consumed).await;
         };

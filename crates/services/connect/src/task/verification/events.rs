@@ -105,6 +105,8 @@ pub(super) struct Consumed {
     pub key_form: KeyForm,
     /// Whether a tombstone with the record's key [deletes the same row](keeps_its_meaning) everywhere.
     pub has_unambiguous_key: bool,
+    /// Whether the key has a former schema, and is not that of one present row for every consumer.
+    pub has_obsolete_key: bool,
     /// The row of a write, as the converter has read it; otherwise null.
     pub received: Value,
     /// Whether the record is a create or a read event.
@@ -244,6 +246,7 @@ impl Events {
             writer: Writer::Unknown,
             key_form: KeyForm::Present,
             has_unambiguous_key: false,
+            has_obsolete_key: false,
             received: Value::Null,
             adds_row: false,
             images: RowImages::default(),
@@ -259,6 +262,9 @@ impl Events {
         let keys = record.key.value.as_struct().zip(topic.key_schema.as_ref());
         let has_unambiguous_key =
             keys.is_some_and(|(key, present)| keeps_its_meaning(key, present));
+        let has_obsolete_key = keys.is_some_and(|(key, present)| {
+            has_other_columns(key, present) || (!has_unambiguous_key && key.schema() != present)
+        });
         let key_form = match keys {
             Some((key, present)) if has_other_columns(key, present) => {
                 KeyForm::Other { successor: row.and_then(|row| present_key(row, present)) }
@@ -274,6 +280,7 @@ impl Events {
             writer,
             key_form,
             has_unambiguous_key,
+            has_obsolete_key,
             adds_row,
             images: RowImages::of(&record.value.value, blanks),
             received: row.cloned().unwrap_or_default(),

@@ -14,6 +14,7 @@
 //! | `repair.rs` | `verify --repair`: writes the differing rows through the task |
 //! | `gap_pass/` | the repair of one gap, with `spool.rs` keeping rows on disk |
 //! | `prune/` | removes the rows of a sink's tables that the source database lacks |
+//! | `stale_rows.rs` | removes the rows of a sink's own table that its topic lacks |
 //! | `old_records.rs` | tells when the gap of moved keys can be verified |
 //! | `writers.rs` | keeps a repair away from the keys of other writers |
 //!
@@ -36,6 +37,7 @@ mod sink;
 pub(super) mod sorter;
 mod source;
 mod spool;
+mod stale_rows;
 mod topics;
 mod verdict;
 mod writers;
@@ -55,6 +57,7 @@ use crate::status::barrier::Barrier;
 use crate::worker::Worker;
 pub(crate) use gap_pass::{Pass, PassRequest, TruncateDeletes, Truncation, Written, run_pass};
 pub(crate) use old_records::OldRecords;
+pub(crate) use stale_rows::remove_stale_rows;
 pub(crate) use topics::{Offsets, list_offsets, partitions_of};
 pub(crate) use writers::shares_prefix;
 
@@ -82,11 +85,12 @@ pub(crate) fn start(
 }
 
 /// Compares a sink's topics with its tables, and counts the keys whose last write a table lacks.
-/// It also returns whether some data could not be compared.
+/// It also returns whether some data could not be compared. Without a `task`, it compares only what
+/// the sink has committed so far.
 pub(crate) async fn count_lost_writes(
     worker: Arc<Worker>,
     connector: ConnectorConfig,
-    task: Weak<LiveStatus>,
+    task: Option<Weak<LiveStatus>>,
 ) -> Result<(u64, bool)> {
     let Plugin::Sink(plugin) = connector.plugin else { return Err(unsupported()) };
     let _permit = CONCURRENT.acquire().await;
@@ -95,8 +99,9 @@ pub(crate) async fn count_lost_writes(
 
     // The sort stops when the receiver is dropped.
     let (report, _receiver) = watch::channel(Report::default());
-    let job = Job { worker, connector, task, report, is_forced: false };
-    let lost = sink::verify(&job, tables, sink::LostWrites(0)).await?;
+    let awaits_sink = task.is_some();
+    let job = Job { worker, connector, task: task.unwrap_or_default(), report, is_forced: false };
+    let lost = sink::verify(&job, tables, awaits_sink, sink::LostWrites(0)).await?;
     Ok((lost.0, job.report.borrow().omissions > 0))
 }
 
@@ -130,8 +135,13 @@ impl Job {
         let context = self.connector.context(&self.worker.config);
         match self.connector.plugin {
             Plugin::Source(source) => {
-                source::verify(self, source.tables().ok_or_else(unsupported)?, &context, repair)
-                    .await?
+                source::verify_with_restarts(
+                    self,
+                    source.tables().ok_or_else(unsupported)?,
+                    &context,
+                    repair,
+                )
+                .await?
             }
             Plugin::Sink(sink) => {
                 sink::verify(
@@ -139,6 +149,7 @@ impl Job {
                     sink.tables(self.connector.properties(), &context)
                         .await?
                         .ok_or_else(unsupported)?,
+                    true,
                     (),
                 )
                 .await?

@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 
 use super::comparison::{Comparison, KeyVisitor};
 use super::events::unless_invalid;
-use super::topics::TopicReader;
+use super::topics::{Offsets, TopicReader};
 use super::verdict::{Destination, KeyState, Verdict};
 use super::{Job, commits};
 use crate::pipeline::Pipeline;
@@ -32,6 +32,7 @@ impl KeyVisitor for LostWrites {
 pub(super) async fn verify<V: KeyVisitor>(
     job: &Job,
     mut tables: Box<dyn SinkTables>,
+    awaits_sink: bool,
     visitor: V,
 ) -> Result<V> {
     let pipeline = Pipeline::keeping_nulls(&job.worker.config, &job.connector)?;
@@ -43,7 +44,8 @@ pub(super) async fn verify<V: KeyVisitor>(
     let (mut reader, mut comparison) = loop {
         let mut reader = TopicReader::open(job, topics.clone())?;
         reader.extend().await?;
-        reader.recent = commits::await_own(job, &reader.ends).await?;
+        let awaited = if awaits_sink { reader.ends.clone() } else { Offsets::new() };
+        reader.recent = commits::await_own(job, &awaited).await?;
 
         let mut comparison = Comparison::default();
         read(job, &mut reader, &mut decoder, &mut *tables, &mut comparison).await?;

@@ -4,13 +4,16 @@
 //! change produced before the first pause, and every change that it sees is produced before the
 //! second. So a key without a record after the first pause must match the scanned row.
 
+use std::time::Duration;
+
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::gaps::GapState;
-use headwater_connector_api::tables::{Absence, Effect, KEYS_MOVED, SourceTables};
+use headwater_connector_api::tables::{Absence, Effect, KEYS_MOVED, ScanInterrupted, SourceTables};
 use headwater_connector_api::{Context, Fields};
-use headwater_host::platform::verification::Counts;
+use headwater_host::platform::verification::{Counts, Report};
 use tokio::sync::mpsc;
+use tokio::time::sleep;
 
 use super::Job;
 use super::comparison::Comparison;
@@ -22,7 +25,35 @@ use super::writers::suspect_topics;
 use crate::config::ROLES;
 use crate::encoded::EncodedRecords;
 
-pub(super) async fn verify(
+/// How often a verification begins again. Periodic DDL could otherwise keep it running for ever.
+const MAX_RESTARTS: u32 = 10;
+const RESTART_PAUSE: Duration = Duration::from_secs(1);
+
+/// A scan gives way to a migration that waits for it, and the verification then begins again. The
+/// next attempts can still meet that migration, or the statements that follow it.
+pub(super) async fn verify_with_restarts(
+    job: &Job,
+    tables: &dyn SourceTables,
+    context: &Context,
+    repairs: bool,
+) -> Result<()> {
+    for restarts in 0..MAX_RESTARTS {
+        let error = match verify(job, tables, context, repairs).await {
+            Err(error) if error.find_source::<ScanInterrupted>().is_some() => error,
+            Err(error) if restarts > 0 && error.is_retriable() => error,
+            outcome => return outcome,
+        };
+
+        let reason = job.connector.secrets.scrub(error.message());
+        tracing::info!(reason, "the verification begins again");
+        job.report.send_replace(Report { repair: repairs, ..Report::default() });
+        job.begin("waiting for a migration");
+        sleep(RESTART_PAUSE * (restarts + 1)).await;
+    }
+    verify(job, tables, context, repairs).await
+}
+
+async fn verify(
     job: &Job,
     tables: &dyn SourceTables,
     context: &Context,

@@ -187,14 +187,21 @@ fn connector_condition(
     let affects_table = |gap: &&ConnectorGap| match gap.subject_type.as_str() {
         "table" => gap.subject == database_table,
         "topic" => gap.subject == topic,
+        // The name of a column follows that of its table.
+        "resource" => {
+            gap.subject.strip_prefix(database_table).is_some_and(|it| it.starts_with('.'))
+        }
         _ => true,
     };
+    let is_stop = |gap: &ConnectorGap| gap.kind == "stopped-table" && gap.state == GapState::Open;
     let has_gap = |state| status.gaps.iter().filter(affects_table).any(|gap| gap.state == state);
 
     if is_in(RunState::Failed) {
         Some((Stopped, "has failed"))
     } else if is_in(RunState::Paused) || is_in(RunState::Stopped) {
         Some((Stopped, "is paused"))
+    } else if status.gaps.iter().filter(affects_table).any(is_stop) {
+        Some((Stopped, "skips the changes of a table"))
     } else if status.runs().any(|run| run.details.retrying.is_some()) {
         Some((Behind, "is retrying after an outage"))
     } else if has_gap(GapState::Open) {
@@ -221,6 +228,8 @@ mod tests {
         assert_eq!(condition("table", "public.a"), open);
         assert_eq!(condition("topic", "shop.public.a"), open);
         assert_eq!(condition("connector", ""), open);
+        assert_eq!(condition("resource", "public.a.total"), open);
+        assert_eq!(condition("resource", "public.ab.total"), None);
         assert_eq!(condition("table", "public.b"), None);
         assert_eq!(condition("topic", "shop.public.b"), None);
     }

@@ -106,6 +106,14 @@ pub(crate) async fn warn(call: &Call, state: &State, table: &Source, host: &dyn 
     }
 }
 
+/// Why the rows of a sink's input may be out of date, for another reason than its build or a lag.
+pub(crate) async fn upstream_problem(call: &Call, state: &State, input: &Source) -> Option<String> {
+    let findings = findings(call, state, input).await;
+    let finding = findings.iter().find(|finding| finding.state != FreshnessState::Building)?;
+    let explanation = explain(call, state, input, finding).await;
+    Some(format!("The rows of {} may be out of date. {explanation}", input.name))
+}
+
 /// Waits until `view` includes everything that was committed before the call.
 pub(crate) async fn refresh(
     call: &Call,

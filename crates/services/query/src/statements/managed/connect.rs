@@ -8,7 +8,7 @@ use headwater_client::ErrorCode;
 use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{
-    ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest,
+    ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest, TableColumns,
 };
 use headwater_sql::ManagedConnector;
 use headwater_sql::ast::{DatabaseUrl, TableMapping};
@@ -48,12 +48,17 @@ pub(super) struct Connector<'a> {
 }
 
 impl Connector<'_> {
-    async fn send(&self, method: Method, resource: &str, body: Option<Value>) -> Result<Value> {
+    pub(super) async fn send(
+        &self,
+        method: Method,
+        resource: &str,
+        body: Option<Value>,
+    ) -> Result<Value> {
         request(self.call, method, &path(&self.managed.connector_name(), resource), body).await
     }
 
     /// Reads a resource of the connector; `None` if that does not exist.
-    async fn get<T: DeserializeOwned>(&self, resource: &str) -> Result<Option<T>> {
+    pub(super) async fn get<T: DeserializeOwned>(&self, resource: &str) -> Result<Option<T>> {
         match self.send(Method::GET, resource, None).await {
             Err(failure) if failure.status() == StatusCode::NOT_FOUND => Ok(None),
             body => parse(&body?),
@@ -65,6 +70,7 @@ impl Connector<'_> {
         &self,
         url: Option<&DatabaseUrl>,
         tables: &[TableMapping],
+        columns: Vec<TableColumns>,
     ) -> Result<Plan> {
         self.plan(to_sorted(&SourceRequest {
             connector: self.managed.connector_name(),
@@ -72,6 +78,7 @@ impl Connector<'_> {
             url: url.map(|url| url.expose().to_owned()),
             topic_prefix: self.managed.connector_name(),
             tables: tables.iter().map(table_name).collect(),
+            columns,
         }))
         .await
     }

@@ -3,8 +3,10 @@
 //! A statement asks Connect for a plan, stores its phase in the catalog, applies the plan, and
 //! stores that it has completed. Each step can be repeated. Connect does all work in the database.
 
+mod backlog;
 mod columns;
 mod connect;
+mod gaps;
 mod sink;
 mod source;
 mod status;
@@ -115,6 +117,10 @@ impl Execution<'_> {
                 self.drop_tables(state, existing()?, tables, *deletes_topics).await
             }
             ManageAction::Refresh => self.refresh(state, existing()?).await,
+            ManageAction::Repair { gap, is_forced } => {
+                self.repair(state, existing()?, gap.as_deref(), *is_forced).await
+            }
+            ManageAction::Acknowledge(gap) => self.acknowledge_gap(existing()?, gap).await,
             ManageAction::SetUrl(url) => self.set_url(state, existing()?, url).await,
             ManageAction::SetPaused(paused) => self.set_paused(existing()?, *paused).await,
             ManageAction::Adopt => self.adopt(existing()?).await,
@@ -266,7 +272,7 @@ impl Execution<'_> {
         connector.require_own().await?;
 
         let plan = match managed.kind {
-            ConnectorKind::Source => connector.plan_source(Some(url), &[]).await?,
+            ConnectorKind::Source => connector.plan_source(Some(url), &[], Vec::new()).await?,
             ConnectorKind::Sink => {
                 let input = state.catalog.require(&managed.tables[0].sql_name)?;
                 let rows =
@@ -279,7 +285,8 @@ impl Execution<'_> {
         let is_moved = canonical_url(&plan.database) != canonical_url(&managed.database);
         if is_moved && !plan.can_continue {
             return Err(Failure::statement(format!(
-                "The {} {} cannot continue at {}. {} To begin again there, DROP it first.",
+                "The {} {} cannot continue at {}. {} To begin again there, DROP it, and CREATE it \
+                 with that URL.",
                 managed.kind,
                 managed.name,
                 plan.database,
@@ -288,6 +295,7 @@ impl Execution<'_> {
         }
 
         connector.put(&plan.config).await?;
+        plan.notes.into_iter().for_each(|note| self.host.warn(note));
         if is_moved {
             let moved = ManagedConnector { database: plan.database, ..managed.clone() };
             self.store(&managed.name, Some(managed), put(&moved, Vec::new())).await?;

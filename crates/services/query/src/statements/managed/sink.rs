@@ -1,5 +1,6 @@
 //! CREATE SINK, and what the replacement of a view means for its sinks.
 
+use headwater_host::platform::provisioning::{Plan, Rows};
 use headwater_sql::ast::{DatabaseUrl, TableMapping, default_sql_name};
 use headwater_sql::{Host as _, ManagedConnector, PersistentQuery};
 
@@ -10,6 +11,11 @@ use crate::ksql::entity::Entity;
 use crate::statements::Execution;
 use crate::topics::offsets::ranges;
 use crate::topics::table_topics::{expired_rows, expiring_rows, old_results};
+
+/// The words of Connect's refusal of a table that has another sink's token, or none.
+const FOREIGN_TABLE: &str = "exists, and this sink has not created it";
+/// How many dropped sinks with the same table name are tried. Each needs a check of the database.
+const MAX_TRIED_SINKS: usize = 20;
 
 impl Execution<'_> {
     pub(super) async fn create_sink(
@@ -38,12 +44,41 @@ impl Execution<'_> {
         expired.into_iter().chain(expiring).for_each(|warning| self.host.warn(warning.message));
 
         sink.tables = vec![TableMapping { sql_name: input.name.clone(), ..table.clone() }];
-        let plan = self.connector(&sink).plan_sink(Some(url), &input.topic, rows).await?;
+        let plan = self.plan_new_sink(state, &mut sink, url, (&input.topic, rows)).await?;
         plan.notes.into_iter().for_each(|note| self.host.warn(note));
         sink.database = plan.database;
         require_same_definition(state, &sink)?;
 
         self.create_connector(state, &sink, Vec::new(), &plan.config).await
+    }
+
+    /// If the table exists, the sink takes the token of the dropped sink that has created it.
+    async fn plan_new_sink(
+        &self,
+        state: &State,
+        sink: &mut ManagedConnector,
+        url: &DatabaseUrl,
+        (topic, rows): (&str, Rows),
+    ) -> Result<Plan> {
+        let is_foreign = |failure: &Failure| failure.message.contains(FOREIGN_TABLE);
+        let refusal = match self.connector(sink).plan_sink(Some(url), topic, rows.clone()).await {
+            Err(failure)
+                if is_foreign(&failure) && state.catalog.connector(&sink.name).is_none() =>
+            {
+                failure
+            }
+            outcome => return outcome,
+        };
+
+        let dropped = state.catalog.dropped_sinks(&sink.tables[0].table, &sink.cluster_id);
+        for former in dropped.into_iter().take(MAX_TRIED_SINKS) {
+            sink.token.clone_from(&former.token);
+            match self.connector(sink).plan_sink(Some(url), topic, rows.clone()).await {
+                Err(failure) if is_foreign(&failure) => {}
+                outcome => return outcome,
+            }
+        }
+        Err(refusal)
     }
 
     /// Gives the sinks of a view the columns of its next query. That precedes the switch, because a

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use headwater_client::ErrorCode;
 use headwater_host::platform::connect::OUTPUT_TOPICS;
-use headwater_host::platform::provisioning::{ExclusionRequest, Plan};
+use headwater_host::platform::provisioning::{ExclusionRequest, Plan, TableColumns};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{DatabaseUrl, Name, TableMapping, default_sql_name};
 use headwater_sql::{
@@ -23,18 +23,54 @@ use crate::topics::offsets::ranges;
 
 /// How long the creation of a view waits for the present columns of its inputs.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a statement waits for a source to pass a migration.
+const BACKLOG_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The requested tables with the database's spelling.
 fn resolved(requested: &[TableMapping], plan: &Plan) -> Vec<TableMapping> {
     let mappings = requested.iter().zip(&plan.tables).map(|(requested, found)| TableMapping {
         schema: Some(found.schema.clone()),
         table: found.name.clone(),
-        sql_name: requested.sql_name.clone(),
+        ..requested.clone()
     });
     mappings.collect()
 }
 
-const EXCLUDED_COLUMNS: &str = "column.exclude.list";
+/// The settings that decide which fields the records have.
+const COLUMN_SETTINGS: [&str; 2] = ["column.exclude.list", "headwater.captured.columns"];
+
+/// The request for each table's columns. Without `sets_lists`, the connector keeps its lists, in
+/// which a migration may have left a column that no longer exists.
+fn column_requests(state: &State, tables: &[TableMapping], sets_lists: bool) -> Vec<TableColumns> {
+    let request = |table: &TableMapping| {
+        let declared = state.catalog.source(&table.sql_name).into_iter().flat_map(|it| &it.columns);
+        TableColumns {
+            listed: if sets_lists { table.columns.clone() } else { Vec::new() },
+            declared: declared.map(|column| column.name.clone()).collect(),
+        }
+    };
+    tables.iter().map(request).collect()
+}
+
+/// A worker of an earlier release ignores the lists, and would capture every column.
+fn require_listed_columns(requested: &[TableMapping], plan: &Plan) -> Result<()> {
+    for (table, found) in
+        requested.iter().zip(&plan.tables).filter(|(it, _)| !it.columns.is_empty())
+    {
+        let is_listed =
+            |name: &str| table.columns.iter().any(|it| it.to_lowercase() == name.to_lowercase());
+        if !found.columns.iter().all(|column| is_listed(&column.name)) {
+            return Err(Failure::statement(
+                "A column list needs Headwater's Connect of this release.",
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn is_same_table(left: &TableMapping, right: &TableMapping) -> bool {
+    (&left.schema, &left.table, &left.sql_name) == (&right.schema, &right.table, &right.sql_name)
+}
 
 impl Execution<'_> {
     pub(super) async fn create_source(
@@ -44,7 +80,8 @@ impl Execution<'_> {
         url: &DatabaseUrl,
         requested: &[TableMapping],
     ) -> Result<Entity> {
-        let mut plan = self.connector(&source).plan_source(Some(url), requested).await?;
+        let columns = column_requests(state, requested, true);
+        let mut plan = self.connector(&source).plan_source(Some(url), requested, columns).await?;
         source.tables = resolved(requested, &plan);
         source.database.clone_from(&plan.database);
         require_same_definition(state, &source)?;
@@ -72,16 +109,69 @@ impl Execution<'_> {
         }
 
         let connector = self.connector(old);
-        let mut plan = connector.plan_source(None, &requested).await?;
+        let columns = column_requests(state, &requested, true);
+        let mut plan = connector.plan_source(None, &requested, columns).await?;
         let added = resolved(&requested, &plan);
+
         let mut source = in_phase(old, ConnectorPhase::Adding(added.clone()));
-        source.tables.extend(added.into_iter().filter(|table| !old.tables.contains(table)));
+        let mut relisted = Vec::new();
+        for table in added {
+            match source.tables.iter_mut().find(|known| is_same_table(known, &table)) {
+                Some(known) if *known == table => {}
+                Some(known) => {
+                    self.check_new_list(old, known, &table)?;
+                    known.clone_from(&table);
+                    relisted.push(table);
+                }
+                None => source.tables.push(table),
+            }
+        }
         let tables = self.prepare_tables(state, &source, &requested, &mut plan).await?;
 
         self.store(&old.name, Some(old), put(&source, tables)).await?;
         connector.patch(&plan.config).await?;
         self.store_phase(&source, ConnectorPhase::Ready).await?;
+
+        // Records with the former list follow the declaration until the task has the new one.
+        if !relisted.is_empty() {
+            let state = self.call.server.catalog().await?.complete().await?;
+            match connector.await_backlog(BACKLOG_TIMEOUT).await {
+                Ok(()) => {
+                    let ready = in_phase(&source, ConnectorPhase::Ready);
+                    self.redeclare(&state, &ready, &relisted).await?;
+                }
+                Err(_) => self.host.warn(format!(
+                    "The source has not applied the new list yet. Once it has, run ALTER SOURCE {} \
+                     REFRESH before you create a view.",
+                    old.name
+                )),
+            }
+        }
         self.completed("Altered", &source).await
+    }
+
+    /// Checks the new column list of a table that the source already captures.
+    fn check_new_list(
+        &self,
+        source: &ManagedConnector,
+        old: &TableMapping,
+        new: &TableMapping,
+    ) -> Result<()> {
+        let table = &old.sql_name;
+        if new.columns.is_empty() {
+            return Err(Failure::statement(format!(
+                "The source captures only some columns of {table}. List all that it is to capture."
+            )));
+        }
+
+        if old.columns.is_empty() || old.columns.iter().any(|it| !new.columns.contains(it)) {
+            self.host.warn(format!(
+                "The earlier records of {table} keep the columns that are left out now. To remove \
+                 those, run ALTER SOURCE {} DROP TABLES ({table}) DELETE TOPICS, and add it again.",
+                source.name
+            ));
+        }
+        Ok(())
     }
 
     pub(super) async fn drop_tables(
@@ -93,7 +183,10 @@ impl Execution<'_> {
     ) -> Result<Entity> {
         self.require_adopted(old).await?;
 
-        let find = |name: &Name| old.table(&name.text).or(old.table(&default_sql_name(&name.text)));
+        let find = |name: &Name| {
+            let in_database = || old.tables.iter().find(|it| it.qualified_table() == name.text);
+            old.table(&name.text).or(old.table(&default_sql_name(&name.text))).or_else(in_database)
+        };
         let removed = Vec::from_iter(names.iter().filter_map(find).cloned());
         if let Some(name) = names.iter().find(|name| find(name).is_none()) {
             // If all are gone, only the response to an earlier attempt may have been lost.
@@ -148,7 +241,34 @@ impl Execution<'_> {
     }
 
     pub(super) async fn refresh(&self, state: &State, source: &ManagedConnector) -> Result<Entity> {
-        let plan = self.redeclare(state, source, &source.tables).await?;
+        let failure = match self.refresh_tables(state, source, &source.tables).await {
+            Ok(()) => return self.completed("Refreshed", source).await,
+            Err(failure) => failure,
+        };
+
+        // The problem of one table must not keep the others from being refreshed. A refusal names
+        // its tables, unlike the failure of a whole database or source.
+        let is_named = |table: &TableMapping| {
+            let names = [table.qualified_table(), format!("no table {}.", table.table)];
+            names.iter().any(|name| failure.message.contains(name))
+        };
+        let others = Vec::from_iter(source.tables.iter().filter(|it| !is_named(it)).cloned());
+        if others.is_empty() || others.len() == source.tables.len() {
+            return Err(failure);
+        }
+
+        self.refresh_tables(state, source, &others).await?;
+        let Failure { code, message, .. } = failure;
+        Err(Failure::new(code, format!("{message}\nThe other tables were refreshed.")))
+    }
+
+    async fn refresh_tables(
+        &self,
+        state: &State,
+        source: &ManagedConnector,
+        tables: &[TableMapping],
+    ) -> Result<()> {
+        let plan = self.redeclare(state, source, tables).await?;
 
         let connector = self.connector(source);
         let stored = connector.settings().await?;
@@ -156,10 +276,11 @@ impl Execution<'_> {
             connector.patch(&plan.config).await?;
             plan.notes.into_iter().for_each(|note| self.host.warn(note));
         }
-        self.completed("Refreshed", source).await
+        Ok(())
     }
 
-    /// Stores the columns that these tables have now.
+    /// Stores the columns that these tables have now. If they have changed, it first waits for the
+    /// source to pass their migration.
     async fn redeclare(
         &self,
         state: &State,
@@ -167,18 +288,30 @@ impl Execution<'_> {
         tables: &[TableMapping],
     ) -> Result<Plan> {
         let connector = self.connector(source);
-        let mut plan = connector.plan_source(None, tables).await?;
+        let mut plan =
+            connector.plan_source(None, tables, column_requests(state, tables, false)).await?;
 
-        // A migration can add a generated column, or make one ordinary. The connector must write
-        // the columns that are declared.
-        if let Some(excluded) = plan.config.get(EXCLUDED_COLUMNS)
-            && connector.settings().await?.get(EXCLUDED_COLUMNS) != Some(excluded)
-        {
-            connector.patch(&[(EXCLUDED_COLUMNS.to_owned(), excluded.clone())].into()).await?;
+        // A migration can add a generated column, make one ordinary, or add one whose field name
+        // is taken. The connector must write the columns that are declared.
+        let stored = connector.settings().await?;
+        let mut settings = plan.config.clone();
+        settings.retain(|name, value| {
+            COLUMN_SETTINGS.contains(&name.as_str()) && stored.get(name) != Some(value)
+        });
+        if !settings.is_empty() {
+            connector.patch(&settings).await?;
             plan.notes.drain(..).for_each(|note| self.host.warn(note));
         }
 
-        let changed = self.declare(state, source, tables, &plan).await?;
+        let mut changed = self.declare(state, source, tables, &plan).await?;
+        let has_other_columns = |table: &Source| {
+            state.catalog.source(&table.name).is_some_and(|known| known.columns != table.columns)
+        };
+        if changed.iter().any(has_other_columns) {
+            connector.await_backlog(BACKLOG_TIMEOUT).await?;
+            changed = self.declare(state, source, tables, &plan).await?;
+        }
+
         if !changed.is_empty() {
             self.store(&source.name, Some(source), put(source, changed)).await?;
         }
@@ -204,12 +337,12 @@ impl Execution<'_> {
                 continue;
             }
 
-            let reason =
-                match timeout(REFRESH_TIMEOUT, self.redeclare(state, source, &tables)).await {
-                    Ok(Ok(_)) => continue,
-                    Ok(Err(failure)) => failure.message,
-                    Err(_) => "The database has not responded.".to_owned(),
-                };
+            let refresh = self.redeclare(state, source, &tables);
+            let reason = match timeout(REFRESH_TIMEOUT + BACKLOG_TIMEOUT, refresh).await {
+                Ok(Ok(_)) => continue,
+                Ok(Err(failure)) => failure.message,
+                Err(_) => "The database has not responded.".to_owned(),
+            };
             self.host.warn(format!(
                 "The columns of the source {} were not refreshed. {reason}",
                 source.name
@@ -275,6 +408,7 @@ impl Execution<'_> {
         requested: &[TableMapping],
         plan: &mut Plan,
     ) -> Result<Vec<Source>> {
+        require_listed_columns(requested, plan)?;
         let tables = self.declare(state, source, requested, plan).await?;
         self.authorize_topics(source.kind, tables.iter().collect()).await?;
         let mut after = state.catalog.clone();

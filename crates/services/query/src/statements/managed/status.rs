@@ -11,6 +11,7 @@ use super::{adoption_advice, find};
 use crate::catalog::State;
 use crate::failure::Result;
 use crate::ksql::entity::{Entity, ManagedStatus, ManagedTable};
+use crate::persistent::freshness::readers::upstream_problem;
 use crate::statements::Execution;
 use crate::statements::connectors::{parse, request};
 
@@ -85,7 +86,17 @@ impl Execution<'_> {
         let path = "/connectors?expand=status&expand=lag";
         let listing = parse(&request(self.call, Method::GET, path, None).await?)?;
         let cluster_id = self.cluster_id().await?;
-        Ok(all.iter().map(|managed| status(state, managed, &listing, &cluster_id)).collect())
+
+        let mut statuses = Vec::new();
+        for managed in all {
+            let mut status = status(state, managed, &listing, &cluster_id);
+            let inputs = state.catalog.tables_of(managed);
+            if let (ConnectorKind::Sink, [input]) = (managed.kind, &inputs[..]) {
+                status.problems.extend(upstream_problem(self.call, state, input).await);
+            }
+            statuses.push(status);
+        }
+        Ok(statuses)
     }
 
     pub(in crate::statements) async fn list_managed(

@@ -7,6 +7,7 @@
 //! | `reading.rs` | reads the tables between two barriers, and then the topics |
 //! | `plan.rs` | the changes that follow from the comparison |
 //! | `writing.rs`, `before.rs` | their events, which the task writes |
+//! | `former_keys.rs` | the tombstones for the former keys that no row's record can replace |
 //! | `outcome.rs` | what was written, and why the gap stays open |
 //! | `truncate.rs` | the deletes of a TRUNCATE, which cannot wait for a pass |
 //!
@@ -15,6 +16,7 @@
 //! of the task ends the pass with a retriable error.
 
 mod before;
+mod former_keys;
 mod outcome;
 mod plan;
 mod reading;
@@ -26,7 +28,9 @@ use std::collections::HashSet;
 use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{ConnectError, Record, Result};
-use headwater_connector_api::gaps::kinds::{FORMER_KEYS, Losses, UNREAD_ROWS, UNSENT_TRUNCATE};
+use headwater_connector_api::gaps::kinds::{
+    FORMER_KEYS, Losses, STOPPED_TABLE, UNREAD_ROWS, UNSENT_TRUNCATE,
+};
 use headwater_connector_api::gaps::{GapSubject, StoredGap};
 use headwater_connector_api::tables::KEYS_MOVED;
 use headwater_connector_api::{Fields, Plugin};
@@ -131,6 +135,10 @@ pub(crate) async fn run_pass(
     };
     let mut pass = compare_and_write(&source, written.as_deref_mut()).await?;
 
+    if source.replaces_former_keys() && !pass.topics.is_empty() {
+        former_keys::remove(&source, written.is_some(), &mut pass).await?;
+    }
+
     // The scan reports the values that no event can hold.
     if let Some(task) = job.task.upgrade() {
         source.context.open_gaps().into_iter().for_each(|it| task.context.report_gap(it.gap));
@@ -220,10 +228,11 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         written.topics.entry(topic.clone()).or_default().miscounted = tally.miscounted;
     }
 
-    // The settings have asked for the truncate event, which would have deleted all rows.
-    let limits_deletes = |topic: &str| {
-        losses.deletes && gap.gap.kind != UNSENT_TRUNCATE && limits[topic].archive.is_none()
-    };
+    // The settings have asked for the truncate event, which would have deleted all rows. The skipped
+    // changes of a stopped table can include one.
+    let may_delete_all = [UNSENT_TRUNCATE, STOPPED_TABLE].contains(&&*gap.gap.kind);
+    let limits_deletes =
+        |topic: &str| losses.deletes && !may_delete_all && limits[topic].archive.is_none();
     let suspects = suspect_topics(job, &events.topics, limits_deletes).await?;
 
     if let Some(id) = rows.run_id() {

@@ -9,6 +9,7 @@ use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
 use headwater_connector_api::Fields;
 use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::tables::{CapturedTable, Effect, KEYS_MOVED, is_unavailable};
+use headwater_host::platform::provisioning::FORMER_KEY_HEADER;
 use headwater_records::partitioner::partition_for_key;
 
 use super::before::before;
@@ -289,6 +290,9 @@ impl Writing<'_> {
         encoded.records.retain(|record| is_due[record.index]);
         // The repair of moved keys begins when the sinks have passed their old records.
         encoded.add_header(SUPERSEDES, |_| self.source.gap.gap.kind == KEYS_MOVED);
+        encoded.add_header(FORMER_KEY_HEADER, |record| {
+            record.value.is_none() && changes[record.index].0.row.is_some()
+        });
         self.position = barrier.position.clone();
         barrier.release(encoded).await?;
 
