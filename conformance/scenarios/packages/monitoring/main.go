@@ -31,6 +31,9 @@ const (
 	interval = time.Minute
 )
 
+// Only the series of this connector grow with each scrape.
+const growing = "growing"
+
 var passed, failed int
 
 func tell(name string, err error) {
@@ -52,7 +55,7 @@ func must[T any](value T, err error) T {
 }
 
 // Takes the metrics in as a server does that scrapes them.
-func scrape(db *tsdb.DB, text []byte, at time.Time) error {
+func scrape(db *tsdb.DB, text []byte, at time.Time, number int) error {
 	app := db.Appender(context.Background())
 	add := func(series labels.Labels, value float64) error {
 		_, err := app.Append(0, series, at.UnixMilli(), value)
@@ -70,6 +73,9 @@ func scrape(db *tsdb.DB, text []byte, at time.Time) error {
 			var series labels.Labels
 			found.Labels(&series)
 			_, _, value := found.Series()
+			if series.Get("connector") == growing {
+				value += float64(number)
+			}
 			if err := add(series, value); err != nil {
 				return err
 			}
@@ -90,7 +96,7 @@ func main() {
 	begin := time.Now().Add(-scrapes * interval)
 	var broken error
 	for number := range scrapes {
-		broken = errors.Join(broken, scrape(db, text, begin.Add(time.Duration(number)*interval)))
+		broken = errors.Join(broken, scrape(db, text, begin.Add(time.Duration(number)*interval), number))
 	}
 	tell("metrics are read", broken)
 
@@ -121,9 +127,12 @@ func main() {
 				compared := must(language.ParseExpr(rule.Expr)).(*parser.BinaryExpr).LHS
 				check(rule.Alert, compared.String(), true)
 				if group.Name == "headwater-services" {
-					// The samples are constant, so a condition that holds once also holds for the rule's duration.
+					// The samples are constant or grow steadily, so a condition that holds once also holds for the rule's duration.
 					fires := slices.Contains(os.Args[3:], rule.Alert)
 					check(fmt.Sprintf("%s fires: %t", rule.Alert, fires), rule.Expr, fires)
+					if rule.Alert == "HeadwaterConnectorRetainsLog" {
+						check(rule.Alert+" spares a log that stays", "("+rule.Expr+`) and on (connector) {connector="example"}`, false)
+					}
 				}
 			}
 		}
