@@ -184,7 +184,7 @@ def a_sink_writes_and_drops_only_its_own_table(it: Provisioner) -> None:
     it.node.stop_connector(sink)
     it.sql("DROP TABLE copy")
     it.node.request("PUT", f"/connectors/{sink}/resume")
-    it.must_show(sink, "stop the connector, reset its offsets, and resume it")
+    it.must_show(sink, f"ALTER SINK {sink} REPAIR")
     it.node.stop_connector(sink)
     it.node.request("DELETE", f"/connectors/{sink}/offsets")
     it.restart(sink)

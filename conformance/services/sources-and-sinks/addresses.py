@@ -3,7 +3,7 @@ from pathlib import Path
 from typing import Self
 
 import binlog_source
-from shop import PASSWORD, Node, Shop, must_become_equal
+from shop import PASSWORD, REVENUE, Node, Shop, must_become_equal
 
 from harness.binlog import SERVERS, Server
 from harness.results import Checks
@@ -64,8 +64,9 @@ def a_moved_database_is_accepted_and_a_copy_is_not(node: Node, shop: Shop) -> No
             add_order(moved, 4)
             node.must_become_healthy()
 
-            node.sql(f"ALTER SINK report SET URL {stale.url('writer')};")
-            node.shows("SHOW SINKS;", "rows differ from their records")
+            node.refuses(f"ALTER SINK report SET URL {stale.url('writer')};", "stale copy")
+            node.sql(f"DROP SINK report; CREATE SINK report FROM revenue INTO {stale.url('writer')};")
+            must_become_equal(lambda: stale.sql("SELECT name, total FROM writer.revenue"), moved.sql(REVENUE))
 
 
 def in_mysql(node: Node, database: Server, other: Server) -> None:

@@ -43,6 +43,7 @@ class SlowLink:
         self.target, self.listener = database.port, socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
         self.is_slow, self.slowed, self.awaited = True, 0, 0
+        self.generation = 0
 
     def __enter__(self) -> Self:
         threading.Thread(target=self.accept, daemon=True).start()
@@ -63,17 +64,21 @@ class SlowLink:
                     threading.Thread(target=self.relay, args=ends, daemon=True).start()
 
     def relay(self, sender: socket.socket, receiver: socket.socket) -> None:
-        total = 0
+        total, generation = 0, self.generation
         with suppress(OSError):
             while chunk := sender.recv(1 << 14):
                 receiver.sendall(chunk)
                 self.slowed += total < FREE_BYTES <= total + len(chunk)
                 total += len(chunk)
-                if total >= FREE_BYTES and self.is_slow:
+                if total >= FREE_BYTES and self.is_slow and generation == self.generation:
                     time.sleep(2)
         with suppress(OSError):
             receiver.shutdown(socket.SHUT_RDWR)
         sender.close()
+
+    def slow_down_new_connections(self) -> None:
+        self.generation += 1
+        self.is_slow, self.awaited = True, self.slowed
 
     def await_new_snapshot(self) -> None:
         wait_for(lambda: self.slowed > self.awaited, WAIT_S, "no snapshot reads the large table")
@@ -220,23 +225,103 @@ def the_copies_become_equal(it: Application) -> None:
     it.node.must_become_healthy()
 
 
+def a_verification_lets_a_migration_through_and_completes(it: Application) -> None:
+    it.link.slow_down_new_connections()
+    with ThreadPoolExecutor() as pool:
+        verification = pool.submit(it.node.headwater, "connectors", "verify", "shop")
+        try:
+            it.link.await_new_snapshot()
+            it.sql("ALTER TABLE b_large ADD verified INT")
+        finally:
+            it.link.is_slow = False
+        must("No differences" in verification.result(), verification.result())
+
+
+def a_long_query_blocks_no_writer(it: Application) -> None:
+    """The user may take the global read lock, which would wait for that query and block its table."""
+    it.sql("GRANT RELOAD ON *.* TO capture@localhost; CREATE TABLE c_other (id INT PRIMARY KEY); INSERT INTO c_other VALUES (1)")
+    with ThreadPoolExecutor() as pool, Session(it.database) as other:
+        other.run(it.limits, "BEGIN", "UPDATE a_small SET n = n + 1")
+        query = pool.submit(it.sql, "SELECT SLEEP(600) FROM c_other")
+        try:
+            it.node.sql(f"CREATE SOURCE second FROM {it.url('capture', it.database.port, 'shop')} FOR TABLES (a_small AS second_small);")
+            it.node.shows("SELECT 'rows: ' || COUNT(*) FROM second_small;", f"rows: {it.sql('SELECT COUNT(*) FROM a_small')[0][0]}")
+            it.sql("INSERT INTO c_other VALUES (2)")
+        finally:
+            for [session] in it.sql("SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP%'"):
+                it.sql(f"KILL QUERY {session}")
+            query.exception()
+        other.run("COMMIT")
+    it.node.shows("SELECT 'sum: ' || SUM(n) FROM second_small;", f"sum: {it.sql('SELECT SUM(n) FROM a_small')[0][0]}")
+
+
+def a_table_without_a_position_is_read_in_chunks(it: Application) -> None:
+    """After an interruption, the snapshot could only begin this table again."""
+    if it.is_postgres:
+        it.sql("CREATE TABLE d_parts (id INT PRIMARY KEY, filler TEXT) PARTITION BY HASH (id);"
+               "CREATE TABLE d_part PARTITION OF d_parts FOR VALUES WITH (MODULUS 1, REMAINDER 0)")
+    else:
+        it.sql("CREATE TABLE d_parts (id VARCHAR(9) PRIMARY KEY, filler TEXT)")
+    it.sql("INSERT INTO d_parts SELECT id, repeat('x', 400) FROM b_large")
+
+    it.link.slow_down_new_connections()
+    source = f"CREATE SOURCE parts FROM {it.url('capture', it.link.port, 'shop')} FOR TABLES (d_parts);"
+    if it.is_postgres:
+        it.sql(it.node.advice(source))
+    it.node.sql(source)
+    it.node.shows("SHOW SOURCES;", "snapshot of")
+    wait_for(lambda: it.node.request("GET", "/connect/connectors/parts/topics")["parts"]["topics"], WAIT_S, "the snapshot writes nothing")
+    it.node.sql("ALTER SOURCE parts PAUSE;")
+    it.await_no_snapshot_transaction()
+
+    it.link.is_slow = False
+    it.sql("DELETE FROM d_parts WHERE id IN ('1', '2', '3')")
+    it.node.sql("ALTER SOURCE parts RESUME;")
+    it.node.shows("SELECT 'rows: ' || COUNT(*) FROM d_parts;", f"rows: {it.sql('SELECT COUNT(*) FROM d_parts')[0][0]}")
+    kinds = [gap["kind"] for gap in it.node.request("GET", "/connect/connectors/parts/gaps")["gaps"]]
+    must(kinds == ["unread-rows"], f"the table was read from its beginning: {kinds}")
+    it.node.must_become_healthy()
+
+
+def a_source_begins_again_after_its_log_was_purged(it: Application) -> None:
+    """Without GTIDs it takes no new snapshot by itself."""
+    it.node.sql("DROP SOURCE second; DROP SOURCE parts;")
+    it.node.request("PUT", "/connect/connectors/shop/stop")
+    it.sql("DELETE FROM a_small WHERE id > 10; FLUSH BINARY LOGS")
+
+    def purge() -> bool:
+        it.sql(f"PURGE BINARY LOGS TO '{it.sql('SHOW BINARY LOGS')[-1][0]}'")
+        return len(it.sql("SHOW BINARY LOGS")) == 1
+    wait_for(purge, WAIT_S, "a connection still reads the old log", every=1)
+    it.node.sql("ALTER SOURCE shop RESUME;")
+    it.node.problem("SHOW SOURCES;", "Run DROP SOURCE with DELETE TOPICS, after dropping its sinks")
+
+    it.node.sql(f"DROP SINK a_small; DROP SINK b_large; DROP SOURCE shop DELETE TOPICS;"
+                f"CREATE SOURCE shop FROM {it.url('capture', it.database.port, 'shop')} FOR TABLES (a_small);"
+                f"CREATE SINK a_small FROM a_small INTO {it.url('writer', it.database.port, 'reports')};")
+    must_become_equal(partial(it.sql, "SELECT id, n FROM reports.a_small"), it.sql("SELECT id, n FROM a_small"))
+
+
 INTERRUPTIONS = [migrations_pass_a_running_snapshot, a_pause_ends_the_transaction_of_the_snapshot, migrations_pass_a_snapshot_whose_broker_is_frozen]
 DATABASES: dict[str, type[Server]] = {"postgresql": Shop, "mysql": MySQLWithoutGtids, "mariadb": binlog.MariaDB}
 
 
 def run(kind: str, checks: Checks, work: Path) -> None:
     with DATABASES[kind]() as database, SlowLink(database) as link, Node(work) as node, Application(database, node, link) as application:
-        for step in [a_source_starts_beside_an_open_transaction, *INTERRUPTIONS * ROUNDS, the_copies_become_equal]:
+        steps = [a_source_starts_beside_an_open_transaction, *INTERRUPTIONS * ROUNDS, the_copies_become_equal,
+                 a_verification_lets_a_migration_through_and_completes, a_table_without_a_position_is_read_in_chunks]
+        for step in steps + [a_long_query_blocks_no_writer, a_source_begins_again_after_its_log_was_purged] * (kind == "mysql"):
             checks.check(f"{kind}: {step.__name__.replace('_', ' ')}", step, application)
+
+
+def polled_ids(node: Node) -> list[list[str]]:
+    lines = node.headwater("consume", "polled", "--format", "json").splitlines()
+    values = [json.loads(line)["value"] for line in lines if line.startswith("{")]
+    return [[str((json.loads(value) if isinstance(value, str) else value)["id"])] for value in values]
 
 
 def a_paused_polling_source_ends_its_query(node: Node, shop: Shop) -> None:
     """The table is larger than the sockets' buffers."""
-    def ids() -> list[list[str]]:
-        lines = node.headwater("consume", "polled", "--format", "json").splitlines()
-        values = [json.loads(line)["value"] for line in lines if line.startswith("{")]
-        return [[str((json.loads(value) if isinstance(value, str) else value)["id"])] for value in values]
-
     shop.sql("CREATE TABLE polled (id INT PRIMARY KEY, filler TEXT); INSERT INTO polled SELECT n, repeat('x', 2000) FROM generate_series(1, 10000) n")
     config = {"connector.class": "io.confluent.connect.jdbc.JdbcSourceConnector", "connection.url": f"jdbc:postgresql://127.0.0.1:{shop.port}/postgres",
               "connection.user": "postgres", "mode": "incrementing", "incrementing.column.name": "id", "table.whitelist": "polled",
@@ -248,9 +333,25 @@ def a_paused_polling_source_ends_its_query(node: Node, shop: Shop) -> None:
     shop.sql(f"SET lock_timeout = '{LOCK_TIMEOUT_S}s'; ALTER TABLE polled ADD note TEXT")
 
     node.request("PUT", "/connect/connectors/polling/resume")
-    must_become_equal(ids, shop.sql("SELECT id FROM polled"))
+    must_become_equal(partial(polled_ids, node), shop.sql("SELECT id FROM polled"))
+
+
+def a_migration_passes_a_polling_source_whose_broker_is_frozen(node: Node, shop: Shop) -> None:
+    """The new rows are more than the producer's buffer holds."""
+    locks = "SELECT 1 FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE relation = 'polled'::regclass AND wait_event = 'ClientWrite'"
+    node.signal(signal.SIGSTOP)
+    try:
+        shop.sql("INSERT INTO polled SELECT n, repeat('x', 2000) FROM generate_series(10001, 50000) n")
+        wait_for(lambda: shop.sql(locks), WAIT_S, "no query of the source waits for the broker")
+        shop.sql(f"SET lock_timeout = '{LOCK_TIMEOUT_S}s'; ALTER TABLE polled ADD remark TEXT")
+    finally:
+        node.signal(signal.SIGCONT)
+
+    # Records that the frozen broker has not acknowledged in time can be written twice.
+    must_become_equal(lambda: [[it] for it in {it for [it] in polled_ids(node)}], shop.sql("SELECT id FROM polled"))
 
 
 def run_polling(checks: Checks, work: Path) -> None:
     with Shop() as shop, Node(work) as node:
-        checks.check("a paused polling source ends its query", a_paused_polling_source_ends_its_query, node, shop)
+        for step in a_paused_polling_source_ends_its_query, a_migration_passes_a_polling_source_whose_broker_is_frozen:
+            checks.check(step.__name__.replace("_", " "), step, node, shop)

@@ -1,10 +1,11 @@
 """Changes that leave no event of their own: partitions with a short history, and the records under a former key."""
 import subprocess
+from functools import partial
 from pathlib import Path
 
 from shop import WAIT_S, Node, Shop, must_become_equal
 
-from harness.results import Checks
+from harness.results import Checks, must
 
 SCHEMA = """
 CREATE TABLE events (id INT PRIMARY KEY) PARTITION BY RANGE (id);
@@ -13,6 +14,18 @@ INSERT INTO events SELECT generate_series(1, 400);
 CREATE TABLE people (id INT PRIMARY KEY, name TEXT);
 INSERT INTO people SELECT n, 'name ' || n FROM generate_series(1, 50) n;
 """
+COUNT_DELETES = """
+CREATE TABLE writer.deletes (); GRANT INSERT ON writer.deletes TO writer;
+CREATE FUNCTION writer.note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO writer.deletes DEFAULT VALUES; RETURN NULL; END';
+CREATE TRIGGER note AFTER DELETE ON writer.people FOR EACH ROW EXECUTE FUNCTION writer.note();
+"""
+# The type and the value of each table's first key, and the migration after which a former key names no row.
+NEW_KEYS = {
+    "wider": ("INT", "n", "DROP CONSTRAINT wider_pkey, ADD PRIMARY KEY (id, n)"),
+    "finer": ("TIMESTAMP(3)", "timestamp '2026-01-01' + n * interval '1 s'", "ALTER id TYPE TIMESTAMP(6)"),
+    "padded": ("TEXT", "'00' || n", "ALTER id TYPE INT USING id::int"),
+    "replaced": ("INT", "n", "DROP id, ADD uid UUID PRIMARY KEY DEFAULT gen_random_uuid()"),
+}
 
 
 def a_pipeline_is_created(node: Node, shop: Shop) -> None:
@@ -45,13 +58,20 @@ def a_partition_is_created_filled_and_dropped(node: Node, shop: Shop) -> None:
                              "INSERT INTO events SELECT generate_series(2001, 2100); DROP TABLE events_2; INSERT INTO events VALUES (999)")
 
 
+def last_records(node: Node, topic: str) -> list[bytes]:
+    """The size of the value in the last record of each key's bytes. It is -1 for a tombstone."""
+    command = ["kcat", "-C", "-b", node.bootstrap, "-t", topic, "-e", "-q", "-f", "%k|key|%S|size|"]
+    records = subprocess.check_output(command, timeout=WAIT_S).split(b"|size|")[:-1]
+    return list({key: size for key, _, size in (record.rpartition(b"|key|") for record in records)}.values())
+
+
+def live_keys(node: Node, table: str) -> list[list[str]]:
+    return [[str(sum(size != b"-1" for size in last_records(node, f"shop.public.{table}")))]]
+
+
 def a_deleted_row_leaves_the_topic_after_its_key_has_changed(node: Node, shop: Shop) -> None:
-    def compacted() -> list[list[str]]:
-        """The number of key bytes whose last record is no tombstone."""
-        command = ["kcat", "-C", "-b", node.bootstrap, "-t", "shop.public.people", "-e", "-q", "-f", "%k|key|%S|size|"]
-        records = subprocess.check_output(command, timeout=WAIT_S).split(b"|size|")[:-1]
-        sizes = {key: size for key, _, size in (record.rpartition(b"|key|") for record in records)}
-        return [[str(sum(size != b"-1" for size in sizes.values()))]]
+    compacted = partial(live_keys, node, "people")
+    shop.sql(COUNT_DELETES)
 
     # One row has a record under its new key before the repair begins.
     shop.sql("ALTER TABLE people ALTER id TYPE BIGINT; UPDATE people SET name = 'new' WHERE id = 1")
@@ -59,14 +79,35 @@ def a_deleted_row_leaves_the_topic_after_its_key_has_changed(node: Node, shop: S
     must_become_equal(compacted, [["50"]])
     node.must_become_healthy()
 
+    must(shop.sql("SELECT count(*) FROM writer.deletes") == [["0"]], "a sink has lacked a row for a moment")
+    must(b"-1" not in subprocess.check_output(["kcat", "-C", "-b", node.bootstrap, "-t", "NAMES", "-e", "-q", "-f", "%S "], timeout=WAIT_S).split(),
+         "a view has lacked a row for a moment")
+
     shop.sql("DELETE FROM people WHERE id <= 20")
     must_become_equal(compacted, [["30"]])
     for table in "people", "names":
         shop.must_equal(f"SELECT id, name FROM writer.{table}", "SELECT * FROM people")
 
 
+def erased_rows_leave_the_topic_after_any_change_of_the_key(node: Node, shop: Shop) -> None:
+    for table, (key, value, migration) in NEW_KEYS.items():
+        shop.sql(f"CREATE TABLE {table} (id {key} PRIMARY KEY, n INT NOT NULL); INSERT INTO {table} SELECT {value}, n FROM generate_series(1, 20) n")
+        addition = f"ALTER SOURCE shop ADD TABLES ({table});"
+        shop.sql(node.advice(addition))
+        node.sql(f"{addition} CREATE SINK {table} FROM {table} INTO {shop.url('writer')};")
+        shop.must_equal(f"SELECT n FROM writer.{table}", f"SELECT n FROM {table}")
+        node.must_become_healthy()
+
+        shop.sql(f"ALTER TABLE {table} {migration}; DELETE FROM {table} WHERE n <= 5")
+        must_become_equal(partial(live_keys, node, table), [["15"]])
+        node.must_become_healthy()
+        shop.must_equal(f"SELECT n FROM writer.{table}", f"SELECT n FROM {table}")
+        node.sql("ALTER SOURCE shop REFRESH;")
+        node.shows(f"SELECT 1000 + COUNT(*) FROM {table};", "1015")
+
+
 STEPS = [a_pipeline_is_created, a_partition_is_loaded_while_it_is_unlogged, a_partition_is_created_filled_and_dropped,
-         a_deleted_row_leaves_the_topic_after_its_key_has_changed]
+         a_deleted_row_leaves_the_topic_after_its_key_has_changed, erased_rows_leave_the_topic_after_any_change_of_the_key]
 
 
 def run(checks: Checks, work: Path) -> None:

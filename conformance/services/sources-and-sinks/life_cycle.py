@@ -171,7 +171,7 @@ def drop_removes_only_what_was_created(node: Node, shop: Shop) -> None:
     node.refuses("DROP TABLE customers;", "belongs to the source SHOP")
 
     node.sql("DROP SINK report;" + "".join(f"DROP SINK {name} DELETE TABLE;" for name in ["copy", "notes", "file", "prices"]))
-    node.refuses(sink, "exists")
+    node.sql(f"{sink} DROP SINK report;")
     node.sql("".join(f"DROP MATERIALIZED VIEW {name};" for name in ["revenue", "notes", "prices"]) + "DROP SOURCE shop;")
     node.refuses(source.replace(PASSWORD, PASSWORD + "b"), "already has records")
 

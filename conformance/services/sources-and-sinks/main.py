@@ -9,6 +9,7 @@ from pathlib import Path
 import addresses
 import application
 import binlog_source
+import column_lists
 import column_types
 import domains
 import freshness
@@ -16,8 +17,10 @@ import hidden_changes
 import life_cycle
 import recovery
 import released
+import remedies
 import repeated_types
 import retained_log
+import stopped_tables
 
 from harness.results import Checks, Failed
 
@@ -36,6 +39,9 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "polling": application.run_polling,
     "retained": retained_log.run,
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
+    **{f"stopped-{kind}": partial(stopped_tables.run, kind) for kind in SERVERS},
+    **{f"columns-{kind}": partial(column_lists.run, kind) for kind in SERVERS},
+    **{f"remedies-{kind}": partial(remedies.run, kind) for kind in SERVERS},
     **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},
     **{f"application-{kind}": partial(application.run, kind) for kind in SERVERS},
 }

@@ -1,5 +1,6 @@
 """A node with its services, and a shop's database with the statements of its pipeline."""
 import os
+import re
 import signal
 import subprocess
 from collections.abc import Callable
@@ -79,6 +80,22 @@ class Node(connect.Node):
     def advice(self, statement: str) -> str:
         """The administrator's statements in a refusal."""
         return "\n".join(line for line in self.refuses(statement, ";").splitlines() if line.endswith(";"))
+
+    def problem(self, statement: str, *words: str) -> str:
+        """The line of a SHOW or DESCRIBE that has all these words, once there is one."""
+        def look() -> str:
+            output = self.sql(statement)
+            lines = [line for line in output.splitlines() if all(word in line for word in words)]
+            must(lines, f"{statement} lacks {words}: {output}")
+            return lines[0]
+        return eventually(look, WAIT_S, 0.5)
+
+    def run_remedy(self, statement: str, *words: str) -> None:
+        """Runs the statements that a problem's message prints, exactly as they are printed."""
+        problem = self.problem(statement, *words)
+        remedy = re.findall(r"ALTER (?:SOURCE|SINK) [^;]*;", problem.rpartition("run: ")[2])
+        must(remedy and "headwater connectors" not in problem, f"the remedy is no statement: {problem}")
+        self.sql(" ".join(remedy))
 
     def reported(self, field: str) -> list[Any]:
         return [item for service in self.request("GET", "/platform")["services"] for item in service[field]]

@@ -373,6 +373,9 @@ pub(super) const AREAS: &[Area] = &[
                   conformance/services/sources-and-sinks/run mysql mariadb types twice-mysql \
                   twice-mariadb application-postgresql application-mysql application-mariadb \
                   address-postgresql address-mysql address-mariadb \
+                  stopped-postgresql stopped-mysql stopped-mariadb \
+                  columns-postgresql columns-mysql columns-mariadb \
+                  remedies-postgresql remedies-mysql remedies-mariadb \
                   polling retained hidden kills restore",
         },
     },

@@ -1,0 +1,185 @@
+"""The problem of one table stops only that table, which is read again when the cause is gone."""
+import re
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+import binlog_source
+from shop import PASSWORD, Node, Shop, must_become_equal
+
+from harness import binlog
+from harness.results import Checks, must
+from harness.session import Server
+
+SKIPPED = "are skipped"
+
+
+class Pipeline:
+    """Each step adds a table of its own with a sink. The table `healthy` must always continue."""
+
+    def __init__(self, database: Server, node: Node) -> None:
+        self.database, self.node = database, node
+        self.is_postgres = isinstance(database, Shop)
+        self.copies = "writer" if self.is_postgres else "reports"
+        self.has_source = False
+        if not self.is_postgres:
+            database.sql(binlog_source.SCHEMA)
+
+    def sql(self, statements: str) -> list[list[str]]:
+        return self.database.sql(statements if self.is_postgres else f"SET NAMES utf8mb4; USE shop; {statements}")
+
+    def url(self, user: str) -> str:
+        scheme, database = ("postgresql", "postgres") if self.is_postgres else ("mysql", "shop" if user == "capture" else "reports")
+        return f"'{scheme}://{user}:{PASSWORD}@127.0.0.1:{self.database.port}/{database}'"
+
+    def capture(self, table: str, definition: str, rows: str, columns: str = "") -> None:
+        self.sql(f"CREATE TABLE {table} ({definition}); INSERT INTO {table} VALUES {rows}")
+        tables = f"TABLES ({table} {columns});"
+        statement = f"ALTER SOURCE shop ADD {tables}" if self.has_source else f"CREATE SOURCE shop FROM {self.url('capture')} FOR {tables}"
+        if self.is_postgres or not self.has_source:
+            self.database.sql(self.node.advice(statement))
+        self.has_source = True
+        self.node.sql(f"{statement} CREATE SINK {table} FROM {table} INTO {self.url('writer')};")
+        self.must_equal(table, columns.strip("()") or "*")
+
+    def must_equal(self, table: str, columns: str = "*") -> None:
+        must_become_equal(partial(self.sql, f"SELECT {columns} FROM {self.copies}.{table}"), self.sql(f"SELECT {columns} FROM {table}"))
+
+    def must_be_stopped(self, table: str, reason: str) -> str:
+        problem = self.node.problem("SHOW SOURCES;", SKIPPED, table, reason)
+        self.sql("UPDATE healthy SET n = n + 1")
+        self.must_equal("healthy")
+        must("RUNNING" in self.node.sql("SHOW SOURCES;"), "the source does not run")
+        must("out of date" not in self.node.sql("SELECT * FROM healthy; DESCRIBE SINK healthy;"), "another table is affected")
+        return problem
+
+    def must_recover(self, table: str, columns: str = "*") -> None:
+        self.must_equal(table, columns)
+        self.node.must_become_healthy()
+
+
+def a_source_is_created(it: Pipeline) -> None:
+    it.capture("healthy", "id INT PRIMARY KEY, n INT", "(1, 0)")
+
+
+def a_new_column_has_the_field_name_of_an_old_one(it: Pipeline) -> None:
+    it.capture("words", "id INT PRIMARY KEY, größe TEXT", "(1, 'a'), (2, 'b'), (3, 'c')")
+    it.node.sql(f"CREATE MATERIALIZED VIEW sizes AS SELECT id, größe AS size FROM words; CREATE SINK sizes FROM sizes INTO {it.url('writer')};")
+
+    # On MySQL the new column comes first, so its position does not show that it is new.
+    place = "" if it.is_postgres else "FIRST"
+    it.sql(f"ALTER TABLE words ADD grüße VARCHAR(9) DEFAULT 'hello' {place}; UPDATE words SET größe = 'new' WHERE id = 1; DELETE FROM words WHERE id = 2")
+    problem = it.must_be_stopped("words", "same field name")
+    for statement in "SELECT * FROM sizes;", "SHOW VIEWS;", "DESCRIBE SINK words;", "DESCRIBE SINK sizes;":
+        it.node.shows(statement, "skips the changes")
+
+    it.node.sql(re.findall(r"ALTER SOURCE \w+ REFRESH", problem)[0] + ";")
+    it.must_recover("words", "id, größe, grüße")
+    must_become_equal(partial(it.sql, f"SELECT id, size FROM {it.copies}.sizes"), [["1", "new"], ["3", "c"]])
+
+    # The escaped name stays, so the view does not get the other column's values.
+    it.sql("ALTER TABLE words DROP größe; UPDATE words SET grüße = 'bye'")
+    it.node.shows("SHOW QUERIES EXTENDED;", "was dropped or renamed")
+    it.must_equal("words", "id, grüße")
+    it.node.sql("DROP SINK sizes; DROP MATERIALIZED VIEW sizes;")
+
+
+def colliding_names_are_captured_from_the_start(it: Pipeline) -> None:
+    quote = '"' if it.is_postgres else "`"
+    it.capture("twins", f"id INT PRIMARY KEY, {quote}a b{quote} INT, a_b INT, {quote}a-b{quote} INT", "(1, 2, 3, 4)")
+
+
+def a_table_loses_its_key_and_most_of_its_rows(it: Pipeline) -> None:
+    it.capture("keyless", "id INT PRIMARY KEY, n INT", "(1, 0), (2, 0), (3, 0), (4, 0)")
+    key = "CONSTRAINT keyless_pkey" if it.is_postgres else "PRIMARY KEY"
+    it.sql(f"ALTER TABLE keyless DROP {key}; TRUNCATE keyless; INSERT INTO keyless VALUES (5, 1)")
+    it.must_be_stopped("keyless", "no primary key")
+
+    it.sql("ALTER TABLE keyless ADD PRIMARY KEY (id)")
+    it.must_recover("keyless")
+
+
+def a_key_has_a_value_that_no_record_can_hold(it: Pipeline) -> None:
+    it.capture("prices", "price NUMERIC(10, 2) PRIMARY KEY, n INT", "(1, 0), (2, 0)")
+    it.sql("INSERT INTO prices VALUES ('NaN', 7)")
+    it.must_be_stopped("prices", "cannot be written")
+
+    it.sql("UPDATE prices SET price = 3 WHERE n = 7")
+    it.node.run_remedy("SHOW SOURCES;", SKIPPED, "prices")
+    it.node.run_remedy("SHOW SOURCES;", "prices.price does not fit")
+    it.must_recover("prices")
+
+
+def a_row_is_too_large(it: Pipeline) -> None:
+    it.capture("files", "id INT PRIMARY KEY, body TEXT", "(1, 'a')")
+    it.sql("INSERT INTO files VALUES (2, repeat('x', 34000000))")
+    it.must_be_stopped("files", "and a record can have")
+
+    it.sql("UPDATE files SET body = 'b' WHERE id = 2")
+    it.node.sql("ALTER SOURCE shop REPAIR;")
+    it.must_recover("files")
+
+
+def a_migration_replaces_a_published_table(it: Pipeline) -> None:
+    it.capture("swapped", "id INT PRIMARY KEY", "(1), (2), (3)")
+    it.sql("DROP TABLE swapped; CREATE TABLE swapped (id INT PRIMARY KEY); INSERT INTO swapped VALUES (2), (3), (4); GRANT SELECT ON swapped TO capture")
+    problem = it.must_be_stopped("swapped", "not published")
+
+    it.sql(re.findall(r'ALTER PUBLICATION .*"swapped"', problem)[0])
+    it.must_recover("swapped")
+
+
+def a_snapshot_may_not_read_a_table(it: Pipeline) -> None:
+    """A lost slot causes a snapshot of all tables."""
+    it.capture("denied", "id INT PRIMARY KEY, n INT", "(1, 0)")
+    it.node.request("PUT", "/connect/connectors/shop/stop")
+    must_become_equal(partial(it.sql, "SELECT active FROM pg_replication_slots"), [["f"]])
+    it.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots; UPDATE denied SET n = 1;"
+           "REVOKE SELECT ON denied FROM capture; GRANT SELECT (id) ON denied TO capture")
+    it.node.sql("ALTER SOURCE shop RESUME;")
+    it.node.problem("SHOW SOURCES;", SKIPPED, "denied", "permission denied")
+    it.sql("UPDATE healthy SET n = n + 1")
+    it.must_equal("healthy")
+
+    it.sql("GRANT SELECT ON denied TO capture")
+    it.must_equal("denied")
+    it.node.sql("ALTER SOURCE shop REPAIR;")
+    it.node.must_become_healthy()
+
+
+def a_session_logs_only_some_columns(it: Pipeline) -> None:
+    it.capture("partial", "id INT PRIMARY KEY, a INT, b INT", "(1, 0, 0), (2, 0, 0)")
+    it.sql("SET binlog_row_image = MINIMAL; UPDATE partial SET a = 1 WHERE id = 1; DELETE FROM partial WHERE id = 2")
+    it.must_recover("partial")
+    must("lacks columns" in it.node.said(), "the change was not reported")
+
+
+def a_cascade_comes_and_goes(it: Pipeline) -> None:
+    if it.sql("SHOW VARIABLES LIKE 'innodb_native_foreign_keys'"):
+        return
+
+    it.sql("INSERT INTO parents VALUES (1), (2), (3)")
+    it.capture("kids", "id INT PRIMARY KEY", "(1), (2), (3)")
+    it.sql("ALTER TABLE kids ADD CONSTRAINT parent FOREIGN KEY (id) REFERENCES parents (id) ON DELETE CASCADE; DELETE FROM parents WHERE id = 1")
+    it.node.problem("SHOW SOURCES;", "cascades", "Create that key again")
+
+    it.sql("ALTER TABLE kids DROP FOREIGN KEY parent")
+    it.must_recover("kids")
+
+
+Step = Callable[[Pipeline], None]
+SHARED: list[Step] = [a_new_column_has_the_field_name_of_an_old_one, colliding_names_are_captured_from_the_start, a_table_loses_its_key_and_most_of_its_rows]
+OF_POSTGRESQL: list[Step] = [a_key_has_a_value_that_no_record_can_hold, a_row_is_too_large, a_migration_replaces_a_published_table, a_snapshot_may_not_read_a_table]
+OF_MYSQL: list[Step] = [a_session_logs_only_some_columns, a_cascade_comes_and_goes]
+DATABASES: dict[str, type[Server]] = {"postgresql": Shop, **binlog.SERVERS}
+
+
+def run_steps(kind: str, checks: Checks, work: Path, steps: list[Step]) -> None:
+    with DATABASES[kind]() as database, Node(work) as node:
+        pipeline = Pipeline(database, node)
+        for step in [a_source_is_created, *steps]:
+            checks.check(f"{kind}: {step.__name__.replace('_', ' ')}", step, pipeline)
+
+
+def run(kind: str, checks: Checks, work: Path) -> None:
+    run_steps(kind, checks, work, SHARED + (OF_POSTGRESQL if kind == "postgresql" else OF_MYSQL))
