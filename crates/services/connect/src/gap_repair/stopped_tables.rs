@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use headwater_connector_api::gaps::GapState;
 use headwater_connector_api::gaps::kinds::STOPPED_TABLE;
+use headwater_connector_api::now_us;
 
 use crate::capture::Capture;
 use crate::status::LiveStatus;
@@ -33,7 +34,9 @@ impl Default for Attempts {
 
 impl Attempts {
     /// Returns whether the next attempt is due after the gap has been in `state` for `time`.
-    fn advance(&mut self, state: GapState, time: Duration) -> bool {
+    /// `last_pass` is the time since its last pass began. An attempt also waits for other repairs,
+    /// which puts no load on the database.
+    fn advance(&mut self, state: GapState, time: Duration, last_pass: Duration) -> bool {
         if state == GapState::Repairing {
             (self.idle, self.busy) = (Duration::ZERO, self.busy + time);
             return false;
@@ -41,7 +44,7 @@ impl Attempts {
 
         let busy = std::mem::take(&mut self.busy);
         if !busy.is_zero() {
-            self.pause = (2 * self.pause).min(MAX_PAUSE).max(PAUSE_FACTOR * busy);
+            self.pause = (2 * self.pause).min(MAX_PAUSE).max(PAUSE_FACTOR * busy.min(last_pass));
         }
 
         self.idle += time;
@@ -73,11 +76,13 @@ impl Schedule {
             let new = || (Arc::downgrade(task), BTreeMap::new());
             let (_, attempts) = self.0.entry(name.to_owned()).or_insert_with(new);
             let attempts = attempts.entry(gap.id.clone()).or_default();
-            if !attempts.advance(gap.state, time) {
+            let began_ms = worker.gaps.details(name, &gap.id).began_ms;
+            let last_pass_ms = began_ms.map_or(0, |ms| (now_us() / 1000 - ms).unsigned_abs());
+            if !attempts.advance(gap.state, time, Duration::from_millis(last_pass_ms)) {
                 continue;
             }
 
-            attempts.advance(GapState::Repairing, time);
+            attempts.advance(GapState::Repairing, time, Duration::ZERO);
             if let Err(error) =
                 worker.gaps.request_repair(name, gap, Capture::default(), false).await
             {
@@ -95,22 +100,23 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
 
     fn seconds_until_due(attempts: &mut Attempts) -> usize {
-        (1..1000).find(|_| attempts.advance(GapState::Open, SECOND)).expect("an attempt is due")
+        let is_due = |_: &usize| attempts.advance(GapState::Open, SECOND, 100 * SECOND);
+        (1..1000).find(is_due).expect("an attempt is due")
     }
 
     #[test]
     fn pauses_grow_with_the_attempts_and_with_their_cost() {
         let mut attempts = Attempts::default();
         let mut after_attempt_of = |time| {
-            attempts.advance(GapState::Repairing, time);
+            attempts.advance(GapState::Repairing, time, Duration::ZERO);
             seconds_until_due(&mut attempts)
         };
 
         let quick = [SECOND / 10; 7].map(&mut after_attempt_of);
         assert_eq!(quick, [2, 4, 8, 16, 32, 60, 60]);
-        assert_eq!(after_attempt_of(100 * SECOND), 500);
+        assert_eq!(after_attempt_of(900 * SECOND), 500);
 
-        assert!(!attempts.advance(GapState::Repaired, SECOND));
+        assert!(!attempts.advance(GapState::Repaired, SECOND, Duration::ZERO));
         assert_eq!(seconds_until_due(&mut attempts), 1);
     }
 }
