@@ -1,5 +1,6 @@
 //! The plan of a materialized view: a tree of operators over changes of rows.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,20 @@ pub(crate) struct View {
     pub column_types: Vec<Type>,
     /// Whether the view may be created over a topic that has lost records.
     pub allows_incomplete_input: bool,
+    /// By position, the computed decimals that the view's table has with 38 digits.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub narrowed_columns: BTreeMap<usize, Digits>,
+    /// The positions of the timestamps without a time zone that the topic has without `Z`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub local_timestamps: Vec<usize>,
+}
+
+/// The digits that the values of a number need.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Digits {
+    /// Before the point.
+    pub whole: u32,
+    pub places: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -364,7 +364,7 @@ impl Planner<'_> {
         self.topic_source(topic)
     }
 
-    fn topic_source(&self, topic: &str) -> Result<Source> {
+    pub(super) fn topic_source(&self, topic: &str) -> Result<Source> {
         let records = self.topics.sample(topic, SAMPLE_RECORDS)?;
         let (key_format, mut keys) =
             infer::from_sample(topic, &records, Part::Key, false, self.host)?

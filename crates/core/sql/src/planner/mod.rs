@@ -5,6 +5,7 @@ mod bounds;
 mod captured;
 mod comma_join;
 mod create;
+mod declaration;
 mod from;
 mod insert;
 mod join;
@@ -150,7 +151,9 @@ impl Planner<'_> {
                     (Some(old), _) if create.or_replace && create.view.is_some() => {
                         self.replace_view(old, create, text)
                     }
-                    _ if let Some(view) = &create.view => self.create_view(create, view, text),
+                    _ if let Some(view) = &create.view => {
+                        self.create_view(create, view, text, None)
+                    }
                     (_, Some(query)) => self.create_or_replace_as(create, query, text),
                     (_, None) => self.create(create, text),
                 }

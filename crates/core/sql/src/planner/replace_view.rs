@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use headwater_schema::Schema;
 
-use super::{Planned, Planner, Prepared};
+use super::{Planner, Prepared};
 use crate::ast::{Create, Literal, Name, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
 use crate::error::{Error, Result};
@@ -155,10 +155,9 @@ impl Planner<'_> {
         }
 
         let planner = Planner { catalog: &catalog.without_source(&old.name), ..*self };
-        match planner.plan(&Statement::Create(create), text)? {
-            Planned::Command(prepared) => Ok(*prepared),
-            _ => unreachable!("the view's name is free"),
-        }
+        let definition = create.view.as_ref().expect("the statement creates a view");
+        let earlier = catalog.materializer(&old.name).map(|query| &query.plan);
+        planner.create_view(&create, definition, text, earlier)
     }
 
     fn check_reader(

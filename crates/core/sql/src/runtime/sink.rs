@@ -1,5 +1,6 @@
 //! Serializes the result rows of a persistent query into records for its sink topic.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -14,6 +15,7 @@ use crate::error::{Result, ValueError};
 use crate::format::internal::max_size;
 use crate::host::{Host, ProcessingError, ProcessingErrorKind};
 use crate::limits::MAX_KEY_BYTES;
+use crate::plan::view::View;
 use crate::record::RecordWriter;
 use crate::source::{KeyWindow, Source};
 use crate::timestamp::TimestampReader;
@@ -154,6 +156,8 @@ pub(super) struct SinkWriter {
     timestamp: Option<TimestampReader>,
     window: Option<KeyWindow>,
     value_count: usize,
+    /// The positions of a view's timestamps that are written without `Z`.
+    local_timestamps: Vec<usize>,
 }
 
 impl SinkWriter {
@@ -165,7 +169,23 @@ impl SinkWriter {
             timestamp,
             window: sink.window,
             value_count: sink.fields(Part::Value).len(),
+            local_timestamps: Vec::new(),
         })
+    }
+
+    pub fn for_view(self, view: Option<&View>) -> SinkWriter {
+        let local_timestamps = view.map(|view| view.local_timestamps.clone()).unwrap_or_default();
+        SinkWriter { local_timestamps, ..self }
+    }
+
+    fn values<'a>(&self, row: &'a [Value]) -> Cow<'a, [Value]> {
+        let mut values = Cow::Borrowed(&row[..self.value_count]);
+        for &position in &self.local_timestamps {
+            if let Some(local) = row[position].as_str().and_then(|text| text.strip_suffix('Z')) {
+                values.to_mut()[position] = local.into();
+            }
+        }
+        values
     }
 
     pub fn formats(&self) -> Formats {
@@ -199,7 +219,7 @@ impl SinkWriter {
             key.extend(window.start.to_be_bytes());
         }
         let value = row
-            .map(|row| self.writer.write_part(Part::Value, &row[..self.value_count]))
+            .map(|row| self.writer.write_part(Part::Value, &self.values(row)))
             .transpose()?
             .flatten();
         Ok(RawRecord { key, value, timestamp, headers: Vec::new() })

@@ -83,7 +83,7 @@ impl Plan {
         builder.looked_up_topics = self.looked_up_tables().map(|it| it.topic.clone()).collect();
         let rows = builder.pipeline(&self.pipeline)?;
         let target = self.sink.as_ref().unwrap_or(&self.pipeline.source);
-        let sink = Arc::new(SinkWriter::new(target, host)?);
+        let sink = Arc::new(SinkWriter::new(target, host)?.for_view(self.pipeline.view()));
 
         if self.sink.is_some() {
             let stream = builder.updates(&rows);

@@ -7,7 +7,7 @@
 use axum::http::StatusCode;
 use headwater_host::{AclOperation, Clients, Resource};
 use headwater_sql::ast::{Create, Statement};
-use headwater_sql::{Change, ColumnRole, Command, Planned, Source};
+use headwater_sql::{Change, Column, ColumnRole, Command, Planned, Source, Type};
 
 use super::Execution;
 use crate::catalog::State;
@@ -30,7 +30,13 @@ fn difference(create: &Create, planned: &Source, existing: &Source) -> Option<&'
     };
     let columns = |source: &Source, is_key: bool| {
         let of_part = source.columns.iter().filter(|it| (it.role == ColumnRole::Key) == is_key);
-        Vec::from_iter(of_part.cloned())
+        Vec::from_iter(of_part.map(|column| match column.ty {
+            // The digits of a view's decimals depend on its release and on what it has replaced.
+            Type::Decimal { .. } if source.is_view => {
+                Column { ty: Type::decimal(1, 0), ..column.clone() }
+            }
+            _ => column.clone(),
+        }))
     };
 
     // Inferred columns change with the topic, and ALTER can add value columns.

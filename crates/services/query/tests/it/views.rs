@@ -210,3 +210,31 @@ fn a_replacement_that_would_damage_a_reader_or_fails_leaves_the_view_unchanged()
     fixture.produce([order("a", 6)]);
     fixture.await_rows("SELECT * FROM w;", r#"["a",6]"#);
 }
+
+#[test]
+fn the_refusal_of_an_undeclared_topic_has_a_declaration_that_works() {
+    let fixture = Fixture::start(&[("shop.json", 1), ("text", 1), ("empty", 1)]);
+    fixture.produce([
+        Record::new("shop.json", r#"{"order": 1, "a b": {"c": [1.5]}}"#).with_key("k"),
+        Record::new("text", "plain"),
+    ]);
+    fixture.run(
+        "CREATE STREAM avro (k INT KEY, n INT) WITH (kafka_topic='avro', format='AVRO', partitions=1);
+         INSERT INTO avro VALUES (1, 2); DROP STREAM avro;",
+    );
+
+    for (topic, stream) in [("shop.json", "shop_json"), ("text", "text"), ("avro", "avro")] {
+        let create = format!("CREATE MATERIALIZED VIEW v_{stream} AS SELECT * FROM {topic};");
+        let expected = fixture.rows(&format!("SELECT * FROM {topic};"));
+        let refusal = fixture.server.client().post("/ksql", &create).json();
+        let mut lines = refusal["message"].as_str().unwrap().lines();
+        let declaration = lines.find(|line| line.starts_with("CREATE STREAM"));
+
+        fixture.run(declaration.unwrap_or_else(|| panic!("{refusal}")));
+        fixture.run(&create);
+        assert_eq!(fixture.rows(&format!("SELECT * FROM v_{stream};")), expected);
+    }
+
+    let create = "CREATE MATERIALIZED VIEW v AS SELECT * FROM empty;";
+    fixture.server.client().refused(create, 40001, "CREATE a STREAM or a TABLE for it first");
+}

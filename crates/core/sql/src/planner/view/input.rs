@@ -3,7 +3,7 @@
 use super::binder::Binder;
 use super::relation::{ColumnSet, Relation};
 use super::scope::{Entry, Scope};
-use super::types::{cast, unsupported};
+use super::types::{cast, scale, unsupported};
 use crate::ast::view::{Alias, InputName};
 use crate::ast::{self, Name};
 use crate::error::{Error, Result};
@@ -26,13 +26,16 @@ impl Binder<'_> {
         let types = upstream
             .map_or_else(|| self.planner.zoned_types(&source), |it| it.column_types.clone());
 
-        // Timestamps, decimals and texts keep their values. The other types are converted back.
+        // Timestamps, texts and decimals with all their places keep their values. The other types
+        // are converted back.
         let stored = source.row_columns();
         let (mut columns, mut values) = (Vec::new(), Vec::new());
         for (index, column) in stored.iter().enumerate() {
             let ty = types.get(index).unwrap_or(&column.ty);
             let label = format!("{}.{}", alias.name, column.name);
-            let keeps_value = is_timestamp(ty) || ty.is_numeric() || TEXTUAL.contains(ty);
+            let keeps_value = is_timestamp(ty)
+                || ty.is_numeric() && (scale(ty) == scale(&column.ty) || !source.is_view)
+                || TEXTUAL.contains(ty);
             columns.push(self.new_column(&label, if keeps_value { ty } else { &column.ty }));
             values.push(cast(self.column(columns[index]), ty)?);
         }
@@ -101,7 +104,9 @@ impl Binder<'_> {
             return self.planner.relation(&relation, Mode::History);
         }
 
-        let source = declared.map_or_else(|| catalog.require(&name.text), Ok)?;
+        let source = declared
+            .map_or_else(|| catalog.require(&name.text), Ok)
+            .map_err(|missing| self.planner.undeclared_topic(spelling).unwrap_or(missing))?;
         schema.iter().try_for_each(|schema| self.check_schema(source, schema))?;
         Ok(source.clone())
     }

@@ -19,6 +19,7 @@ mod lower;
 mod operators;
 mod output;
 mod overloads;
+mod precision;
 mod relation;
 mod scope;
 mod select;
@@ -39,6 +40,7 @@ use crate::ast::view::ViewDefinition;
 use crate::ast::{Create, Properties, Statement};
 use crate::catalog::Change;
 use crate::error::{Error, Result};
+use crate::expr::postgres::LOCAL_TIMESTAMP;
 use crate::format::{Format, FormatSpec, derive_schema};
 use crate::host::TopicInfo;
 use crate::plan::view::View;
@@ -46,6 +48,7 @@ use crate::plan::{Options, Pipeline, Plan, Step};
 use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
 use binder::{Binder, Bound};
+use precision::Columns;
 
 /// The key column of every view.
 const KEY_COLUMN: &str = "ROWID";
@@ -73,18 +76,33 @@ fn split_properties(properties: &Properties) -> Result<(Properties, bool)> {
     Ok((of_topic, allows_incomplete_input))
 }
 
+/// The positions of the columns that are written without a time zone. Release 0.4.0 has appended
+/// `Z` to them, and the replacement of such a view continues to do so.
+fn local_timestamps(names: &[String], types: &[Type], earlier: Option<&Plan>) -> Vec<usize> {
+    let had_zone = |name: &String| {
+        let columns = earlier.and_then(|plan| plan.sink.as_ref()).map(Source::row_columns);
+        let position = columns.and_then(|all| all.iter().position(|it| it.name == *name));
+        let view = earlier.and_then(|plan| plan.pipeline.view());
+        view.zip(position).is_some_and(|(view, at)| !view.local_timestamps.contains(&at))
+    };
+    (0..names.len()).filter(|at| types[*at] == LOCAL_TIMESTAMP && !had_zone(&names[*at])).collect()
+}
+
 impl Planner<'_> {
+    /// `earlier` is the plan of the view that this one replaces.
     pub(super) fn create_view(
         &self,
         create: &Create,
         definition: &ViewDefinition,
         text: &str,
+        earlier: Option<&Plan>,
     ) -> Result<Prepared> {
         let name = &create.name.text;
         let (properties, allows_incomplete_input) = split_properties(&create.properties)?;
         let with = WithClause::new(&properties)?;
 
-        let (pipeline, columns) = self.view_pipeline(definition, allows_incomplete_input)?;
+        let (pipeline, columns) =
+            self.view_pipeline(definition, allows_incomplete_input, earlier)?;
         let sink = self.view_table(name, columns, &pipeline.source, with, text)?;
         let schemas = Vec::from_iter(self.sink_schema(&sink.as_written(), Part::Value, with)?);
 
@@ -106,18 +124,28 @@ impl Planner<'_> {
         &self,
         definition: &ViewDefinition,
         allows_incomplete_input: bool,
+        earlier: Option<&Plan>,
     ) -> Result<(Pipeline, Vec<Field>)> {
         let mut binder = Binder::new(self, None);
         let Bound { relation, mut names, exprs, .. } = binder.statement(&definition.query)?;
         from::rename(&mut names, &definition.columns)?;
         let exprs: Vec<_> = exprs.into_iter().map(types::typed).collect();
-        let column_types = exprs.iter().map(|expr| expr.ty.clone()).collect();
+        let column_types = Vec::from_iter(exprs.iter().map(|expr| expr.ty.clone()));
+        let local_timestamps = local_timestamps(&names, &column_types, earlier);
 
         let position = |id: &usize| exprs.iter().position(|expr| expr.as_column() == Some(*id));
-        let unique_key =
+        let unique_key: Option<Vec<usize>> =
             relation.unique_keys().iter().find_map(|key| key.iter().map(position).collect());
 
-        let (fields, exprs) = output::stored_columns(&names, exprs)?;
+        let (mut fields, mut exprs) = output::stored_columns(&names, exprs)?;
+        let columns = Columns {
+            fields: &mut fields,
+            exprs: &mut exprs,
+            unique_key: unique_key.iter().flatten().copied().collect(),
+        };
+        let earlier_table = earlier.and_then(|plan| plan.sink.as_ref());
+        let narrowed_columns = binder.narrow_decimals(&relation, columns, earlier_table);
+
         let (mut inputs, operators) = binder.lower(&relation, exprs)?;
         if inputs.is_empty() {
             return Err(Error::new("A materialized view must read a stream, a table or a view."));
@@ -130,6 +158,8 @@ impl Planner<'_> {
             unique_key,
             column_types,
             allows_incomplete_input,
+            narrowed_columns,
+            local_timestamps,
         };
         Ok((Pipeline { steps: vec![Step::View(Box::new(view))], ..first }, fields))
     }

@@ -1,6 +1,7 @@
 //! Tests of materialized views, most of which compare them with PostgreSQL.
 
 mod captured;
+mod column_types;
 mod expressions;
 mod functions;
 mod generator;
