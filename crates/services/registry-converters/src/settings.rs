@@ -121,6 +121,10 @@ settings! {
         /// enhanced.avro.schema.support.
         full_names_alias: bool = external(ENHANCED_PROTOBUF).map(is_true);
         scrubs_names: bool = scrub_setting();
+        /// Whether a record's schema gets the attribute headwater.source.row, with which consume and
+        /// the console show Debezium's dates and times as text. Changing it for keys changes their
+        /// bytes.
+        marks_rows: bool = boolean("headwater.mark.source.rows").default(false).low();
         .define(only("flatten.singleton.unions", true));
         .define(only("discard.type.doc.default", false));
     }
@@ -203,6 +207,7 @@ pub(crate) struct Options {
     pub scrubs_names: bool,
     pub uses_full_names: bool,
     pub has_connect_metadata: bool,
+    pub marks_rows: bool,
     /// Whether a Protobuf field has the name of its Debezium time type. A key's field does not,
     /// because another schema id would change the key's bytes, and so its partition.
     pub names_time_types: bool,
@@ -251,6 +256,7 @@ impl Options {
                 || protobuf.uses_full_names
                 || protobuf.full_names_alias,
             has_connect_metadata: avro.has_connect_metadata,
+            marks_rows: avro.marks_rows,
             names_time_types: format == SchemaType::Protobuf && !is_key,
             labels_optional: protobuf.labels_optional,
             wraps_optional: protobuf.wraps_optional,

@@ -45,7 +45,7 @@ pub(crate) fn parse(
         })
         .collect::<Result<_, _>>()?;
     let root = parser.document(text)?;
-    super::records::assign_logical_types(&mut parser.nodes, root);
+    super::records::assign_logical_types(&mut parser.nodes);
     Ok(AvroSchema { nodes: parser.nodes, root, referenced, unresolvable: parser.unresolvable })
 }
 

@@ -159,6 +159,8 @@ impl Types<'_> {
     }
 
     fn record(&mut self, name: String, schema: &Schema) -> Result<Object> {
+        let is_marked = self.options.marks_rows && self.records.len() == 1;
+
         let mut fields = Vec::new();
         for field in schema.fields() {
             let object = Object::default()
@@ -176,7 +178,8 @@ impl Types<'_> {
         Ok(Object::of_type("record")
             .with("name", name)
             .with("namespace", namespace)
-            .with("fields", fields))
+            .with("fields", fields)
+            .with("headwater.source.row", is_marked.then_some(true)))
     }
 
     /// Converts a Connect default value to Avro's JSON encoding, which represents bytes as a string

@@ -2,15 +2,15 @@
 //! and times.
 
 use super::unscaled::{self, MAX_DIGITS};
-use crate::avro::{Node, NodeId, Primitive, Shape};
+use crate::avro::{Node, Primitive, Shape};
 use crate::record::time::{self, SECOND};
 
 /// The highest precision of a decimal whose digits may be in a JSON string.
 const MAX_QUOTED_PRECISION: usize = 128;
 const CONNECT_DECIMAL: &str = "org.apache.kafka.connect.data.Decimal";
 const VARIABLE_DECIMAL: &str = "io.debezium.data.VariableScaleDecimal";
-/// The Connect parameter that a source of SQL gives each column.
-const COLUMN_NAME: &str = "__debezium.source.column.name";
+/// The attribute that marks the keys and the rows of a source of SQL.
+const SOURCE_ROW: &str = "headwater.source.row";
 
 /// An Avro logical type. `unit` is the length of the type's time unit in nanoseconds.
 #[derive(Clone, Copy, Debug)]
@@ -33,10 +33,10 @@ pub enum Logical {
 
 /// Sets the logical type of each node of a parsed schema.
 ///
-/// Debezium's dates and times count only in the rows of a source. Scripts read the numbers in the
-/// change events of other connectors.
-pub fn assign(nodes: &mut [Node], root: NodeId) {
-    let is_source_row = is_source_row(nodes, root);
+/// Debezium's dates and times count only in the records of a source. Scripts read the numbers in
+/// those of other connectors, whose schemas can otherwise be the same.
+pub fn assign(nodes: &mut [Node]) {
+    let is_source_row = nodes.iter().any(|node| node.properties.get(SOURCE_ROW).is_some());
 
     for id in 0..nodes.len() {
         let node = &nodes[id];
@@ -44,19 +44,6 @@ pub fn assign(nodes: &mut [Node], root: NodeId) {
             .or_else(|| is_variable_decimal(nodes, node).then_some(Logical::VariableDecimal))
             .or_else(|| Logical::of_debezium(node).filter(|_| is_source_row));
     }
-}
-
-fn is_source_row(nodes: &[Node], root: NodeId) -> bool {
-    let Shape::Record(record) = &nodes[root].shape else { return false };
-    let names_column = |id: &NodeId| {
-        let parameters = nodes[*id].properties.get("connect.parameters");
-        parameters.and_then(|it| it.as_object()?.get(COLUMN_NAME)).is_some()
-    };
-
-    record.fields.iter().any(|field| match &nodes[field.node].shape {
-        Shape::Union(branches) => branches.iter().any(names_column),
-        _ => names_column(&field.node),
-    })
 }
 
 fn is_variable_decimal(nodes: &[Node], node: &Node) -> bool {

@@ -332,21 +332,23 @@ fn a_decimal_with_its_own_scale_is_a_number() {
 
 #[test]
 fn the_dates_and_times_of_debezium_are_text_only_in_the_rows_of_a_source() {
-    let row = |parameters: &str| {
+    let row = |marker: &str| {
         let field = |name: &str, primitive: &str| {
             format!(
                 r#"{{"name":"{name}","type":["null",{{"type":"{primitive}",
-                "connect.name":"io.debezium.time.{name}","connect.parameters":{{{parameters}}}}}]}}"#
+                "connect.name":"io.debezium.time.{name}",
+                "connect.parameters":{{"__debezium.source.column.name":"c"}}}}]}}"#
             )
         };
         let fields =
             [field("Date", "int"), field("MicroTime", "long"), field("MicroTimestamp", "long")];
-        codec(Avro, &format!(r#"{{"type":"record","name":"R","fields":[{}]}}"#, fields.join(",")))
+        let fields = fields.join(",");
+        codec(Avro, &format!(r#"{{"type":"record","name":"R",{marker}"fields":[{fields}]}}"#))
     };
 
     let numbers = r#"{"Date":19753,"MicroTime":1000001,"MicroTimestamp":1706745599000001}"#;
     let texts = r#"{"Date":"2024-01-31","MicroTime":"00:00:01.000001","MicroTimestamp":"2024-01-31T23:59:59.000001"}"#;
-    let of_source = row(r#""__debezium.source.column.name":"c""#);
+    let of_source = row(r#""headwater.source.row":true,"#);
     assert_round_trips(&of_source, &[(numbers, texts), (texts, texts)]);
     assert_round_trips(&row(""), &[(numbers, numbers)]);
 }

@@ -178,10 +178,9 @@ fn a_row_of_data_is_not_taken_for_the_header() {
 fn the_cells_of_sources_and_views_are_read_in_their_present_and_former_forms() {
     let row = codec(
         Avro,
-        r#"{"type":"record","name":"R","fields":[
+        r#"{"type":"record","name":"R","headwater.source.row":true,"fields":[
         {"name":"sum","type":{"type":"bytes","logicalType":"decimal","precision":999,"scale":2}},
-        {"name":"day","type":{"type":"int","connect.name":"io.debezium.time.Date",
-            "connect.parameters":{"__debezium.source.column.name":"day"}}},
+        {"name":"day","type":{"type":"int","connect.name":"io.debezium.time.Date"}},
         {"name":"any","type":{"type":"record","name":"io.debezium.data.VariableScaleDecimal",
             "fields":[{"name":"scale","type":"int"},{"name":"value","type":"bytes"}]}}]}"#,
     );
