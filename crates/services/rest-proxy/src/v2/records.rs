@@ -10,9 +10,9 @@ use axum::response::{IntoResponse as _, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::shared::ConsumerRecord;
 use headwater_host::{Abandoned, with_receipt};
-use headwater_serdes::{AvroStyle, Part};
+use headwater_serdes::{AvroStyle, Part, id_header};
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::consumers::{InstancePath, instance_id, lock};
 use crate::call::Call;
@@ -34,7 +34,8 @@ pub(super) struct Parameters {
     /// Whether to return leader epochs, for a client that stores its own positions.
     #[serde(default)]
     leader_epochs: bool,
-    /// Whether to return Avro records as `headwater consume` prints them, not in Avro's JSON encoding.
+    /// Whether to return records as `headwater consume` prints them: Avro not in its JSON encoding,
+    /// and a key that is plain text as a string.
     #[serde(default)]
     plain_json: bool,
 }
@@ -150,12 +151,22 @@ pub(super) async fn fetch(
     Ok(response)
 }
 
+/// A key that is plain text, as that of a view is, as a JSON string.
+fn text_key(record: &ConsumerRecord) -> Option<Box<RawValue>> {
+    let text = str::from_utf8(record.key.as_deref()?).ok()?;
+    let has_schema = text.starts_with('\0') || id_header(Part::Key, &record.headers).is_some();
+    to_raw_value(text).ok().filter(|_| !has_schema)
+}
+
 async fn convert<'a>(
     deserializer: &Deserializer,
     record: &'a ConsumerRecord,
     parameters: &Parameters,
 ) -> Result<Fetched<'a>> {
-    let key = deserializer.read(record, Part::Key).await?;
+    let key = match deserializer.read(record, Part::Key).await {
+        Err(_) if let Some(text) = text_key(record).filter(|_| parameters.plain_json) => Some(text),
+        key => key?,
+    };
     let value = deserializer.read(record, Part::Value).await?;
     let headers = record.headers.iter().map(|(name, value)| Header {
         name,
