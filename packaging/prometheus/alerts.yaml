@@ -151,6 +151,16 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: 'the owner of {{ or $labels.subject "a query" }} was removed or has lost an ACL'}
+      - alert: HeadwaterConnectorOwnerLostAccess
+        expr: max without (instance) (headwater_services_problems{kind=~"connector-denied|connector-owner-removed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: 'the owner of {{ or $labels.subject "a source or sink" }} is denied, was removed or has lost an ACL'}
+      - alert: HeadwaterTopicDamaged
+        expr: max without (instance) (headwater_services_problems{kind="topic-damaged"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: 'another tool has changed the topic of {{ or $labels.subject "a view or source" }}; headwater doctor has the repair'}
       - alert: HeadwaterGroupStalled
         expr: max without (instance) (headwater_services_problems{kind=~"group-stuck|group-behind"}) > 0
         for: 5m

@@ -8,6 +8,9 @@ use crate::connect::{
 };
 use crate::{Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
 
+/// The kind of the gap in a source's topic from which another tool has deleted records.
+const ROWS_DELETED: &str = "rows-deleted";
+
 impl ServiceReport {
     /// Adds a connector to the platform report: its state, input and output topics, consumer group
     /// and problems. `topics` are the topics that its tasks have used.
@@ -115,6 +118,11 @@ fn open_gaps(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
         count => format!("has {count} gaps in its data"),
     };
     let causes = Vec::from_iter(status.gaps.iter().map(|gap| gap.cause.as_str())).join(" ");
+    let is_damage = status.gaps.iter().all(|gap| gap.kind == ROWS_DELETED);
+    if is_damage {
+        let detail = format!("{causes} Run: headwater connectors repair {}", status.name);
+        return Some(Problem::new(ProblemKind::TopicDamaged, &job.subject, &predicate, &detail));
+    }
     Some(Problem::new(ProblemKind::ConnectorGap, &job.subject, &predicate, &causes))
 }
 

@@ -79,6 +79,9 @@ pub enum ProblemKind {
     QueryInexact,
     QueryWaiting,
     QueryOwnerRemoved,
+    TopicDamaged,
+    ConnectorDenied,
+    ConnectorOwnerRemoved,
     GroupStuck,
     GroupBehind,
     DeadLetters,
@@ -88,7 +91,7 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 18] = [
         Self::ServiceFailed,
         Self::ConnectorFailed,
         Self::QueryFailed,
@@ -101,6 +104,9 @@ impl ProblemKind {
         Self::QueryInexact,
         Self::QueryWaiting,
         Self::QueryOwnerRemoved,
+        Self::TopicDamaged,
+        Self::ConnectorDenied,
+        Self::ConnectorOwnerRemoved,
         Self::GroupStuck,
         Self::GroupBehind,
         Self::DeadLetters,
@@ -122,6 +128,9 @@ impl ProblemKind {
             Self::QueryInexact => "query-inexact",
             Self::QueryWaiting => "query-waiting",
             Self::QueryOwnerRemoved => "query-owner-removed",
+            Self::TopicDamaged => "topic-damaged",
+            Self::ConnectorDenied => "connector-denied",
+            Self::ConnectorOwnerRemoved => "connector-owner-removed",
             Self::GroupStuck => "group-stuck",
             Self::GroupBehind => "group-behind",
             Self::DeadLetters => "dead-letters",

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 pub const OWNER: &str = "headwater.owner";
 /// The connector setting with the id of the only Kafka cluster in which the connector runs.
 pub const OWNER_CLUSTER: &str = "headwater.owner.cluster";
+/// The connector setting with which SQL pauses a sink while a DENY applies to its owner.
+pub const OWNER_DENIED: &str = "headwater.owner.denied";
 
 /// If a source or sink of SQL owns a connector, sentences that name it and its statements. `info`
 /// is the response to `GET /connectors/NAME`.

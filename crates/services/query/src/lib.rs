@@ -11,11 +11,11 @@
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
 //! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, replacement and cleanup |
 //! | `persistent/freshness/` | whether a view is building, current, behind or stopped, and the waits of SELECT and REFRESH |
-//! | `topics/` | creates topics, inspects their settings and offsets, and reads and samples ranges |
+//! | `topics/` | creates topics, inspects their settings, offsets and damage, and reads and samples ranges |
 //! | `engine/` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `server/` | the state that all requests share, including the running queries |
 //! | `catalog/` | streams, tables, types and plans, following the catalog topic |
-//! | `catalog/owners/` | the user who created each of them; pauses or reports a query whose owner has lost a right |
+//! | `catalog/owners/` | the user who created each of them; pauses or reports a query, source or sink whose owner has lost a right |
 //! | `diagnostics/` | the policy for records that a query cannot use, their log, and the counts of warnings |
 //! | `properties.rs`, `settings.rs`, `failure.rs` | a query's properties, the service's settings, and errors |
 //! | `ksql/` | the results of statements, and the other bodies of ksqlDB's resources |
@@ -53,7 +53,7 @@ use headwater_host::platform::sql as api;
 use catalog::{CatalogLog, owners};
 use ksql::{DELIMITED, V1_JSON};
 use persistent::freshness::builds;
-use persistent::{cleanup, replacement};
+use persistent::{cleanup, replacement, sink_denials};
 use server::Server;
 
 /// The definition of the SQL service.
@@ -92,6 +92,9 @@ fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
     server
         .context
         .spawn("replacements", |stop| replacement::run(Arc::clone(server), states.clone(), stop));
+    server
+        .context
+        .spawn("sink-denials", |stop| sink_denials::run(Arc::clone(server), states.clone(), stop));
     server
         .context
         .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(server), states, stop));

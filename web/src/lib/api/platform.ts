@@ -99,7 +99,7 @@ record: RecordLocation | null, };
 /**
  * The kinds of problems in a platform status report, ordered from most to least urgent.
  */
-export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "query-denied" | "connector-gap" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "query-inexact" | "query-waiting" | "query-owner-removed" | "group-stuck" | "group-behind" | "dead-letters" | "other";
+export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "query-denied" | "connector-gap" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "query-inexact" | "query-waiting" | "query-owner-removed" | "topic-damaged" | "connector-denied" | "connector-owner-removed" | "group-stuck" | "group-behind" | "dead-letters" | "other";
 
 export type Severity = "warning" | "critical";
 

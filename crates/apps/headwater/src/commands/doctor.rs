@@ -247,6 +247,10 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         ProblemKind::QueryDenied | ProblemKind::QueryOwnerRemoved => {
             "Decide whether the query should still run, and who owns it."
         }
+        ProblemKind::ConnectorDenied | ProblemKind::ConnectorOwnerRemoved => {
+            "Decide whether the connector should still run, and who owns it."
+        }
+        ProblemKind::TopicDamaged => "Repair the topic, and find the tool that has changed it.",
         ProblemKind::DeadLetters => "Remove the cause, and send the letters back.",
     };
 

@@ -25,6 +25,9 @@ pub(crate) struct KnownTopic {
     /// For the same topics, the source's [key format](crate::converters::TaskConverter::format).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_format: Option<String>,
+    /// For a table of a source of SQL, the log start offset if it is above 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start_offset: Option<i64>,
 }
 
 /// The known topics, by connector and topic name.
@@ -76,12 +79,17 @@ mod tests {
             offsets_topic_id: "b".to_owned(),
             partitions: None,
             key_format: None,
+            start_offset: None,
         };
         assert_eq!(ids.of("shop")["orders"], known);
         assert_eq!(entry("shop", "orders", Some(&known)).key, key.as_bytes());
 
         let keyed = r#"{"offsets_topic_id":"b","topic_id":"a","partitions":2,"key_format":"c"}"#;
         let known = KnownTopic { partitions: Some(2), key_format: Some("c".to_owned()), ..known };
-        assert_eq!(serde_json::from_str(keyed).ok(), Some(known));
+        assert_eq!(serde_json::from_str(keyed).ok().as_ref(), Some(&known));
+
+        let purged = keyed.replace('}', r#","start_offset":7}"#);
+        let known = KnownTopic { start_offset: Some(7), ..known };
+        assert_eq!(serde_json::from_str(&purged).ok(), Some(known));
     }
 }

@@ -15,6 +15,7 @@
 //! | `topic_creation.rs` | `topic.creation.*` |
 
 mod bulk;
+mod deleted_rows;
 mod gaps;
 mod ownership;
 mod recreated_topics;

@@ -4,7 +4,7 @@ use headwater_connect_data::Result;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
 use headwater_connector_api::{Plugin, now_us};
 use headwater_host::platform::connect::OUTPUT_TOPICS;
-use headwater_host::platform::provisioning::{OWNER, OWNER_CLUSTER};
+use headwater_host::platform::provisioning::{OWNER, OWNER_CLUSTER, OWNER_DENIED};
 
 use super::Attempt;
 use crate::clients::connect_error;
@@ -13,8 +13,8 @@ use crate::store::checks::CheckKind;
 use crate::store::notes::NoteType;
 use crate::store::statuses::RunState;
 
-/// Never returns in another cluster than the connector's own. A change of that setting replaces the
-/// task.
+/// Never returns in another cluster than the connector's own, or while its owner is denied. A change
+/// of those settings replaces the task.
 pub(super) async fn prepare(attempt: &Attempt<'_>) -> Result<()> {
     let Attempt { task, connector, properties, .. } = attempt;
     if task.worker.is_of_other_cluster(properties).await? {
@@ -22,6 +22,13 @@ pub(super) async fn prepare(attempt: &Attempt<'_>) -> Result<()> {
             "The connector is paused, because it was created in another cluster. Once it has stopped \
              there, adopt it with ALTER SOURCE or ALTER SINK, which sets {OWNER_CLUSTER}."
         ));
+        task.status.set_state(RunState::Paused);
+        return std::future::pending().await;
+    }
+
+    if properties.contains_key(OWNER_DENIED) {
+        let reason = "The connector is paused by a DENY for its owner, which SHOW SINKS names.";
+        task.status.context.warn(reason.to_owned());
         task.status.set_state(RunState::Paused);
         return std::future::pending().await;
     }

@@ -23,7 +23,7 @@ use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
 use tracing::Instrument as _;
 
-use super::Attempt;
+use super::{Attempt, deleted_rows};
 use crate::clients::connect_error;
 use crate::converters::{self, Part};
 use crate::settings::Mode;
@@ -75,6 +75,7 @@ impl TopicWatch {
             context: attempt.task.status.context.clone(),
             plugin,
             used: BTreeMap::new(),
+            table_topics: deleted_rows::table_topics(attempt.connector.properties()),
             has_new_partitions: Arc::clone(&watch.has_new_partitions),
         };
         watch.checker = Some(tokio::spawn(checker.run(receiver).in_current_span()).abort_handle());
@@ -228,6 +229,7 @@ struct Checker {
     key_format: String,
     /// The topics that the task has used since it started, and whether each has had keys.
     used: BTreeMap<String, bool>,
+    table_topics: BTreeSet<String>,
     has_new_partitions: Arc<AtomicBool>,
 }
 
@@ -268,6 +270,8 @@ impl Checker {
         }
 
         let present = self.present_ids(Vec::from_iter(names)).await?;
+        let tables = self.table_topics.iter().filter(|name| present.contains_key(*name));
+        let starts = deleted_rows::start_offsets(&self.admin, tables).await?;
         let mut changed = BTreeMap::new();
         let offsets_topic_id = self.offsets_topic_id().await?;
         let has_tables = matches!(self.plugin, Plugin::Source(it) if it.tables().is_some());
@@ -276,14 +280,25 @@ impl Checker {
             let has_keys = has_tables
                 || self.used.get(name) == Some(&true)
                 || earlier.is_some_and(|it| it.partitions.is_some());
+            let same_topic = earlier.filter(|it| it.topic_id == id.to_string());
+            let known_start = same_topic.and_then(|it| it.start_offset);
             let topic = KnownTopic {
                 topic_id: id.to_string(),
                 offsets_topic_id: offsets_topic_id.clone(),
                 partitions: has_keys.then_some(*partitions),
                 key_format: has_keys.then(|| self.key_format.clone()),
+                start_offset: starts.get(name).copied().filter(|it| *it > 0).max(known_start),
             };
             if earlier == Some(&topic) {
                 continue;
+            }
+
+            if let Some(start) = topic.start_offset.filter(|it| Some(*it) > known_start)
+                && (same_topic.is_some() || earlier.is_none())
+                && let gap = deleted_rows::gap(name, &topic.topic_id, start)
+                && is_new(&gap, &self.context)
+            {
+                self.context.report_gap(gap);
             }
 
             if let Some(earlier) = earlier

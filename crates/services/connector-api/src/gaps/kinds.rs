@@ -93,6 +93,8 @@ kinds! {
     MIRROR_LOOP = "mirror-loop", UPDATES, Condition;
     /// A topic was deleted and created again.
     TOPIC_RECREATED = "topic-recreated", WRITES, Event;
+    /// Records were deleted from the topic of a table that a source of SQL captures.
+    ROWS_DELETED = "rows-deleted", WRITES, Event;
     /// A sink reads a restored or mirrored copy of its topic.
     TOPIC_RESTORED = "topic-restored", ALL, Event;
     /// Records were deleted before a sink read them.

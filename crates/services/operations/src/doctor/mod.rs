@@ -45,12 +45,16 @@ impl Finding {
 }
 
 /// The checks that do not change the exit code of `headwater doctor`. A new check belongs here
-/// unless it proves a fault, so that an upgrade raises no alarm on a healthy cluster.
+/// unless it proves a fault, so that an upgrade raises no alarm on a healthy cluster. The
+/// problems of SQL's topics and connectors are here so that scripts keep their exit codes.
 const ADVISORY_CHECKS: &[&str] = &[
+    "connector-denied",
+    "connector-owner-removed",
     "group-without-commits",
     "host-acls",
     "ignored-setting",
     "retained-log",
+    "topic-damaged",
     "unprotected-shared-names",
 ];
 

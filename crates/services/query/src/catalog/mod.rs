@@ -56,7 +56,8 @@ pub(crate) struct Entry {
     /// refer to it instead. Absent if it may shadow any topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_hide: Option<Vec<String>>,
-    /// Describes `user`, if the command creates or replaces a persistent query.
+    /// Describes `user`, if the command creates or replaces a persistent query, or creates or
+    /// adopts a source or sink.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<Owner>,
     /// Whether a [`BuildEnd`] will follow for each view or table that the command creates. Those of
@@ -125,6 +126,8 @@ pub(crate) struct State {
     pub owners: Owners,
     /// By query id, why a DENY pauses the query. The catalog topic does not set it.
     pub denied: BTreeMap<String, String>,
+    /// Likewise by name, the DENY that applies to the owner of a source or sink.
+    pub denied_connectors: BTreeMap<String, String>,
     /// The damage that users have accepted, by application.
     pub acknowledgements: BTreeMap<String, Acknowledgement>,
     pub builds: Builds,
@@ -236,6 +239,7 @@ impl State {
         self.builds.retain(|name, _| self.catalog.source(name).is_some());
 
         self.owners.sources.retain(|name, _| self.catalog.source(name).is_some());
+        self.owners.connectors.retain(|name, _| self.catalog.connector(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));
         self.owners.apply(command, user, entry.may_hide, entry.owner);
         self.messages.insert(entry.command_id, entry.message);

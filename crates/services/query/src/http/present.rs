@@ -203,7 +203,8 @@ fn managed_sources(output: &mut Output, sources: &[ManagedStatus]) {
 }
 
 fn managed_sinks(output: &mut Output, sinks: &[ManagedStatus]) {
-    list(output, sinks, ["NAME", "FROM", "DATABASE", "TABLE", "STATE", "LAG", "GAPS"], |it| {
+    let titles = ["NAME", "FROM", "DATABASE", "TABLE", "STATE", "LAG", "GAPS", "CREATED_BY"];
+    list(output, sinks, titles, |it| {
         [
             cell(&it.name),
             cell(&it.tables[0].name),
@@ -212,6 +213,7 @@ fn managed_sinks(output: &mut Output, sinks: &[ManagedStatus]) {
             cell(&it.state),
             cell(&it.lag),
             cell(&it.gaps.len()),
+            cell(&it.created_by),
         ]
     });
     sinks.iter().for_each(|sink| managed_problems(output, sink));
@@ -245,6 +247,7 @@ fn managed(
         ("Lag", or_empty(status.lag)),
         ("Gaps", status.gaps.len().to_string()),
         ("Retained log", or_empty(status.retained_bytes.map(|bytes| format!("{bytes} bytes")))),
+        ("Created by", or_empty(status.created_by.as_ref())),
     ];
     facts(output, &all);
     managed_problems(output, status);

@@ -165,6 +165,8 @@ pub(crate) struct ManagedStatus {
     pub lag: Option<i64>,
     pub gaps: Vec<ConnectorGap>,
     pub problems: Vec<String>,
+    /// The user who has created or last adopted it.
+    pub created_by: Option<String>,
 }
 
 #[derive(Serialize)]

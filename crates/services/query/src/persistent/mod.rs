@@ -11,6 +11,7 @@ pub(crate) mod offsets;
 pub(crate) mod replacement;
 pub(crate) mod report;
 mod session_timeout;
+pub(crate) mod sink_denials;
 mod stored_warnings;
 pub(crate) mod views;
 pub(crate) mod waits;

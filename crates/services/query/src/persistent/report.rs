@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use headwater_client::ErrorCode;
 use headwater_host::platform::{
     Job, JobState, Owned, Problem, ProblemKind, ServiceReport, Subject, SubjectKind,
@@ -13,12 +14,14 @@ use tokio::time::Instant;
 
 use crate::api::Freshness;
 use crate::catalog::State;
-use crate::catalog::owners::rights;
+use crate::catalog::owners::{connectors, rights};
 use crate::diagnostics::unusable::dead_letter_topic;
 use crate::failure::Result;
+use crate::mutex::lock;
 use crate::persistent::offsets::{committed, left_out, progress};
 use crate::persistent::{freshness, waits, warnings};
 use crate::server::{Server, address};
+use crate::topics::damage;
 
 const SERVICE: &str = "sql";
 /// How long a report waits for the Schema Registry, for all queries together.
@@ -70,6 +73,11 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
         report.problems.extend(result_problems(server, &state, query, deadline).await?);
     }
     report.problems.extend(rights::problems(&server.context, &state, subject).await?);
+    report.problems.extend(damaged_topics(server, &state).await?);
+
+    let pause_errors = lock(&server.sink_pause_errors).clone();
+    let of_owners = connectors::problems(&server.context, &state, &pause_errors).await?;
+    report.problems.extend(of_owners.into_iter().map(|(_, problem)| problem));
 
     // Discover the SQL servers from the group of one running query, because every server is a
     // member of it.
@@ -88,6 +96,24 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
         report.instances.extend(endpoints.map(|it| address(&it.host, it.port)));
     }
     Ok(())
+}
+
+/// Reports the views and sources whose topics another tool has changed.
+async fn damaged_topics(server: &Server, state: &State) -> Result<Vec<Problem>> {
+    let tables = Vec::from_iter(state.catalog.sources());
+    let checks = Vec::from_iter(tables.iter().map(|table| damage::find(server, state, table)));
+
+    let mut problems = Vec::new();
+    for (table, found) in tables.iter().zip(join_all(checks).await) {
+        let Some(detail) = found? else { continue };
+        let subject = match state.catalog.capturer(&table.name) {
+            Some(source) => SubjectKind::Connector.named(&source.connector_name()),
+            None => SubjectKind::Query.named(&table.name),
+        };
+        let predicate = "has a damaged topic";
+        problems.push(Problem::new(ProblemKind::TopicDamaged, &subject, predicate, &detail));
+    }
+    Ok(problems)
 }
 
 /// Reports the sources and sinks whose last statement was interrupted.

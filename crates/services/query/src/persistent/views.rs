@@ -17,11 +17,11 @@ use crate::catalog::State;
 use crate::diagnostics::warnings::QueryWarning;
 use crate::failure::{Failure, Result};
 use crate::server::{Call, Server, address};
-use crate::topics::new_topics;
 use crate::topics::offsets::ranges;
 use crate::topics::scan::newest_record;
 use crate::topics::table_topics::old_results;
 use crate::topics::topic_settings::TopicSettings;
+use crate::topics::{damage, new_topics};
 
 /// The internal HTTP path at which a server gives the highest command version that it can apply.
 pub(crate) const VERSION_PATH: &str = "/ksql/command-version";
@@ -70,8 +70,24 @@ pub(crate) async fn check_creation(
         Some(sink) if prepared.create_topic.is_none() && query.replacement.is_none() => {
             use_existing_topic(call, &sink.topic).await
         }
+        Some(sink) if query.replacement.is_some() => {
+            restore_settings(call, &sink.topic, host).await
+        }
         _ => Ok(()),
     }
+}
+
+/// Compacts the topic of a view that is being replaced, if another tool has changed or recreated it.
+async fn restore_settings(call: &Call, topic: &str, host: &dyn Host) -> Result<()> {
+    let settings = TopicSettings::read(&call.server, topic).await?;
+    if settings.is_some_and(|settings| !damage::keeps_rows(&settings)) {
+        let admin = call.caller.clients().admin()?;
+        host.warn(match new_topics::configure(&admin, topic, &NewTopic::table_configs()).await {
+            Ok(()) => format!("The topic {topic} has cleanup.policy=compact again."),
+            Err(failure) => failure.message,
+        });
+    }
+    Ok(())
 }
 
 /// Refuses an input whose rows a view would read wrongly.

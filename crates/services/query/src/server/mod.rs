@@ -3,6 +3,7 @@
 pub(crate) mod connector_statuses;
 mod instances;
 pub(crate) mod snapshots;
+mod topic_checks;
 pub(crate) mod transient_queries;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +29,7 @@ use crate::failure::{Failure, Result};
 use connector_statuses::ConnectorStatuses;
 use instances::Instances;
 use snapshots::Leases;
+use topic_checks::TopicChecks;
 use transient_queries::TransientQueries;
 
 /// The HTTP request header that makes the server reject statements that change anything. A
@@ -50,6 +52,9 @@ pub(crate) struct Server {
     /// Held by the statement that changes a source or sink, for all its steps.
     pub connector_turn: tokio::sync::Mutex<()>,
     pub denials: Arc<Denials>,
+    /// By the name of a sink, why this server could not pause it or end its pause.
+    pub sink_pause_errors: Mutex<BTreeMap<String, String>>,
+    pub topic_checks: TopicChecks,
     pub transient: TransientQueries,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
@@ -80,6 +85,8 @@ impl Server {
             switch_errors: Mutex::default(),
             connector_turn: tokio::sync::Mutex::default(),
             denials: Arc::default(),
+            sink_pause_errors: Mutex::default(),
+            topic_checks: TopicChecks::default(),
             transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),

@@ -2,7 +2,6 @@
 //! left out: it can have secrets.
 
 use axum::http::StatusCode;
-use headwater_host::Caller;
 use headwater_host::audit::{self, Category, Event, Outcome};
 use headwater_sql::SourceKind;
 use headwater_sql::ast::{ConnectorKind, Manage, ManageAction, Name, Statement};
@@ -11,9 +10,10 @@ use super::Executed;
 use crate::catalog::State;
 use crate::failure::Result;
 use crate::ksql::entity::Entity;
+use crate::server::Call;
 
 pub(super) fn record(
-    caller: &Caller,
+    call: &Call,
     state: &State,
     statement: &Statement,
     outcome: &Result<Executed>,
@@ -34,11 +34,38 @@ pub(super) fn record(
 
     // Audit the error message only for an authorization failure. Other messages may quote more than
     // resource names.
-    caller.audit(match outcome {
+    call.caller.audit(match outcome {
+        Ok(_) if let Statement::Manage(manage) = statement => {
+            let after = call.server.catalog.get().map(|log| log.current()).unwrap_or_default();
+            event.detail(data_flow(&after, manage))
+        }
         Ok(_) => event.detail(sources(state, statement)),
         Err(failure) if status == StatusCode::FORBIDDEN => event.detail(&failure.message),
         Err(_) => event,
     });
+}
+
+/// Names what a source or sink reads and writes, after a statement that can change that. The
+/// catalog has the database's address without credentials and parameters.
+fn data_flow(state: &State, Manage { name, action, .. }: &Manage) -> String {
+    use ManageAction::{AddTables, Adopt, CreateSink, CreateSource, SetUrl};
+
+    let (Some(managed), CreateSource { .. } | CreateSink { .. } | AddTables(_) | SetUrl(_) | Adopt) =
+        (state.catalog.connector(&name.text), action)
+    else {
+        return String::new();
+    };
+
+    let topics = state.catalog.tables_of(managed).into_iter();
+    let topics = Vec::from_iter(topics.map(|table| format!("TOPIC {}", table.topic))).join(", ");
+    let tables = managed.tables.iter().map(|table| format!("TABLE {}", table.qualified_table()));
+    let tables = Vec::from_iter(tables).join(", ");
+
+    let database = &managed.database;
+    match managed.kind {
+        ConnectorKind::Source => format!("reads from {database} {tables}; writes {topics}"),
+        ConnectorKind::Sink => format!("reads {topics}; writes to {database} {tables}"),
+    }
 }
 
 /// Names the topics that a statement's persistent query reads.

@@ -164,7 +164,7 @@ pub(crate) async fn execute(
     };
 
     let outcome = execution.run(&state, session).await;
-    audit::record(&call.caller, &state, &statement, &outcome);
+    audit::record(call, &state, &statement, &outcome);
     let executed = outcome.map_err(located)?;
 
     session.warnings.extend(execution.host.take_warnings().into_iter().map(Warning::from));

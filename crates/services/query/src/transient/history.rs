@@ -29,6 +29,7 @@ use crate::persistent::freshness::readers;
 use crate::persistent::offsets::committed;
 use crate::persistent::{StoredWarnings, longer_topic_retention_ms, waits};
 use crate::server::{Call, Server};
+use crate::topics::damage;
 use crate::topics::offsets::{self, Range};
 use crate::topics::scan::Scan;
 use crate::topics::table_topics::expired_rows;
@@ -134,6 +135,9 @@ impl Read {
 
         if source.kind == SourceKind::Table {
             readers::warn(call, state, source, host).await;
+            if let Some(damage) = damage::recent(&call.server, state, source).await {
+                host.warn(damage);
+            }
         }
 
         // A paused query's instance takes a moment to stop, and its state must not hide the pause.

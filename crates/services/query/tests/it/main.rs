@@ -6,6 +6,7 @@ mod assumptions;
 mod backlog;
 mod chains;
 mod connectors;
+mod damaged_topics;
 mod event_time;
 mod freshness;
 mod lost_input;

@@ -70,6 +70,64 @@ fn a_deny_pauses_a_query_and_a_removed_owner_is_reported() {
 }
 
 #[test]
+fn a_deny_pauses_a_sink_and_its_removed_owner_is_reported() {
+    let mut platform = Platform::start("");
+    platform.expect(
+        200,
+        "admin",
+        "CREATE TABLE hr (id INT PRIMARY KEY, n INT) \
+         WITH (kafka_topic='hr', value_format='JSON', partitions=1); INSERT INTO hr VALUES (1, 1);",
+    );
+    platform.add_user("ann", &["--operation Alter --cluster", "--operation Read --topic hr"]);
+    platform.expect(200, "ann", "CREATE SINK copy FROM hr INTO 'sqlite:copy.db';");
+    platform.expect(200, "admin", "CREATE SINK witness FROM hr INTO 'sqlite:witness.db';");
+    platform
+        .audit_log_with(&["User:ann|success|CREATE|SINK COPY|reads TOPIC hr; writes to sqlite:"]);
+
+    let directory = platform.home.path("data.services/connect-files");
+    let count = |sink: &str| {
+        let database = rusqlite::Connection::open(directory.join(format!("{sink}.db"))).unwrap();
+        database.query_row("SELECT COUNT(*) FROM hr", [], |row| row.get::<_, i32>(0)).ok()
+    };
+    let shows = |platform: &Platform, request: &str, text: &str| {
+        wait_until(text, || platform.request("admin", request).contains(text));
+    };
+    wait_until("the first row is copied", || count("copy") == Some(1));
+    let sinks = platform.expect(200, "admin", "SHOW SINKS;");
+    assert!(sinks.contains(r#""createdBy":"ann""#) && !sinks.contains("User:ann"), "{sinks}");
+
+    let deny = "--deny-principal User:ann --operation Read --topic hr";
+    platform.ok(&format!("kafka-acls --add {deny}"));
+    shows(&platform, "SHOW SINKS;", r#""state":"PAUSED""#);
+    shows(&platform, "SHOW SINKS;", "User:ann is denied READ on topic hr");
+    shows(&platform, "GET /platform", "connector-denied");
+
+    // Neither RESUME nor a restart ends the pause.
+    assert!(platform.expect(200, "admin", "ALTER SINK copy RESUME;").contains("stays paused"));
+    platform.ok("stop");
+    platform.launch("");
+    platform.expect(200, "admin", "INSERT INTO hr VALUES (2, 2);");
+    wait_until("the other sink continues", || count("witness") == Some(2));
+    assert_eq!(count("copy"), Some(1));
+
+    platform.ok(&format!("kafka-acls --remove --force {deny}"));
+    wait_until("the sink continues", || count("copy") == Some(2));
+
+    platform.ok("kafka-acls --remove --force --topic hr");
+    shows(&platform, "SHOW SINKS;", "User:ann no longer has READ on topic hr");
+    platform.ok("kafka-configs --alter --user ann --delete-config SCRAM-SHA-256");
+    wait_until("doctor reports the owner as advisory", || {
+        let (is_ok, findings) = platform.run("doctor --interval-s 0 --format json", b"");
+        is_ok
+            && findings.contains("connector-owner-removed")
+            && findings.contains("no longer exists")
+    });
+
+    platform.expect(200, "admin", "ALTER SINK copy ADOPT;");
+    assert!(!platform.expect(200, "admin", "SHOW SINKS;").contains("ann"));
+}
+
+#[test]
 fn an_error_that_quotes_a_record_needs_read() {
     let platform = Platform::start("--topic hr");
     let describe = ["--operation Describe --cluster", "--operation Describe --topic *"];

@@ -9,7 +9,7 @@ use headwater_host::{Caller, Context};
 use tokio::sync::broadcast::error::RecvError;
 
 use crate::catalog::CatalogLog;
-use crate::catalog::owners::acls::owned_queries;
+use crate::catalog::owners::acls::{owned_connectors, owned_queries};
 use crate::catalog::owners::{Owner, OwnerUpdate};
 use crate::failure::Result;
 
@@ -43,7 +43,10 @@ pub(crate) fn spawn(context: &Context, log: &Arc<CatalogLog>) {
 }
 
 async fn update(log: &CatalogLog, caller: &Caller) -> Result<()> {
-    let is_needed = owned_queries(&log.current())
+    let state = log.current();
+    let of_queries = owned_queries(&state).map(|it| it.needs);
+    let is_needed = of_queries
+        .chain(owned_connectors(&state).map(|it| it.needs))
         .any(|it| it.user == caller.name() && is_outdated(it.owner, caller));
 
     if is_needed && let Some(owner) = Owner::of(caller).await? {

@@ -1,7 +1,8 @@
-//! Tracks the owners of SQL streams, tables, types and queries. Ownership is derived from the catalog's
-//! records, each of which names the user who made the change.
+//! Tracks the owners of SQL streams, tables, types, queries, sources and sinks. Ownership is derived
+//! from the catalog's records, each of which names the user who made the change.
 
 pub(crate) mod acls;
+pub(crate) mod connectors;
 pub(crate) mod groups;
 pub(crate) mod rights;
 
@@ -26,6 +27,9 @@ pub(crate) struct Owner {
     /// Whether the user had ALTER on the cluster. Brokers do not report their super users, so such
     /// a user may be one.
     pub is_administrator: bool,
+    /// For a sink, whether an ALLOW gave the user READ on its input.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub had_allow: bool,
 }
 
 impl Owner {
@@ -37,6 +41,7 @@ impl Owner {
             groups_issued_ms: caller.groups_issued_ms(),
             is_scram_user: caller.is_scram_user(),
             is_administrator,
+            had_allow: false,
         }))
     }
 }
@@ -64,12 +69,21 @@ pub(crate) struct Ownership {
     pub read_topics: BTreeSet<String>,
 }
 
+/// The user who has created or last adopted a source or sink.
+#[derive(Clone)]
+pub(crate) struct ConnectorOwner {
+    pub user: String,
+    /// `None` without authentication, and if an earlier release wrote the command.
+    pub owner: Option<Owner>,
+}
+
 #[derive(Clone, Default)]
 pub(crate) struct Owners {
     pub sources: BTreeMap<String, Ownership>,
     pub types: BTreeMap<String, String>,
     /// By query id. The user's name is in the query's `Origin`.
     pub queries: BTreeMap<String, Owner>,
+    pub connectors: BTreeMap<String, ConnectorOwner>,
     /// By user, the update with the newest token.
     updates: BTreeMap<String, Owner>,
     /// By user and group, the issue time of the newest update that had the group.
@@ -79,10 +93,14 @@ pub(crate) struct Owners {
 impl Owners {
     /// The newest description of `user` as the owner of a query.
     pub(crate) fn of_query(&self, id: &str, user: &str) -> Option<&Owner> {
-        let stored = self.queries.get(id)?;
+        Some(self.newest(self.queries.get(id)?, user))
+    }
+
+    /// `stored`, or a later description of its user.
+    pub(crate) fn newest<'a>(&'a self, stored: &'a Owner, user: &str) -> &'a Owner {
         let is_newer = |it: &&Owner| it.groups_issued_ms >= stored.groups_issued_ms;
         let update = self.updates.get(user).filter(|_| !stored.is_scram_user);
-        Some(update.filter(is_newer).unwrap_or(stored))
+        update.filter(is_newer).unwrap_or(stored)
     }
 
     /// The groups that `user` has had in any token since the creation of a query.
@@ -125,7 +143,7 @@ impl Owners {
             // Earlier releases stored `may_hide` for each CREATE by a user without ALTER on the
             // cluster.
             let earlier = || Owner { is_administrator: may_hide.is_none(), ..Owner::default() };
-            self.queries.insert(query.id.clone(), owner.unwrap_or_else(earlier));
+            self.queries.insert(query.id.clone(), owner.clone().unwrap_or_else(earlier));
         }
 
         match &command.change {
@@ -145,7 +163,11 @@ impl Owners {
                         .extend(query.plan.sources().iter().map(|it| it.topic.clone()));
                 }
             }
-            Change::PutConnector(_, tables) => {
+            Change::PutConnector(managed, tables) => {
+                if owner.is_some() || !self.connectors.contains_key(&managed.name) {
+                    let new = ConnectorOwner { user: user.clone(), owner };
+                    self.connectors.insert(managed.name.clone(), new);
+                }
                 for table in tables {
                     let created = || Ownership { user: user.clone(), ..Ownership::default() };
                     self.sources.entry(table.name.clone()).or_insert_with(created);

@@ -17,7 +17,7 @@ use headwater_host::{AclOperation, CancellationToken, Context, TaskResult};
 use headwater_sql::PersistentQuery;
 use tokio::sync::watch;
 
-use crate::catalog::owners::acls::{Denials, covers, owned_queries};
+use crate::catalog::owners::acls::{Denials, Needs, covers, owned_queries};
 use crate::catalog::{CatalogLog, State};
 use crate::failure::Result;
 
@@ -53,7 +53,8 @@ async fn follow(
         let mut has_acls = false;
         loop {
             let state = Arc::clone(&states.borrow_and_update());
-            let needs_acls = owned_queries(&state).next().is_some();
+            let needs_acls = owned_queries(&state).next().is_some()
+                || state.catalog.connectors().next().is_some();
             // After a failure, the ACLs that were read last still apply.
             if needs_acls
                 && let Ok(Ok(acls)) = tokio::time::timeout(INTERVAL, pausing_acls(&context)).await
@@ -80,7 +81,9 @@ fn publish(sender: &watch::Sender<Arc<State>>, state: Arc<State>) {
         {
             tracing::warn!(query, reason, "pausing a persistent query");
         }
-        let is_changed = last.sequence() != state.sequence() || last.denied != state.denied;
+        let is_changed = last.sequence() != state.sequence()
+            || last.denied != state.denied
+            || last.denied_connectors != state.denied_connectors;
         *last = state;
         is_changed
     });
@@ -96,7 +99,7 @@ async fn pausing_acls(context: &Context) -> Result<Vec<AclBinding>> {
 }
 
 /// Reads the ACLs on topics; `None` without an authorizer, or if the services may not read them.
-async fn topic_acls(
+pub(super) async fn topic_acls(
     context: &Context,
     permission_type: AclPermissionType,
 ) -> Result<Option<Vec<AclBinding>>> {
@@ -147,7 +150,7 @@ pub(crate) async fn problems(
                 predicate,
                 reason,
             ));
-        } else if !it.query.paused && (it.owner.is_scram_user || !it.owner.is_administrator) {
+        } else if !it.query.paused && it.needs.can_be_lost() {
             running.push(it);
         }
     }
@@ -155,26 +158,10 @@ pub(crate) async fn problems(
         return Ok(problems);
     }
 
-    let admin = context.clients().admin()?;
-    let users = admin.run(async |admin| admin.describe_user_scram_credentials(&[]).await).await?;
-    let allows = topic_acls(context, AclPermissionType::Allow).await?;
-    let allows_everyone = may_allow_everyone(context).await?;
-
+    let grants = Grants::read(context).await?;
     for it in running {
-        let is_deleted = it.owner.is_scram_user
-            && users.as_ref().is_ok_and(|users| users.iter().all(|(name, _)| name != it.user));
-        let missing = allows.as_ref().filter(|_| !it.owner.is_administrator).and_then(|allows| {
-            let is_open =
-                |topic: &str| allows_everyone && !allows.iter().any(|acl| covers(acl, topic));
-            it.missing_rights(allows).into_iter().find(|(_, topic)| !is_open(topic))
-        });
-        let loss = match missing {
-            _ if is_deleted => "no longer exists".to_owned(),
-            Some((operation, topic)) => format!("no longer has {operation} on topic {topic}"),
-            None => continue,
-        };
-        let detail =
-            format!("User:{} {loss}. The query keeps running. {}", it.user, it.takeover_advice());
+        let Some(loss) = grants.loss(&it.needs) else { continue };
+        let detail = format!("{loss} The query keeps running. {}", it.takeover_advice());
         let predicate = "has an owner who could no longer create it";
         problems.push(Problem::new(
             ProblemKind::QueryOwnerRemoved,
@@ -184,6 +171,43 @@ pub(crate) async fn problems(
         ));
     }
     Ok(problems)
+}
+
+/// The users and the ALLOW ACLs, as far as the services may read them.
+pub(super) struct Grants {
+    users: Option<Vec<String>>,
+    allows: Option<Vec<AclBinding>>,
+    allows_everyone: bool,
+}
+
+impl Grants {
+    pub(super) async fn read(context: &Context) -> Result<Grants> {
+        let admin = context.clients().admin()?;
+        let users =
+            admin.run(async |admin| admin.describe_user_scram_credentials(&[]).await).await?;
+        Ok(Grants {
+            users: users.ok().map(|users| users.into_iter().map(|(name, _)| name).collect()),
+            allows: topic_acls(context, AclPermissionType::Allow).await?,
+            allows_everyone: may_allow_everyone(context).await?,
+        })
+    }
+
+    /// The sentence about a credential or a right that an owner has lost.
+    pub(super) fn loss(&self, needs: &Needs<'_>) -> Option<String> {
+        let user = needs.user;
+        if needs.owner.is_scram_user
+            && self.users.as_ref().is_some_and(|users| users.iter().all(|name| name != user))
+        {
+            return Some(format!("User:{user} no longer exists."));
+        }
+
+        let allows = self.allows.as_ref().filter(|_| needs.depends_on_allows)?;
+        let is_open =
+            |topic: &str| self.allows_everyone && !allows.iter().any(|acl| covers(acl, topic));
+        let (operation, topic) =
+            needs.missing_rights(allows).into_iter().find(|(_, topic)| !is_open(topic))?;
+        Some(format!("User:{user} no longer has {operation} on topic {topic}."))
+    }
 }
 
 /// Whether topics without ACLs may be open to all users. A broker hides the setting's value, but

@@ -27,6 +27,7 @@ use super::offsets::committed;
 use crate::catalog::State;
 use crate::failure::Result;
 use crate::server::Server;
+use crate::topics::damage;
 use crate::topics::offsets::ends;
 use lineage::{Finding, Lineage};
 
@@ -72,6 +73,18 @@ pub(crate) async fn of_views(
         let state = finding.map_or(FreshnessState::Current, |finding| finding.state);
         let cause = finding.map(|finding| finding.cause(&query.id, visible));
         all.insert(query.id.clone(), Freshness { state, cause });
+    }
+
+    // A deleted topic stalls its view, so the damage is the better cause.
+    let written = views.iter().filter_map(|(query, ..)| Some((query, query.plan.sink.as_ref()?)));
+    let checks = written.map(async |(query, view)| {
+        Some((query.id.clone(), damage::recent(server, state, view).await?))
+    });
+    for (id, cause) in join_all(Vec::from_iter(checks)).await.into_iter().flatten() {
+        all.entry(id).and_modify(|freshness| {
+            freshness.state = freshness.state.max(FreshnessState::Behind);
+            freshness.cause = Some(cause);
+        });
     }
     all
 }

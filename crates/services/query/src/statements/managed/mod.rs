@@ -9,13 +9,14 @@ mod sink;
 mod source;
 mod status;
 
-use headwater_host::platform::provisioning::OWNER_CLUSTER;
+use headwater_host::platform::provisioning::{OWNER_CLUSTER, OWNER_DENIED};
 use headwater_host::{AclOperation, Resource};
-use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name};
+use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement};
 use headwater_sql::{Change, Command, ConnectorPhase, Host as _, ManagedConnector, Source};
 
 use super::change::command_id;
 use super::{Execution, redacted_text, unknown, warning};
+use crate::catalog::owners::{self, Owner};
 use crate::catalog::{Entry, State};
 use crate::engine::random;
 use crate::failure::{Failure, Result};
@@ -152,6 +153,27 @@ impl Execution<'_> {
         }
     }
 
+    /// Describes the caller, if the statement makes that user the owner of a source or sink.
+    async fn new_owner(&self, change: &Change) -> Result<Option<Owner>> {
+        use ManageAction::{Adopt, CreateSink, CreateSource};
+
+        let (
+            Statement::Manage(Manage {
+                action: CreateSource { .. } | CreateSink { .. } | Adopt,
+                ..
+            }),
+            Change::PutConnector(managed, _),
+        ) = (self.statement, change)
+        else {
+            return Ok(None);
+        };
+
+        let state = self.call.server.catalog().await?.current();
+        let input = state.catalog.tables_of(managed).pop();
+        let input = input.filter(|_| managed.kind == ConnectorKind::Sink).map(|it| &*it.topic);
+        owners::connectors::describe(&self.call.server.context, &self.call.caller, input).await
+    }
+
     /// Appends a change, unless another statement has changed the source or sink from `expected`.
     async fn store(
         &self,
@@ -159,6 +181,7 @@ impl Execution<'_> {
         expected: Option<&ManagedConnector>,
         change: Change,
     ) -> Result<u64> {
+        let owner = self.new_owner(&change).await?;
         let command = Command::from(change);
         let entry = |state: &State| {
             if state.catalog.connector(name) != expected {
@@ -168,6 +191,7 @@ impl Execution<'_> {
             }
             Ok(Entry {
                 user: self.call.caller.name().to_owned(),
+                owner: owner.clone(),
                 statement: redacted_text(self.statement, self.text),
                 ..Entry::new(state, command_id(self.statement), &command)?
             })
@@ -302,6 +326,10 @@ impl Execution<'_> {
         let connector = self.connector(managed);
         connector.require_own().await?;
         connector.set_paused(paused).await?;
+        if !paused && connector.settings().await?.contains_key(OWNER_DENIED) {
+            self.host
+                .warn("The sink stays paused while its owner is denied. See SHOW SINKS.".into());
+        }
         self.completed(if paused { "Paused" } else { "Resumed" }, managed).await
     }
 

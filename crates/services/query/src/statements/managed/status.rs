@@ -1,6 +1,7 @@
 //! SHOW and DESCRIBE for sources and sinks.
 
 use axum::http::{Method, StatusCode};
+use futures_util::future::join_all;
 use headwater_host::AclOperation;
 use headwater_host::platform::connect::{ConnectorStatus, Listing, RunState};
 use headwater_sql::ast::{ConnectorKind, Name};
@@ -9,10 +10,13 @@ use headwater_sql::{ConnectorPhase, ManagedConnector};
 use super::connect::missing_connector;
 use super::{adoption_advice, find};
 use crate::catalog::State;
+use crate::catalog::owners::connectors;
 use crate::failure::Result;
 use crate::ksql::entity::{Entity, ManagedStatus, ManagedTable};
+use crate::mutex::lock;
 use crate::statements::Execution;
 use crate::statements::connectors::{parse, request};
+use crate::topics::damage;
 
 fn state_name(managed: &ManagedConnector, status: Option<&ConnectorStatus>) -> &'static str {
     let is_in = |state| status.is_some_and(|it| it.first_in(state).is_some());
@@ -69,6 +73,7 @@ fn status(
         lag: connector.and_then(|it| it.lag.flatten()),
         gaps,
         problems,
+        created_by: state.owners.connectors.get(&managed.name).map(|it| it.user.clone()),
     }
 }
 
@@ -85,7 +90,23 @@ impl Execution<'_> {
         let path = "/connectors?expand=status&expand=lag";
         let listing = parse(&request(self.call, Method::GET, path, None).await?)?;
         let cluster_id = self.cluster_id().await?;
-        Ok(all.iter().map(|managed| status(state, managed, &listing, &cluster_id)).collect())
+
+        let server = &self.call.server;
+        let pause_errors = lock(&server.sink_pause_errors).clone();
+        let of_owners = connectors::problems(&server.context, state, &pause_errors).await?;
+
+        let mut statuses = Vec::new();
+        for &managed in all {
+            let mut status = status(state, managed, &listing, &cluster_id);
+            let own = of_owners.iter().filter(|(other, _)| other.name == managed.name);
+            status.problems.extend(own.map(|(_, problem)| problem.detail.clone()));
+
+            let tables = state.catalog.tables_of(managed);
+            let checks = Vec::from_iter(tables.iter().map(|it| damage::recent(server, state, it)));
+            status.problems.extend(join_all(checks).await.into_iter().flatten());
+            statuses.push(status);
+        }
+        Ok(statuses)
     }
 
     pub(in crate::statements) async fn list_managed(

@@ -1,0 +1,139 @@
+//! Finds what another tool has done to the topic of a view or of a source's table.
+//!
+//! A source reports a recreated topic and deleted records itself, as gaps that it repairs.
+
+use std::time::Duration;
+
+use headwater_client::ErrorCode;
+use headwater_client::admin::{IsolationLevel, OffsetSpec, TopicDescription, TopicOrigins};
+use headwater_sql::{PersistentQuery, Source};
+use tokio::time::timeout;
+
+use super::offsets;
+use super::topic_settings::TopicSettings;
+use crate::catalog::State;
+use crate::failure::Result;
+use crate::server::Server;
+
+/// A SELECT does not wait longer for the check, so that it works while the brokers are down.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The sentences that describe the damage of `table`'s topic and its repair. A result is reused for
+/// a moment, and one that cannot be obtained counts as no damage.
+pub(crate) async fn recent(server: &Server, state: &State, table: &Source) -> Option<String> {
+    if !table.is_view && table.capture.is_none() {
+        return None;
+    }
+    if let Some(known) = server.topic_checks.get(&table.topic, state.sequence()) {
+        return known;
+    }
+
+    let damage = timeout(CHECK_TIMEOUT, find(server, state, table)).await.ok().and_then(Result::ok);
+    server.topic_checks.put(&table.topic, state.sequence(), damage.clone().flatten());
+    damage.flatten()
+}
+
+/// Like [`recent`], but asks the brokers now.
+pub(crate) async fn find(server: &Server, state: &State, table: &Source) -> Result<Option<String>> {
+    let Source { name, topic, .. } = table;
+
+    // A source creates its topics before it is ready, and deletes them before it is dropped.
+    if let Some(source) = state.catalog.capturer(name) {
+        let problem = match source.unfinished_statement() {
+            Some(_) => None,
+            None => TopicSettings::read(server, topic).await?.and_then(|it| policy_problem(&it)),
+        };
+        return Ok(problem.map(|problem| {
+            format!(
+                "The topic {topic} of {name} {problem}. Run: headwater topics config {topic} \
+                 cleanup.policy=compact"
+            )
+        }));
+    }
+
+    // Not every broker knows the topic of a new view yet. A switch writes all rows again.
+    let is_built = table.is_view && !state.builds.contains_key(name);
+    let query = state.catalog.materializer(name).filter(|it| is_built && it.replacement.is_none());
+    let Some(query) = query else { return Ok(None) };
+    let problem = view_problem(server, query, topic).await?;
+
+    // A DROP may have deleted the topic meanwhile.
+    let is_dropped =
+        server.catalog.get().is_some_and(|log| log.current().catalog.query(&query.id).is_none());
+    Ok(problem.filter(|_| !is_dropped).map(|problem| {
+        format!(
+            "The topic {topic} of {name} {problem}. To repair it, run CREATE OR REPLACE \
+             MATERIALIZED VIEW with the query that DESCRIBE {name} EXTENDED shows."
+        )
+    }))
+}
+
+/// Whether a topic with these settings keeps the last record of each key, and only that.
+pub(crate) fn keeps_rows(settings: &TopicSettings) -> bool {
+    settings.has_policy("compact") && !settings.expires_records()
+}
+
+fn policy_problem(settings: &TopicSettings) -> Option<String> {
+    let policy = settings.get("cleanup.policy");
+    (!keeps_rows(settings))
+        .then(|| format!("has cleanup.policy={policy}, with which retention can delete its rows"))
+}
+
+async fn view_problem(
+    server: &Server,
+    query: &PersistentQuery,
+    topic: &str,
+) -> Result<Option<String>> {
+    let admin = server.context.clients().admin()?;
+    let described = match admin.describe_topic(topic).await {
+        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {
+            return Ok(Some("was deleted".to_owned()));
+        }
+        Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => return Ok(None),
+        described => described?,
+    };
+    let settings = TopicSettings::read(server, topic).await?;
+
+    // The view has written all its rows after these offsets.
+    let Some(original) = query.topics.get(topic) else { return Ok(None) };
+    if described.id.to_string() != original.id
+        && !is_copy(server, query, &described, settings.as_ref()).await?
+    {
+        return Ok(Some("was deleted and created again, so it lacks rows".to_owned()));
+    }
+    if described.partitions.len() > original.end_offsets.len() {
+        return Ok(Some("has got more partitions, so it can have a row twice".to_owned()));
+    }
+
+    let partitions = offsets::partitions(&admin, topic).await?;
+    let starts =
+        offsets::list(&admin, &partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted);
+    if starts.await?.iter().zip(&original.end_offsets).any(|(start, first)| start > first) {
+        return Ok(Some("has lost records, so its consumers can miss rows".to_owned()));
+    }
+    Ok(settings.as_ref().and_then(policy_problem))
+}
+
+/// Whether the view's topic has another id because it was restored or mirrored. A migration by
+/// other tools leaves no mark on it, but also gives all inputs new ids.
+async fn is_copy(
+    server: &Server,
+    query: &PersistentQuery,
+    topic: &TopicDescription,
+    settings: Option<&TopicSettings>,
+) -> Result<bool> {
+    if settings.is_some_and(|settings| !settings.get(TopicOrigins::SETTING).is_empty()) {
+        return Ok(true);
+    }
+
+    let admin = server.context.clients().admin()?;
+    for (input, original) in query.topics.iter().filter(|(name, _)| **name != topic.name) {
+        let Some(settings) = TopicSettings::read(server, input).await? else { continue };
+        if !settings.get(TopicOrigins::SETTING).is_empty()
+            || admin.describe_topic(input).await?.id.to_string() == original.id
+        {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
