@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! feed ─┬─ flights (Avro) ─┬─ SQL query ── delays ── JDBC sink ── delays.db
+//!       │                  ├─ materialized view ── airports
 //!       │                  └─ group billing, which is too slow
 //!       └─ cancellations (JSON) ── group rebooking ─┬─ rebookings
 //!                                                   └─ cancellations-dlt
@@ -100,6 +101,7 @@ async fn run(addresses: &Addresses, set_ready: oneshot::Sender<()>) -> Result<()
     billing::create_group(&admin).await?;
     pipeline::create(&addresses.services).await?;
     let announce = async {
+        pipeline::create_view(&addresses.services).await?;
         let started =
             tokio::time::timeout(START_TIMEOUT, wait_for_commits(&admin, first_cancellations));
         started.await.map_err(|_| format!("no results after {} s", START_TIMEOUT.as_secs()))??;

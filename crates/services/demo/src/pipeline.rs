@@ -1,5 +1,5 @@
-//! The demo's data pipeline: a SQL query that maintains the table `delays`, and a sink connector
-//! that writes it to SQLite.
+//! The demo's data pipeline: a SQL query that maintains the table `delays`, a sink connector
+//! that writes it to SQLite, and the materialized view `airports`.
 
 use headwater_serdes::RegistryClient;
 use serde_json::json;
@@ -7,15 +7,27 @@ use serde_json::json;
 use crate::Result;
 
 const STATEMENTS: &str = include_str!("../data/delays.sql");
+/// The view commits rarely, because each transaction is synced and the feed never pauses.
+const VIEW: &str = include_str!("../data/airports.sql");
 const CONNECTOR: &str = "delays-to-sqlite";
 /// Connect's name for the consumer group of [`CONNECTOR`].
 pub const SINK_GROUP: &str = "connect-delays-to-sqlite";
 /// The SQLite database, relative to the services' directory.
 pub const DATABASE_PATH: &str = "connect-files/delays.db";
 
-pub async fn create(services_url: &str) -> Result<()> {
+async fn execute(services_url: &str, statements: &str) -> Result<()> {
     let sql = RegistryClient::builder(&format!("{services_url}/sql")).build_json("SQL service")?;
-    sql.call("POST", &["ksql"], "", Some(&json!({ "ksql": STATEMENTS }))).await?;
+    sql.call("POST", &["ksql"], "", Some(&json!({ "ksql": statements }))).await?;
+    Ok(())
+}
+
+/// Does not wait for the view's rows, because a SELECT does that itself.
+pub async fn create_view(services_url: &str) -> Result<()> {
+    execute(services_url, VIEW).await
+}
+
+pub async fn create(services_url: &str) -> Result<()> {
+    execute(services_url, STATEMENTS).await?;
 
     let connector = json!({
         "name": CONNECTOR,

@@ -91,6 +91,7 @@ To explore them from another terminal:
 
   {program} consume flights -n 3{server}
   {program} sql -e 'SELECT * FROM delays ORDER BY average_delay DESC'{server}
+  {program} sql -e 'SELECT * FROM airports'{server}
   {program} groups billing{server}
   {program} redrive {dead_letters}{server}
 
