@@ -89,7 +89,7 @@ def with_synonyms(rows: Iterable[Sequence[str]]) -> list[tuple[str, ...]]:
     names = {name: name for name in meanings}
     for name, meaning in meanings.items():
         if same := re.fullmatch(r"The same as (\S+)\.", meaning):
-            original = next(it for it in names if f"`[{same[1]}]`" in it or f"`{same[1]} " in it)
+            original = next(it for it in names if f"`[{same[1]}]" in it or f"`{same[1]} " in it)
             names[original] += f", {names.pop(name)}"
     return [(synonyms, meanings[name]) for name, synonyms in names.items()]
 

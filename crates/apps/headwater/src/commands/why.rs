@@ -128,6 +128,15 @@ fn with_whole_commands(report: &str, program: &str, address: Option<&str>) -> St
         else {
             return format!("{line}\n");
         };
+
+        // The broker refuses such a producer before it names its topic. IdempotentWrite would only
+        // lead to the next denial, whereas WRITE on the topic allows both.
+        if let Some(add) = options.strip_suffix(" --operation IdempotentWrite --cluster")
+            && add.starts_with("--add ")
+        {
+            return format!("{ADVICE_LABEL}{tool} {add} --operation Write --topic TOPIC\n");
+        }
+
         let mut text = format!("{ADVICE_LABEL}{tool} {options}\n");
         let describes = options.split_once(" --operation Describe --topic ");
         // Ignore `--operation Describe --topic` if it occurs inside a quoted name.
@@ -161,6 +170,19 @@ mod tests {
             json(Some(1), report),
             json!({ "nodeId": 1, "denials": [denial], "notes": ["Not recorded: lists."] })
         );
+    }
+
+    #[test]
+    fn an_idempotent_producer_is_advised_to_get_write() {
+        let advice = |options: &str| {
+            let report = format!("{ADVICE_LABEL}kafka-acls {options}");
+            with_whole_commands(&report, "hw", Some("a:1"))
+        };
+        let right = "User:eve --operation IdempotentWrite --cluster";
+
+        let added = advice(&format!("--add --allow-principal {right}"));
+        assert!(added.ends_with("User:eve --operation Write --topic TOPIC\n"), "{added}");
+        assert!(advice(&format!("--remove --deny-principal {right}")).contains(right));
     }
 
     #[test]

@@ -10,7 +10,7 @@ use headwater_client::admin::{
 };
 use headwater_client::config::Properties;
 use headwater_client::consumer::ConsumerConfig;
-use headwater_client::{Admin, Consumer, PartitionIndex, Runtime, TopicPartition};
+use headwater_client::{Admin, Consumer, ErrorCode, PartitionIndex, Runtime, TopicPartition};
 use headwater_topic_profile::{
     CONSUMER_SETTINGS, Compaction, KeyPlacer, KeySample, SAMPLE_TIMEOUT, SampledEnds, sample_keys,
 };
@@ -27,6 +27,15 @@ pub type Offsets = BTreeMap<TopicPartition, i64>;
 pub async fn describe(admin: &Admin, name: &str) -> Result<TopicDescription, Failure> {
     let described = admin.describe_topics(&[name.to_owned()]).await?.pop();
     let (_, described) = described.ok_or_else(|| Failure(format!("There is no topic {name}.")))?;
+
+    // SQL gives the topic of a view its name in upper case.
+    if described.as_ref().is_err_and(|error| error.is(ErrorCode::UnknownTopicOrPartition))
+        && let Ok(topics) = admin.list_topics(false).await
+        && let Some(similar) =
+            topics.iter().find(|it| it.name != name && it.name.eq_ignore_ascii_case(name))
+    {
+        return Err(Failure(format!("There is no topic {name}. Did you mean {}?", similar.name)));
+    }
     described.map_err(|error| about_topic(name, &error))
 }
 

@@ -33,7 +33,7 @@ impl<'a> Follower<'a> {
         Self { runtime, consumer, admin, arguments, next_lookup, grown_to: None }
     }
 
-    /// The topic's partition count, if it has grown.
+    /// The partition count of the only topic, if it has grown.
     pub(super) fn grown_to(&self) -> Option<usize> {
         self.grown_to
     }
@@ -63,23 +63,29 @@ impl<'a> Follower<'a> {
     }
 
     async fn assign_added_partitions(&mut self) -> Result<(), Failure> {
-        let topics = [self.arguments.topic.name().to_owned()];
+        let topics = self.arguments.topics();
         let deadline = self.runtime.now() + LOOKUP_INTERVAL;
         let lookup = self.runtime.timeout_at(deadline, self.admin.describe_topics(&topics));
 
         // The command outlasts outages, and the next lookup finds what this one misses.
-        let Ok(Ok(mut described)) = lookup.await else { return Ok(()) };
-        let Some((topic, Ok(described))) = described.pop() else { return Ok(()) };
+        let Ok(Ok(described)) = lookup.await else { return Ok(()) };
 
-        let known = self.consumer.assignment().len();
-        let count = described.partitions.len();
-        if count > known {
+        for (topic, described) in described {
+            let Ok(described) = described else { continue };
+            let mut assigned = Vec::from_iter(self.consumer.assignment());
+            let known = assigned.iter().filter(|partition| partition.topic == topic).count();
+            let count = described.partitions.len();
+            if count <= known {
+                continue;
+            }
+
             let partition =
                 |index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) };
-            let partitions = Vec::from_iter((0..count as i32).map(partition));
-            self.consumer.assign(partitions.clone());
-            self.consumer.seek_to_beginning(&partitions[known..])?;
-            self.grown_to = Some(count);
+            let added = Vec::from_iter((known as i32..count as i32).map(partition));
+            assigned.extend(added.iter().cloned());
+            self.consumer.assign(assigned);
+            self.consumer.seek_to_beginning(&added)?;
+            self.grown_to = (topics.len() == 1).then_some(count);
         }
         Ok(())
     }

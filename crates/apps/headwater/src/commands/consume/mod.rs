@@ -1,4 +1,4 @@
-//! `headwater consume TOPIC`: prints the existing committed records, and with `--follow` new ones
+//! `headwater consume TOPIC…`: prints the existing committed records, and with `--follow` new ones
 //! too.
 
 mod decoder;
@@ -7,18 +7,19 @@ mod json;
 mod output;
 mod selection;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use headwater_client::admin::{CommittedOffset, IsolationLevel, OffsetSpec};
 use headwater_client::config::Properties;
-use headwater_client::{Admin, Batch, ConsumedRecord, Consumer, ErrorCode, TopicPartition};
+use headwater_client::{
+    Admin, Batch, ConsumedRecord, Consumer, ErrorCode, Runtime, TopicPartition,
+};
 use headwater_serdes::Part;
 use headwater_tools::diagnosis::Topics;
 
-use super::arguments::TopicArgument;
 use crate::failure::Failure;
 use crate::remote::open_transactions::hidden_records;
 use crate::remote::registry::{self, RegistryOption};
@@ -36,8 +37,12 @@ use selection::{Selection, SelectionArguments};
 pub struct ConsumeArguments {
     #[command(flatten)]
     pub server: ServerOption,
-    #[command(flatten)]
-    pub topic: TopicArgument,
+    /// The topic, or several. --format json names the topic of each record.
+    #[arg(value_name = "TOPIC", required_unless_present = "topic_flag")]
+    pub topic: Vec<String>,
+    /// The same as TOPIC.
+    #[arg(long = "topic", value_name = "TOPIC", conflicts_with = "topic")]
+    pub topic_flag: Vec<String>,
     /// Keep reading new records until Ctrl-C.
     #[arg(long, short)]
     pub follow: bool,
@@ -91,6 +96,13 @@ pub struct ConsumeArguments {
     pub selection: SelectionArguments,
 }
 
+impl ConsumeArguments {
+    /// The topics, each once.
+    fn topics(&self) -> Vec<String> {
+        Vec::from_iter(BTreeSet::from_iter(self.topic.iter().chain(&self.topic_flag).cloned()))
+    }
+}
+
 /// The poll timeout. An empty poll does not mean the end of the topic: the broker may be throttling
 /// the client, or downloading the records from tiered storage.
 const SILENCE: Duration = Duration::from_secs(1);
@@ -129,6 +141,11 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         return Err(Failure::of(problem));
     }
 
+    let topics = arguments.topics();
+    if arguments.export && topics.len() > 1 {
+        return Err(Failure::of("--export takes one topic, because an import writes to one"));
+    }
+
     let decodes_by_default = io::stdout().is_terminal() || arguments.format == OutputFormat::Json;
     let registry = match (arguments.decode, decodes_by_default && !arguments.raw) {
         (true, _) => Some(arguments.registry.require(&arguments.server)?),
@@ -148,14 +165,13 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
         let admin = Admin::from_properties(&runtime, &given)?;
-        let watch =
-            Watch::new(&runtime, &given, Topics::Named(vec![arguments.topic.name().to_owned()]))?;
+        let watch = Watch::new(&runtime, &given, Topics::Named(topics.clone()))?;
         let selection =
             Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
 
         let isolation = isolation(arguments, &mut given);
         let ends = watch.run(end_offsets(&admin, arguments, isolation)).await?;
-        let stable_ends = ends.iter().map(|(it, end)| (it.partition.0, *end)).collect();
+        let stable_ends = ends.clone();
         let mut starts =
             watch.run(start_offsets(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
@@ -182,7 +198,9 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             settings: watch.run(exported_settings(&admin, arguments)).await?,
             // The records of selected partitions may also fit a smaller topic.
             partition_count: Some(ends.len()).filter(|count| {
-                (*count > 1 || arguments.export) && arguments.selection.partitions.is_empty()
+                (*count > 1 || arguments.export)
+                    && arguments.selection.partitions.is_empty()
+                    && topics.len() == 1
             }),
         };
         if let Some(count) = arguments.selection.tail {
@@ -197,18 +215,32 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         // A group reads the rest later. A failure of this check does not affect the output.
         let has_read_all = reader.left > 0 && !arguments.follow && arguments.group.is_none();
         if has_read_all && isolation == IsolationLevel::ReadCommitted {
-            let check =
-                hidden_records(&runtime, &given, &admin, arguments.topic.name(), stable_ends);
-            if let Ok(Ok(Some(hidden))) =
-                runtime.timeout_at(runtime.now() + CHECK_TIMEOUT, check).await
-            {
-                eprintln!("Warning: {hidden}");
-            }
+            warn_of_hidden_records(&runtime, &given, &admin, &topics, &stable_ends).await;
         }
 
         consumer.close().await?;
         Ok(ExitCode::SUCCESS)
     })
+}
+
+async fn warn_of_hidden_records(
+    runtime: &Runtime,
+    given: &Properties,
+    admin: &Admin,
+    topics: &[String],
+    stable_ends: &Offsets,
+) {
+    let deadline = runtime.now() + CHECK_TIMEOUT;
+    for topic in topics {
+        let ends = stable_ends.iter().filter(|(partition, _)| partition.topic == *topic);
+        let ends = ends.map(|(partition, end)| (partition.partition.0, *end)).collect();
+
+        let check = hidden_records(runtime, given, admin, topic, ends);
+        if let Ok(Ok(Some(hidden))) = runtime.timeout_at(deadline, check).await {
+            let about = if topics.len() > 1 { format!("{topic}: ") } else { String::new() };
+            eprintln!("Warning: {about}{hidden}");
+        }
+    }
 }
 
 async fn exported_settings(
@@ -219,7 +251,7 @@ async fn exported_settings(
         return Ok(None);
     }
 
-    match TopicSettings::read(admin, arguments.topic.name()).await {
+    match TopicSettings::read(admin, &arguments.topics()[0]).await {
         Ok(settings) => Ok(Some(settings.portable())),
         Err(failure) => Err(Failure(format!(
             "{failure}\n--export needs DESCRIBE_CONFIGS. --format json exports without the \
@@ -576,8 +608,11 @@ async fn end_offsets(
     arguments: &ConsumeArguments,
     isolation: IsolationLevel,
 ) -> Result<Offsets, Failure> {
-    let described = topic::describe(admin, arguments.topic.name()).await?;
-    let partitions = topic::partitions(&described, &arguments.selection.partitions)?;
+    let mut partitions = Vec::new();
+    for name in arguments.topics() {
+        let described = topic::describe(admin, &name).await?;
+        partitions.extend(topic::partitions(&described, &arguments.selection.partitions)?);
+    }
 
     let asked = partitions.into_iter().map(|it| (it, OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(asked, isolation).await.into_iter();

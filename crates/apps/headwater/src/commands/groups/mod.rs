@@ -4,7 +4,7 @@ mod members;
 mod reset;
 mod uncommitted;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -209,9 +209,7 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 );
             }
 
-            if let (Some(_), [lag]) = (named, &groups[..]) {
-                warn_of_deleted_records(&admin, lag).await;
-            }
+            warn_of_deleted_records(&admin, &groups).await;
 
             if matches!(format, OutputFormat::Text) && !std::io::stdout().is_terminal() {
                 groups.iter_mut().for_each(omit_uncommitted);
@@ -312,22 +310,33 @@ async fn delete_offsets(
 }
 
 /// The lag counts from the committed offset, as in Kafka's tools, also if that record is gone.
-async fn warn_of_deleted_records(admin: &Admin, lag: &GroupLag) {
-    let behind = || lag.positions.iter().filter(|position| position.lag > 0);
-    let asked = behind().map(|it| (it.partition.clone(), OffsetSpec::Earliest)).collect();
+async fn warn_of_deleted_records(admin: &Admin, groups: &[GroupLag]) {
+    let behind = groups.iter().flat_map(|lag| &lag.positions).filter(|position| position.lag > 0);
+    let partitions = BTreeSet::from_iter(behind.map(|position| position.partition.clone()));
+    let asked = partitions.into_iter().map(|it| (it, OffsetSpec::Earliest)).collect();
     let starts = BTreeMap::from_iter(admin.list_offsets(asked, READ_ALL).await);
 
     let deleted_of = |position: &Position| {
         let start = starts.get(&position.partition)?.as_ref().ok()?.offset;
-        Some((start - position.committed).clamp(0, position.lag))
+        Some((start - position.committed).clamp(0, position.lag.max(0)))
     };
-    let deleted: i64 = behind().filter_map(deleted_of).sum();
-    if deleted > 0 {
-        eprintln!(
-            "Warning: {deleted} offsets of this lag were deleted before the group read them, so {} \
-             remain.",
+    let deleted = groups.iter().map(|lag| (lag, lag.positions.iter().filter_map(deleted_of).sum()));
+    let affected: Vec<(_, i64)> = deleted.filter(|(_, deleted)| *deleted > 0).collect();
+
+    match &affected[..] {
+        [] => {}
+        [(lag, deleted)] => eprintln!(
+            "Warning: {deleted} offsets of the lag of {} were deleted before the group read them, \
+             so {} remain.",
+            lag.group.group_id.escape_debug(),
             total_lag(&lag.positions) - deleted
-        );
+        ),
+        [(first, _), others @ ..] => eprintln!(
+            "Warning: the lags of {} and {} more include deleted offsets. `headwater groups NAME` \
+             says how many remain.",
+            first.group.group_id.escape_debug(),
+            others.len()
+        ),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The rarer cases of the everyday tasks. The manual's page of them is a test of the common ones.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::{BufRead as _, BufReader};
 
 use headwater_client::Record;
 use headwater_client::config::properties;
@@ -9,7 +10,7 @@ use headwater_topic_profile::Partitioner;
 use serde_json::{Value, json};
 
 use super::Cluster;
-use crate::membership::{User, succeeded};
+use crate::membership::{User, ended, succeeded};
 use crate::operations::on_terminal;
 
 impl Cluster {
@@ -342,6 +343,7 @@ fn the_topic_of_a_view_shows_its_sums_and_is_protected_from_the_commands() {
         let found = cluster.0.ok("consume V --decode --filter value.TOTAL>5");
         found.contains(r#""TOTAL":125.92"#)
     });
+    cluster.0.refused("consume v", "Did you mean V?");
     assert!(cluster.http("GET", "/api/topics/V/download?format=csv", "").1.contains("125.92"));
 
     assert!(cluster.http("GET", "/api/sql/names", "").1.contains(r#""kind":"VIEW""#));
@@ -369,6 +371,10 @@ fn the_topic_of_a_view_shows_its_sums_and_is_protected_from_the_commands() {
     }
 
     assert!(cluster.0.ok("topics purge V --yes --force").starts_with("Deleted"));
+    headwater_testkit::wait_until("doctor reports the purge as advisory", || {
+        let (is_ok, findings) = cluster.pipe("doctor --interval-s 0", "");
+        is_ok && findings.contains("The topic V of V has lost records")
+    });
     cluster.sql("DROP VIEW v;");
     cluster.0.ok("topics delete pay V");
 }
@@ -428,8 +434,43 @@ fn the_offsets_of_a_group_are_copied_and_deleted_for_one_topic() {
     assert_eq!(cluster.0.ok("consume b --group new -n 1"), "2\n");
 
     cluster.0.ok("topics purge a --before-offset 3 --yes");
-    let (_, output) = cluster.pipe("groups old", "");
-    assert!(output.contains("2 offsets of this lag were deleted") && output.contains("6 remain"));
+    for command in ["groups old", "groups"] {
+        let (_, output) = cluster.pipe(command, "");
+        let expected = if command == "groups" { "include deleted offsets" } else { "so 6 remain" };
+        assert!(output.contains(expected), "{output}");
+    }
+}
+
+#[test]
+fn several_topics_are_consumed_together() {
+    let cluster = Cluster::start();
+    cluster.0.ok("topics create a:2 b:3");
+    cluster.produce("a -p 1", "a1\na2");
+    cluster.produce("b -p 2", "b1");
+    let sorted = |command: &str| {
+        Vec::from_iter(BTreeSet::from_iter(cluster.0.ok(command).lines().map(str::to_owned)))
+    };
+
+    assert_eq!(sorted("consume a b a"), ["a1", "a2", "b1"]);
+    assert_eq!(sorted("consume --topic a --topic b --tail 1"), ["a2", "b1"]);
+    assert_eq!(sorted("consume a b --group g").len(), 3);
+    cluster.produce("b -p 0", "b2");
+    assert_eq!(sorted("consume a b --group g"), ["b2"]);
+
+    let json = cluster.0.ok("consume a b --format json");
+    assert!(json.contains(r#""topic":"b""#) && !json.contains("partitionCount"), "{json}");
+    cluster.0.refused("consume a b --export", "one topic");
+    cluster.0.refused("consume a missing", "missing");
+
+    // The follower has printed a record before the topic grows.
+    let mut follower = cluster.0.spawn("consume a b --follow -n 5");
+    let mut lines = BufReader::new(follower.stdout.take().unwrap()).lines().map(Result::unwrap);
+    lines.next().unwrap();
+    cluster.0.ok("topics config a --partitions 3");
+    cluster.produce("a -p 2", "a3");
+    assert!(lines.any(|line| line == "a3"));
+    drop(lines);
+    ended(follower);
 }
 
 #[test]
