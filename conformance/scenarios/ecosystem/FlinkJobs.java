@@ -23,6 +23,8 @@ public class FlinkJobs {
 
         if (arguments[0].equals("copy")) {
             copy(config, arguments[1], Path.of(arguments[2]));
+        } else if (arguments[0].equals("view")) {
+            view(config, arguments[1], Files.readString(Path.of(arguments[2], "registry.txt")));
         } else {
             totals(config, arguments[1]);
         }
@@ -66,6 +68,19 @@ public class FlinkJobs {
         }
         Files.writeString(savepoint, job.stopWithSavepoint(false, directory.toUri().toString(), SavepointFormatType.CANONICAL).get());
         job.getJobExecutionResult().get();
+    }
+
+    static void view(Configuration config, String bootstrap, String registry) {
+        var tables = TableEnvironment.create(config);
+        tables.executeSql("""
+                CREATE TABLE totals (`DAY` DATE, TOTAL DECIMAL(38, 2), REVENUE DECIMAL(38, 2), `BYTES` DECIMAL(38, 0),
+                  MEAN DECIMAL(38, 30), PART DECIMAL(12, 4), `AT` STRING) WITH (
+                  'connector' = 'kafka', 'topic' = 'totals', 'properties.bootstrap.servers' = '%s',
+                  'scan.startup.mode' = 'earliest-offset', 'format' = 'avro-confluent', 'avro-confluent.url' = '%s')"""
+                .formatted(bootstrap, registry));
+
+        tables.executeSql("SELECT * FROM totals").collect()
+                .forEachRemaining(row -> System.out.println("row " + row.toString().replaceAll("^\\+I\\[|,|]$", "")));
     }
 
     static void totals(Configuration config, String bootstrap) {

@@ -1,3 +1,6 @@
+import static org.apache.spark.sql.avro.functions.from_avro;
+import static org.apache.spark.sql.functions.expr;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.spark.api.java.function.VoidFunction2;
@@ -19,6 +22,11 @@ public class SparkJobs {
                 .config("spark.sql.warehouse.dir", directory.resolve("warehouse").toString())
                 .getOrCreate();
 
+        if (arguments[0].equals("view")) {
+            view(spark, arguments[1], Files.readString(directory.resolve("totals.avsc")));
+            return;
+        }
+
         var isCopy = arguments[0].equals("copy");
         var values = spark.readStream()
                 .format("kafka")
@@ -38,6 +46,20 @@ public class SparkJobs {
         }
         query.stop();
         spark.stop();
+    }
+
+    /** Spark derives the columns' types from the schema. It has no registry client, so the schema's id is cut off. */
+    static void view(SparkSession spark, String bootstrap, String schema) {
+        spark.read()
+                .format("kafka")
+                .option("kafka.bootstrap.servers", bootstrap)
+                .option("kafka.isolation.level", "read_committed")
+                .option("subscribe", "totals")
+                .load()
+                .select(from_avro(expr("substring(value, 6)"), schema).as("row"))
+                .select("row.*")
+                .collectAsList()
+                .forEach(row -> System.out.println("row " + row.mkString(" ")));
     }
 
     /** Spark's file sink is exactly once, and its Kafka sink is not. */

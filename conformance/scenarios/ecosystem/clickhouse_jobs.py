@@ -42,12 +42,34 @@ def totals(session: Session, bootstrap: str, directory: Path) -> None:
         time.sleep(1)
 
 
+def view(session: Session, bootstrap: str, directory: Path) -> None:
+    # ClickHouse derives the columns' types from the schema, here in a file without records.
+    (directory / "empty.avro").write_bytes(empty_avro_file((directory / "totals.avsc").read_bytes()))
+    described = session.query(f"DESCRIBE file('{directory}/empty.avro', 'Avro')", "TSV").bytes().decode().splitlines()
+    columns = ", ".join("`{}` {}".format(*line.split("\t")) for line in described)
+
+    registry = (directory / "registry.txt").read_text()
+    session.query(f"""CREATE TABLE totals ({columns})
+        ENGINE = {kafka_engine(bootstrap, "totals", "AvroConfluent")}, format_avro_schema_registry_url = '{registry}'""")
+    while not (directory / "stop").exists():
+        for row in session.query("SELECT * FROM totals", "TSV").bytes().decode().splitlines():
+            print("row", *row.split(), flush=True)
+        time.sleep(1)
+
+
+def empty_avro_file(schema: bytes) -> bytes:
+    """The header of an object container file. The schema's length needs two bytes."""
+    assert 64 <= len(schema) < 8192
+    length = bytes([2 * len(schema) & 0x7F | 0x80, 2 * len(schema) >> 7])
+    return b"Obj\x01\x02\x16avro.schema" + length + schema + b"\x00" + bytes(16)
+
+
 def main() -> None:
     mode, bootstrap, directory = sys.argv[1], sys.argv[2], Path(sys.argv[3])
     (directory / "clickhouse.xml").write_text(CONFIG)
     with Session(f"{directory}/clickhouse?config-file={directory}/clickhouse.xml") as session:
         session.query("CREATE DATABASE IF NOT EXISTS jobs; USE jobs; SET stream_like_engine_allow_direct_select = 1")
-        {"copy": copy, "totals": totals}[mode](session, bootstrap, directory)
+        {"copy": copy, "totals": totals, "view": view}[mode](session, bootstrap, directory)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import captured_table
 import exactly_once
+import view_topic
 from harness.cluster import output_of
 from harness.paths import CONFORMANCE
 from harness.results import Checks, Failed
@@ -18,7 +19,7 @@ def run_example(job: Job, _cleanup: ExitStack, checks: Checks) -> None:
         checks.check(f"examples/{name} prints what its README shows", output_of, command)
 
 
-SCENARIOS = {"copy": exactly_once.run, "capture": captured_table.run, "example": run_example}
+SCENARIOS = {"copy": exactly_once.run, "capture": captured_table.run, "view": view_topic.run, "example": run_example}
 
 
 def main() -> None:

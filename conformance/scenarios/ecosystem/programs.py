@@ -2,6 +2,7 @@
 
 In the mode `copy` it copies the values of the topic `input` until the file `stop` exists, and keeps its state in the directory.
 In the mode `totals` it reads the change events of `shop.public.stock`, and prints "totals ROWS SUM" as its result changes.
+In the mode `view` it prints "row" and the columns of each record in `totals`. The directory has `registry.txt` and `totals.avsc`.
 """
 import json
 import sys
@@ -44,12 +45,13 @@ class Program:
     installed: str
     read_copy: Callable[[str, Path], list[str]]
     example: str | None = None
+    reads_avro: bool = True
 
 
 PROGRAMS = {
     "flink": Program("FlinkJobs.java", "flink-2.2.1", read_topic, "flink"),
     "spark": Program("SparkJobs.java", "spark-4.3.0", read_spark_files),
-    "spring": Program("SpringJobs.java", "spring-4.2.0", read_topic, "spring-kafka"),
+    "spring": Program("SpringJobs.java", "spring-4.2.0", read_topic, "spring-kafka", reads_avro=False),
     "clickhouse": Program("clickhouse_jobs.py", "chdb-4.6.0", read_clickhouse_table),
 }
 
@@ -65,7 +67,7 @@ class Job(Process):
         if source.suffix == ".py":
             return ["env", f"PYTHONPATH={self.libraries}", sys.executable, str(source)]
 
-        class_path = ["-cp", f"{classes}:{self.libraries}/*"]
+        class_path = ["-cp", f"{classes}:{self.libraries}/*:{self.libraries}-avro/*"]
         if not classes.exists():
             output_of(["javac", *(f"-J{option}" for option in JVM_OPTIONS), "-proc:none", "-nowarn", "-d", str(classes), *class_path, str(source)])
         return ["java", *JVM_OPTIONS, f"-Djava.io.tmpdir={self.directory}", *class_path, source.stem]

@@ -10,7 +10,9 @@ import addresses
 import application
 import binlog_source
 import column_types
+import damaged_topics
 import domains
+import entrances
 import freshness
 import hidden_changes
 import life_cycle
@@ -25,6 +27,8 @@ SERVERS = ["postgresql", "mysql", "mariadb"]
 PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "postgresql": life_cycle.run,
     "domains": domains.run,
+    "entrances": entrances.run,
+    "damage": damaged_topics.run,
     "freshness": freshness.run,
     "types": column_types.run,
     "mysql": partial(binlog_source.run, "mysql"),

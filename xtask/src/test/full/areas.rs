@@ -373,7 +373,7 @@ pub(super) const AREAS: &[Area] = &[
                   conformance/services/sources-and-sinks/run mysql mariadb types twice-mysql \
                   twice-mariadb application-postgresql application-mysql application-mariadb \
                   address-postgresql address-mysql address-mariadb \
-                  polling retained hidden kills restore",
+                  polling retained hidden damage kills restore",
         },
     },
     streams::SQL_PIPELINES,

@@ -363,7 +363,7 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "sources-and-sinks",
-        run: "conformance/services/sources-and-sinks/run postgresql domains freshness \
+        run: "conformance/services/sources-and-sinks/run postgresql domains entrances freshness \
               twice-postgresql application-postgresql application-mysql",
         ..DEFAULTS
     },
