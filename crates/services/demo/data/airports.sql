@@ -1,7 +1,7 @@
-SET 'commit.interval.ms' = '3000';
+CREATE STREAM cancellations (flight STRING, origin STRING, scheduled STRING)
+  WITH (kafka_topic='cancellations', value_format='JSON');
 
 CREATE MATERIALIZED VIEW airports WITH (kafka_topic='airports') AS
-  SELECT origin, COUNT(*) AS flights, ROUND(AVG(dep_delay), 1) AS average_delay,
-         COUNT(*) FILTER (WHERE dep_delay > 30) AS late
-  FROM flights
+  SELECT origin, COUNT(DISTINCT flight || scheduled) AS cancelled, MAX(scheduled) AS latest
+  FROM cancellations
   GROUP BY origin;

@@ -2,10 +2,10 @@
 //!
 //! ```text
 //! feed ─┬─ flights (Avro) ─┬─ SQL query ── delays ── JDBC sink ── delays.db
-//!       │                  ├─ materialized view ── airports
 //!       │                  └─ group billing, which is too slow
-//!       └─ cancellations (JSON) ── group rebooking ─┬─ rebookings
-//!                                                   └─ cancellations-dlt
+//!       └─ cancellations (JSON) ─┬─ materialized view ── airports
+//!                                └─ group rebooking ─┬─ rebookings
+//!                                                    └─ cancellations-dlt
 //! ```
 //!
 //! **Invariants.** The demo is an ordinary client of a broker and its services, so its lag and dead

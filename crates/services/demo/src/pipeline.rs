@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::Result;
 
 const STATEMENTS: &str = include_str!("../data/delays.sql");
-/// The view commits rarely, because each transaction is synced and the feed never pauses.
+/// The view reads the few cancellations. Over the flights it would commit for nearly each of them.
 const VIEW: &str = include_str!("../data/airports.sql");
 const CONNECTOR: &str = "delays-to-sqlite";
 /// Connect's name for the consumer group of [`CONNECTOR`].

@@ -106,7 +106,7 @@ fn all_parts_work_together_and_ctrl_c_leaves_nothing() {
     assert_eq!(demo.json_of(query), json!({ "WORST_DELAY": 853 }));
 
     let mut query = demo.home.headwater("sql -e");
-    query.arg("SELECT COUNT(*) AS n, SUM(flights) >= 1196 AS has_backlog FROM airports");
+    query.arg("SELECT COUNT(*) AS n, SUM(cancelled) >= 4 AS has_backlog FROM airports");
     assert_eq!(demo.json_of(query), json!({ "N": 3, "HAS_BACKLOG": true }));
 
     assert_eq!(demo.json("connectors status delays-to-sqlite")["tasks"][0]["state"], "RUNNING");
