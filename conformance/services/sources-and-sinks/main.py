@@ -11,7 +11,9 @@ import application
 import binlog_source
 import column_lists
 import column_types
+import damaged_topics
 import domains
+import entrances
 import freshness
 import hidden_changes
 import life_cycle
@@ -28,6 +30,8 @@ SERVERS = ["postgresql", "mysql", "mariadb"]
 PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "postgresql": life_cycle.run,
     "domains": domains.run,
+    "entrances": entrances.run,
+    "damage": damaged_topics.run,
     "freshness": freshness.run,
     "types": column_types.run,
     "mysql": partial(binlog_source.run, "mysql"),

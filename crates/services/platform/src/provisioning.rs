@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 pub const OWNER: &str = "headwater.owner";
 /// The connector setting with the id of the only Kafka cluster in which the connector runs.
 pub const OWNER_CLUSTER: &str = "headwater.owner.cluster";
+/// The connector setting with which SQL pauses a sink while a DENY applies to its owner.
+pub const OWNER_DENIED: &str = "headwater.owner.denied";
 
 /// The header, without a value, of a tombstone that removes a row's former key from a compacted topic.
 /// The row has a record under its present key, so sinks and views skip that tombstone.

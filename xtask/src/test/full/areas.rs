@@ -377,7 +377,7 @@ pub(super) const AREAS: &[Area] = &[
                   stopped-postgresql stopped-mysql stopped-mariadb \
                   columns-postgresql columns-mysql columns-mariadb \
                   remedies-postgresql remedies-mysql remedies-mariadb \
-                  polling retained hidden kills restore",
+                  polling retained hidden damage kills restore",
         },
     },
     streams::SQL_PIPELINES,
