@@ -14,6 +14,8 @@ export interface ManagedTable {
   /** With its schema, if that is known. */
   databaseTable: string
   topic: string
+  /** The only columns that a source captures; absent for all. */
+  columns?: string[]
 }
 
 /** A source or a sink. */

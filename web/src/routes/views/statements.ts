@@ -13,6 +13,8 @@ export interface TableChoice {
   table: string
   /** The table's name in SQL, if that is not the default. */
   alias: string
+  /** The only columns to capture; absent or empty for all. */
+  columns?: string[]
 }
 
 export const MASK = '********'
@@ -71,7 +73,9 @@ const qualified = ({ schema, table }: Omit<TableChoice, 'alias'>) =>
   [schema, table].filter(Boolean).map(databaseIdentifier).join('.')
 
 function tableList(tables: TableChoice[]): string {
-  const entry = (choice: TableChoice) => qualified(choice) + (choice.alias.trim() && ` AS ${typedName(choice.alias)}`)
+  const columnList = ({ columns = [] }: TableChoice) => (columns.length ? ` (${columns.map(databaseIdentifier).join(', ')})` : '')
+  const entry = (choice: TableChoice) =>
+    qualified(choice) + columnList(choice) + (choice.alias.trim() && ` AS ${typedName(choice.alias)}`)
   return `(${
     tables
       .filter(choice => choice.table)
@@ -81,9 +85,9 @@ function tableList(tables: TableChoice[]): string {
 }
 
 /** The choice from which an existing table has come. */
-export function choiceOf({ name, databaseTable }: ManagedTable): TableChoice {
+export function choiceOf({ name, databaseTable, columns }: ManagedTable): TableChoice {
   const [, schema = '', table] = /^(?:([^.]+)\.)?([^]*)$/.exec(databaseTable)!
-  return { schema, table, alias: catalogName(table) === name ? '' : name }
+  return { schema, table, alias: catalogName(table) === name ? '' : name, columns }
 }
 
 export const createSource = (name: string, url: string, tables: TableChoice[]) =>

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ManagedStatus } from '$lib/api/listings'
 import { databaseIdentifier, identifier, literal, tokens } from '$lib/text/sql'
 import { indexObjects } from './objects'
-import { createSource, defineView, parseQuery, separateCredentials, splitDefinition, urlLiteral } from './statements'
+import { addTables, choiceOf, createSource, defineView, parseQuery, separateCredentials, splitDefinition, urlLiteral } from './statements'
 
 const PIECES = [...`aZ'"\`\\\n;é😀 $@:/?#%&=`, '--', '/*', '*/', '${a}', '$${a}', "$'"]
 
@@ -49,6 +49,11 @@ test('the credentials of a pasted URL move to their fields, and a variable stays
   expect(createSource('shop', url, [{ schema: 'Sales', table: 'a"b', alias: 'order' }])).toBe(
     'CREATE SOURCE SHOP\n  FROM \'postgresql://u:${file:/a/b:c}@db/d\'\n  FOR TABLES ("Sales"."a""b" AS `ORDER`);',
   )
+})
+
+test('the SQL of a source keeps its column lists', () => {
+  const table = { name: 'PEOPLE', databaseTable: 'public.users', topic: 't', columns: ['id', 'Full name'] }
+  expect(addTables('SHOP', [choiceOf(table)])).toBe('ALTER SOURCE SHOP ADD TABLES (public.users (id, "Full name") AS PEOPLE);')
 })
 
 test('the query of a view is one statement', () => {

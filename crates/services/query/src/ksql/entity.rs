@@ -175,6 +175,9 @@ pub(crate) struct ManagedTable {
     pub name: String,
     pub database_table: String,
     pub topic: String,
+    /// The only columns that a source captures; empty for all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub columns: Vec<String>,
 }
 
 #[derive(Serialize)]

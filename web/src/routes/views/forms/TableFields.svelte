@@ -4,6 +4,8 @@
   import type { TableChoice } from '../statements'
 
   let { tables = $bindable() }: { tables: TableChoice[] } = $props()
+
+  const names = (list: string) => list.split(',').flatMap(name => name.trim() || [])
 </script>
 
 <div class="stack">
@@ -25,6 +27,13 @@
       <input class="mono grow" aria-label="Table {index + 1}" placeholder="Table" spellcheck="false" bind:value={choice.table} />
       <input
         class="mono grow"
+        aria-label="Columns {index + 1}"
+        placeholder="All columns"
+        spellcheck="false"
+        oninput={event => (choice.columns = names(event.currentTarget.value))}
+      />
+      <input
+        class="mono grow"
         aria-label="SQL name {index + 1}"
         placeholder="SQL name"
         spellcheck="false"
@@ -41,7 +50,10 @@
       </button>
     </div>
   {/each}
-  <p class="note">Spell each name as the database stores it, without quotes. The schema and the SQL name are optional.</p>
+  <p class="note">
+    Spell each name as the database stores it, without quotes. Only the table is required. To capture only some columns, list them
+    with commas.
+  </p>
 </div>
 
 <style>

@@ -61,6 +61,7 @@ fn status(
         name: table.name.clone(),
         database_table: mapping.qualified_table(),
         topic: table.topic.clone(),
+        columns: mapping.columns.clone(),
     });
     ManagedStatus {
         name: managed.name.clone(),
