@@ -154,7 +154,7 @@ pub(super) const ROWS: &[Row] = &[
     // State stores on disk are fjall.
     Row {
         folder: "crates/services/streams",
-        ours: &["base", "records", "topology", "runtime", "client", "serdes"],
+        ours: &["base", "records", "streams-formats", "topology", "runtime", "client", "serdes"],
         others: &["fjall", "lsm-tree", "thiserror", "tokio", "tracing"],
     },
     Row {
@@ -360,6 +360,7 @@ pub(super) const ROWS: &[Row] = &[
         ours: &[
             "base",
             "records",
+            "streams-formats",
             "connect-data",
             "connector-api",
             "client",

@@ -84,6 +84,8 @@ pub use store::{
 };
 #[doc(hidden)]
 pub use store::{FirstEntries, KeyFilter};
+#[doc(hidden)]
+pub use task::SPLIT_NOTE;
 pub use task::{
     CommitOffset, CommittedWarning, InputLoss, InputRecord, OffsetMetadata, Task, TaskConfig,
     TaskMetrics, Watermark,

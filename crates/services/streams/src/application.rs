@@ -216,6 +216,14 @@ impl Application {
         self
     }
 
+    /// Makes the application commit only at the cuts of a source. It must run exactly once, and all
+    /// its inputs must have one partition.
+    #[doc(hidden)]
+    pub fn follow_cuts(mut self, topics: Option<crate::config::CutTopics>) -> Application {
+        self.listeners.cuts = topics;
+        self
+    }
+
     /// Names the applications from whose progress the watermarks of followed topics are derived,
     /// each after those that it follows itself.
     #[doc(hidden)]

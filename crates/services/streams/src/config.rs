@@ -1,5 +1,6 @@
 //! The settings of an application, under Kafka Streams' names where it has them.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -70,6 +71,19 @@ pub(crate) type WarningSource = Arc<dyn Fn() -> Vec<CommittedWarning> + Send + S
 /// Returns the `delete.retention.ms` of a compacted topic that is read as a table.
 pub(crate) type TombstoneRetention = Arc<dyn Fn(&str) -> Option<i64> + Send + Sync>;
 
+/// The topics with which an application of one task commits only at the cuts of a source.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CutTopics {
+    /// The cut topic of the source.
+    pub source: String,
+    /// The cut topic of each input topic that another such application writes.
+    pub upstream: BTreeMap<String, String>,
+    /// The application's output topic, and the topic to which it writes the cuts of that.
+    pub output: Option<(String, String)>,
+    /// Makes a build with debug assertions commit between cuts, which a simulation must detect.
+    pub plants_early_commit: bool,
+}
+
 /// The application's callbacks for skipped records and for records that cannot be processed.
 #[derive(Clone, Default)]
 pub(crate) struct Listeners {
@@ -78,6 +92,7 @@ pub(crate) struct Listeners {
     pub(crate) key_rewriter: Option<KeyRewriter>,
     pub(crate) warnings: Option<WarningSource>,
     pub(crate) tombstone_retention: Option<TombstoneRetention>,
+    pub(crate) cuts: Option<CutTopics>,
 }
 
 /// The source of the Kafka clients' connection settings: the application's properties, or an

@@ -73,6 +73,8 @@ pub use headwater_topology as topology;
 pub use application::SimulatedState;
 pub use application::{Application, Connect};
 pub use config::BadRecords;
+#[doc(hidden)]
+pub use config::CutTopics;
 pub use error::{Error, ErrorKind, Result};
 pub use instance::Status;
 pub use machine::assignment::{Endpoint, TaskId};

@@ -104,6 +104,13 @@ impl Schedules {
         entries.iter().any(|entry| !self.maintenance.contains(&entry.schedule))
     }
 
+    pub fn hasten_deferred_work(&mut self, now_ms: i64) {
+        self.queues[Clock::WallClock as usize].rebuild(|entries| {
+            let deferred = entries.iter_mut().filter(|it| !self.maintenance.contains(&it.schedule));
+            deferred.for_each(|entry| entry.due_ms = entry.due_ms.min(now_ms));
+        });
+    }
+
     pub fn next_due_ms(&self, clock: Clock) -> Option<i64> {
         self.queues[clock as usize].0.first().map(|entry| entry.due_ms)
     }

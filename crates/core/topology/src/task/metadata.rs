@@ -29,6 +29,11 @@ pub(super) const CAPPED_TIME: &str = "headwater:capped";
 /// What precedes an input's index in the name of the entry for [`Task::caught_up_ms`](super::Task).
 pub(super) const CAUGHT_UP_PREFIX: &str = "headwater:caught-up:";
 
+/// What precedes the name of a [`Task::cut_note`](super::Task::cut_note).
+pub(super) const CUT_PREFIX: &str = "headwater:cut:";
+/// The name of the cut note that is 1 if the commit is between two cuts, and 0 if it is at one.
+pub const SPLIT_NOTE: &str = "split";
+
 /// The beginning of a warning's entry, whose value is a time. `[code] `, or `[code!] ` for a severe
 /// warning, and then the text follow. Release 0.3.0 wrote only the text.
 const WARNING_PREFIX: &str = "headwater:warning:";
@@ -193,6 +198,12 @@ impl OffsetMetadata {
     #[doc(hidden)]
     pub fn warnings(&self) -> impl Iterator<Item = CommittedWarning> {
         self.operators.iter().filter_map(|(name, ms)| CommittedWarning::of_entry(name, *ms))
+    }
+
+    /// Whether a task that follows cuts has committed part of a transaction of its source.
+    #[doc(hidden)]
+    pub fn is_between_cuts(&self) -> bool {
+        self.entries(CUT_PREFIX).any(|(name, number)| name == SPLIT_NOTE && number != 0)
     }
 
     /// The task's counters that are above zero. Each name ends with the task's partition.

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 
 pub use input::InputRecord;
 use input::Inputs;
-pub use metadata::{CommittedWarning, InputLoss, OffsetMetadata};
+pub use metadata::{CommittedWarning, InputLoss, OffsetMetadata, SPLIT_NOTE};
 pub use watermark::Watermark;
 
 use crate::dataflow::{Clock, Context, Environment, Subtopology, TaskState};
@@ -220,6 +220,29 @@ impl Task {
         self.state.metadata.insert(format!("{}{input}", metadata::CAUGHT_UP_PREFIX), time_ms);
     }
 
+    /// A number that the runtime has last given to [`Task::replace_cut_notes`], also in an earlier
+    /// run.
+    #[doc(hidden)]
+    pub fn cut_note(&self, name: &str) -> Option<i64> {
+        self.state.metadata.get(&[metadata::CUT_PREFIX, name].concat()).copied()
+    }
+
+    /// Replaces the numbers with which a runtime that follows cuts continues from a commit.
+    #[doc(hidden)]
+    pub fn replace_cut_notes(&mut self, notes: Vec<(String, i64)>) {
+        self.state.metadata.retain(|name, _| !name.starts_with(metadata::CUT_PREFIX));
+        for (name, number) in notes {
+            self.state.metadata.insert([metadata::CUT_PREFIX, &name].concat(), number);
+        }
+    }
+
+    /// The offset that a commit would have for an input.
+    #[doc(hidden)]
+    pub fn next_offset(&self, input: usize) -> Option<i64> {
+        let queue = &self.inputs.queues[input];
+        queue.next_offset().or(queue.committed)
+    }
+
     /// Makes the task collect the records that its operators reject, for [`Task::take_unusable`].
     /// With `with_bytes`, the original keys and values are included. That costs a copy of each
     /// source record, which a topology with watermarks also writes to its repartition topics.
@@ -299,6 +322,12 @@ impl Task {
     #[doc(hidden)]
     pub fn has_deferred_work(&self) -> bool {
         self.state.schedules.has_deferred_work()
+    }
+
+    /// Makes the punctuations of [`Task::has_deferred_work`] due at once.
+    #[doc(hidden)]
+    pub fn hasten_deferred_work(&mut self, now_ms: i64) {
+        self.state.schedules.hasten_deferred_work(now_ms);
     }
 
     /// When the next wall-clock punctuation is due.

@@ -47,7 +47,10 @@ pub(super) fn execute(instance: &Instance, request: &Request) -> Result<Vec<Entr
     let Request { store: name, partition, allows_standby, query } = request;
     let spec = spec(instance, name)?;
     let store = open(instance, name, *partition, *allows_standby)?;
-    run(spec, &*store, query)
+    let entries = run(spec, &*store, query)?;
+
+    // The entries can include changes that are not committed yet.
+    store.before_change().map_or(Ok(entries), |snapshot| run(spec, &snapshot, query))
 }
 
 pub(super) fn run(spec: &StoreSpec, store: &dyn ReadStore, query: &Query) -> Result<Vec<Entry>> {

@@ -92,12 +92,28 @@ impl BufferedStore {
         if self.uncommitted_bytes == 0 && self.checkpoint == self.lease.store.checkpoint() {
             return Ok(());
         }
+        let changes = self.take_changes();
+        self.lease.store.commit(changes, &self.checkpoint)
+    }
+
+    /// Moves the buffered changes of a store on disk there, without making them visible to queries.
+    /// The store must have a changelog.
+    pub(crate) fn spill(&mut self) -> Result<(), StoreError> {
+        assert!(!self.checkpoint.topic_id.is_zero(), "only a changelog can undo spilled changes");
+        if self.uncommitted_bytes == 0 || !self.lease.store.is_on_disk() {
+            return Ok(());
+        }
+        let changes = self.take_changes();
+        self.lease.store.spill(changes)
+    }
+
+    fn take_changes(&mut self) -> Changes {
         self.uncommitted_bytes = 0;
         if let Some(filter) = &mut self.filter {
             self.changes.deleted_ranges.iter().for_each(|(from, to)| filter.delete_range(from, to));
             self.changes.writes.keys().for_each(|key| filter.insert(key));
         }
-        self.lease.store.commit(std::mem::take(&mut self.changes), &self.checkpoint)
+        std::mem::take(&mut self.changes)
     }
 
     /// Deletes the committed contents, the changes and the checkpoint.

@@ -119,6 +119,24 @@ impl CommittedStore {
         Ok(())
     }
 
+    /// Writes changes that are not committed yet to disk, to free their memory. Snapshots keep the
+    /// earlier contents until the commit. The store has no checkpoint meanwhile, so without that
+    /// commit it is restored from its changelog.
+    pub(super) fn spill(&self, changes: Changes) -> Result<(), StoreError> {
+        let Backend::Disk { disk, number } = &self.backend else {
+            unreachable!("only a store on disk is spilled")
+        };
+
+        lock(&self.before_change).get_or_insert_with(|| self.capture());
+        *lock(&self.checkpoint) = Checkpoint::default();
+        disk.commit(&self.id, number.load(Ordering::Acquire), changes, &Checkpoint::default())
+    }
+
+    /// The committed contents, if the store now has other changes too.
+    pub(crate) fn before_change(&self) -> Option<Snapshot> {
+        lock(&self.before_change).clone()
+    }
+
     /// Deletes all entries and the checkpoint.
     pub(super) fn clear(&self) -> Result<(), StoreError> {
         match &self.backend {

@@ -377,3 +377,34 @@ fn a_snapshot_keeps_no_later_versions_of_the_database() {
     let disk = lock(&state.registry).disk.clone().unwrap();
     assert_eq!(disk.database.fjall.supervisor.snapshot_tracker.open_snapshots(), 0);
 }
+
+#[test]
+fn spilled_changes_are_invisible_until_their_commit_and_invalidate_the_checkpoint() {
+    let directory = StateDir::new("spill");
+    let state = directory.open(1);
+    let visible = |state: &State| all(&state.read(&id("s")).unwrap().0.snapshot());
+    let entries = |value: &[u8]| [[b"k".to_vec(), value.to_vec()]];
+
+    let mut store = acquire(&state, "s");
+    store.checkpoint = checkpoint(1);
+    store.put(b"k", b"1").unwrap();
+    store.commit().unwrap();
+
+    for value in [b"2", b"3"] {
+        store.put(b"k", value).unwrap();
+        store.spill().unwrap();
+        assert_eq!((store.uncommitted_bytes(), all(&store)), (0, entries(value).into()));
+        assert_eq!(visible(&state), entries(b"1"));
+    }
+    store.commit().unwrap();
+    assert_eq!(visible(&state), entries(b"3"));
+    assert_eq!(state.checkpoints(), [(id("s"), checkpoint(1))]);
+
+    // A restore clears a store whose checkpoint is not that of its changelog.
+    store.put(b"k", b"4").unwrap();
+    store.spill().unwrap();
+    drop(store);
+    assert_eq!(acquire(&state, "s").checkpoint, Checkpoint::default());
+    state.close();
+    assert_eq!(acquire(&directory.open(1), "s").checkpoint, Checkpoint::default());
+}

@@ -7,7 +7,7 @@ use headwater_client::admin::CommittedOffset;
 use headwater_client::consumer::{
     Discontinuity, DiscontinuityKind, LogPosition, Offsets, Origin, TombstoneWatch,
 };
-use headwater_client::{Consumer, TopicPartition, Uuid};
+use headwater_client::{Admin, Consumer, TopicPartition, Uuid};
 use headwater_runtime::exempt;
 use headwater_runtime::sync::lock;
 use headwater_topology::{
@@ -15,6 +15,7 @@ use headwater_topology::{
     Task, TaskConfig, TaskMetrics, UnusableRecord, Watermark, WatermarkKind,
 };
 
+use super::cuts::{Cuts, Turn};
 use super::opening::TaskInput;
 use super::output::{Deliveries, Output};
 use super::schema_wait::SchemaWait;
@@ -68,6 +69,8 @@ pub(super) struct ActiveTask {
     pub(super) id: TaskId,
     pub(super) task: Task,
     inputs: Vec<Input>,
+    /// Set if the task commits only at the cuts of a source.
+    pub(super) cuts: Option<Cuts>,
     store_count: usize,
     deliveries: Deliveries,
     has_uncommitted_output: bool,
@@ -98,6 +101,14 @@ fn guarded<T>(id: TaskId, work: impl FnOnce() -> Result<T, TaskError>) -> Result
             outcome.map_err(|error| Error::from(error).context(format_args!("task {id}")))
         }
         Err(panic) => Err(Error::new(ErrorKind::Processing, format!("task {id} {panic}"))),
+    }
+}
+
+fn resume(task: &mut Task, inputs: &[TaskInput]) {
+    for (index, input) in inputs.iter().enumerate() {
+        if let Some(CommittedOffset { offset, metadata, .. }) = &input.committed {
+            task.resume(index, *offset, metadata);
+        }
     }
 }
 
@@ -132,12 +143,13 @@ impl ActiveTask {
         let awaits_first_commit =
             store_count > 0 && inputs.iter().all(|input| input.committed.is_none());
 
+        resume(&mut task, &inputs);
+        let cut_topics = config.listeners.cuts.as_ref().filter(|_| id.partition == 0);
+        let cuts = cut_topics.map(|topics| Cuts::new(topics, &task, &inputs));
+
         let input = |(index, input)| {
             let TaskInput { partition, exists, committed, leader_epoch, info, partition_count } =
                 input;
-            if let Some(CommittedOffset { offset, metadata, .. }) = &committed {
-                task.resume(index, *offset, metadata);
-            }
             if !exists {
                 task.set_position(index, 0, Some(0));
             }
@@ -191,6 +203,7 @@ impl ActiveTask {
             reported_late_records: 0,
             task,
             inputs,
+            cuts,
             store_count,
             deliveries: Deliveries::default(),
             has_uncommitted_output: false,
@@ -215,17 +228,23 @@ impl ActiveTask {
                 )?;
             }
         }
-        Ok(())
+        self.cuts.as_ref().map_or(Ok(()), |cuts| cuts.seek(consumer))
     }
 
     /// Repositions the consumer after a log discontinuity, such as a truncation or a recreated
     /// topic. Does nothing unless the partition is an input of this task.
-    pub(super) fn resume_after(&mut self, consumer: &Consumer, discontinuity: &Discontinuity) {
+    pub(super) fn resume_after(
+        &mut self,
+        consumer: &Consumer,
+        discontinuity: &Discontinuity,
+        now_ms: u64,
+    ) {
         let Some(input) = self.inputs.iter_mut().find(|it| it.partition == discontinuity.partition)
         else {
             return;
         };
         tracing::warn!(task = %self.id, "{discontinuity}");
+        self.cuts.iter_mut().for_each(|cuts| cuts.note_discontinuity(now_ms));
         input.continues_in = Some(discontinuity.resume_at.topic_id);
         match discontinuity.kind {
             DiscontinuityKind::TopicRecreated | DiscontinuityKind::Truncated => {
@@ -274,15 +293,24 @@ impl ActiveTask {
         (0..self.inputs.len()).any(|index| self.task.buffered_records(index) > 0)
     }
 
+    /// Whether records are buffered, or wait for a cut.
+    pub(super) fn has_fetched_records(&self) -> bool {
+        (0..self.inputs.len()).any(|index| self.buffered(index).0 > 0)
+    }
+
     pub(super) fn next_punctuation_ms(&self) -> Option<i64> {
         self.task.next_punctuation_ms()
     }
 
     pub(super) fn lag(&self) -> Option<i64> {
         let inputs = self.inputs.iter().enumerate().filter(|(_, input)| input.exists);
-        inputs
-            .map(|(index, input)| Some(input.lag? + self.task.buffered_records(index) as i64))
-            .sum()
+        inputs.map(|(index, input)| Some(input.lag? + self.buffered(index).0 as i64)).sum()
+    }
+
+    /// The number and the size of the fetched records of an input that are not processed yet.
+    fn buffered(&self, input: usize) -> (usize, usize) {
+        let (records, bytes) = self.cuts.as_ref().map_or((0, 0), |cuts| cuts.held(input));
+        (records + self.task.buffered_records(input), bytes + self.task.buffered_bytes(input))
     }
 
     /// Moves fetched records into the task's buffers. Returns any discontinuity that the consumer
@@ -293,10 +321,14 @@ impl ActiveTask {
         instance: &Instance,
     ) -> Result<Option<Discontinuity>> {
         let config = &instance.config;
-        for (index, input) in self.inputs.iter_mut().enumerate().filter(|(_, input)| input.exists) {
-            let buffered = self.task.buffered_records(index);
+        for index in 0..self.inputs.len() {
+            let (buffered, buffered_bytes) = self.buffered(index);
+            let Some(input) = self.inputs.get_mut(index).filter(|input| input.exists) else {
+                continue;
+            };
             if let Some(topic_id) = input.continues_in.take_if(|_| buffered == 0) {
                 self.task.reset_position(index);
+                self.cuts.iter_mut().for_each(|cuts| cuts.reset_input(index, topic_id));
                 input.info.topic_id = topic_id;
                 input.committed = None;
                 input.leader_epoch = -1;
@@ -310,7 +342,7 @@ impl ActiveTask {
                 input.is_paused = false;
             }
 
-            let room = if self.task.buffered_bytes(index) < BUFFERED_BYTES {
+            let room = if buffered_bytes < BUFFERED_BYTES {
                 config.buffered_records.saturating_sub(buffered)
             } else {
                 0
@@ -351,6 +383,11 @@ impl ActiveTask {
                         ));
                     }
 
+                    if let Some(cuts) = &mut self.cuts {
+                        cuts.hold(index, &record);
+                        continue;
+                    }
+
                     let key = record.key();
                     let value = record.value();
                     let headers = record.owned_headers();
@@ -359,7 +396,10 @@ impl ActiveTask {
                     self.task.add(index, InputRecord { offset, timestamp, key, value, headers });
                 }
 
-                self.task.set_position(index, position, batch.end_offset);
+                match &mut self.cuts {
+                    Some(cuts) => cuts.set_position(index, position, batch.end_offset),
+                    None => self.task.set_position(index, position, batch.end_offset),
+                }
                 Ok(())
             })?;
         }
@@ -370,9 +410,13 @@ impl ActiveTask {
     /// Pauses the inputs that have buffered records, until those are processed, while the task
     /// waits for another input. Otherwise one full partition buffer would stop all fetches from its
     /// broker.
-    fn pause_buffered_inputs(&mut self, consumer: &Consumer) -> Result<()> {
-        for (index, input) in self.inputs.iter_mut().enumerate() {
-            if !input.is_paused && self.task.buffered_records(index) > 0 {
+    fn pause_buffered_inputs(&mut self, instance: &Instance, consumer: &Consumer) -> Result<()> {
+        for index in 0..self.inputs.len() {
+            // Held records usually wait only for a moment, and a pause would delay the next fetch.
+            let (records, bytes) = self.buffered(index);
+            let is_full = records >= instance.config.buffered_records || bytes >= BUFFERED_BYTES;
+            let input = &mut self.inputs[index];
+            if !input.is_paused && (is_full || self.task.buffered_records(index) > 0) {
                 consumer.pause(std::slice::from_ref(&input.partition))?;
                 input.is_paused = true;
             }
@@ -388,13 +432,21 @@ impl ActiveTask {
         consumer: &Consumer,
         environment: Environment<'_>,
         output: &mut Output<'_>,
-        is_draining: bool,
+        turn: Turn,
     ) -> Result<bool> {
         // Produce no output until the task has an input offset to commit, because only the offset
         // commit can fence a zombie member.
         if !self.has_offsets() || self.awaits_first_commit {
             return Ok(false);
         }
+
+        if let Some(cuts) = &mut self.cuts {
+            cuts.release(&mut self.task, turn, instance.runtime.now().as_millis(), self.drain_time);
+            if !cuts.has_begun {
+                return self.pause_buffered_inputs(instance, consumer).map(|()| false);
+            }
+        }
+        let is_draining = turn.is_draining && !self.forbids_commit();
 
         self.handle_unusable(instance, output).await?;
         self.has_run = true;
@@ -441,12 +493,45 @@ impl ActiveTask {
         }
 
         if !has_consumed && !is_draining {
-            self.pause_buffered_inputs(consumer)?;
+            self.pause_buffered_inputs(instance, consumer)?;
         }
 
+        let has_approached_cut = self.approach_cut(instance, environment)?;
         guarded(self.id, || self.task.punctuate(environment))?;
         self.send_output(instance, output).await?;
-        Ok(has_consumed)
+        Ok(has_consumed || has_approached_cut)
+    }
+
+    /// Takes a step towards the commit at a cut whose records are all processed, because that commit
+    /// must have all their results. Returns whether there was such a step.
+    fn approach_cut(&mut self, instance: &Instance, environment: Environment<'_>) -> Result<bool> {
+        let has_records = self.has_buffered_records();
+        let Some(cuts) = &mut self.cuts else { return Ok(false) };
+        if let Some(record) = self.failed_at.take_if(|_| cuts.forbids_commit()) {
+            return Err(TaskError::BadRecord(record).into());
+        }
+        if has_records || self.failed_at.is_some() || !cuts.has_arrived() {
+            return Ok(!has_records && cuts.has_choice());
+        }
+
+        let began = instance.runtime.now();
+        guarded(self.id, || self.task.drain(environment))?;
+        self.drain_time = instance.runtime.now() - began;
+
+        match self.task.has_deferred_work() {
+            true => self.task.hasten_deferred_work(environment.now_ms),
+            false => cuts.finish(),
+        }
+        Ok(true)
+    }
+
+    /// Whether the task is between two cuts, and intends to reach the next one without a commit.
+    pub(super) fn forbids_commit(&self) -> bool {
+        self.cuts.as_ref().is_some_and(Cuts::forbids_commit)
+    }
+
+    pub(super) fn spill(&mut self) -> Result<()> {
+        (0..self.store_count).try_for_each(|index| Ok(self.store_mut(index).spill()?))
     }
 
     fn has_offsets(&self) -> bool {
@@ -554,6 +639,8 @@ impl ActiveTask {
                 let next =
                     self.store_mut(index).checkpoint.offsets.entry(written.partition).or_default();
                 *next = (written.offset + 1).max(*next);
+            } else if let Some(cuts) = &mut self.cuts {
+                cuts.note_written(&written);
             }
         }
         Ok(())
@@ -588,6 +675,7 @@ impl ActiveTask {
 
     pub(super) fn requests_commit(&self) -> bool {
         self.task.commit_requested()
+            || self.cuts.as_ref().is_some_and(Cuts::requests_commit)
             || self.failed_at.is_some()
             || self.awaits_first_commit && self.has_offsets()
     }
@@ -597,6 +685,7 @@ impl ActiveTask {
     pub(super) async fn prepare_commit(
         &mut self,
         instance: &Instance,
+        admin: &Admin,
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<Offsets> {
@@ -605,10 +694,22 @@ impl ActiveTask {
         if self.has_run {
             let began = instance.runtime.now();
             guarded(self.id, || self.task.drain(environment))?;
-            self.drain_time = instance.runtime.now() - began;
+            if !self.cuts.as_ref().is_some_and(Cuts::requests_commit) {
+                self.drain_time = instance.runtime.now() - began;
+            }
 
             guarded(self.id, || self.task.flush(environment))?;
             self.send_output(instance, output).await?;
+        }
+
+        if self.cuts.as_ref().is_some_and(Cuts::writes_cut) {
+            output.flush_transaction().await;
+            self.check_deliveries()?;
+            assert!(self.deliveries.is_empty(), "a cut includes all output of its commit");
+        }
+        if let Some(cuts) = &mut self.cuts {
+            cuts.note_commit(&mut self.task);
+            cuts.write_cut(admin, output).await?;
         }
 
         for warning in instance.config.listeners.warnings.iter().flat_map(|it| it()) {
@@ -648,6 +749,7 @@ impl ActiveTask {
         assert!(self.deliveries.is_empty(), "a commit waits for all writes");
         (0..self.store_count).try_for_each(|index| self.store_mut(index).commit())?;
         self.task.mark_committed();
+        self.cuts.iter_mut().for_each(Cuts::complete_commit);
         self.has_uncommitted_output = false;
         if self.must_recommit && self.has_offsets() {
             self.must_recommit = false;

@@ -7,6 +7,7 @@
 //! the commit took effect, and cheap because the committed state is still there.
 
 mod active;
+mod cuts;
 mod drain;
 mod opening;
 mod output;
@@ -90,11 +91,12 @@ async fn run_session(
     while !instance.is_stopping() {
         worker.reconcile();
         let outcome = worker
-            .run_until_commit(producer.begin(instance.runtime.random_u64() as u32).await?)
+            .run_until_commit(producer.begin(instance.runtime.random_u64() as u32).await?, *timeout)
             .await;
         let has_changed = instance.config.exactly_once
             && timeout.observe(instance.runtime.now() - worker.clean_at);
         outcome?;
+        let has_changed = has_changed | timeout.raise(worker.wanted_timeout());
 
         // The coordinator learns a timeout only from a new producer.
         if has_changed && let Some(new) = connect(timeout.current()).await? {

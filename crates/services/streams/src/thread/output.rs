@@ -185,6 +185,25 @@ impl Output<'_> {
         Ok(())
     }
 
+    /// Waits until all records of a transaction are acknowledged.
+    pub(super) async fn flush_transaction(&self) {
+        if let Sender::ExactlyOnce(transaction) = &self.sender {
+            transaction.flush().await;
+        }
+    }
+
+    /// Adds a record without a key to partition 0 of a topic. The commit fails if it is not
+    /// delivered.
+    pub(super) async fn send_value(&self, topic: &str, value: &[u8]) -> Result<()> {
+        let Sender::ExactlyOnce(transaction) = &self.sender else {
+            unreachable!("an application that writes cuts runs exactly once")
+        };
+        let record =
+            RecordRef { topic, partition: Some(0), value: Some(value), ..RecordRef::default() };
+        drop(transaction.enqueue_ref(record).await?);
+        Ok(())
+    }
+
     /// With at-least-once processing, flushes the producer and waits for the acknowledgements,
     /// which the caller must check before the commit. Does nothing in a transaction.
     pub(super) async fn flush(&self) {

@@ -13,6 +13,7 @@ use headwater_runtime::sync::select3;
 use headwater_topology::{Environment, ReadStore};
 
 use super::active::{ActiveTask, TURN_TIME};
+use super::cuts::{Cuts, Turn};
 use super::drain::Drain;
 use super::opening::{Opening, RestoredTask};
 use super::output::Output;
@@ -22,6 +23,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::global;
 use crate::instance::{Instance, ThreadLink};
 use crate::machine::assignment::{Role, TaskId};
+use crate::machine::transaction_timeout::TransactionTimeout;
 use crate::metrics::{TaskState, TaskStatus};
 use crate::state::{CommittedStore, StoreStatus};
 
@@ -39,6 +41,11 @@ const RECOMMIT_INTERVAL: Duration = Duration::from_secs(20);
 /// The idle time after which a pooled stream thread becomes dormant: its fetches use this as their
 /// maximum wait, and it no longer wakes every [`TICK`].
 const DORMANT_AFTER: Duration = Duration::from_secs(3);
+/// How long a thread that has to pause tries to reach the next cut. It then rolls back.
+const CUT_GRACE: Duration = Duration::from_secs(3);
+/// Between two cuts, the stores are spilled at this multiple of the uncommitted bytes at which
+/// other tasks commit. A rollback after that has to restore them.
+const SPILL_FACTOR: usize = 8;
 
 pub(super) struct Worker {
     instance: Arc<Instance>,
@@ -137,7 +144,9 @@ impl Worker {
     fn on_active_tasks_changed(&mut self) {
         self.watermarks.restart();
         self.update_dormancy(true);
-        self.consumer.assign(self.active.iter().flat_map(ActiveTask::partitions).collect());
+        let cut_topics = self.active.iter().flat_map(|task| &task.cuts).flat_map(Cuts::partitions);
+        let inputs = self.active.iter().flat_map(ActiveTask::partitions);
+        self.consumer.assign(inputs.chain(cut_topics).collect());
         self.publish_at = Tick::default();
         let config = &self.instance.config;
         let stateful = self.active.iter().filter(|task| task.has_stores()).count();
@@ -149,8 +158,12 @@ impl Worker {
 
     /// Processes input records until a commit is due, then commits their output and offsets. Aborts
     /// if processing fails.
-    pub(super) async fn run_until_commit(&mut self, mut output: Output<'_>) -> Result<()> {
-        let prepared = match self.process(&mut output).await {
+    pub(super) async fn run_until_commit(
+        &mut self,
+        mut output: Output<'_>,
+        timeout: TransactionTimeout,
+    ) -> Result<()> {
+        let prepared = match self.process(&mut output, timeout).await {
             Ok(()) => self.prepare_commit(&mut output).await,
             Err(error) => Err(error),
         };
@@ -169,7 +182,17 @@ impl Worker {
         }
     }
 
-    async fn process(&mut self, output: &mut Output<'_>) -> Result<()> {
+    /// The transaction timeout that a task needs to reach its next cut.
+    pub(super) fn wanted_timeout(&self) -> Duration {
+        let wanted = self.active.iter().filter_map(|task| task.cuts.as_ref()?.wanted_timeout);
+        wanted.max().unwrap_or_default()
+    }
+
+    async fn process(
+        &mut self,
+        output: &mut Output<'_>,
+        timeout: TransactionTimeout,
+    ) -> Result<()> {
         let instance = Arc::clone(&self.instance);
         let runtime = &instance.runtime;
         let link = &instance.threads[self.index];
@@ -178,15 +201,17 @@ impl Worker {
         let began = runtime.now();
         self.clean_at = began;
 
-        while !self.must_pause()? {
+        let mut pause_at = None;
+        while !self.may_pause(&mut pause_at)? {
             let fetched = consumer.next_fetch();
             let restore_fetched = restore_consumer.next_fetch();
 
             let held =
                 self.active.iter().filter_map(|task| Some((task.id, task.task.held_times()?)));
             let is_draining = self.drain.advance(|| link.take_drain_requests(), held);
+            let turn = Turn { is_draining, timeout };
             let has_progressed = self.restore()?
-                | self.run_turns(output, self.commit_at(began), is_draining).await?
+                | self.run_turns(output, self.commit_at(began), turn).await?
                 | self.watermarks.advance(&mut self.active)?;
             if runtime.now() >= self.recommit_at {
                 self.recommit_at = runtime.now() + RECOMMIT_INTERVAL;
@@ -194,7 +219,9 @@ impl Worker {
             }
             self.publish()?;
 
-            if is_draining && !self.active.iter().any(|task| task.task.has_deferred_work()) {
+            let may_commit = !self.forbids_commit();
+            let has_deferred_work = self.active.iter().any(|task| task.task.has_deferred_work());
+            if is_draining && may_commit && !has_deferred_work {
                 // The flush before a commit can defer more work, so the drain ends only after it.
                 if self.active.iter_mut().any(ActiveTask::is_dirty) {
                     break;
@@ -208,7 +235,9 @@ impl Worker {
             let is_dormant = self.update_dormancy(has_progressed);
             let needs_commit = self.active.iter().any(ActiveTask::needs_commit);
             let commit_at = self.commit_at(began);
-            if self.must_commit_early() || (needs_commit && runtime.now() >= commit_at) {
+            if !may_commit {
+                self.spill_if_large()?;
+            } else if self.must_commit_early() || (needs_commit && runtime.now() >= commit_at) {
                 break;
             }
 
@@ -219,7 +248,7 @@ impl Worker {
                 // sockets be polled.
                 tokio::task::yield_now().await;
             } else {
-                let until = self.next_timer(is_dormant).min(if needs_commit {
+                let until = self.next_timer(is_dormant).min(if needs_commit && may_commit {
                     commit_at
                 } else {
                     Tick::NEVER
@@ -255,10 +284,43 @@ impl Worker {
         Ok(member.has_new_assignment() || self.instance.is_stopping())
     }
 
-    fn must_commit_early(&mut self) -> bool {
+    /// Whether the thread has to commit and can do so. Between two cuts it goes on until the time
+    /// `pause_at`, which this sets, and then fails.
+    fn may_pause(&self, pause_at: &mut Option<Tick>) -> Result<bool> {
+        let must_pause = self.must_pause()?;
+        if !must_pause || !self.forbids_commit() {
+            return Ok(must_pause);
+        }
+
+        let now = self.instance.runtime.now();
+        if now >= *pause_at.get_or_insert(now + CUT_GRACE) {
+            let message = "the thread has to pause within a transaction of its source";
+            return Err(Error::new(ErrorKind::Unavailable, message));
+        }
+        Ok(false)
+    }
+
+    fn forbids_commit(&self) -> bool {
+        self.active.iter().any(ActiveTask::forbids_commit)
+    }
+
+    /// Whether the uncommitted changes of the stores exceed `factor` times the thread's limit.
+    fn exceeds_uncommitted_bytes(&mut self, factor: usize) -> bool {
         let uncommitted: usize = self.active.iter_mut().map(ActiveTask::uncommitted_bytes).sum();
-        uncommitted > self.instance.config.uncommitted_bytes / self.instance.config.threads
+        uncommitted / factor > self.instance.config.uncommitted_bytes / self.instance.config.threads
+    }
+
+    fn spill_if_large(&mut self) -> Result<()> {
+        if self.exceeds_uncommitted_bytes(SPILL_FACTOR) {
+            self.active.iter_mut().try_for_each(ActiveTask::spill)?;
+        }
+        Ok(())
+    }
+
+    fn must_commit_early(&mut self) -> bool {
+        self.exceeds_uncommitted_bytes(1)
             || self.active.iter().any(ActiveTask::requests_commit)
+            || !self.wanted_timeout().is_zero()
     }
 
     /// Lengthens the consumers' fetch wait once the stream thread has had no work for
@@ -271,7 +333,7 @@ impl Worker {
         let now = self.instance.runtime.now();
         if has_progressed
             || !self.is_running
-            || self.active.iter().any(ActiveTask::has_buffered_records)
+            || self.active.iter().any(ActiveTask::has_fetched_records)
         {
             self.last_work_at = now;
         }
@@ -348,7 +410,7 @@ impl Worker {
         &mut self,
         output: &mut Output<'_>,
         commit_at: Tick,
-        is_draining: bool,
+        turn: Turn,
     ) -> Result<bool> {
         if !self.global_tables_are_loaded() {
             return Ok(false);
@@ -367,16 +429,28 @@ impl Worker {
                 turn_began = runtime.now();
             }
 
-            if let Some(discontinuity) = self.active[0].fill(&self.consumer, &self.instance)? {
-                self.active
-                    .iter_mut()
-                    .for_each(|task| task.resume_after(&self.consumer, &discontinuity));
+            let cuts = self.active[0].cuts.as_mut();
+            let discontinuity = match cuts.map_or(Ok(false), |cuts| cuts.read_cuts(&self.consumer))
+            {
+                Err(error) if error.discontinuity().is_some() => error.discontinuity().cloned(),
+                has_read => {
+                    has_consumed |= has_read?;
+                    self.active[0].fill(&self.consumer, &self.instance)?
+                }
+            };
+            if let Some(discontinuity) = discontinuity {
+                for task in &mut self.active {
+                    task.resume_after(&self.consumer, &discontinuity, runtime.now().as_millis());
+                    if let Some(cuts) = &task.cuts {
+                        cuts.rewind(&self.consumer, &discontinuity.partition)?;
+                    }
+                }
                 return Ok(true);
             }
 
             let environment = Environment { now_ms: runtime.wall_clock_ms(), global_stores };
             has_consumed |= self.active[0]
-                .run_turn(&self.instance, &self.consumer, environment, output, is_draining)
+                .run_turn(&self.instance, &self.consumer, environment, output, turn)
                 .await?;
             self.active.rotate_left(1);
             if has_consumed && runtime.now() >= commit_at {
@@ -427,7 +501,9 @@ impl Worker {
             if task.is_dirty() {
                 let environment =
                     Environment { now_ms: self.instance.runtime.wall_clock_ms(), global_stores };
-                offsets.extend(task.prepare_commit(&self.instance, environment, output).await?);
+                offsets.extend(
+                    task.prepare_commit(&self.instance, &self.admin, environment, output).await?,
+                );
             }
         }
         output.flush().await;
