@@ -271,6 +271,15 @@ impl SourceTask for Task {
         Ok(self.ready.is_empty() && stream.has_reached(&Offset::parse(position)?.position).await?)
     }
 
+    fn is_streaming(&self) -> bool {
+        matches!(self.phase, Phase::Stream(_))
+    }
+
+    async fn has_streamed(&mut self, position: &Fields) -> Result<bool> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
+        Ok(self.ready.is_empty() && stream.has_streamed(&Offset::parse(position)?.position).await?)
+    }
+
     fn database_identity(&self) -> Option<String> {
         Some(self.session.server.identity().to_owned())
     }

@@ -409,6 +409,16 @@ impl SourceTask for Task {
         self.note(outcome)
     }
 
+    fn is_streaming(&self) -> bool {
+        matches!(self.phase, Phase::Stream(_))
+    }
+
+    async fn has_streamed(&mut self, position: &Fields) -> Result<bool> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
+        let outcome = stream.has_streamed(position, &mut self.session).await;
+        self.note(outcome)
+    }
+
     fn database_identity(&self) -> Option<String> {
         Some(format!("{}/{}", self.timeline.system_id, self.session.settings.server.database))
     }

@@ -43,6 +43,7 @@ pub struct PutContext {
     reporter_records: Vec<(usize, ReporterRecord)>,
     acknowledged: usize,
     is_deferred: bool,
+    is_within_transaction: bool,
     retry_at: Option<Instant>,
 }
 
@@ -120,6 +121,13 @@ impl PutContext {
         host.confirm_assignment().await
     }
 
+    /// Whether these records must not become visible before those of a later `put`, which may have
+    /// none. See [`SinkTask::keeps_transactions`](crate::SinkTask::keeps_transactions).
+    #[must_use]
+    pub fn is_within_transaction(&self) -> bool {
+        self.is_within_transaction
+    }
+
     /// Whether bad records are skipped (`errors.tolerance=all`) instead of failing the task.
     #[must_use]
     pub fn is_tolerant(&self) -> bool {
@@ -140,6 +148,12 @@ impl PutContext {
     #[must_use]
     pub fn with_budget(self, budget: Duration) -> Self {
         Self { deadline: Some(Instant::now() + budget), ..self }
+    }
+
+    /// Sets [`Self::is_within_transaction`].
+    #[must_use]
+    pub fn within_transaction(self, is_within_transaction: bool) -> Self {
+        Self { is_within_transaction, ..self }
     }
 
     /// Attaches the worker's callbacks for this `put`.

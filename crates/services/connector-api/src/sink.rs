@@ -62,6 +62,12 @@ pub trait SinkTask: Send {
         false
     }
 
+    /// Whether the task writes the records of one Kafka transaction in one transaction of its own.
+    /// The worker then sets [`PutContext::is_within_transaction`]. It asks after `set_topic`.
+    fn keeps_transactions(&self) -> bool {
+        false
+    }
+
     /// Flushes buffered records before offsets are committed; not called if all records are already
     /// durable. With [`Flush::Final`], the task must discard the records that it does not report as
     /// durable, because they will be redelivered to this or another task.

@@ -129,6 +129,16 @@ pub trait SourceTask: Send {
         Ok(false)
     }
 
+    /// Whether the task has finished its initial snapshot, and reads the change log.
+    fn is_streaming(&self) -> bool {
+        false
+    }
+
+    /// Like [`Self::has_reached`], but an incremental snapshot may still be running.
+    async fn has_streamed(&mut self, position: &Fields) -> Result<bool> {
+        self.has_reached(position).await
+    }
+
     /// Whether the task has started at the end of the source database's change log, and so never
     /// reads earlier deletes. The worker then checks whether its tables' topics keep deleted rows.
     fn has_started_at_end_of_log(&self) -> bool {

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 pub const OWNER: &str = "headwater.owner";
 /// The connector setting with the id of the only Kafka cluster in which the connector runs.
 pub const OWNER_CLUSTER: &str = "headwater.owner.cluster";
+/// The connector setting with the topic of a source's cuts.
+pub const CUT_TOPIC: &str = "headwater.cut.topic";
 
 /// If a source or sink of SQL owns a connector, sentences that name it and its statements. `info`
 /// is the response to `GET /connectors/NAME`.
@@ -168,6 +170,17 @@ pub struct SourceTable {
     pub columns: Vec<Column>,
     /// The fields of the records' keys, in the key's order.
     pub key_fields: Vec<String>,
+}
+
+/// The optional body of `POST /provisioning/connectors/NAME/catch-up`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CatchUpRequest {
+    /// How long ago the caller began to wait. Later commits of the database are not awaited.
+    pub waited_ms: u64,
+    /// The tables whose snapshots and repairs are awaited, as `SCHEMA.NAME`, each with its topic.
+    /// Without any, those of all tables are.
+    pub tables: BTreeMap<String, String>,
 }
 
 /// The response of `POST /provisioning/connectors/NAME/catch-up`.

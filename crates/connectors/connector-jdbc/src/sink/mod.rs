@@ -10,6 +10,7 @@ mod event;
 mod gaps;
 mod geometry;
 mod identity;
+mod joined;
 mod losses;
 mod mapping;
 mod owned;

@@ -96,6 +96,12 @@ impl OwnedTable {
         })
     }
 
+    /// Whether the table has the rows of a materialized view, whose key is `ROWID`.
+    pub(super) fn is_of_view(&self) -> bool {
+        let mut key = self.columns.iter().filter(|column| column.is_key);
+        !self.follows_migrations && key.all(|column| column.field == "ROWID")
+    }
+
     /// Fails unless the table that the sink has created still exists.
     pub(super) async fn require(&self, connection: &mut Connection) -> Result<()> {
         const REWRITE: &str = "run DROP SINK and CREATE SINK; without SQL, stop the connector, \

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result, Struct};
 use headwater_connector_api::{
     Context, Durable, Flush, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
@@ -20,6 +20,7 @@ use super::event::{Event, SOURCE_FIELD, table_name};
 use super::gaps::{
     coerced_values, nulled_values, rounded_values, unordered_truncate, unresolved_tombstone,
 };
+use super::joined::JoinedTransaction;
 use super::losses::Losses;
 use super::mapping::{Change, Mapping};
 use super::owned::Conformer;
@@ -58,6 +59,7 @@ pub(super) struct Task {
     conformer: Option<Conformer>,
     tombstones: Tombstones,
     deferral: Deferral,
+    joined: JoinedTransaction,
     /// The partition count of each consumed topic. It is known only with `truncate.enabled`, or
     /// for an owned table.
     partition_counts: HashMap<String, i32>,
@@ -85,6 +87,7 @@ impl Task {
             targets: HashMap::new(),
             tombstones: Tombstones::default(),
             deferral: Deferral::default(),
+            joined: JoinedTransaction::default(),
             partition_counts: HashMap::new(),
             batch: 0,
             catalog_time: Duration::ZERO,
@@ -120,7 +123,7 @@ impl Task {
         };
         let changes = self.convert(&mut batch, put).await?;
 
-        match self.apply(&changes, put).await {
+        match self.apply(&changes, put, put.is_within_transaction()).await {
             // Make the error retriable, because the cached table definition may be stale. The
             // restarted task reads it again, and fails if the error persists.
             Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
@@ -130,7 +133,7 @@ impl Task {
             Ok(()) => {
                 batch.losses.report(&self.settings, &self.context);
                 self.deferral.report(&self.context)?;
-                Ok(self.deferral.durable(records))
+                Ok(self.durable(records))
             }
         }
     }
@@ -146,10 +149,10 @@ impl Task {
         let mut changes = Vec::with_capacity(batch.records.len());
         let mut index = 0;
         while index < batch.records.len() {
-            match self.change(index, batch).await {
+            match self.change(index, batch, put).await {
                 Ok(Some(Action::Write(change))) => changes.push(change),
                 Ok(Some(Action::Restructure(table, steps))) => {
-                    self.apply(&std::mem::take(&mut changes), put).await?;
+                    self.apply(&std::mem::take(&mut changes), put, false).await?;
                     put.acknowledge(if self.deferral.is_empty() { index } else { 0 });
 
                     // A frozen task must not give the table of its successor an earlier shape.
@@ -194,19 +197,45 @@ impl Task {
         Ok(())
     }
 
-    /// Writes new changes, and then retries the deferred ones.
-    async fn apply(&mut self, changes: &[Change], put: &mut PutContext) -> Result<()> {
+    /// Writes new changes, and then retries the deferred ones. With `stays_open`, a later call
+    /// commits them.
+    async fn apply(
+        &mut self,
+        changes: &[Change],
+        put: &mut PutContext,
+        stays_open: bool,
+    ) -> Result<()> {
         if changes.is_empty() {
+            if !stays_open {
+                self.joined.commit(&mut self.connection, put).await?;
+            }
             return self.writer().retry(IDLE_RETRY_TIME, put).await;
         }
 
         let independent = self.independent_tables(changes).await?;
+        if (stays_open || self.joined.is_open()) && self.deferral.is_empty() {
+            let Self { connection, deferral, settings, context, joined, .. } = self;
+            let writer = Writer::new(connection, deferral, settings.insert_mode, context);
+            let is_written = joined.append(writer, changes, independent.clone()).await?;
+            if !(is_written && stays_open) {
+                joined.commit(connection, put).await?;
+            }
+            if is_written {
+                return Ok(());
+            }
+        }
+
         let started = Instant::now();
         let groups = self.writer().write(changes, independent, put).await?;
         // Count BEGIN and COMMIT in the average statement time.
         self.statement_time = started.elapsed() / (groups as u32 + 2);
 
         self.writer().retry(RETRY_TIME, put).await
+    }
+
+    /// Notes that `records` are written or deferred, and returns which records are durable.
+    fn durable(&mut self, records: &[SinkRecord]) -> Durable {
+        if self.joined.is_open() { Durable::Unchanged } else { self.deferral.durable(records) }
     }
 
     fn writer(&mut self) -> Writer<'_> {
@@ -216,7 +245,12 @@ impl Task {
 
     /// Converts the record at `index` to a row change, first creating or altering the table if
     /// necessary.
-    async fn change(&mut self, index: usize, batch: &mut Batch<'_>) -> Result<Option<Action>> {
+    async fn change(
+        &mut self,
+        index: usize,
+        batch: &mut Batch<'_>,
+        put: &PutContext,
+    ) -> Result<Option<Action>> {
         if let Some(error) = batch.invalid.remove(&index) {
             return Err(error);
         }
@@ -225,7 +259,7 @@ impl Task {
         let Some(event) = self.event(source, &mut batch.losses)? else { return Ok(None) };
         let Some(route) = self.route(source, batch).await? else { return Ok(None) };
 
-        let Self { settings, context, connection, targets, tombstones, .. } = self;
+        let Self { settings, context, connection, targets, tombstones, joined, .. } = self;
         let record = &source.record;
         let target = match targets.entry(route) {
             Entry::Occupied(entry) => entry.into_mut(),
@@ -255,10 +289,7 @@ impl Task {
             return Ok(None);
         }
         if is_truncate {
-            if partitions > Some(1) {
-                context.report_gap(unordered_truncate(source, &target.table, context));
-            }
-            return Ok(Some(Action::Write(Change::truncate(index, source, target.table.clone()))));
+            return Ok(Some(truncate(index, source, &target.table, partitions, context)));
         }
 
         let may_restructure = batch.restructured != Some(index);
@@ -293,6 +324,7 @@ impl Task {
 
         let narrow = mapping.columns_to_widen(&change, settings.dialect());
         if !narrow.is_empty() {
+            joined.commit(connection, put).await?;
             for (column, sql_type) in &narrow {
                 batch.tables.widen(connection, &target.table, column, sql_type).await?;
             }
@@ -302,15 +334,14 @@ impl Task {
             change = mapping.change(index, source, row, settings)?;
         }
 
-        batch.count_changed_values(mapping, &change, settings, context);
-        batch.losses.replaced_nulls +=
-            i64::from(row.is_some_and(|row| mapping.replaces_null(row, settings)));
+        batch.count_changed_values(mapping, &change, row, settings, context);
 
         let relaxed = mapping.columns_to_relax(&change);
-        for column in &relaxed {
-            batch.tables.relax(connection, &target.table, column).await?;
-        }
         if !relaxed.is_empty() {
+            joined.commit(connection, put).await?;
+            for column in &relaxed {
+                batch.tables.relax(connection, &target.table, column).await?;
+            }
             target.refresh(connection, settings).await?;
         }
         Ok(Some(Action::Write(change)))
@@ -401,9 +432,12 @@ impl Batch<'_> {
         &mut self,
         mapping: &Mapping,
         change: &Change,
+        row: Option<&Struct>,
         settings: &Settings,
         context: &Context,
     ) {
+        self.losses.replaced_nulls +=
+            i64::from(row.is_some_and(|row| mapping.replaces_null(row, settings)));
         for column in mapping.rounded_columns(change, settings.dialect()) {
             self.losses.rounded_values += 1;
             context.report_gap(rounded_values(&change.layout.table, &column));
@@ -424,6 +458,20 @@ enum Action {
     Write(Change),
     /// The earlier changes must be written, and then the table altered by these steps, if any.
     Restructure(TableName, Vec<Step>),
+}
+
+/// The action for a truncate event, which is a gap if the topic has several partitions.
+fn truncate(
+    index: usize,
+    source: &SinkRecord,
+    table: &TableName,
+    partitions: Option<i32>,
+    context: &Context,
+) -> Action {
+    if partitions > Some(1) {
+        context.report_gap(unordered_truncate(source, table, context));
+    }
+    Action::Write(Change::truncate(index, source, table.clone()))
 }
 
 /// Awaits `work`, and warns if it takes long. Database locks give no other sign of a wait.
@@ -460,12 +508,18 @@ impl SinkTask for Task {
     }
 
     fn has_postponed_writes(&self) -> bool {
-        !self.deferral.is_empty()
+        !self.deferral.is_empty() || self.joined.is_open()
+    }
+
+    fn keeps_transactions(&self) -> bool {
+        self.settings.owned.as_ref().is_some_and(|table| table.is_of_view())
+            && self.partition_counts.values().eq([&1])
     }
 
     async fn flush(&mut self, flush: Flush) -> Result<Durable> {
-        let durable = self.deferral.durable(&[]);
+        let durable = self.durable(&[]);
         if flush == Flush::Final {
+            self.joined.roll_back(&mut self.connection).await?;
             self.deferral.clear();
             self.deferral.report(&self.context)?;
         }

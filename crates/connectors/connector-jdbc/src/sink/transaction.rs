@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use headwater_connector_api::Context;
+use headwater_connector_api::{Context, PutContext};
 use headwater_database::{Connection, Dialect, Result};
 
 use super::mapping::Change;
@@ -33,7 +33,20 @@ pub(super) async fn begin(
     connection.run(&sql).await
 }
 
-pub(super) async fn commit(connection: &mut Connection) -> Result<()> {
+/// Commits if the task still has its partitions.
+pub(super) async fn confirm_and_commit(
+    connection: &mut Connection,
+    put: &PutContext,
+) -> headwater_connect_data::Result<()> {
+    if let Err(error) = put.confirm_assignment().await {
+        // Release the locks now, because the worker keeps the task while it tries to commit.
+        roll_back(connection).await?;
+        return Err(error);
+    }
+    Ok(commit(connection).await?)
+}
+
+async fn commit(connection: &mut Connection) -> Result<()> {
     match connection.dialect() {
         Dialect::MySql => connection.run("COMMIT; SET SESSION wait_timeout = DEFAULT").await,
         _ => connection.commit().await,

@@ -25,7 +25,7 @@ const MAX_BYTES: usize = 2 << 20;
 
 /// Writes the changes of one `put`.
 pub(super) struct Writer<'a> {
-    connection: &'a mut Connection,
+    pub(super) connection: &'a mut Connection,
     deferral: &'a mut Deferral,
     mode: InsertMode,
     context: &'a Context,
@@ -153,8 +153,33 @@ impl<'a> Writer<'a> {
     }
 
     async fn commit(&mut self, changes: &[Change], put: &PutContext) -> Result<usize> {
-        transaction::begin(self.connection, changes, self.context).await?;
+        self.begin(changes).await?;
+        let (groups, incomplete) = self.execute(changes).await?;
+        transaction::confirm_and_commit(self.connection, put).await?;
 
+        incomplete.into_iter().for_each(|change| self.context.report_gap(partial_row(change)));
+        Ok(groups)
+    }
+
+    pub(super) async fn begin(&mut self, changes: &[Change]) -> Result<()> {
+        Ok(transaction::begin(self.connection, changes, self.context).await?)
+    }
+
+    /// Writes changes in the open transaction.
+    pub(super) async fn append(
+        &mut self,
+        changes: &[Change],
+        independent: HashSet<&'a TableName>,
+    ) -> Result<()> {
+        (self.independent, self.replaced) = (independent, replaced_partial_writes(changes));
+        let (_, incomplete) = self.execute(changes).await?;
+        incomplete.into_iter().for_each(|change| self.context.report_gap(partial_row(change)));
+        Ok(())
+    }
+
+    /// Runs the statements of the changes. Returns the number of their groups, and the changes that
+    /// have created an incomplete row.
+    async fn execute<'c>(&mut self, changes: &'c [Change]) -> Result<(usize, Vec<&'c Change>)> {
         let groups = plan(changes, &self.independent);
         let mut incomplete = Vec::new();
         for group in &groups {
@@ -176,16 +201,7 @@ impl<'a> Writer<'a> {
             }
             write_group(self.connection, group, self.mode).await.map_err(failure)?;
         }
-
-        if let Err(error) = put.confirm_assignment().await {
-            // Release the locks now, because the worker keeps the task while it tries to commit.
-            transaction::roll_back(self.connection).await?;
-            return Err(error);
-        }
-        transaction::commit(self.connection).await?;
-
-        incomplete.into_iter().for_each(|change| self.context.report_gap(partial_row(change)));
-        Ok(groups.len())
+        Ok((groups.len(), incomplete))
     }
 
     /// Whether a record that has a marker in place of a value will create its row, which then has no

@@ -162,11 +162,14 @@ impl Stream {
     }
 
     pub async fn has_reached(&mut self, position: &Position) -> Result<bool> {
+        Ok(self.changes.incremental.queue.active().is_none() && self.has_streamed(position).await?)
+    }
+
+    pub async fn has_streamed(&mut self, position: &Position) -> Result<bool> {
         let is_read = self
             .read_offset
             .is_some_and(|offset| position.is_reached_at(&self.changes.source.file, offset));
-        if !is_read || self.is_in_transaction() || self.changes.incremental.queue.active().is_some()
-        {
+        if !is_read || self.is_in_transaction() {
             return Ok(false);
         }
         let mut connection = Connection::open(&self.session.settings).await?;

@@ -169,8 +169,12 @@ impl Stream {
     }
 
     pub async fn has_reached(&mut self, position: &Fields, session: &mut Session) -> Result<bool> {
+        Ok(self.changes.incremental.queue.active().is_none()
+            && self.has_streamed(position, session).await?)
+    }
+
+    pub async fn has_streamed(&mut self, position: &Fields, session: &mut Session) -> Result<bool> {
         Ok(!self.is_in_transaction()
-            && self.changes.incremental.queue.active().is_none()
             && is_reached(position, self.changes.position.complete, &mut session.catalog).await?
             && self.changes.are_visible(session).await?)
     }

@@ -108,6 +108,10 @@ settings! {
             .display_name("Truncate as tombstones");
         .define(list("headwater.output.topics").low().display_name("Output topics")
             .doc("The topics that the console shows for the source before they have records."));
+        /// The topic to which a change capture source writes the offsets at which its output topics
+        /// hold whole transactions. SQL sets it for its views.
+        cut_topic: Option<String> = string("headwater.cut.topic").non_empty().low()
+            .display_name("Cut topic");
 
         .group("Exactly Once Support");
         .define(string("exactly.once.support").default("requested").one_of(&["requested", "required"])

@@ -21,6 +21,15 @@ const STATE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Repair records for a paused source task to produce, and the channel for the result.
 type Write = (EncodedRecords, oneshot::Sender<Result<()>>);
 
+/// What a source task must have written before it pauses.
+#[derive(Clone, Copy)]
+pub(crate) enum BarrierKind {
+    /// All earlier changes, and all rows of its snapshots.
+    Complete,
+    /// All earlier changes. An incremental snapshot may still be running.
+    Streamed,
+}
+
 /// A request that a source task pause, so that its tables can be verified against their topics. The
 /// task replies with a [`Barrier`].
 pub(crate) struct BarrierRequest(oneshot::Sender<Barrier>);
@@ -51,11 +60,15 @@ pub(crate) struct Barrier {
 
 impl Barrier {
     pub(crate) async fn reach(task: &Weak<LiveStatus>) -> Result<Self> {
+        Self::reach_as(task, BarrierKind::Complete).await
+    }
+
+    pub(crate) async fn reach_as(task: &Weak<LiveStatus>, kind: BarrierKind) -> Result<Self> {
         let (sender, mut receiver) = oneshot::channel();
         let running_task = || {
             task.upgrade().filter(|task| task.state() == RunState::Running).ok_or_else(interrupted)
         };
-        running_task()?.verification.request_barrier(BarrierRequest(sender));
+        running_task()?.verification.request_barrier(kind, BarrierRequest(sender));
         loop {
             if let Ok(granted) = timeout(STATE_CHECK_INTERVAL, &mut receiver).await {
                 return granted.map_err(|_| interrupted());

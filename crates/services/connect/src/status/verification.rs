@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use headwater_host::platform::verification::{Report, State};
 use tokio::sync::watch;
 
-use super::barrier::BarrierRequest;
+use super::barrier::{BarrierKind, BarrierRequest};
 use super::prune::PruneSlot;
 
 /// Holds a task's most recent verification, which compares its topics with the external system's
@@ -16,8 +16,8 @@ use super::prune::PruneSlot;
 #[derive(Default)]
 pub(crate) struct VerificationSlot {
     reports: Mutex<Reports>,
-    /// Each comparison waits for at most one barrier.
-    barriers: Mutex<VecDeque<BarrierRequest>>,
+    /// Each comparison waits for at most one barrier. Each [`BarrierKind`] has a queue.
+    barriers: [Mutex<VecDeque<BarrierRequest>>; 2],
     starts: AtomicU64,
     /// When the last barrier that a catch-up has reached was requested. It is locked while one waits.
     pub caught_up_from: Arc<tokio::sync::Mutex<Option<tokio::time::Instant>>>,
@@ -81,14 +81,14 @@ impl VerificationSlot {
         }
     }
 
-    pub(super) fn request_barrier(&self, request: BarrierRequest) {
-        let mut requests = lock(&self.barriers);
+    pub(super) fn request_barrier(&self, kind: BarrierKind, request: BarrierRequest) {
+        let mut requests = lock(&self.barriers[kind as usize]);
         requests.retain(|earlier| !earlier.is_cancelled());
         requests.push_back(request);
     }
 
-    pub(crate) fn take_barrier_request(&self) -> Option<BarrierRequest> {
-        lock(&self.barriers).pop_front()
+    pub(crate) fn take_barrier_request(&self, kind: BarrierKind) -> Option<BarrierRequest> {
+        lock(&self.barriers[kind as usize]).pop_front()
     }
 
     pub(crate) fn note_start(&self) {

@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
+//! | `cuts.rs` | the offsets at which a source's topics hold whole transactions, for views |
 //! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
 //! | `recreated_topics.rs` | reports a gap if a topic of the task gets a new id |
 //! | `table_topics.rs` | the gaps that the topics of captured tables cause by their earlier records or their compaction |
@@ -15,6 +16,7 @@
 //! | `topic_creation.rs` | `topic.creation.*` |
 
 mod bulk;
+mod cuts;
 mod gaps;
 mod ownership;
 mod recreated_topics;

@@ -12,6 +12,7 @@ use headwater_connector_api::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
+use super::cuts::CutWatch;
 use super::ownership::request_snapshots_of_returned_tables;
 use super::recreated_topics::TopicWatch;
 use super::signals::Signals;
@@ -25,7 +26,7 @@ use crate::clients::connect_error;
 use crate::config::common::TransactionBoundary;
 use crate::encoded::{EncodedRecord, EncodedRecords};
 use crate::pipeline::{Pipeline, StageError};
-use crate::status::barrier::BarrierRequest;
+use crate::status::barrier::{BarrierKind, BarrierRequest};
 use crate::store::notes::NoteType;
 use crate::store::offsets::ConnectorOffsets;
 
@@ -87,6 +88,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     attempt.note_start();
 
     let topic_watch = TopicWatch::start(attempt)?;
+    let cut_watch = CutWatch::new(attempt)?;
     let source = GuardedTask { task: source, has_failed: false };
     let mut running = Running {
         attempt,
@@ -100,7 +102,8 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         has_stored_run_id: false,
         record_bytes: 0,
         signals: None,
-        barrier: None,
+        barriers: Default::default(),
+        cut_watch,
         truncated_offsets: Offsets::new(),
     };
 
@@ -188,9 +191,10 @@ struct Running<'a, 'b> {
     /// The average encoded size of the last batch's records.
     record_bytes: usize,
     signals: Option<Signals>,
-    /// A pending request to pause the task for table verification, with the source position that
+    /// For each [`BarrierKind`], a pending request to pause the task, with the source position that
     /// the task must reach first.
-    barrier: Option<(BarrierRequest, Fields)>,
+    barriers: [Option<(BarrierRequest, Fields)>; 2],
+    cut_watch: Option<CutWatch>,
     /// See [`Truncation::read_offsets`].
     truncated_offsets: Offsets,
 }
@@ -218,7 +222,12 @@ impl Running<'_, '_> {
 
             self.topic_watch.require_known_partitions()?;
             self.apply_signal().await?;
-            self.serve_barrier().await?;
+            if let Some(watch) = &mut self.cut_watch {
+                let outcome = watch.observe(&mut *self.source.task).await;
+                self.source.note(outcome)?;
+            }
+            self.serve_barrier(BarrierKind::Streamed).await?;
+            self.serve_barrier(BarrierKind::Complete).await?;
 
             let started = Instant::now();
             let overdue = async {
@@ -257,23 +266,27 @@ impl Running<'_, '_> {
     /// Pauses the task for a verification, which compares the source with its topics. Once the task
     /// has caught up with its source, this commits its records, waits for the verification, and
     /// writes any records that the verification supplies to repair differences.
-    async fn serve_barrier(&mut self) -> Result<()> {
+    async fn serve_barrier(&mut self, kind: BarrierKind) -> Result<()> {
         let task = self.attempt.task;
-        if self.barrier.is_none()
-            && let Some(request) = task.status.verification.take_barrier_request()
+        let pending = &mut self.barriers[kind as usize];
+        if pending.is_none()
+            && let Some(request) = task.status.verification.take_barrier_request(kind)
         {
             let position = self.source.task.end_position().await;
-            self.barrier = self.source.note(position)?.map(|position| (request, position));
+            *pending = self.source.note(position)?.map(|position| (request, position));
         }
 
         let Some((request, position)) =
-            self.barrier.take().filter(|(request, _)| !request.is_cancelled())
+            pending.take().filter(|(request, _)| !request.is_cancelled())
         else {
             return Ok(());
         };
-        let is_reached = self.source.task.has_reached(&position).await;
+        let is_reached = match kind {
+            BarrierKind::Complete => self.source.task.has_reached(&position).await,
+            BarrierKind::Streamed => self.source.task.has_streamed(&position).await,
+        };
         if !self.source.note(is_reached)? {
-            self.barrier = Some((request, position));
+            *pending = Some((request, position));
             return Ok(());
         }
 
@@ -359,9 +372,14 @@ impl Running<'_, '_> {
         if failures.is_empty() {
             let is_boundary = (!is_idle).then_some(boundary == Boundary::Commit);
             let repairs = repairs.clone();
-            failures = self
-                .write(Batch { encoded, offsets, repairs, is_boundary, confirm, is_flush: false })
-                .await?;
+            let mut batch =
+                Batch { encoded, offsets, repairs, is_boundary, confirm, ..Batch::default() };
+            if let Some(watch) = &mut self.cut_watch {
+                batch.listed_ends = self.source.wait(watch.list_if_due(is_idle)).await?;
+                // A connector has offsets confirmed also within a transaction.
+                batch.is_whole = watch.allows_cuts() && boundary == Boundary::Commit && !confirm;
+            }
+            failures = self.write(batch).await?;
         }
 
         let Some(failure) = failures.first() else { return Ok(()) };

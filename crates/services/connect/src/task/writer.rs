@@ -5,7 +5,7 @@
 //! also has the offsets. Without, it is a flush, after which the task stores the offsets. Requests
 //! are pipelined within a commit.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::pin::Pin;
 use std::slice;
 use std::sync::Arc;
@@ -21,6 +21,7 @@ use headwater_connector_api::gaps::FinishedRepair;
 use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, WrittenRun};
 use tokio::sync::{mpsc, oneshot};
 
+use super::cuts::{NextCut, TopicEnds};
 use super::{Attempt, bulk};
 use crate::clients::{ClientSettings, connect_error, is_fault_of_record};
 use crate::config::common::TransactionBoundary;
@@ -58,6 +59,10 @@ pub(super) struct Batch {
     /// Whether to commit right after this batch instead of at the commit interval, because no
     /// further batch is expected soon.
     pub is_flush: bool,
+    /// Whether the topics hold only whole transactions after this batch, so that a cut can follow.
+    pub is_whole: bool,
+    /// The end offsets of the topics, if they were listed just before this batch.
+    pub listed_ends: Option<TopicEnds>,
 }
 
 pub(super) enum Event {
@@ -133,8 +138,9 @@ impl Writer {
         let (events, event_receiver) = mpsc::unbounded_channel();
         let (ready, is_ready) = oneshot::channel();
         let (observer_sender, observer) = oneshot::channel();
+        let cut = attempt.connector.source.cut_topic.clone().map(NextCut::new);
         let actor =
-            ProducerLoop { batches, events: events.clone(), policy, offsets, observer: None };
+            ProducerLoop { batches, events: events.clone(), policy, offsets, observer: None, cut };
 
         let spawn = move |runtime: Runtime| async move {
             runtime.clone().spawn_detached("connect-writer", async move {
@@ -190,7 +196,7 @@ fn policy(attempt: &Attempt<'_>, settings: &ClientSettings) -> Policy {
     let config = &attempt.connector.source;
     let plain = Policy {
         interval: worker.commit_interval(),
-        is_eager: false,
+        is_eager: config.cut_topic.is_some(),
         follows_source: false,
         skips_records: false,
         hashes_keys: !worker.has_client_partitioner && !sets_partitioner(&settings.overrides),
@@ -224,7 +230,12 @@ impl AnyProducer {
             Self::Plain(producer) => Channel::Plain(producer),
             Self::Transactional(producer) => Channel::Transaction(producer.begin().await?),
         };
-        Ok(Session { channel, deliveries: VecDeque::new(), written: Vec::new() })
+        Ok(Session {
+            channel,
+            deliveries: VecDeque::new(),
+            written: Vec::new(),
+            ends: BTreeMap::new(),
+        })
     }
 }
 
@@ -240,6 +251,8 @@ struct Session<'a> {
     deliveries: VecDeque<(usize, Option<i64>, Delivery)>,
     /// The acknowledged records that have source offsets.
     written: Vec<WrittenRun>,
+    /// By topic, the offset after the last acknowledged record; 0 if the broker has not told it.
+    ends: BTreeMap<String, i64>,
 }
 
 /// A record that was not written.
@@ -269,12 +282,7 @@ impl Session<'_> {
         records: &mut slice::Iter<'_, EncodedRecord>,
     ) -> Option<RejectedRecord> {
         for record in records {
-            let borrowed = contents.of(record);
-            let enqueued = match &self.channel {
-                Channel::Plain(producer) => producer.enqueue_ref(borrowed).await,
-                Channel::Transaction(transaction) => transaction.enqueue_ref(borrowed).await,
-            };
-            match enqueued {
+            match self.enqueue_one(contents.of(record)).await {
                 Ok(delivery) => {
                     self.deliveries.push_back((record.index, record.source_offset, delivery))
                 }
@@ -329,6 +337,12 @@ impl Session<'_> {
             let index = *index;
             let source_offset = *source_offset;
             self.deliveries.pop_front();
+            if let Ok(place) = &outcome {
+                match self.ends.get_mut(&place.topic) {
+                    Some(end) => *end = place.offset + 1,
+                    None => _ = self.ends.insert(place.topic.clone(), place.offset + 1),
+                }
+            }
             match (outcome, source_offset) {
                 (Err(error), _) => return Some(RejectedRecord { index, error, is_local: false }),
                 (Ok(place), Some(source_offset)) if place.offset >= 0 => {
@@ -382,6 +396,38 @@ impl Session<'_> {
         }
     }
 
+    async fn enqueue_one(&self, record: RecordRef<'_>) -> Result<Delivery> {
+        match &self.channel {
+            Channel::Plain(producer) => producer.enqueue_ref(record).await,
+            Channel::Transaction(transaction) => transaction.enqueue_ref(record).await,
+        }
+    }
+
+    /// Notes the acknowledged records, and writes a cut if they end with a transaction.
+    async fn write_cut(&mut self, cut: &mut NextCut) -> Result<()> {
+        for (topic, end) in &self.ends {
+            if *end <= 0 {
+                let message = format!("The offset of a record of {topic} is unknown.");
+                return Err(Error::new(ErrorKind::Disconnected, message));
+            }
+            cut.note_written(topic, *end);
+        }
+        if !cut.is_due() {
+            return Ok(());
+        }
+
+        assert!(self.deliveries.is_empty(), "a cut includes all records of its commit");
+        let value = cut.take();
+        let (topic, partition, value) = (&*cut.topic, Some(0), Some(&value[..]));
+        let delivery =
+            self.enqueue_one(RecordRef { topic, partition, value, ..RecordRef::default() }).await?;
+        if let Channel::Plain(producer) = &self.channel {
+            producer.flush().await;
+            delivery.await?;
+        }
+        Ok(())
+    }
+
     async fn abort(self) -> Result<()> {
         match self.channel {
             Channel::Plain(_) => Ok(()),
@@ -396,6 +442,7 @@ struct ProducerLoop {
     policy: Policy,
     offsets: Arc<ConnectorOffsets>,
     observer: Option<Box<dyn WriteObserver>>,
+    cut: Option<NextCut>,
 }
 
 impl ProducerLoop {
@@ -423,14 +470,22 @@ impl ProducerLoop {
             if carried.is_none() {
                 carried = self.batches.recv().await;
             }
-            match carried.take() {
-                None => return Ok(()),
-                Some(batch) if batch.confirm => self.write_confirmed(&mut producer, batch).await?,
-                Some(batch) if batch.is_boundary.is_some() || !batch.repairs.is_empty() => {
-                    carried = self.write_batches(runtime, producer.begin().await?, batch).await?
-                }
-                Some(_) => {}
+            let Some(mut batch) = carried.take() else { return Ok(()) };
+            self.note_for_cut(&mut batch);
+
+            let is_cut_due = self.cut.as_ref().is_some_and(NextCut::is_due);
+            if batch.confirm {
+                self.write_confirmed(&mut producer, batch).await?;
+            } else if batch.is_boundary.is_some() || !batch.repairs.is_empty() || is_cut_due {
+                carried = self.write_batches(runtime, producer.begin().await?, batch).await?;
             }
+        }
+    }
+
+    fn note_for_cut(&mut self, batch: &mut Batch) {
+        if let Some(cut) = &mut self.cut {
+            cut.note_listed(batch.listed_ends.take().unwrap_or_default());
+            cut.note_batch(!batch.encoded.records.is_empty(), batch.is_whole);
         }
     }
 
@@ -463,23 +518,30 @@ impl ProducerLoop {
             repairs.extend(batch.repairs);
             may_end = !self.policy.follows_source || batch.is_boundary.unwrap_or(may_end);
             let is_drained = self.policy.is_eager && self.batches.is_empty();
-            let is_due = batch.is_flush || started.elapsed() >= self.policy.interval;
-            if may_end
-                && (is_due || (is_drained && batch.encoded.records.len() < BUSY_BATCH_RECORDS))
-            {
+
+            // A commit within a transaction of the database gets no cut, so it is put off.
+            let is_whole = self.cut.as_ref().is_none_or(NextCut::is_whole);
+            let interval = self.policy.interval * if is_whole { 1 } else { 2 };
+            let is_due = batch.is_flush || started.elapsed() >= interval;
+            let linger = match is_whole && batch.encoded.records.len() < BUSY_BATCH_RECORDS {
+                true => self.cut.as_ref().map_or(Duration::ZERO, NextCut::delay),
+                false => BUSY_LINGER,
+            };
+            if may_end && (is_due || (is_drained && linger.is_zero())) {
                 break None;
             }
 
             let next = tokio::select! {
                 biased;
                 next = self.batches.recv() => next,
-                () = runtime.sleep(BUSY_LINGER), if may_end && is_drained => break None,
+                () = runtime.sleep(linger), if may_end && is_drained => break None,
             };
             match next {
                 Some(next) if !next.confirm => batch = next,
                 None if !may_end => return session.abort().await.map(|()| None),
                 next => break next,
             }
+            self.note_for_cut(&mut batch);
         };
 
         self.commit(session, offsets, repairs, false).await.map(|()| carried)
@@ -544,11 +606,20 @@ impl ProducerLoop {
         repairs: Vec<FinishedRepair>,
         is_confirmation: bool,
     ) -> Result<()> {
-        if self.observer.is_some() || matches!(session.channel, Channel::Plain(_)) {
+        if let (Some(_), Channel::Transaction(transaction)) = (&self.cut, &session.channel) {
+            transaction.flush().await;
+        }
+        if self.observer.is_some()
+            || self.cut.is_some()
+            || matches!(session.channel, Channel::Plain(_))
+        {
             while let Some(refusal) = session.settle(true).await {
                 self.skip(refusal)?;
             }
             self.report_written(&mut session).await?;
+        }
+        if let Some(cut) = &mut self.cut {
+            session.write_cut(cut).await?;
         }
 
         match session.channel {

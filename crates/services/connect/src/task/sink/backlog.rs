@@ -75,6 +75,10 @@ impl Backlog {
         Ok(Self { batch, records, origins, failures, next_record: 0, next_consumed: 0 })
     }
 
+    pub(super) fn has_failures(&self) -> bool {
+        !self.failures.is_empty()
+    }
+
     pub(super) fn batch(&self) -> &Batch {
         &self.batch
     }

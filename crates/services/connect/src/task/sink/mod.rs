@@ -9,6 +9,7 @@
 //! | `progress.rs` | the positions of each partition |
 //! | `tombstones.rs`, `failover.rs` | notice expired tombstones, and a failover of the destination |
 //! | `replay.rs` | notices that the sink reads moved keys from their beginning |
+//! | `transactions.rs` | where a sink may commit without splitting a transaction of its topic |
 //! | `outputs.rs` | the dead-letter queue and the reporter topics |
 //!
 //! While there is a backlog the consumer is paused and still polled, so a slow destination does not
@@ -23,6 +24,7 @@ mod progress;
 mod put;
 mod replay;
 mod tombstones;
+mod transactions;
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -48,6 +50,7 @@ use outputs::Outputs;
 use progress::Progress;
 pub(super) use put::PutThrottle;
 use tombstones::Tombstones;
+use transactions::{OPEN_POLL_TIMEOUT, OpenTransaction};
 
 /// The maximum time that a poll waits for records, after which the task handles commands such as
 /// pause, and offset commits.
@@ -97,6 +100,7 @@ pub(super) async fn run(
         backlogs: VecDeque::new(),
         progress: Progress::default(),
         lease: Lease::default(),
+        transaction: OpenTransaction::default(),
         described: HashSet::new(),
         discontinued: Vec::new(),
     };
@@ -209,6 +213,7 @@ struct Running<'a, 'b> {
     backlogs: VecDeque<Backlog>,
     progress: Progress,
     lease: Lease,
+    transaction: OpenTransaction,
     /// The topics passed to the sink's `set_topic` since the last rebalance or log discontinuity.
     described: HashSet<String>,
     /// Partitions whose consumer position has moved after a log discontinuity. Their records from
@@ -233,6 +238,8 @@ impl Running<'_, '_> {
 
             match command {
                 Command::Stop => return self.flush(Flush::Final).await,
+                // A paused sink must not keep its locks.
+                Command::Pause if self.is_holding_transaction() => self.release(&[]).await?,
                 Command::Run if Instant::now() >= self.throttle.next_put => self.put().await?,
                 _ => {}
             }
@@ -249,7 +256,11 @@ impl Running<'_, '_> {
             }
 
             self.attempt.observe_connector()?;
-            match self.poll(command).await? {
+            let event = self.poll(command).await?;
+            if matches!(&event, ConsumerEvent::Records(batch) if batch.is_empty()) {
+                self.transaction.end_if_caught_up(&self.consumer).await?;
+            }
+            match event {
                 ConsumerEvent::Records(batch) if !batch.is_empty() => self.receive(batch).await?,
                 ConsumerEvent::Records(_) if self.is_member && self.is_settled() => {
                     self.attempt.note_idle()
@@ -283,6 +294,10 @@ impl Running<'_, '_> {
         self.backlogs.is_empty() && self.progress.is_all_durable()
     }
 
+    fn is_holding_transaction(&self) -> bool {
+        self.sink.keeps_transactions() && !self.progress.is_all_durable()
+    }
+
     async fn poll(&mut self, command: Command) -> Result<ConsumerEvent> {
         let pauses = command == Command::Pause || !self.backlogs.is_empty();
         // Pause or resume the consumer. An empty partition list means all assigned partitions.
@@ -295,6 +310,7 @@ impl Running<'_, '_> {
             true => {
                 self.throttle.next_put.saturating_duration_since(Instant::now()).min(POLL_TIMEOUT)
             }
+            false if command == Command::Run && self.transaction.continues() => OPEN_POLL_TIMEOUT,
             false => POLL_TIMEOUT,
         };
         let polled = self.consumer.poll_event(wait).await;
@@ -379,7 +395,12 @@ impl Running<'_, '_> {
                     partitions: topic.partitions.len() as i32,
                 });
             }
+            if self.sink.keeps_transactions() {
+                self.transaction.note_records(first.place());
+            }
         }
+
+        self.transaction.end_if_caught_up(&self.consumer).await?;
         self.backlogs.push_back(
             Backlog::convert(batch, &mut self.decoder, self.attempt.is_tolerant()).await?,
         );
@@ -425,6 +446,7 @@ impl Running<'_, '_> {
         self.flush(Flush::Final).await?;
         self.commit().await?;
         self.progress.forget(partitions);
+        self.transaction = OpenTransaction::default();
         self.described.clear();
         // The sink has discarded its non-durable records, including those of partitions that stay
         // assigned, so seek back to read them again.

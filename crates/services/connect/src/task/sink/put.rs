@@ -100,13 +100,16 @@ impl Running<'_, '_> {
     pub(super) async fn put(&mut self) -> Result<()> {
         let Some(mut backlog) = self.backlogs.pop_front() else {
             if self.sink.has_postponed_writes() {
-                let durable = self.call_sink(&[]).await.1?;
+                let durable = self.call_sink(&[], false).await.1?;
                 self.note_durable(durable);
             }
             return Ok(());
         };
         let offered = backlog.records().len().min(self.throttle.max_records);
-        let (put, outcome) = self.call_sink(&backlog.records()[..offered]).await;
+        let has_more = offered < backlog.records().len()
+            || backlog.has_failures()
+            || !self.backlogs.is_empty();
+        let (put, outcome) = self.call_sink(&backlog.records()[..offered], has_more).await;
         let (count, durable) = match &outcome {
             Ok(durable) if !put.is_deferred() => (offered, durable.clone()),
             _ if put.acknowledged() > 0 => (put.acknowledged().min(offered), Durable::All),
@@ -126,7 +129,12 @@ impl Running<'_, '_> {
         Ok(())
     }
 
-    async fn call_sink(&mut self, records: &[SinkRecord]) -> (PutContext, Result<Durable>) {
+    /// `has_more` says whether polled records follow these.
+    async fn call_sink(
+        &mut self,
+        records: &[SinkRecord],
+        has_more: bool,
+    ) -> (PutContext, Result<Durable>) {
         let (end_offset_requests, mut requests) = mpsc::channel(1);
         let (confirmation_requests, mut confirmations) = mpsc::channel(1);
         let host = Arc::new(WorkerPutHost {
@@ -134,8 +142,12 @@ impl Running<'_, '_> {
             end_offset_requests,
             confirmation_requests,
         });
-        let mut put =
-            PutContext::new(self.attempt.is_tolerant()).with_budget(BUDGET).with_host(host);
+        let is_within_transaction =
+            self.sink.keeps_transactions() && (has_more || self.transaction.continues());
+        let mut put = PutContext::new(self.attempt.is_tolerant())
+            .with_budget(BUDGET)
+            .with_host(host)
+            .within_transaction(is_within_transaction);
 
         if records.is_empty() && !self.sink.has_postponed_writes() {
             return (put, Ok(Durable::Unchanged));

@@ -1,0 +1,211 @@
+//! The cuts of a source: the end offsets at which its topics hold only whole transactions of its
+//! database. Views commit only there (decision 152).
+//!
+//! A commit gets a cut if its last record ends a transaction, and if the task has caught up once
+//! since its start. Before that, a snapshot can be incomplete, or newer than the streamed changes.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use headwater_client::admin::OffsetSpec;
+use headwater_client::shared::SharedAdmin;
+use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
+use headwater_connect_data::Result;
+use headwater_connector_api::{Fields, SourceTask};
+use headwater_host::platform::connect::OUTPUT_TOPICS;
+use headwater_streams_formats::Cut;
+use tokio::time::timeout;
+
+use super::Attempt;
+use super::verification::list_offsets;
+use crate::clients::connect_error;
+
+/// The least time between two cuts under load. Each cut costs a commit of every affected view.
+const MIN_CUT_INTERVAL: Duration = Duration::from_millis(50);
+/// How often an idle task and a busy one list their topics' end offsets, so that the cuts also
+/// include the records of other producers, and recreated topics.
+const IDLE_LISTING_INTERVAL: Duration = Duration::from_secs(5);
+const BUSY_LISTING_INTERVAL: Duration = Duration::from_secs(30);
+const LISTING_TIMEOUT: Duration = Duration::from_secs(1);
+const FIRST_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
+
+const UNKNOWN_ID: [u8; 16] = [0; 16];
+
+/// The id and the end offset of topics, by name.
+pub(super) type TopicEnds = BTreeMap<String, ([u8; 16], i64)>;
+
+/// Finds out for a source task whether a batch can end with a cut.
+pub(super) struct CutWatch {
+    admin: SharedAdmin,
+    topics: Vec<String>,
+    listed_at: Option<Instant>,
+    /// The end of the database's log when the task began to stream.
+    start_position: Option<Fields>,
+    has_caught_up: bool,
+}
+
+impl CutWatch {
+    /// Returns `None` if the source writes no cuts.
+    pub(super) fn new(attempt: &Attempt<'_>) -> Result<Option<Self>> {
+        if attempt.connector.source.cut_topic.is_none() {
+            return Ok(None);
+        }
+
+        let topics = attempt.properties.get(OUTPUT_TOPICS).into_iter().flat_map(|it| it.split(','));
+        Ok(Some(Self {
+            admin: attempt.topic_admin()?,
+            topics: topics.filter(|topic| !topic.is_empty()).map(str::to_owned).collect(),
+            listed_at: None,
+            start_position: None,
+            has_caught_up: false,
+        }))
+    }
+
+    /// Checks between two polls whether the task has caught up.
+    pub(super) async fn observe(&mut self, task: &mut dyn SourceTask) -> Result<()> {
+        if self.has_caught_up || !task.is_streaming() {
+            return Ok(());
+        }
+
+        if self.start_position.is_none() {
+            self.start_position = task.end_position().await?;
+        }
+        if let Some(position) = &self.start_position {
+            self.has_caught_up = task.has_streamed(position).await?;
+        }
+        Ok(())
+    }
+
+    /// Whether the ends of the database's transactions can become cuts.
+    pub(super) fn allows_cuts(&self) -> bool {
+        self.has_caught_up && self.listed_at.is_some()
+    }
+
+    /// Lists the end offsets if that is due. After a failure the cuts continue with the offsets that
+    /// the producer knows.
+    pub(super) async fn list_if_due(&mut self, is_idle: bool) -> Option<TopicEnds> {
+        let interval = if is_idle { IDLE_LISTING_INTERVAL } else { BUSY_LISTING_INTERVAL };
+        if !self.has_caught_up || self.listed_at.is_some_and(|at| at.elapsed() < interval) {
+            return None;
+        }
+
+        let limit = self.listed_at.map_or(FIRST_LISTING_TIMEOUT, |_| LISTING_TIMEOUT);
+        let listed = timeout(limit, self.list()).await.ok().and_then(|outcome| {
+            outcome.inspect_err(|error| tracing::debug!(%error, "cannot list end offsets")).ok()
+        });
+        if listed.is_some() || self.listed_at.is_some() {
+            self.listed_at = Some(Instant::now());
+        }
+        listed
+    }
+
+    async fn list(&self) -> Result<TopicEnds> {
+        let topics = self.topics.clone();
+        let described = self.admin.run(async move |admin| admin.describe_topics(&topics).await);
+
+        let mut ids = BTreeMap::new();
+        for (topic, description) in described.await.flatten().map_err(connect_error)? {
+            if !description.as_ref().is_err_and(|it| it.is(ErrorCode::UnknownTopicOrPartition)) {
+                let partition = TopicPartition { topic, partition: PartitionIndex(0) };
+                ids.insert(partition, description.map_err(connect_error)?.id.to_bytes());
+            }
+        }
+
+        let partitions = Vec::from_iter(ids.keys().cloned());
+        let ends = list_offsets(&self.admin, &partitions, OffsetSpec::Latest).await?;
+        Ok(ends.into_iter().map(|(it, end)| (it.topic.clone(), (ids[&it], end))).collect())
+    }
+}
+
+/// The next cut of a source task's producer.
+pub(super) struct NextCut {
+    pub topic: String,
+    ends: TopicEnds,
+    number: u64,
+    /// Whether the records so far end with a transaction of the database.
+    is_whole: bool,
+    /// Whether the last cut lacks records or topics.
+    is_outdated: bool,
+    written_at: Option<Instant>,
+}
+
+impl NextCut {
+    pub(super) fn new(topic: String) -> Self {
+        let ends = TopicEnds::new();
+        Self { topic, ends, number: 0, is_whole: false, is_outdated: true, written_at: None }
+    }
+
+    /// Notes the next batch. One without records cannot begin a transaction.
+    pub(super) fn note_batch(&mut self, has_records: bool, is_whole: bool) {
+        self.is_whole = is_whole || (self.is_whole && !has_records);
+        self.is_outdated |= has_records;
+    }
+
+    /// Notes end offsets that were listed before the next batch was queued.
+    pub(super) fn note_listed(&mut self, listed: TopicEnds) {
+        for (topic, (id, end)) in listed {
+            // The listing can be older than the last acknowledgement.
+            let known = self.ends.entry(topic).or_insert((UNKNOWN_ID, 0));
+            let is_same_topic = [id, UNKNOWN_ID].contains(&known.0);
+            let new = (id, if is_same_topic { end.max(known.1) } else { end });
+            self.is_outdated |= std::mem::replace(known, new) != new;
+        }
+    }
+
+    /// Notes an acknowledged record, also before its topic's id is known.
+    pub(super) fn note_written(&mut self, topic: &str, end: i64) {
+        let (_, known_end) = self.ends.entry(topic.to_owned()).or_insert((UNKNOWN_ID, end));
+        *known_end = end.max(*known_end);
+    }
+
+    pub(super) fn is_whole(&self) -> bool {
+        self.is_whole
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.is_whole && self.is_outdated
+    }
+
+    /// How long a commit should wait for further records.
+    pub(super) fn delay(&self) -> Duration {
+        self.written_at.map_or(Duration::ZERO, |at| MIN_CUT_INTERVAL.saturating_sub(at.elapsed()))
+    }
+
+    /// The value of the cut's record. All earlier records must be acknowledged and noted.
+    pub(super) fn take(&mut self) -> Vec<u8> {
+        assert!(self.is_whole, "a cut follows the end of a transaction");
+        (self.is_outdated, self.written_at) = (false, Some(Instant::now()));
+        self.number += 1;
+
+        let ends = self.ends.values().copied().filter(|(id, _)| *id != UNKNOWN_ID);
+        Cut { number: self.number, ends: ends.collect() }.encode()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cut_is_due_after_a_transaction_and_has_the_highest_known_ends() {
+        let listed = |id, end| TopicEnds::from([("a".to_owned(), ([id; 16], end))]);
+        let ends = |next: &mut NextCut| Cut::decode(&next.take()).expect("a cut").ends;
+        let mut next = NextCut::new("cuts".to_owned());
+        next.note_listed(listed(1, 5));
+
+        for (has_records, is_whole, is_due) in
+            [(false, false, false), (true, false, false), (true, true, true), (false, false, true)]
+        {
+            next.note_batch(has_records, is_whole);
+            assert_eq!(next.is_due(), is_due);
+        }
+        next.note_written("a", 9);
+        next.note_listed(listed(1, 7));
+        assert_eq!((ends(&mut next), next.is_due()), ([([1; 16], 9)].into(), false));
+
+        next.note_listed(listed(2, 0));
+        assert_eq!((next.is_due(), ends(&mut next)), (true, [([2; 16], 0)].into()));
+        next.note_batch(true, false);
+        assert!(!next.is_due());
+    }
+}
