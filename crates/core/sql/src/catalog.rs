@@ -1,5 +1,6 @@
 //! The streams, tables, types and queries that exist, and the commands that change them.
 
+mod consistency;
 mod managed;
 mod replacement;
 
@@ -13,6 +14,7 @@ use crate::plan::{PLAN_VERSION, Plan};
 use crate::source::Source;
 use crate::types::Type;
 use crate::warning::Warning;
+pub use consistency::Consistency;
 pub use managed::{ConnectorPhase, ManagedConnector};
 pub use replacement::{Replacement, Switch};
 

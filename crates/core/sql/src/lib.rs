@@ -48,8 +48,8 @@ use std::sync::Arc;
 
 pub use cast::cast;
 pub use catalog::{
-    Catalog, Change, Command, ConnectorPhase, ManagedConnector, PersistentQuery, Replacement,
-    Switch, TopicState,
+    Catalog, Change, Command, ConnectorPhase, Consistency, ManagedConnector, PersistentQuery,
+    Replacement, Switch, TopicState,
 };
 pub use chain::Links;
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};

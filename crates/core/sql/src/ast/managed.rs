@@ -53,6 +53,7 @@ pub enum ManageAction {
     },
     /// Declares a source's tables with the columns that the database has now.
     Refresh,
+    EnableWholeTransactions,
     SetUrl(DatabaseUrl),
     SetPaused(bool),
     Adopt,

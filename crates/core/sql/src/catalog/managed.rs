@@ -25,6 +25,9 @@ pub struct ManagedConnector {
     pub database: String,
     /// A source's tables, or the one table of a sink.
     pub tables: Vec<TableMapping>,
+    /// Whether the source writes cuts, with which its views show only whole transactions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub writes_cuts: bool,
 }
 
 /// A statement stores its phase before it changes Connect, so that it can be repeated.

@@ -54,10 +54,11 @@ impl Cursor<'_, '_> {
 
     pub(super) fn alter_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
         type Rule = fn(&mut Cursor<'_, '_>) -> Result<ManageAction>;
-        const OF_SOURCES: [(&str, Rule); 3] = [
+        const OF_SOURCES: [(&str, Rule); 4] = [
             ("ADD", |it| it.table_list(Cursor::source_table).map(ManageAction::AddTables)),
             ("DROP", |it| it.drop_tables()),
             ("REFRESH", |_| Ok(ManageAction::Refresh)),
+            ("ENABLE WHOLE TRANSACTIONS", |_| Ok(ManageAction::EnableWholeTransactions)),
         ];
         const OF_BOTH: [(&str, Rule); 4] = [
             ("SET URL", |it| it.string().map(DatabaseUrl).map(ManageAction::SetUrl)),

@@ -124,3 +124,56 @@ fn the_stored_commands_of_a_pipeline_are_applied() {
     }
     assert!(catalog.source("ITEMS").is_none() && catalog.capturer("ORDERS").is_some());
 }
+
+#[test]
+fn the_stored_views_of_a_source_get_whole_transactions_with_its_cuts() {
+    let mut world = World::new();
+    let apply = |world: &mut World, line: &str| {
+        world.catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+    };
+    let consistency = |world: &World, view: &str| {
+        let query = world.catalog.materializer(view).expect(view);
+        world.catalog.consistency(&query.plan).to_string()
+    };
+
+    let stored = include_str!("../../testdata/views/stored-pipeline.jsonl");
+    stored.lines().take(3).for_each(|line| apply(&mut world, line));
+    assert!(consistency(&world, "REVENUE").ends_with("SHOP ENABLE WHOLE TRANSACTIONS"));
+
+    apply(&mut world, include_str!("../../testdata/views/stored-cuts.jsonl"));
+    assert_eq!(
+        consistency(&world, "REVENUE"),
+        "Consistency: whole transactions of the source SHOP"
+    );
+
+    // The second source has the tables CLIENTS and SALES.
+    let renamed =
+        [("SHOP", "MALL"), ("shop", "mall"), ("CUSTOMERS", "CLIENTS"), ("ORDERS", "SALES")];
+    for line in stored.lines().take(2) {
+        apply(
+            &mut world,
+            &renamed.iter().fold(line.to_owned(), |it, (old, new)| it.replace(old, new)),
+        );
+    }
+    for (name, topic, partitions) in [
+        ("x1", "REVENUE", 1),
+        ("x2", "shop.public.orders", 1),
+        ("x3", "mall.public.orders", 1),
+        ("plain", "plain", 1),
+        ("wide", "wide", 2),
+    ] {
+        let with = format!("kafka_topic='{topic}', value_format='JSON', partitions={partitions}");
+        world.execute(&format!("CREATE STREAM {name} (id INT) WITH ({with});")).expect(name);
+    }
+
+    for (view, query, expected) in [
+        ("V1", "SELECT total FROM revenue UNION SELECT total FROM orders", "whole transactions of"),
+        ("V2", "SELECT total FROM v1 UNION SELECT total FROM sales", "several sources"),
+        ("V3", "SELECT * FROM v2", "several sources"),
+        ("V4", "SELECT total FROM v1 UNION SELECT id FROM plain", "neither"),
+        ("V5", "SELECT id FROM wide", "each partition of the view at a commit of its own"),
+    ] {
+        world.execute(&format!("CREATE MATERIALIZED VIEW {view} AS {query};")).expect(query);
+        assert!(consistency(&world, view).contains(expected), "{query}");
+    }
+}

@@ -165,6 +165,9 @@ impl State {
         if let Ok(update) = serde_json::from_slice(value) {
             return self.owners.update(update);
         }
+        if let Ok(end) = serde_json::from_slice::<BuildEnd>(value) {
+            return end.apply(&mut self.builds);
+        }
 
         let entry = match serde_json::from_slice::<Entry>(value) {
             Ok(entry) if entry.sequence == self.sequence() && self.blocked.is_none() => entry,
@@ -172,9 +175,6 @@ impl State {
             Err(_) if let Ok(it) = serde_json::from_slice::<Acknowledgement>(value) => {
                 self.acknowledgements.insert(it.acknowledged.clone(), it);
                 return;
-            }
-            Err(_) if let Ok(end) = serde_json::from_slice::<BuildEnd>(value) => {
-                return end.apply(&mut self.builds);
             }
             Err(error) => {
                 return tracing::warn!(
@@ -303,8 +303,7 @@ impl CatalogLog {
 
     pub(crate) async fn end_build(&self, end: &BuildEnd) -> Result<()> {
         let key = format!("built-{}-{}", end.sequence, end.built);
-        let value = serde_json::to_vec(end).expect("it has only string keys");
-        self.log.write(LogEntry::put(key, value)).await?;
+        self.log.write(LogEntry::put(key, end.encode())).await?;
         Ok(())
     }
 
@@ -381,8 +380,13 @@ mod tests {
         let building = |stored: &str| Vec::from_iter(replay(stored.lines()).builds.into_keys());
 
         assert_eq!(building(stored), ["TOTALS"]);
+        let end = BuildEnd { built: "ORDERS".to_owned(), sequence: 0 }.encode();
+        let end = String::from_utf8(end).expect("JSON is text");
+        assert!(stored.lines().any(|line| line == end), "{end}");
+        assert!(serde_json::from_str::<Entry>(&end).is_ok(), "release 0.4.0 would warn");
+
         let of_earlier_table =
-            stored.replace(r#""ORDERS","sequence":0"#, r#""ORDERS","sequence":9"#);
+            stored.replace(&end, &end.replace(r#""sequence":0"#, r#""sequence":9"#));
         assert_eq!(building(&of_earlier_table), ["ORDERS", "TOTALS"]);
         assert!(building(&stored.replace(r#""beginsBuilds":true,"#, "")).is_empty());
     }

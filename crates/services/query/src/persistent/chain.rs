@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_sql::{Host, PersistentQuery, Plan};
 use headwater_streams::Upstream;
 
+use super::cuts::CutLinks;
 use crate::catalog::State;
 use crate::server::Server;
 
@@ -14,6 +15,7 @@ use crate::server::Server;
 pub(super) struct Chain {
     writers: Vec<Writer>,
     pub keeps_versions: bool,
+    pub cuts: Option<CutLinks>,
 }
 
 #[derive(PartialEq)]
@@ -34,6 +36,7 @@ impl Chain {
         Chain {
             writers: links.upstream.iter().map(writer).collect(),
             keeps_versions: links.keeps_versions,
+            cuts: CutLinks::of(state, query),
         }
     }
 

@@ -225,6 +225,10 @@ pub(super) async fn start(
     let properties = properties::effective(context.settings(), &query.properties);
     let limits = write_limits(server, query, &properties).await?;
     let retentions = tombstone_retentions(server, query).await?;
+    let cut_topics = match &chain.cuts {
+        Some(cuts) => Some(cuts.create_topics(server).await?),
+        None => None,
+    };
 
     let host = QueryHost::new(server, &query.id, context.own_authorization());
     lock(&host.diagnostics).warns_of_nonstandard_results = true;
@@ -250,6 +254,7 @@ pub(super) async fn start(
         .connect_with(&context.clients().config().map_err(Failure::from)?)
         .set_all(&settings(query, &properties, limits))
         .follow(upstream)
+        .follow_cuts(cut_topics)
         .commit_warnings({
             let host = Arc::clone(&host);
             move || stored_warnings::to_commit(&host.warning_counts)

@@ -4,6 +4,7 @@
 mod chain;
 pub(crate) mod cleanup;
 mod creation;
+pub(crate) mod cuts;
 mod damage;
 pub(crate) mod freshness;
 mod launch;

@@ -12,6 +12,8 @@ use crate::mutex::lock;
 
 const MAX_AGE: Duration = Duration::from_secs(1);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a caller waits to learn that Connect responds again.
+const RECOVERY_TIMEOUT: Duration = Duration::from_millis(100);
 
 pub(crate) enum Statuses {
     Known(Listing),
@@ -31,7 +33,7 @@ struct Cached {
 #[derive(Default)]
 pub(crate) struct ConnectorStatuses {
     cached: Mutex<Option<Cached>>,
-    request_turn: tokio::sync::Mutex<()>,
+    request_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl ConnectorStatuses {
@@ -52,7 +54,7 @@ impl Server {
 
     /// Returns statuses that Connect gave after the catalog had reached `sequence`.
     pub(crate) async fn connector_statuses(
-        &self,
+        self: &Arc<Self>,
         sequence: u64,
         caller: Option<&HeaderValue>,
     ) -> Arc<Statuses> {
@@ -63,22 +65,36 @@ impl Server {
             return cached.statuses;
         }
 
-        // While one caller waits for Connect, the others continue with the earlier statuses.
-        let _turn = match (request_turn.try_lock(), usable()) {
-            (Ok(turn), _) => turn,
-            (Err(_), Some(cached)) if cached.received_at.elapsed() < MAX_AGE + REQUEST_TIMEOUT => {
-                return cached.statuses;
-            }
-            (Err(_), _) => request_turn.lock().await,
-        };
+        // While one caller waits for Connect, the others continue with the earlier statuses. The
+        // failure of a request concerns all sources, also later ones.
+        let unreachable =
+            lock(cached).clone().filter(|it| matches!(*it.statuses, Statuses::Unreachable));
+        let earlier =
+            usable().filter(|cached| cached.received_at.elapsed() < MAX_AGE + REQUEST_TIMEOUT);
+        let turn =
+            match (Arc::clone(request_turn).try_lock_owned(), earlier.or(unreachable.clone())) {
+                (Ok(turn), _) => turn,
+                (Err(_), Some(cached)) => return cached.statuses,
+                (Err(_), None) => Arc::clone(request_turn).lock_owned().await,
+            };
         if let Some(cached) = recent() {
             return cached.statuses;
         }
 
-        let statuses = Arc::new(self.request_statuses(caller).await);
-        let received_at = Instant::now();
-        *lock(cached) = Some(Cached { statuses: Arc::clone(&statuses), sequence, received_at });
-        statuses
+        let (server, caller) = (Arc::clone(self), caller.cloned());
+        let request = tokio::spawn(async move {
+            let statuses = Arc::new(server.request_statuses(caller.as_ref()).await);
+            let new =
+                Cached { statuses: Arc::clone(&statuses), sequence, received_at: Instant::now() };
+            *lock(&server.connector_statuses.cached) = Some(new);
+            drop(turn);
+            statuses
+        });
+
+        // Only the first caller waits for a Connect that hangs. Later requests go on without theirs.
+        let limit = if unreachable.is_some() { RECOVERY_TIMEOUT } else { 2 * REQUEST_TIMEOUT };
+        let received = timeout(limit, request).await.ok().and_then(Result::ok);
+        received.unwrap_or_else(|| Arc::new(Statuses::Unreachable))
     }
 
     async fn request_statuses(&self, caller: Option<&HeaderValue>) -> Statuses {

@@ -3,6 +3,7 @@
 pub(crate) mod connector_statuses;
 mod instances;
 pub(crate) mod snapshots;
+pub(crate) mod split_commits;
 pub(crate) mod transient_queries;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,6 +56,7 @@ pub(crate) struct Server {
     pub lookups: Lookups,
     pub leases: Leases,
     pub connector_statuses: ConnectorStatuses,
+    whole_commits: split_commits::WholeCommits,
 }
 
 /// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
@@ -85,6 +87,7 @@ impl Server {
             lookups: Lookups::default(),
             leases: Leases::default(),
             connector_statuses: ConnectorStatuses::default(),
+            whole_commits: split_commits::WholeCommits::default(),
             service_id,
             context,
         });

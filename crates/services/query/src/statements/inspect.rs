@@ -217,13 +217,19 @@ fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummar
     }
 }
 
-fn plan_description(query: &PersistentQuery) -> QueryDescription {
+fn plan_description(state: &State, query: &PersistentQuery) -> QueryDescription {
     let sink = query.plan.sink.as_ref();
+    let mut execution_plan = query.plan.to_string();
+    if query.plan.is_view() {
+        let consistency = state.catalog.consistency(&query.plan);
+        execution_plan = format!("{}\n{consistency}\n", execution_plan.trim_end());
+    }
+
     QueryDescription {
         id: query.id.clone(),
         statement_text: query.statement.clone(),
         query_type: "PERSISTENT",
-        execution_plan: query.plan.to_string(),
+        execution_plan,
         window_type: Some(sink.and_then(|it| it.window.as_ref()).map(|it| it.name())),
         fields: sink.iter().flat_map(|it| &it.columns).map(FieldInfo::from).collect(),
         sources: query.plan.sources().iter().map(|it| it.name.clone()).collect(),
@@ -259,7 +265,7 @@ fn query_description(
                 .of_query(&query.id, &running.created_by)
                 .and_then(|owner| owner.groups_issued_ms),
         }),
-        ..plan_description(query)
+        ..plan_description(state, query)
     }
 }
 
@@ -520,7 +526,12 @@ pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Resul
     Ok(Entity::QueryDescription { query_description: Box::new(description) })
 }
 
-pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result<Entity> {
+pub(super) async fn explain(
+    call: &Call,
+    state: &State,
+    planned: Planned,
+    text: &str,
+) -> Result<Entity> {
     let (description, topics) = match &planned {
         Planned::Select(select) => {
             let description = QueryDescription {
@@ -534,7 +545,7 @@ pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result
             (description, select.inputs.iter().map(|it| it.source.topic.as_str()).collect())
         }
         Planned::Command(prepared) if let Some(query) = prepared.command.query() => {
-            (plan_description(query), topics_of(query))
+            (plan_description(state, query), topics_of(query))
         }
         _ => {
             return Err(Failure::statement(

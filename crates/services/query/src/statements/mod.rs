@@ -296,7 +296,7 @@ impl Execution<'_> {
                 inspect::explain_query(call, state, id).await?
             }
             Statement::Explain(statement) => {
-                inspect::explain(call, self.plan(state, statement).await?, self.text).await?
+                inspect::explain(call, state, self.plan(state, statement).await?, self.text).await?
             }
             Statement::AssertTopic { topic, exists, partitions, replicas, timeout_ms } => {
                 assert::topic(call, topic, *exists, (*partitions, *replicas), *timeout_ms).await?

@@ -1,10 +1,14 @@
 //! Tests the states of a view, the wait of a SELECT for a new view, and REFRESH. No assertion after
 //! a wait is retried.
 
+use std::io::Read as _;
+use std::net::TcpListener;
+use std::time::Duration;
+
 use headwater_client::Record;
 use serde_json::{Value, json};
 
-use crate::support::{Fixture, Server, eventually, options, while_producing};
+use crate::support::{Fixture, Server, broker, eventually, options, produce, while_producing};
 
 const SALES: &str =
     "CREATE STREAM sales (shop INT, amount INT) WITH (kafka_topic='sales', value_format='JSON');";
@@ -154,4 +158,33 @@ fn a_view_that_has_not_committed_its_input_is_behind() {
     fixture.produce([sale(1, 5)]);
     let behind = json!({"state": "BEHIND", "cause": "Its query has a backlog."});
     eventually(|| freshness(&fixture, "RANKS"), behind);
+}
+
+#[test]
+fn a_connect_that_hangs_delays_only_the_first_select() {
+    // The listener accepts no connection until the test does, and never responds.
+    let connect = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", connect.local_addr().unwrap());
+    let topics = [("shop.public.customers", 1), ("_headwater-sql-default_-catalog", 1)];
+    let broker = topics.iter().fold(broker(), |it, (name, count)| it.topic(name, *count));
+    let broker = broker.start().unwrap();
+
+    let commands = include_str!("../../testdata/catalog-builds.jsonl").lines().take(2);
+    let commands = commands.map(|line| line.replace(r#""beginsBuilds":true,"#, ""));
+    produce(&broker, commands.map(|line| Record::new(topics[1].0, line).with_key("command")));
+    let server = Server::open(&options(&broker).set("headwater.sql.connect.url", &url));
+
+    // Returns whether the SELECT has ended before its own request to Connect.
+    connect.set_nonblocking(true).unwrap();
+    let select = || {
+        let response = server.client().post("/query-stream", "SELECT * FROM customers;").text();
+        assert!(response.contains("Connect does not respond"), "{response}");
+
+        std::iter::from_fn(|| connect.accept().ok()).any(|(mut request, _)| {
+            request.set_read_timeout(Some(Duration::from_millis(300))).unwrap();
+            request.read_to_end(&mut Vec::new()).is_err()
+        })
+    };
+    select();
+    headwater_testkit::wait_until("a SELECT does not wait for Connect", select);
 }

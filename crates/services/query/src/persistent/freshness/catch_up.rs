@@ -14,8 +14,8 @@ use headwater_client::TopicPartition;
 use headwater_client::admin::IsolationLevel::{ReadCommitted, ReadUncommitted};
 use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
-use headwater_host::platform::provisioning;
-use headwater_sql::{ConnectorPhase, ManagedConnector, PersistentQuery};
+use headwater_host::platform::provisioning::{self, CatchUpRequest};
+use headwater_sql::{ConnectorPhase, Consistency, ManagedConnector, PersistentQuery};
 use headwater_streams::Running;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -25,6 +25,7 @@ use super::pause;
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::persistent::offsets::{CommittedOffsets, committed};
+use crate::server::split_commits::is_between_cuts;
 use crate::server::{Call, Server, address, path_segment};
 use crate::topics::offsets::{ends, partitions};
 
@@ -85,7 +86,7 @@ impl CatchUp<'_> {
                 async { states.wait_for(|state| applications(state) != earlier).await.is_ok() };
 
             tokio::select! {
-                outcome = self.attempt(&state, name, topic) => match outcome {
+                outcome = self.attempt(&state, name, topic, began) => match outcome {
                     Err(failure) if failure.status() != StatusCode::FORBIDDEN => {
                         tracing::debug!(name, error = failure.message, "cannot catch up yet");
                     }
@@ -97,7 +98,7 @@ impl CatchUp<'_> {
         }
     }
 
-    async fn attempt(&self, state: &State, name: &str, topic: &str) -> Result<()> {
+    async fn attempt(&self, state: &State, name: &str, topic: &str, began: Instant) -> Result<()> {
         let lineage = Lineage::of(state, topic);
         let is_awaited = |other: &&str| self.goal == Goal::Refresh || *other != name;
         let builds = Vec::from_iter(lineage.names().filter(is_awaited));
@@ -109,9 +110,15 @@ impl CatchUp<'_> {
 
         let tables = lineage.tables.iter();
         let tables = tables.filter(|(table, _)| self.goal == Goal::Refresh || table.name == name);
-        let sources = BTreeMap::from_iter(tables.map(|(_, source)| (&source.name, *source)));
-        for source in sources.into_values() {
-            self.await_source(source).await?;
+        let mut sources = BTreeMap::new();
+        for (table, source) in tables {
+            let (_, awaited) = sources.entry(&source.name).or_insert((*source, BTreeMap::new()));
+            let in_database = source.table(&table.name).map(|it| it.qualified_table());
+            awaited.extend(in_database.map(|name| (name, table.topic.clone())));
+        }
+        for (source, tables) in sources.into_values() {
+            let waited_ms = began.elapsed().as_millis() as u64;
+            self.await_source(source, &CatchUpRequest { waited_ms, tables }).await?;
         }
         for query in &lineage.queries {
             self.await_query(state, query).await?;
@@ -119,7 +126,11 @@ impl CatchUp<'_> {
         self.await_markers(topic).await
     }
 
-    async fn await_source(&self, source: &ManagedConnector) -> Result<()> {
+    async fn await_source(
+        &self,
+        source: &ManagedConnector,
+        request: &CatchUpRequest,
+    ) -> Result<()> {
         // Before that, the connector may not have all tables.
         if self.goal == Goal::Build && source.phase != ConnectorPhase::Ready {
             return Err(Failure::unavailable("The source has an unfinished statement."));
@@ -129,8 +140,10 @@ impl CatchUp<'_> {
         let url = self.server.connect_url()?;
         let url = format!("{url}/provisioning/connectors/{}/catch-up", path_segment(&connector));
         let authorization = self.server.connect_authorization(self.authorization);
-        let (status, body) =
-            self.server.send_as(authorization.as_ref(), Method::POST, &url, None).await?;
+        let (status, body) = self
+            .server
+            .send_as(authorization.as_ref(), Method::POST, &url, Some(to_sorted(request)))
+            .await?;
 
         if REFUSALS.contains(&status) {
             return self.refused("Kafka Connect", status);
@@ -164,6 +177,12 @@ impl CatchUp<'_> {
         let sources = BTreeSet::from_iter(query.plan.sources().into_iter().map(|it| &it.topic));
         let topics = BTreeSet::from_iter(stages.iter().flatten());
 
+        let follows_cuts = query.plan.is_view()
+            && matches!(
+                state.catalog.consistency(&query.plan),
+                Consistency::WholeTransactions { .. }
+            );
+
         let mut targets = Ends::new();
         for topic in &sources {
             let lineage = Lineage::of(state, topic);
@@ -188,6 +207,13 @@ impl CatchUp<'_> {
                 if began.elapsed() > RECHECK_TIME {
                     self.lower_to_present_ends(&mut targets).await?;
                 }
+                pause(began).await;
+            }
+
+            // A split commit has the offsets, but its state is not yet known to be the database's.
+            while follows_cuts
+                && committed(self.server, &application).await?.values().any(is_between_cuts)
+            {
                 pause(began).await;
             }
 

@@ -2,16 +2,20 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use axum::http::HeaderValue;
 use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::gaps::{ConnectorGap, GapState};
 use headwater_host::platform::sql::FreshnessState::{self, Behind, Building, Stopped};
-use headwater_sql::{ConnectorPhase, ManagedConnector, PersistentQuery, Source};
+use headwater_sql::{ConnectorPhase, Consistency, ManagedConnector, PersistentQuery, Source};
 
 use crate::catalog::State;
 use crate::server::Server;
 use crate::server::connector_statuses::Statuses;
+
+/// The condition of a query whose last commit was between two cuts.
+pub(super) const SPLIT_COMMIT: &str = "has published part of a transaction or backlog";
 
 /// A reason why a view or table is not current. It quotes no error, which could have a record's
 /// data.
@@ -20,7 +24,7 @@ pub(super) struct Finding {
     pub subject: Subject,
     /// The topics that a user must be allowed to describe to learn the subject's name.
     pub topics: Vec<String>,
-    condition: &'static str,
+    pub condition: &'static str,
 }
 
 #[derive(PartialEq)]
@@ -108,7 +112,7 @@ impl<'a> Lineage<'a> {
     /// further upstream.
     pub(super) async fn findings(
         &self,
-        server: &Server,
+        server: &Arc<Server>,
         authorization: Option<&HeaderValue>,
     ) -> Vec<Finding> {
         let mut findings = Vec::new();
@@ -138,11 +142,22 @@ impl<'a> Lineage<'a> {
             }
             if view_name(query).is_some_and(|name| self.state.builds.contains_key(name)) {
                 findings.push(Finding::of_query(Building, query, "has not read all its input yet"));
+            } else if self.has_split_commit(server, query).await {
+                findings.push(Finding::of_query(Behind, query, SPLIT_COMMIT));
             }
         }
 
         findings.sort_by_key(|finding| Reverse(finding.state));
         findings
+    }
+
+    async fn has_split_commit(&self, server: &Server, query: &PersistentQuery) -> bool {
+        view_name(query).is_some()
+            && matches!(
+                self.state.catalog.consistency(&query.plan),
+                Consistency::WholeTransactions { .. }
+            )
+            && server.has_split_commit(&self.state.application(&query.id)).await
     }
 }
 

@@ -14,6 +14,7 @@ mod lineage;
 pub(crate) mod readers;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::HeaderValue;
@@ -43,7 +44,7 @@ async fn pause(began: Instant) {
 /// The freshness of the views that these queries write, by query id. A cause names a query or source
 /// only if its topics are `visible`.
 pub(crate) async fn of_views(
-    server: &Server,
+    server: &Arc<Server>,
     state: &State,
     queries: &[&PersistentQuery],
     authorization: Option<&HeaderValue>,

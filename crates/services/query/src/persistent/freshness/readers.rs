@@ -10,7 +10,7 @@ use headwater_sql::{Host, Source};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::catch_up::{CatchUp, Goal};
-use super::lineage::{Finding, Lineage, Subject};
+use super::lineage::{Finding, Lineage, SPLIT_COMMIT, Subject};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::server::Call;
@@ -99,7 +99,9 @@ pub(crate) async fn warn(call: &Call, state: &State, table: &Source, host: &dyn 
     }
 
     // The choice between the table's state and its topic reports a stop of its own query.
-    others.retain(|finding| Some(&finding.subject) != own_query.as_ref());
+    others.retain(|finding| {
+        Some(&finding.subject) != own_query.as_ref() || finding.condition == SPLIT_COMMIT
+    });
     if let Some(finding) = others.first() {
         let explanation = explain(call, state, table, finding).await;
         host.warn(format!("The rows of {name} may be out of date. {explanation}"));

@@ -17,7 +17,7 @@ use crate::topics::scan::Scan;
 /// The most keys of one topic that are held in memory. A partition with more is copied in shards.
 const MAX_SHARD_KEYS: usize = 1 << 20;
 /// A copy that takes longer than this commits between its shards.
-const COMMIT_INTERVAL: Duration = Duration::from_secs(30);
+const COMMIT_INTERVAL: Duration = Duration::from_secs(300);
 const TRANSACTION_TIMEOUT_MS: u32 = 600_000;
 const MAX_REQUEST_BYTES: usize = 8 << 20;
 

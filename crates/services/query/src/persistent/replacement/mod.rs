@@ -21,9 +21,10 @@ use crate::engine::random;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::persistent::cleanup;
-use crate::persistent::offsets::{has_reached, input_ends};
+use crate::persistent::offsets::{committed, has_reached, input_ends};
 use crate::persistent::staging_topic;
 use crate::server::Server;
+use crate::server::split_commits::is_between_cuts;
 use crate::topics::new_topics;
 use crate::topics::offsets::{self, Range};
 use crate::topics::topic_settings::TopicSettings;
@@ -240,6 +241,14 @@ impl Switcher {
             if stage > topics.len() {
                 break;
             }
+        }
+
+        // The view must not switch to a state that the database never had.
+        let began = Instant::now();
+        while self.switch_in(&log.current()).is_none()
+            && committed(server, application).await?.values().any(is_between_cuts)
+        {
+            pause(began).await;
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ mod sink;
 mod source;
 mod status;
 
-use headwater_host::platform::provisioning::OWNER_CLUSTER;
+use headwater_host::platform::provisioning::{CUT_TOPIC, OWNER_CLUSTER};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name};
 use headwater_sql::{Change, Command, ConnectorPhase, Host as _, ManagedConnector, Source};
@@ -21,6 +21,7 @@ use crate::engine::random;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
+use crate::persistent::cuts;
 use connect::{Connector, Settings};
 
 fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a ManagedConnector> {
@@ -115,6 +116,7 @@ impl Execution<'_> {
                 self.drop_tables(state, existing()?, tables, *deletes_topics).await
             }
             ManageAction::Refresh => self.refresh(state, existing()?).await,
+            ManageAction::EnableWholeTransactions => self.enable_cuts(existing()?).await,
             ManageAction::SetUrl(url) => self.set_url(state, existing()?, url).await,
             ManageAction::SetPaused(paused) => self.set_paused(existing()?, *paused).await,
             ManageAction::Adopt => self.adopt(existing()?).await,
@@ -216,6 +218,7 @@ impl Execution<'_> {
             cluster_id: self.cluster_id().await?,
             database: String::new(),
             tables: Vec::new(),
+            writes_cuts: kind == ConnectorKind::Source,
         })
     }
 
@@ -237,7 +240,11 @@ impl Execution<'_> {
         }
 
         self.store(name, state.catalog.connector(name), put(new, tables)).await?;
-        connector.put(settings).await?;
+        let mut settings = settings.clone();
+        if new.writes_cuts {
+            settings.extend(self.prepare_cuts(new).await?);
+        }
+        connector.put(&settings).await?;
         if let Err(failure) = self.store_phase(new, ConnectorPhase::Ready).await {
             // A DROP on another server may have come before the connector.
             let state = self.call.server.catalog().await?.complete().await?;
@@ -293,6 +300,29 @@ impl Execution<'_> {
             self.store(&managed.name, Some(managed), put(&moved, Vec::new())).await?;
         }
         self.completed("Altered", managed).await
+    }
+
+    /// Creates the cut topic of a source, and returns the setting that names it.
+    async fn prepare_cuts(&self, source: &ManagedConnector) -> Result<Settings> {
+        let topic = cuts::create_source_topic(&self.call.server, source).await?;
+        Ok([(CUT_TOPIC.to_owned(), topic)].into())
+    }
+
+    /// Gives the views of a source of release 0.4.0 whole transactions. They restart when the
+    /// catalog has the change, and continue with their state.
+    async fn enable_cuts(&self, source: &ManagedConnector) -> Result<Entity> {
+        self.require_adopted(source).await?;
+        require_ready(source)?;
+
+        let connector = self.connector(source);
+        connector.require_own().await?;
+        connector.patch(&self.prepare_cuts(source).await?).await?;
+
+        if !source.writes_cuts {
+            let new = ManagedConnector { writes_cuts: true, ..source.clone() };
+            self.store(&source.name, Some(source), put(&new, Vec::new())).await?;
+        }
+        self.completed("Altered", source).await
     }
 
     async fn set_paused(&self, managed: &ManagedConnector, paused: bool) -> Result<Entity> {
@@ -359,6 +389,9 @@ impl Execution<'_> {
         )?;
         for table in deleted {
             self.delete_topic_of(table).await?;
+        }
+        if is_source {
+            cuts::delete_source_topic(&self.call.server, managed).await?;
         }
 
         let dropping = in_phase(managed, ConnectorPhase::Dropping);

@@ -34,6 +34,10 @@ impl<T> Deferred<T> {
         Some(work)
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.work.is_empty()
+    }
+
     /// Whether the work of further keys must be done at once.
     pub fn is_full(&self) -> bool {
         self.memory_bytes >= MAX_MEMORY_BYTES
@@ -43,7 +47,7 @@ impl<T> Deferred<T> {
     pub fn insert(&mut self, cx: &Context<'_, '_>, key: &[u8], work: T, bytes: usize) {
         self.memory_bytes += ENTRY_BYTES + key.len() + bytes;
         let replaced = self.work.insert(key.to_vec(), (work, cx.record_context()));
-        debug_assert!(replaced.is_none(), "a key's earlier work would be lost");
+        assert!(replaced.is_none(), "a key's earlier work would be lost");
     }
 
     /// Takes the work of a key. Its memory counts until the commit.

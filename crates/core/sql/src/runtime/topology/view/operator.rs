@@ -160,6 +160,11 @@ impl<O: KeyedOperator> Processor<Vec<u8>, Changes> for Runner<O> {
             out.flush(cx)
         })
     }
+
+    fn flush(&mut self, _: &mut Context<'_, '_>) -> Outcome {
+        assert!(self.deferred.is_empty(), "a commit would lose the deferred work");
+        Ok(())
+    }
 }
 
 pub(super) fn evaluate(program: &Program, row: &[Value]) -> Result<Value, Failure> {

@@ -1,0 +1,107 @@
+//! Which states of its inputs a view can show (decision 152).
+//!
+//! That is derived from the catalog and not stored with a plan, so a view gains whole transactions
+//! with its state as soon as its source writes cuts.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use super::managed::ManagedConnector;
+use super::{Catalog, PersistentQuery};
+use crate::plan::Plan;
+
+/// The guarantee of a view.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Consistency<'a> {
+    /// Each commit is the result for a state that the database of `source` had.
+    WholeTransactions {
+        source: &'a ManagedConnector,
+        /// The queries of the views among the inputs, by their topics.
+        upstream: BTreeMap<String, &'a PersistentQuery>,
+    },
+    /// The view can show part of a transaction, because this source was created by release 0.4.0.
+    SourceWithoutCuts(&'a ManagedConnector),
+    SeveralSources,
+    /// An input is neither a captured table nor a view of those.
+    OtherInput,
+    Partitioned,
+}
+
+impl Catalog {
+    /// The guarantee of the view with this plan.
+    pub fn consistency(&self, plan: &Plan) -> Consistency<'_> {
+        self.consistency_among(plan, &mut BTreeMap::new())
+    }
+
+    /// `known` has the result for each view that was visited, so that shared inputs cost nothing.
+    fn consistency_among<'a>(
+        &'a self,
+        plan: &Plan,
+        known: &mut BTreeMap<&'a str, Consistency<'a>>,
+    ) -> Consistency<'a> {
+        if plan.options.partitions != Some(1) {
+            return Consistency::Partitioned;
+        }
+
+        let mut sources = BTreeMap::new();
+        let mut upstream = BTreeMap::new();
+        for input in plan.sources() {
+            let writer = self.materializer(&input.name).filter(|query| query.plan.is_view());
+            let source = match (self.capturer(&input.name), writer) {
+                (Some(source), _) => source,
+                (None, Some(writer)) => {
+                    upstream.insert(input.topic.clone(), writer);
+                    if !known.contains_key(&*writer.id) {
+                        // This entry ends a cycle.
+                        known.insert(&writer.id, Consistency::OtherInput);
+                        let consistency = self.consistency_among(&writer.plan, known);
+                        known.insert(&writer.id, consistency);
+                    }
+                    match &known[&*writer.id] {
+                        Consistency::WholeTransactions { source, .. }
+                        | Consistency::SourceWithoutCuts(source) => *source,
+                        Consistency::SeveralSources => return Consistency::SeveralSources,
+                        _ => return Consistency::OtherInput,
+                    }
+                }
+                (None, None) => return Consistency::OtherInput,
+            };
+            sources.insert(&source.name, source);
+        }
+
+        match Vec::from_iter(sources.into_values())[..] {
+            [source] if source.writes_cuts => Consistency::WholeTransactions { source, upstream },
+            [source] => Consistency::SourceWithoutCuts(source),
+            _ => Consistency::SeveralSources,
+        }
+    }
+}
+
+/// The last line of EXPLAIN.
+impl fmt::Display for Consistency<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const EVENTUAL: &str = "Consistency: eventual, because";
+        match self {
+            Self::WholeTransactions { source, .. } => {
+                write!(out, "Consistency: whole transactions of the source {}", source.name)
+            }
+            Self::SourceWithoutCuts(ManagedConnector { name, .. }) => write!(
+                out,
+                "{EVENTUAL} the source is of release 0.4.0. For whole transactions, run ALTER \
+                 SOURCE {name} ENABLE WHOLE TRANSACTIONS"
+            ),
+            Self::SeveralSources => write!(out, "{EVENTUAL} the view reads several sources"),
+            Self::OtherInput => {
+                write!(
+                    out,
+                    "{EVENTUAL} an input is neither a source's table nor a view with whole transactions"
+                )
+            }
+            Self::Partitioned => write!(
+                out,
+                "{EVENTUAL} an input has several partitions. A SELECT reads each partition of the \
+                 view at a commit of its own"
+            ),
+        }
+    }
+}
