@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use headwater_streams::CutTopics;
 use headwater_streams::topology::KafkaStreamsBug;
 
 #[derive(Clone, Debug, Default)]
@@ -22,6 +23,8 @@ pub struct Case {
     pub statements: Vec<String>,
     /// Whether tables are compacted, and streams expire after a day.
     pub cleans_logs: bool,
+    /// The relations whose topics keep all records nevertheless.
+    pub uncompacted: Vec<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -56,6 +59,8 @@ pub struct Query {
     pub commit_interval_ms: u64,
     /// The stream threads, each of which commits on its own.
     pub threads: usize,
+    /// Set for a view that commits only at the cuts of a source.
+    pub cuts: Option<CutTopics>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

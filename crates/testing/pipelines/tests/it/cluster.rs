@@ -1,7 +1,7 @@
 //! A simulated broker, and a node for each query on which the Streams library runs its plan.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::rc::Rc;
 use std::time::Duration;
@@ -62,10 +62,10 @@ struct QueryNode {
     running: Rc<RefCell<Option<Rc<Running>>>>,
 }
 
-struct Clients {
-    admin: Admin,
+pub struct Clients {
+    pub admin: Admin,
     producer: Producer,
-    settings: Properties,
+    pub settings: Properties,
 }
 
 pub struct Cluster {
@@ -92,6 +92,30 @@ fn upstream(planning: &Planning, query: &PersistentQuery) -> Upstream {
         repartition_topics: query.plan.repartition_topics(&query.id, &planning.as_host()).unwrap(),
         sink_topic: query.plan.sink.as_ref().unwrap().topic.clone(),
     }
+}
+
+/// The topics of all relations, and the cut topics.
+fn topics_of(case: &Case) -> Vec<NewTopic> {
+    const KEEPS_ALL: (&str, &str) = ("retention.ms", "-1");
+    let topic = |name: &str, (setting, value): (&str, &str)| NewTopic {
+        partitions: Some(case.partitions),
+        configs: vec![(setting.to_owned(), Some(value.to_owned()))],
+        ..NewTopic::new(name)
+    };
+
+    let of_relation = |relation| {
+        let setting = match case.cleans_logs && case.is_table(relation) {
+            _ if case.uncompacted.contains(&relation) => KEEPS_ALL,
+            true => ("cleanup.policy", "compact"),
+            false => ("cleanup.policy", "delete"),
+        };
+        topic(&format!("R{relation}"), setting)
+    };
+    let relations = (0..case.topics.len() + case.queries.len()).map(of_relation);
+
+    let cuts = case.queries.iter().flat_map(|query| &query.cuts);
+    let cuts = cuts.flat_map(|it| it.output.iter().map(|(_, own)| own).chain([&it.source]));
+    relations.chain(BTreeSet::from_iter(cuts).into_iter().map(|it| topic(it, KEEPS_ALL))).collect()
 }
 
 impl QueryNode {
@@ -160,6 +184,11 @@ impl QueryNode {
             // Small fetches and buffers let the partitions of a backlog overtake each other.
             .set("buffered.records.per.partition", [2, 1_000][case.seed as usize % 2])
             .on_unusable_record(on_unusable);
+        let application = match &settings.cuts {
+            Some(_) => application.set("transaction.timeout.max.ms", 300_000),
+            None => application,
+        };
+        let application = application.follow_cuts(settings.cuts.clone());
 
         (application, inputs, built.table)
     }
@@ -190,16 +219,7 @@ impl Cluster {
         let clients = Rc::<RefCell<Option<Rc<Clients>>>>::default();
         let created = Rc::clone(&clients);
         let partitions = case.partitions;
-        let topic = |relation| {
-            let policy =
-                if case.cleans_logs && case.is_table(relation) { "compact" } else { "delete" };
-            NewTopic {
-                partitions: Some(partitions),
-                configs: vec![("cleanup.policy".to_owned(), Some(policy.to_owned()))],
-                ..NewTopic::new(&format!("R{relation}"))
-            }
-        };
-        let topics = (0..relations).map(topic).collect();
+        let topics = topics_of(case);
 
         let runtime = sim.start(client_node, |runtime| async move {
             let settings = properties([("bootstrap.servers", address.as_str())]);
@@ -217,7 +237,7 @@ impl Cluster {
         Cluster { sim, partitions, queries, client_node, runtime, clients, broker, skipped_days: 0 }
     }
 
-    fn on_clients<T: 'static>(
+    pub fn on_clients<T: 'static>(
         &self,
         work: impl AsyncFnOnce(Runtime, &Clients) -> T + 'static,
     ) -> T {
@@ -352,6 +372,10 @@ impl Cluster {
 
     /// The committed records of a topic to which no transaction is being written.
     pub fn read(&self, topic: &str) -> Vec<RawRecord> {
+        self.read_with_offsets(topic).into_iter().map(|(_, record)| record).collect()
+    }
+
+    pub fn read_with_offsets(&self, topic: &str) -> Vec<(i64, RawRecord)> {
         let partitions = partitions_of(topic, self.partitions).collect();
         self.on_clients(async |runtime, clients| {
             let mut settings = clients.settings.clone();
@@ -368,11 +392,16 @@ impl Cluster {
                 if batch.is_empty() {
                     return records;
                 }
-                records.extend(batch.records().map(|record| RawRecord {
-                    key: record.key().map(<[u8]>::to_vec),
-                    value: record.value().map(<[u8]>::to_vec),
-                    timestamp: record.timestamp(),
-                    headers: Vec::new(),
+                records.extend(batch.records().map(|record| {
+                    (
+                        record.offset(),
+                        RawRecord {
+                            key: record.key().map(<[u8]>::to_vec),
+                            value: record.value().map(<[u8]>::to_vec),
+                            timestamp: record.timestamp(),
+                            headers: Vec::new(),
+                        },
+                    )
                 }));
             }
         })
@@ -383,7 +412,8 @@ impl Cluster {
     pub fn serves_store(&self, index: usize) -> bool {
         let QueryNode { table, running, .. } = &self.queries[index];
         let name = table.as_ref().unwrap().name();
-        let store = running.borrow().as_ref().unwrap().store(name).unwrap();
+        let Some(running) = running.borrow().clone() else { return false };
+        let store = running.store(name).unwrap();
         (0..self.partitions).all(|partition| store.page(partition, &[], 1).is_ok())
     }
 

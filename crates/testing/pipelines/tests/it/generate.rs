@@ -156,6 +156,7 @@ fn query(random: &mut Random, case: &Case, is_last: bool) -> Query {
     };
 
     Query {
+        cuts: None,
         from,
         joins,
         filter: random.chance(3).then(|| random.below(3) as i64),

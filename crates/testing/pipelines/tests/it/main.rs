@@ -1,6 +1,7 @@
 //! Runs generated chains of up to four persistent SQL queries on the Streams library in the
 //! simulation, with backlogs, restarts, kills and varied caches and commit intervals. A
-//! materialized view may join their tables; `views` generates all other kinds.
+//! materialized view may join their tables; `views` generates all other kinds, and `transactions`
+//! checks each of their commits.
 //!
 //! At rest, each query's topic and store must equal a batch evaluation of its definition, and it
 //! must have counted the records that it dropped. That evaluation knows no timing and no query
@@ -22,6 +23,7 @@ mod generate;
 mod named;
 mod planning;
 mod shrink;
+mod transactions;
 mod views;
 
 use case::Case;

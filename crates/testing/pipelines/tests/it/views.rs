@@ -7,7 +7,7 @@
 //! records that were ever sent.
 
 #[path = "../../../../core/sql/tests/it/views/generator.rs"]
-mod generator;
+pub mod generator;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::case::{Case, Partitioner, Query, Shape, Topic};
 use crate::cluster::Cluster;
 use crate::planning::{PlanFormat, Planning};
 
-const TABLES: &str = include_str!("../../../../core/sql/testdata/views/tables.sql");
+pub const TABLES: &str = include_str!("../../../../core/sql/testdata/views/tables.sql");
 const STREAM: usize = 3;
 const VIEW: &str = "R4";
 
@@ -73,6 +73,44 @@ fn case(seed: u64, random: &mut Random) -> (Case, String) {
     (case, query)
 }
 
+/// The sorted rows of a history query.
+pub fn select(
+    planning: &Planning,
+    case: &Case,
+    query: &str,
+    records_of: impl Fn(&str) -> Vec<RawRecord>,
+) -> Vec<Row> {
+    let Ok(Planned::Select(select)) = planning.plan(case, usize::MAX, query, &BTreeMap::new())
+    else {
+        panic!("{query} is refused")
+    };
+
+    let mut run = Run::new(&select, &planning.as_host(), usize::MAX).unwrap();
+    while let next = run.advance().unwrap()
+        && next != Next::End
+    {
+        let Next::Read(input) = next else { continue };
+        for RawRecord { key, value, .. } in records_of(&select.inputs[input].source.topic) {
+            let record = InputRecord {
+                key: key.as_deref(),
+                value: value.as_deref(),
+                ..InputRecord::default()
+            };
+            run.feed(input, 0, record).unwrap();
+        }
+    }
+
+    let mut rows = Vec::from_iter(run.take_rows().into_iter().map(|row| row.values));
+    // A timestamp with microseconds is returned as text, which has no order with the others.
+    for value in rows.iter_mut().flatten() {
+        if let Value::Timestamp(ms) = *value {
+            *value = ms.to_string().into();
+        }
+    }
+    rows.sort();
+    rows
+}
+
 struct Trial<'a> {
     case: &'a Case,
     planning: &'a Planning,
@@ -118,44 +156,12 @@ impl Trial<'_> {
         }
     }
 
-    fn select(&self, query: &str, records_of: impl Fn(&str) -> Vec<RawRecord>) -> Vec<Row> {
-        let Ok(Planned::Select(select)) =
-            self.planning.plan(self.case, usize::MAX, query, &BTreeMap::new())
-        else {
-            panic!("{query} is refused")
-        };
-
-        let mut run = Run::new(&select, &self.planning.as_host(), usize::MAX).unwrap();
-        while let next = run.advance().unwrap()
-            && next != Next::End
-        {
-            let Next::Read(input) = next else { continue };
-            for RawRecord { key, value, .. } in records_of(&select.inputs[input].source.topic) {
-                let record = InputRecord {
-                    key: key.as_deref(),
-                    value: value.as_deref(),
-                    ..InputRecord::default()
-                };
-                run.feed(input, 0, record).unwrap();
-            }
-        }
-
-        let mut rows = Vec::from_iter(run.take_rows().into_iter().map(|row| row.values));
-        // A timestamp with microseconds is returned as text, which has no order with the others.
-        for value in rows.iter_mut().flatten() {
-            if let Value::Timestamp(ms) = *value {
-                *value = ms.to_string().into();
-            }
-        }
-        rows.sort();
-        rows
-    }
-
     /// Waits until the view has no lag, and its topic and its store have the right rows.
     fn await_result(&self) {
-        let expected = self.select(&self.query, |topic| self.sent[topic].clone());
+        let expected =
+            select(self.planning, self.case, &self.query, |topic| self.sent[topic].clone());
         let rows = |records: Vec<RawRecord>| {
-            self.select(&format!("SELECT * FROM {VIEW}"), |_| records.clone())
+            select(self.planning, self.case, &format!("SELECT * FROM {VIEW}"), |_| records.clone())
         };
 
         let mut found = None;

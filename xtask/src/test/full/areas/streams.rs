@@ -22,7 +22,7 @@ pub(super) const SQL_VIEWS_SIMULATED: Area = Area {
         total: 5000,
         count: 1000,
         run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
-              pipelines generated_views",
+              pipelines -- generated_views each_commit",
     },
 };
 
