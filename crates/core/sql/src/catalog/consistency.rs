@@ -46,7 +46,9 @@ impl Catalog {
         let mut sources = BTreeMap::new();
         let mut upstream = BTreeMap::new();
         for input in plan.sources() {
-            let writer = self.materializer(&input.name).filter(|query| query.plan.is_view());
+            // During a switch a view has only its next query, whose first cut includes the copy.
+            let writer = self.materializer(&input.name).or_else(|| self.next_query(&input.name));
+            let writer = writer.filter(|query| query.plan.is_view());
             let source = match (self.capturer(&input.name), writer) {
                 (Some(source), _) => source,
                 (None, Some(writer)) => {

@@ -2,7 +2,7 @@
 
 use headwater_sql::{Command, Planned, Severity, WriteLimits};
 
-use crate::world::World;
+use crate::world::{Topic, World};
 
 /// Creates a query in plan format 2 or 3. Returns the names of its stores, and its cautions.
 fn create(select: &str, format: u32) -> (Vec<String>, String) {
@@ -155,14 +155,11 @@ fn the_stored_views_of_a_source_get_whole_transactions_with_its_cuts() {
             &renamed.iter().fold(line.to_owned(), |it, (old, new)| it.replace(old, new)),
         );
     }
-    for (name, topic, partitions) in [
-        ("x1", "REVENUE", 1),
-        ("x2", "shop.public.orders", 1),
-        ("x3", "mall.public.orders", 1),
-        ("plain", "plain", 1),
-        ("wide", "wide", 2),
-    ] {
-        let with = format!("kafka_topic='{topic}', value_format='JSON', partitions={partitions}");
+    for topic in ["REVENUE", "shop.public.orders", "mall.public.orders"] {
+        world.topics.insert(topic.to_owned(), Topic { partitions: 1, records: Vec::new() });
+    }
+    for (name, partitions) in [("plain", 1), ("wide", 2)] {
+        let with = format!("kafka_topic='{name}', value_format='JSON', partitions={partitions}");
         world.execute(&format!("CREATE STREAM {name} (id INT) WITH ({with});")).expect(name);
     }
 
@@ -176,4 +173,26 @@ fn the_stored_views_of_a_source_get_whole_transactions_with_its_cuts() {
         world.execute(&format!("CREATE MATERIALIZED VIEW {view} AS {query};")).expect(query);
         assert!(consistency(&world, view).contains(expected), "{query}");
     }
+}
+
+#[test]
+fn the_reader_of_a_view_keeps_whole_transactions_during_its_replacement() {
+    let mut world = World::new();
+    let mut reader = None;
+    for line in include_str!("../../testdata/views/stored-pipeline.jsonl").lines() {
+        for line in [line, include_str!("../../testdata/views/stored-cuts.jsonl")] {
+            world.catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+        }
+
+        if reader.is_none() && world.catalog.source("REVENUE").is_some() {
+            world.topics.insert("REVENUE".to_owned(), Topic { partitions: 1, records: Vec::new() });
+            reader = world.plan("CREATE MATERIALIZED VIEW v AS SELECT name FROM revenue;").ok();
+        }
+        if let Some(Planned::Command(prepared)) = &reader {
+            let plan = &prepared.command.query().expect("a view has a query").plan;
+            let consistency = world.catalog.consistency(plan).to_string();
+            assert!(consistency.contains("whole transactions of"), "{consistency} after {line}");
+        }
+    }
+    assert!(reader.is_some());
 }
