@@ -18,6 +18,8 @@ import recovery
 import released
 import repeated_types
 import retained_log
+import transfers
+import waits
 
 from harness.results import Checks, Failed
 
@@ -35,6 +37,10 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "hidden": hidden_changes.run,
     "polling": application.run_polling,
     "retained": retained_log.run,
+    "waits": waits.run,
+    "secured": waits.run_secured,
+    **{f"transfers-{kind}": partial(transfers.run, kind, 1) for kind in SERVERS},
+    **{f"failovers-{kind}": partial(transfers.run, kind, 3) for kind in SERVERS},
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
     **{f"twice-{kind}": partial(repeated_types.run, kind) for kind in SERVERS},
     **{f"application-{kind}": partial(application.run, kind) for kind in SERVERS},

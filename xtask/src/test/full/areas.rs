@@ -373,6 +373,7 @@ pub(super) const AREAS: &[Area] = &[
                   conformance/services/sources-and-sinks/run mysql mariadb types twice-mysql \
                   twice-mariadb application-postgresql application-mysql application-mariadb \
                   address-postgresql address-mysql address-mariadb \
+                  waits transfers-mysql failovers-postgresql failovers-mysql \
                   polling retained hidden kills restore",
         },
     },

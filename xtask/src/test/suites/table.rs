@@ -364,7 +364,8 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "sources-and-sinks",
         run: "conformance/services/sources-and-sinks/run postgresql domains freshness \
-              twice-postgresql application-postgresql application-mysql",
+              twice-postgresql application-postgresql application-mysql \
+              transfers-postgresql secured",
         ..DEFAULTS
     },
     Suite {
