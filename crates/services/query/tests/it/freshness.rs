@@ -167,7 +167,7 @@ fn a_connect_that_hangs_delays_only_the_first_select() {
     let url = format!("http://{}", connect.local_addr().unwrap());
     let topics = [("shop.public.customers", 1), ("_headwater-sql-default_-catalog", 1)];
     let broker = topics.iter().fold(broker(), |it, (name, count)| it.topic(name, *count));
-    let broker = broker.start().unwrap();
+    let broker = broker.set("log.cleanup.policy", "compact").start().unwrap();
 
     let commands = include_str!("../../testdata/catalog-builds.jsonl").lines().take(2);
     let commands = commands.map(|line| line.replace(r#""beginsBuilds":true,"#, ""));
