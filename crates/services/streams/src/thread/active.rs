@@ -449,7 +449,7 @@ impl ActiveTask {
         let is_draining = turn.is_draining && !self.forbids_commit();
 
         self.handle_unusable(instance, output).await?;
-        self.has_run = true;
+        let is_first_turn = !std::mem::replace(&mut self.has_run, true);
 
         let mut has_consumed = false;
         let began = instance.runtime.now();
@@ -497,7 +497,12 @@ impl ActiveTask {
         }
 
         let has_approached_cut = self.approach_cut(instance, environment)?;
-        guarded(self.id, || self.task.punctuate(environment))?;
+
+        // Each punctuation needs a commit. If that took longer than the interval of a maintenance
+        // punctuation, a drain would never end.
+        if is_first_turn || !is_draining || self.task.has_deferred_work() {
+            guarded(self.id, || self.task.punctuate(environment))?;
+        }
         self.send_output(instance, output).await?;
         Ok(has_consumed || has_approached_cut)
     }
