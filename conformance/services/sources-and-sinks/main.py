@@ -23,6 +23,8 @@ import remedies
 import repeated_types
 import retained_log
 import stopped_tables
+import transfers
+import waits
 
 from harness.results import Checks, Failed
 
@@ -42,6 +44,10 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "hidden": hidden_changes.run,
     "polling": application.run_polling,
     "retained": retained_log.run,
+    "waits": waits.run,
+    "secured": waits.run_secured,
+    **{f"transfers-{kind}": partial(transfers.run, kind, 1) for kind in SERVERS},
+    **{f"failovers-{kind}": partial(transfers.run, kind, 3) for kind in SERVERS},
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
     **{f"stopped-{kind}": partial(stopped_tables.run, kind) for kind in SERVERS},
     **{f"columns-{kind}": partial(column_lists.run, kind) for kind in SERVERS},

@@ -2,7 +2,7 @@
 
 use headwater_sql::{Command, Planned, Severity, WriteLimits};
 
-use crate::world::World;
+use crate::world::{Topic, World};
 
 /// Creates a query in plan format 2 or 3. Returns the names of its stores, and its cautions.
 fn create(select: &str, format: u32) -> (Vec<String>, String) {
@@ -150,4 +150,76 @@ fn a_sink_that_an_earlier_release_has_dropped_is_known_only_in_its_cluster() {
     assert_eq!(tokens("revenue", "GtZsGhOsQI2lmY4Rzu-WBQ"), ["ae8c945286f3e139"]);
     assert!(tokens("revenue", "another").is_empty());
     assert!(tokens("orders", "GtZsGhOsQI2lmY4Rzu-WBQ").is_empty());
+}
+
+#[test]
+fn the_stored_views_of_a_source_get_whole_transactions_with_its_cuts() {
+    let mut world = World::new();
+    let apply = |world: &mut World, line: &str| {
+        world.catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+    };
+    let consistency = |world: &World, view: &str| {
+        let query = world.catalog.materializer(view).expect(view);
+        world.catalog.consistency(&query.plan).to_string()
+    };
+
+    let stored = include_str!("../../testdata/views/stored-pipeline.jsonl");
+    stored.lines().take(3).for_each(|line| apply(&mut world, line));
+    assert!(consistency(&world, "REVENUE").ends_with("SHOP ENABLE WHOLE TRANSACTIONS"));
+
+    apply(&mut world, include_str!("../../testdata/views/stored-cuts.jsonl"));
+    assert_eq!(
+        consistency(&world, "REVENUE"),
+        "Consistency: whole transactions of the source SHOP"
+    );
+
+    // The second source has the tables CLIENTS and SALES.
+    let renamed =
+        [("SHOP", "MALL"), ("shop", "mall"), ("CUSTOMERS", "CLIENTS"), ("ORDERS", "SALES")];
+    for line in stored.lines().take(2) {
+        apply(
+            &mut world,
+            &renamed.iter().fold(line.to_owned(), |it, (old, new)| it.replace(old, new)),
+        );
+    }
+    for topic in ["REVENUE", "shop.public.orders", "mall.public.orders"] {
+        world.topics.insert(topic.to_owned(), Topic { partitions: 1, records: Vec::new() });
+    }
+    for (name, partitions) in [("plain", 1), ("wide", 2)] {
+        let with = format!("kafka_topic='{name}', value_format='JSON', partitions={partitions}");
+        world.execute(&format!("CREATE STREAM {name} (id INT) WITH ({with});")).expect(name);
+    }
+
+    for (view, query, expected) in [
+        ("V1", "SELECT total FROM revenue UNION SELECT total FROM orders", "whole transactions of"),
+        ("V2", "SELECT total FROM v1 UNION SELECT total FROM sales", "several sources"),
+        ("V3", "SELECT * FROM v2", "several sources"),
+        ("V4", "SELECT total FROM v1 UNION SELECT id FROM plain", "neither"),
+        ("V5", "SELECT id FROM wide", "each partition of the view at a commit of its own"),
+    ] {
+        world.execute(&format!("CREATE MATERIALIZED VIEW {view} AS {query};")).expect(query);
+        assert!(consistency(&world, view).contains(expected), "{query}");
+    }
+}
+
+#[test]
+fn the_reader_of_a_view_keeps_whole_transactions_during_its_replacement() {
+    let mut world = World::new();
+    let mut reader = None;
+    for line in include_str!("../../testdata/views/stored-pipeline.jsonl").lines() {
+        for line in [line, include_str!("../../testdata/views/stored-cuts.jsonl")] {
+            world.catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+        }
+
+        if reader.is_none() && world.catalog.source("REVENUE").is_some() {
+            world.topics.insert("REVENUE".to_owned(), Topic { partitions: 1, records: Vec::new() });
+            reader = world.plan("CREATE MATERIALIZED VIEW v AS SELECT name FROM revenue;").ok();
+        }
+        if let Some(Planned::Command(prepared)) = &reader {
+            let plan = &prepared.command.query().expect("a view has a query").plan;
+            let consistency = world.catalog.consistency(plan).to_string();
+            assert!(consistency.contains("whole transactions of"), "{consistency} after {line}");
+        }
+    }
+    assert!(reader.is_some());
 }
