@@ -81,6 +81,8 @@ pub use machine::commit::unusable_records;
 pub use machine::route::Upstream;
 pub use metrics::{Metrics, TaskState, TaskStatus};
 pub use pool::Pool;
+#[doc(hidden)]
+pub use query::{IndexPage, StoreIndex};
 pub use query::{Location, Query, StoreReader, StoreSnapshot, TableReader, WindowedValue};
 #[cfg(feature = "registry")]
 pub use registry::RegistryFormat;

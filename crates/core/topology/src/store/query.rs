@@ -68,6 +68,14 @@ impl StoreSpec {
         Ok(Page { entries: entries.into_iter().collect::<Result<_>>()?, next })
     }
 
+    /// The entry of a key-value store that has this stored key and value; `None` for the store's
+    /// own bookkeeping.
+    #[doc(hidden)]
+    pub fn stored_entry(&self, key: &[u8], stored: &[u8]) -> Result<Option<Entry>> {
+        self.require("indexes", &[StoreKind::KeyValue])?;
+        key.strip_prefix(&[DATA]).map(|key| Entry::new(key, None, stored)).transpose()
+    }
+
     /// The value of a key in a key-value store, or the latest one in a versioned store.
     pub fn get(&self, store: &dyn ReadStore, key: &[u8]) -> Result<Option<Entry>> {
         if self.kind() == StoreKind::Versioned {

@@ -1,6 +1,7 @@
 //! Interactive queries. They read committed state: from a local store on the caller's thread, or
 //! from the instance that has the partition, over that instance's query listener.
 
+mod index;
 mod local;
 mod remote;
 pub(crate) mod server;
@@ -17,6 +18,7 @@ use headwater_runtime::Tick;
 use headwater_runtime::sync::{Either, lock, oneshot, select2};
 use headwater_topology::{Entry, Page, StoreSpec};
 
+pub use index::{IndexPage, StoreIndex};
 pub use snapshot::StoreSnapshot;
 pub use typed::{TableReader, WindowedValue};
 pub use wire::Query;

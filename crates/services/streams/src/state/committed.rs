@@ -9,6 +9,7 @@ use headwater_topology::{Order, ReadStore, StoreError};
 
 use super::checkpoint::Checkpoint;
 use super::disk::{Disk, MAX_KEY_BYTES};
+use super::index::{Indexes, KeyFunction};
 use super::snapshot::{Entries, Snapshot, scan_entries};
 use super::{Changes, StoreId};
 
@@ -24,6 +25,7 @@ pub(crate) struct CommittedStore {
     /// The contents on disk before the change that is being written. A change becomes visible entry
     /// by entry, so a reader gets this snapshot meanwhile, and neither waits for the other.
     before_change: Mutex<Option<Snapshot>>,
+    indexes: Indexes,
 }
 
 impl CommittedStore {
@@ -33,6 +35,7 @@ impl CommittedStore {
             backend: Backend::Memory(RwLock::default()),
             checkpoint: Mutex::default(),
             before_change: Mutex::default(),
+            indexes: Indexes::default(),
         }
     }
 
@@ -48,6 +51,7 @@ impl CommittedStore {
             backend,
             checkpoint: Mutex::new(checkpoint),
             before_change: Mutex::default(),
+            indexes: Indexes::default(),
         }
     }
 
@@ -72,7 +76,7 @@ impl CommittedStore {
     fn capture(&self) -> Snapshot {
         match &self.backend {
             Backend::Disk { disk, number } => {
-                Snapshot::Disk(disk.version(number.load(Ordering::Acquire)))
+                Snapshot::Disk(self.indexes.version(disk, number.load(Ordering::Acquire)))
             }
             Backend::Memory(entries) => Snapshot::Memory(Arc::clone(
                 &entries.read().unwrap_or_else(PoisonError::into_inner),
@@ -98,8 +102,10 @@ impl CommittedStore {
     ) -> Result<(), StoreError> {
         match &self.backend {
             Backend::Disk { disk, number } => {
+                let mut indexes = self.indexes.lock(disk);
                 let number = number.load(Ordering::Acquire);
-                self.change_disk(|| disk.commit(&self.id, number, changes, checkpoint))?;
+                let indexed = indexes.writes(number, &changes)?;
+                self.change_disk(|| disk.commit(&self.id, number, changes, indexed, checkpoint))?;
             }
             Backend::Memory(entries) => {
                 let mut entries = entries.write().unwrap_or_else(PoisonError::into_inner);
@@ -119,12 +125,30 @@ impl CommittedStore {
         Ok(())
     }
 
+    /// Does one step of building an index, and returns whether there was one. A store in memory has
+    /// no indexes.
+    pub(crate) fn build_index(&self, id: u64, key: &KeyFunction) -> Result<bool, StoreError> {
+        let Backend::Disk { disk, number } = &self.backend else { return Ok(false) };
+        let mut indexes = self.indexes.lock(disk);
+        indexes.build(number.load(Ordering::Acquire), id, key)
+    }
+
+    pub(crate) fn retain_indexes(&self, is_wanted: impl Fn(u64) -> bool) {
+        if let Backend::Disk { disk, .. } = &self.backend {
+            self.indexes.lock(disk).retain(is_wanted);
+        }
+    }
+
     /// Deletes all entries and the checkpoint.
     pub(super) fn clear(&self) -> Result<(), StoreError> {
         match &self.backend {
-            Backend::Disk { disk, number } => self.change_disk(|| {
-                disk.remove(&self.id, number.swap(disk.allocate(), Ordering::AcqRel))
-            })?,
+            Backend::Disk { disk, number } => {
+                let mut indexes = self.indexes.lock(disk);
+                indexes.retain(|_| false);
+                self.change_disk(|| {
+                    disk.remove(&self.id, number.swap(disk.allocate(), Ordering::AcqRel))
+                })?
+            }
             Backend::Memory(entries) => {
                 *entries.write().unwrap_or_else(PoisonError::into_inner) = Arc::default()
             }

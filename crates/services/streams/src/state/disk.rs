@@ -67,6 +67,8 @@ pub(super) struct Disk {
 }
 
 type Bounds = (Bound<Vec<u8>>, Bound<Vec<u8>>);
+/// A store number, a key, and a value or a deletion.
+pub(super) type NumberedWrite = (u32, Vec<u8>, Option<fjall::Slice>);
 type TreeEntries = Box<dyn DoubleEndedIterator<Item = lsm_tree::Result<lsm_tree::InternalValue>>>;
 
 /// One store in one version of the LSM tree. It retains the memtables and table files of that
@@ -77,10 +79,22 @@ pub(crate) struct DiskVersion {
     number: u32,
     /// A closure, because the library does not export the version's type.
     range: Arc<dyn Fn(Bounds) -> TreeEntries + Send + Sync>,
+    /// The id and the number of each complete index of the store.
+    indexes: Vec<(u64, u32)>,
 }
 
 impl DiskVersion {
-    pub(super) fn scan(
+    pub(super) fn with_indexes(self, indexes: Vec<(u64, u32)>) -> DiskVersion {
+        DiskVersion { indexes, ..self }
+    }
+
+    /// The entries of an index in the same version.
+    pub(crate) fn index(&self, id: u64) -> Option<DiskVersion> {
+        let &(_, number) = self.indexes.iter().find(|(known, _)| *known == id)?;
+        Some(DiskVersion { number, range: Arc::clone(&self.range), indexes: Vec::new() })
+    }
+
+    pub(crate) fn scan(
         &self,
         (from, to): (&[u8], Option<&[u8]>),
         order: Order,
@@ -286,6 +300,35 @@ impl Disk {
         numbers.highest
     }
 
+    /// Allocates a number whose entries are deleted after [`Disk::release_temporary`], or when the
+    /// database is next opened.
+    pub(super) fn allocate_temporary(&self) -> Result<u32, StoreError> {
+        let number = self.allocate();
+        let marker = [GARBAGE, &number.to_be_bytes()].concat();
+        self.database.check_write(self.keyspace.insert(marker, [])).map(|()| number)
+    }
+
+    pub(super) fn release_temporary(&self, number: u32) {
+        let mut numbers = lock(&self.numbers);
+        numbers.garbage.insert(number);
+        numbers.cursor = None;
+    }
+
+    pub(super) fn write(&self, writes: Vec<NumberedWrite>) -> Result<(), StoreError> {
+        self.database.check_write(self.batch_of(writes).commit())
+    }
+
+    fn batch_of(&self, writes: Vec<NumberedWrite>) -> fjall::OwnedWriteBatch {
+        let mut batch = self.database.fjall.batch();
+        for (number, key, value) in writes {
+            match value {
+                Some(value) => batch.insert(&self.keyspace, prefixed(number, &key), value),
+                None => batch.remove(&self.keyspace, prefixed(number, &key)),
+            }
+        }
+        batch
+    }
+
     pub(super) fn get(&self, number: u32, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
         if key.len() > MAX_KEY_BYTES {
             return Ok(None);
@@ -326,7 +369,7 @@ impl Disk {
                 None,
             ))
         };
-        DiskVersion { number, range: Arc::new(range) }
+        DiskVersion { number, range: Arc::new(range), indexes: Vec::new() }
     }
 
     /// Writes a store's changes and checkpoint to disk. Range deletions are written first, in
@@ -338,6 +381,7 @@ impl Disk {
         id: &StoreId,
         number: u32,
         changes: Changes,
+        index_writes: Vec<NumberedWrite>,
         checkpoint: &Checkpoint,
     ) -> Result<(), StoreError> {
         for (from, to) in &changes.deleted_ranges {
@@ -346,7 +390,7 @@ impl Disk {
                 start = Bound::Excluded(last);
             }
         }
-        let mut batch = self.database.fjall.batch();
+        let mut batch = self.batch_of(index_writes);
         let mut full_key = number.to_be_bytes().to_vec();
         for (key, value) in changes.writes {
             full_key.truncate(4);

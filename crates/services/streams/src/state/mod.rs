@@ -12,6 +12,7 @@ mod checkpoint;
 mod committed;
 mod directory;
 mod disk;
+mod index;
 mod shared;
 mod snapshot;
 #[cfg(test)]
@@ -31,6 +32,7 @@ pub(crate) use checkpoint::Checkpoint;
 pub(crate) use committed::CommittedStore;
 use directory::Directory;
 use disk::{Database, Disk, open_or_replace};
+pub(crate) use index::{KeyFunction, split_entry};
 pub(crate) use shared::SharedDatabase;
 pub(crate) use snapshot::Snapshot;
 
@@ -197,6 +199,14 @@ impl State {
         let registry = lock(&self.registry);
         let slot = registry.slots.get(id)?;
         Some((Arc::clone(&slot.store), slot.status?))
+    }
+
+    /// The local partitions of a store, each with whether it is active or a standby.
+    pub(crate) fn partitions_of(&self, name: &str) -> Vec<(Arc<CommittedStore>, bool)> {
+        let registry = lock(&self.registry);
+        let slots = registry.slots.iter().filter(|(id, _)| id.name == name);
+        let is_restored = |slot: &Slot| slot.status.is_some_and(|it| it != StoreStatus::Restoring);
+        slots.map(|(_, slot)| (Arc::clone(&slot.store), is_restored(slot))).collect()
     }
 
     /// Returns the changelog checkpoint of every local state store, whether or not a stream thread
