@@ -58,6 +58,11 @@ pub enum Statement {
     /// ACKNOWLEDGE with a query id.
     Acknowledge(String),
     RefreshView(Name),
+    CreateIndex(CreateIndex),
+    DropIndex {
+        name: Name,
+        if_exists: bool,
+    },
     Select(Box<Query>),
     /// A history query with PostgreSQL's rules.
     PostgresSelect(Box<ViewDefinition>),
@@ -156,6 +161,7 @@ pub enum Listing {
     Streams,
     Tables,
     Views,
+    Indexes,
     Topics,
     AllTopics,
     Queries,
@@ -194,6 +200,16 @@ pub struct Create {
     pub properties: Properties,
     pub query: Option<Box<Query>>,
     pub view: Option<Box<ViewDefinition>>,
+}
+
+/// CREATE INDEX, which [`Planner::plan_index`](crate::Planner::plan_index) plans.
+#[derive(Clone, Debug, PartialEq)]
+pub struct CreateIndex {
+    pub name: Option<Name>,
+    pub if_not_exists: bool,
+    pub is_unique: bool,
+    pub view: Name,
+    pub columns: Vec<(Name, Direction)>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -1,5 +1,6 @@
 //! The streams, tables, types and queries that exist, and the commands that change them.
 
+mod indexes;
 mod managed;
 mod replacement;
 
@@ -13,6 +14,7 @@ use crate::plan::{PLAN_VERSION, Plan};
 use crate::source::Source;
 use crate::types::Type;
 use crate::warning::Warning;
+pub use indexes::{Index, IndexColumn};
 pub use managed::{ConnectorPhase, ManagedConnector};
 pub use replacement::{Replacement, Switch};
 
@@ -134,6 +136,7 @@ pub struct Catalog {
     queries: BTreeMap<String, Arc<PersistentQuery>>,
     types: Arc<BTreeMap<String, Type>>,
     connectors: BTreeMap<String, Arc<ManagedConnector>>,
+    indexes: BTreeMap<String, Arc<Index>>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
     /// reuses the state of an old one.
     pub(crate) started_queries: u64,
@@ -262,6 +265,7 @@ impl Catalog {
             }
         }
 
+        self.drop_orphaned_indexes();
         Ok(())
     }
 

@@ -48,8 +48,8 @@ use std::sync::Arc;
 
 pub use cast::cast;
 pub use catalog::{
-    Catalog, Change, Command, ConnectorPhase, ManagedConnector, PersistentQuery, Replacement,
-    Switch, TopicState,
+    Catalog, Change, Command, ConnectorPhase, Index, IndexColumn, ManagedConnector,
+    PersistentQuery, Replacement, Switch, TopicState,
 };
 pub use chain::Links;
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
@@ -62,6 +62,7 @@ pub use host::{
 pub use parser::{
     KEYWORDS, is_complete, may_have_password, parse, split, substitute, without_password,
 };
+pub use plan::index::{IndexScan, KeyRange};
 pub use plan::{PLAN_VERSION, Plan, Tuning};
 pub use planner::{
     Bounds, CapturedColumn, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared,
@@ -72,8 +73,8 @@ pub use record::{
     describe_bytes,
 };
 pub use runtime::{
-    Built, Decoded, InputDecoder, LeftOut, Next, ResultRow, Run, TableStore, ViewFailures,
-    WriteLimits,
+    Built, Decoded, IndexKeys, InputDecoder, LeftOut, Next, RangeCutoff, ResultRow, Run,
+    TableStore, ViewFailures, WriteLimits,
 };
 pub use source::{Capture, Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
 pub use types::{Field, PostgresType, Type};

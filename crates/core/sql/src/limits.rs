@@ -53,6 +53,10 @@ pub const MAX_VIEW_ROW_BYTES: usize = 1 << 20;
 pub const MAX_VIEW_KEY_BYTES: usize = 64_000;
 /// The maximum size of the rows that one input record changes in one join of a view.
 pub const MAX_FAN_OUT_BYTES: usize = 256 << 20;
+/// The maximum number of indexes of one view.
+pub const MAX_INDEXES: usize = 16;
+/// The maximum number of columns of one index, as in PostgreSQL.
+pub const MAX_INDEX_COLUMNS: usize = 32;
 /// The maximum number of grouping sets in one GROUP BY.
 pub const MAX_GROUPING_SETS: usize = 16;
 /// The maximum number of columns of VALUES in a query. Each column of its plan has the types of all.

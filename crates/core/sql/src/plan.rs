@@ -6,6 +6,7 @@
 //! alongside the row, which also has a copy of the key columns.
 
 mod compared;
+pub(crate) mod index;
 mod rank;
 pub(crate) mod view;
 

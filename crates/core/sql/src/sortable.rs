@@ -11,7 +11,7 @@ use crate::ast::Direction;
 use crate::value::Value;
 
 const NULL_FIRST: u8 = 0;
-const NOT_NULL: u8 = 1;
+pub(crate) const NOT_NULL: u8 = 1;
 const NULL_LAST: u8 = 2;
 
 pub(crate) const DIGEST_BYTES: usize = 16;

@@ -9,7 +9,7 @@
 //! | `statements/` | one statement: authorization, its effects, and its result |
 //! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect |
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
-//! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, replacement and cleanup |
+//! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, indexes, replacement and cleanup |
 //! | `persistent/freshness/` | whether a view is building, current, behind or stopped, and the waits of SELECT and REFRESH |
 //! | `topics/` | creates topics, inspects their settings and offsets, and reads and samples ranges |
 //! | `engine/` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |

@@ -73,7 +73,7 @@ fn parse_with<T>(
     }
     let mut dialect = StreamDialect { types: catalog.shared_types(), ..StreamDialect::default() };
     let tokens = tokenize(&dialect, text)?;
-    if schemas::of_named_view(&tokens).is_some() {
+    if schemas::of_named_view(&tokens).is_some() || schemas::is_about_index(&tokens) {
         dialect.view_schemas = schemas::of_views(catalog);
     }
 

@@ -44,6 +44,12 @@ pub(super) fn of_named_view(tokens: &[TokenWithSpan]) -> Option<String> {
     }
 }
 
+/// Whether a statement begins like CREATE UNIQUE INDEX, and so may name a view with its schema.
+pub(super) fn is_about_index(tokens: &[TokenWithSpan]) -> bool {
+    let mut first = tokens.iter().take(3).map(|it| &it.token);
+    first.any(|token| matches!(token, Token::Word(word) if word.keyword == Keyword::INDEX))
+}
+
 /// The schema of each view that has one, by the view's name.
 pub(super) fn of_views(catalog: &Catalog) -> BTreeMap<String, String> {
     let views = catalog.sources().filter(|source| source.is_view);

@@ -38,11 +38,12 @@ const STATEMENTS: [(&str, Rule); 20] = [
 const KINDS: [(&str, SourceKind); 2] =
     [("STREAM", SourceKind::Stream), ("TABLE", SourceKind::Table)];
 
-const LISTINGS: [(&str, Listing); 17] = [
+const LISTINGS: [(&str, Listing); 18] = [
     ("STREAMS", Listing::Streams),
     ("TABLES", Listing::Tables),
     ("VIEWS", Listing::Views),
     ("MATERIALIZED VIEWS", Listing::Views),
+    ("INDEXES", Listing::Indexes),
     ("SOURCES", Listing::Managed(ConnectorKind::Source)),
     ("SINKS", Listing::Managed(ConnectorKind::Sink)),
     ("TOPICS", Listing::Topics),
@@ -100,6 +101,10 @@ impl Cursor<'_, '_> {
             return self.create_view(false);
         } else if self.take("OR REPLACE MATERIALIZED VIEW") {
             return self.create_view(true);
+        } else if self.take("INDEX") {
+            return self.create_index(false);
+        } else if self.take("UNIQUE INDEX") {
+            return self.create_index(true);
         }
         self.refuse_other_views()?;
 
@@ -227,6 +232,8 @@ impl Cursor<'_, '_> {
     fn drop_statement(&mut self) -> Result<Statement> {
         if self.take("MATERIALIZED VIEW") || self.take("VIEW") {
             return self.drop_view();
+        } else if self.take("INDEX") {
+            return self.drop_index();
         } else if let Some(kind) = self.connector_kind() {
             return self.drop_managed(kind);
         }

@@ -93,6 +93,16 @@ impl Planner<'_> {
             )));
         }
 
+        for index in self.catalog.indexes_of(name) {
+            index.check_plan(&next.plan).map_err(|error| {
+                Error::new(format!(
+                    "The new query does not fit the index {0}. {1} Keep that, or first run DROP \
+                     INDEX {0}.",
+                    index.name, error.message
+                ))
+            })?;
+        }
+
         let mut downstream = BTreeSet::new();
         self.catalog.add_downstream(&next, &mut downstream);
         for input in next.plan.sources() {

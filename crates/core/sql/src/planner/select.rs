@@ -11,6 +11,7 @@ use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, WINDOWSTART};
+use crate::plan::index::IndexScan;
 use crate::plan::{JoinMethod, Pipeline, Step};
 use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
@@ -61,6 +62,8 @@ pub struct Input {
     /// Whether the query uses ROWPARTITION or ROWOFFSET, which are available only when reading the
     /// topic itself.
     pub reads_positions: bool,
+    /// The part of an index that has the rows, if the query does not look up keys.
+    pub index: Option<IndexScan>,
     /// Whether a persistent query has the source's rows in a state store.
     has_state: bool,
 }
@@ -119,6 +122,7 @@ impl Planner<'_> {
             source: source.clone(),
             bounds,
             reads_positions: used[source.columns.len()..][1..3].contains(&true),
+            index: None,
             has_state: source.kind == SourceKind::Table
                 && self
                     .catalog
@@ -238,6 +242,7 @@ impl fmt::Display for Select {
             match input.lookup_count() {
                 Some(1) => writeln!(f, "Access to {name}: lookup of 1 key")?,
                 Some(count) => writeln!(f, "Access to {name}: lookup of {count} keys")?,
+                None if let Some(index) = &input.index => writeln!(f, "Access to {name}: {index}")?,
                 None => writeln!(f, "Access to {name}: scan")?,
             }
         }

@@ -5,6 +5,7 @@
 mod counts;
 mod decoder;
 mod history;
+mod index;
 mod push;
 mod relational;
 mod sink;
@@ -25,6 +26,7 @@ use push::Push;
 
 pub use counts::LeftOut;
 pub use history::{Decoded, InputDecoder};
+pub use index::{IndexKeys, RangeCutoff};
 pub use sink::{TableStore, WriteLimits};
 pub use topology::{Built, ViewFailures};
 

@@ -7,6 +7,7 @@
 
 pub(crate) mod acknowledgement;
 pub(crate) mod builds;
+pub(crate) mod indexes;
 pub(crate) mod owners;
 
 use std::collections::BTreeMap;
@@ -23,6 +24,7 @@ use tokio::sync::watch;
 
 use crate::catalog::acknowledgement::Acknowledgement;
 use crate::catalog::builds::{BuildEnd, Builds};
+use crate::catalog::indexes::IndexRecord;
 use crate::catalog::owners::{Owner, OwnerUpdate, Owners};
 use crate::failure::{Failure, Result};
 
@@ -176,6 +178,10 @@ impl State {
             Err(_) if let Ok(end) = serde_json::from_slice::<BuildEnd>(value) => {
                 return end.apply(&mut self.builds);
             }
+            Err(_) if let Ok(record) = serde_json::from_slice::<IndexRecord>(value) => {
+                let sequence = self.sequence();
+                return record.apply(&mut self.catalog, sequence);
+            }
             Err(error) => {
                 return tracing::warn!(
                     %error, "skipping a record of the SQL catalog that is not a command"
@@ -308,6 +314,14 @@ impl CatalogLog {
         Ok(())
     }
 
+    /// Returns false if a concurrent change has kept the record from taking effect.
+    pub(crate) async fn change_index(&self, record: &IndexRecord) -> Result<bool> {
+        let key = format!("index-{}-{:016x}", record.sequence, RandomState::new().hash_one(()));
+        let value = serde_json::to_vec(record).expect("it has only string keys");
+        self.log.write(LogEntry::put(key, value)).await?;
+        Ok(record.index_change.is_in_effect(&self.current().catalog))
+    }
+
     pub(crate) async fn append_owner(&self, update: &OwnerUpdate) -> Result<()> {
         let issued_ms = update.owner.groups_issued_ms.unwrap_or_default();
         let key = format!("owner-{issued_ms}-{}", update.updated_user);
@@ -385,6 +399,21 @@ mod tests {
             stored.replace(r#""ORDERS","sequence":0"#, r#""ORDERS","sequence":9"#);
         assert_eq!(building(&of_earlier_table), ["ORDERS", "TOTALS"]);
         assert!(building(&stored.replace(r#""beginsBuilds":true,"#, "")).is_empty());
+    }
+
+    #[test]
+    fn indexes_are_read_as_stored_and_one_that_lost_its_name_or_place_is_skipped() {
+        let views = include_str!("../../testdata/catalog-builds.jsonl").lines();
+        let stored = include_str!("../../testdata/catalog-indexes.jsonl").lines();
+        let state = replay(views.chain(stored.clone()));
+
+        let [index] = Vec::from_iter(state.catalog.indexes())[..] else { panic!("one index") };
+        assert_eq!((&*index.name, index.id, index.is_unique), ("SECOND", u64::MAX, true));
+        assert_eq!(index.columns[0].to_string(), "N DESC NULLS LAST");
+
+        // Release 0.4.0 skips what is no command.
+        assert_eq!(state.sequence(), 3);
+        assert!(stored.into_iter().all(|line| serde_json::from_str::<Entry>(line).is_err()));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::output::Output;
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::ksql::description::{
-    FieldInfo, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
+    FieldInfo, IndexSummary, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
 };
 use crate::ksql::entity::{ConnectorDescription, Entity, ManagedStatus, StatementResult};
 
@@ -99,6 +99,17 @@ fn views(output: &mut Output, views: &[SourceSummary]) {
     });
 }
 
+fn indexes(output: &mut Output, indexes: &[IndexSummary]) {
+    list(output, indexes, ["NAME", "VIEW", "COLUMNS", "STATE"], |index| {
+        [
+            cell(&index.name),
+            cell(&index.view),
+            cell(&index.columns.join(", ")),
+            cell(&serde_json::json!(index.state)),
+        ]
+    });
+}
+
 fn source(output: &mut Output, source: &SourceDescription) {
     let SourceDescription { kind, name, topic, key_format, value_format, .. } = source;
     message(
@@ -108,6 +119,9 @@ fn source(output: &mut Output, source: &SourceDescription) {
         ),
     );
     fields(output, &source.fields);
+    for index in &source.indexes {
+        message(output, format!("Index {} ({})", index.name, index.columns.join(", ")));
+    }
     if source.extended {
         let ids =
             |queries: &[QuerySummary]| Vec::from_iter(queries.iter().map(|it| &*it.id)).join(", ");
@@ -263,6 +277,7 @@ pub(super) fn present(result: &StatementResult, output: &mut Output) {
     match &result.entity {
         Entity::Streams { streams: all } | Entity::Tables { tables: all } => sources(output, all),
         Entity::Views { tables } => views(output, tables),
+        Entity::Indexes { indexes: all } => indexes(output, all),
         Entity::SourceDescription { source_description } => source(output, source_description),
         Entity::SourceDescriptions { source_descriptions: all } => {
             all.iter().for_each(|it| source(output, it))

@@ -132,6 +132,39 @@ pub(crate) struct SourceDescription {
     pub source_constraints: EmptyList,
     pub cluster_statistics: EmptyList,
     pub cluster_error_stats: EmptyList,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub indexes: Vec<IndexSummary>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct IndexSummary {
+    pub name: String,
+    pub view: String,
+    /// Each column with its direction, as in CREATE INDEX.
+    pub columns: Vec<String>,
+    /// Only in SHOW INDEXES, for a caller who may read the view.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<IndexState>,
+}
+
+#[derive(Clone, Copy, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub(crate) enum IndexState {
+    Ready,
+    Building,
+    /// The view's query does not run, or its state is being restored.
+    Unavailable,
+}
+
+impl From<&headwater_sql::Index> for IndexSummary {
+    fn from(index: &headwater_sql::Index) -> IndexSummary {
+        IndexSummary {
+            name: index.name.clone(),
+            view: index.view.clone(),
+            columns: index.columns.iter().map(ToString::to_string).collect(),
+            state: None,
+        }
+    }
 }
 
 #[derive(Default, Serialize)]

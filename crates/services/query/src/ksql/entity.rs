@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::description::{
-    CustomType, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
+    CustomType, IndexSummary, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
 };
 use super::{CommandStatus, EmptyList};
 
@@ -81,6 +81,9 @@ pub(crate) enum Entity {
     #[serde(rename = "tables")]
     Views {
         tables: Vec<SourceSummary>,
+    },
+    Indexes {
+        indexes: Vec<IndexSummary>,
     },
     #[serde(rename = "sourceDescription")]
     SourceDescription {

@@ -6,6 +6,7 @@ pub(crate) mod cleanup;
 mod creation;
 mod damage;
 pub(crate) mod freshness;
+mod indexes;
 mod launch;
 pub(crate) mod offsets;
 pub(crate) mod replacement;
@@ -195,6 +196,7 @@ async fn run(
     let Some(started) = stop.run_until_cancelled(starting).await else { return Ok(()) };
     let (running, table) = started?;
     let running = Arc::new(running);
+    let keep_indexes = indexes::maintain(server, query, &running, table.clone());
     server
         .persistent
         .update(application, |it| (it.running, it.table) = (Some(Arc::clone(&running)), table));
@@ -219,6 +221,7 @@ async fn run(
         }
         () = until_chain_changed => {}
         () = until_unconfirmed(server, query), if query.replacement.is_some() => {}
+        never = keep_indexes => match never {},
     }
 
     if let Err(error) = running.close().await {

@@ -64,6 +64,9 @@ pub(crate) struct Lookups {
     pub local: AtomicU64,
     pub forwarded: AtomicU64,
     pub scanned: AtomicU64,
+    /// The rows that queries have read from state through an index, and by a scan.
+    pub indexed_rows: AtomicU64,
+    pub scanned_rows: AtomicU64,
 }
 
 impl Server {
@@ -209,9 +212,19 @@ impl Server {
             self.leases.count(),
         );
         text.family(LOOKUPS, Kind::Counter, "Keys of pull queries, by where they were read.");
-        let Lookups { local, forwarded, scanned } = &self.lookups;
+        let Lookups { local, forwarded, scanned, indexed_rows, scanned_rows } = &self.lookups;
         for (route, count) in [("local", local), ("forwarded", forwarded), ("scanned", scanned)] {
             text.sample(LOOKUPS, &[("route", route)], count.load(Ordering::Relaxed));
+        }
+
+        const ROWS: &str = "headwater_sql_state_rows_read_total";
+        text.family(
+            ROWS,
+            Kind::Counter,
+            "Rows that SELECTs have read from state, by index or scan.",
+        );
+        for (access, count) in [("index", indexed_rows), ("scan", scanned_rows)] {
+            text.sample(ROWS, &[("access", access)], count.load(Ordering::Relaxed));
         }
     }
 }

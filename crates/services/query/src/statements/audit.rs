@@ -77,6 +77,11 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
         Statement::Alter { kind, name, .. } => ("ALTER", source(kind, name)),
         Statement::CreateType { name, .. } => ("CREATE", format!("TYPE {}", name.text)),
         Statement::DropType { name, .. } => ("DROP", format!("TYPE {}", name.text)),
+        Statement::CreateIndex(create) => {
+            let name = create.name.as_ref().map_or(String::new(), |name| format!("{} ", name.text));
+            ("CREATE", format!("INDEX {name}ON {}", create.view.text))
+        }
+        Statement::DropIndex { name, .. } => ("DROP", format!("INDEX {}", name.text)),
         Statement::Manage(Manage { kind, name, action }) => {
             let action = match (action, kind) {
                 (ManageAction::Drop { deletes_rows: true, .. }, ConnectorKind::Source) => {

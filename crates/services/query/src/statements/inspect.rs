@@ -13,7 +13,7 @@ use headwater_sql::{
 };
 
 use super::names::visible_statement;
-use super::{Session, functions, unknown};
+use super::{Session, functions, indexes, unknown};
 use crate::api::{Freshness, Names, RunningQuery, SourceNames};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
@@ -354,6 +354,7 @@ pub(super) async fn show(
             Entity::Tables { tables: sources(call, state, SourceKind::Table).await? }
         }
         Listing::Views => Entity::Views { tables: views(call, state).await? },
+        Listing::Indexes => Box::pin(indexes::list(call, state)).await?,
         Listing::Topics | Listing::AllTopics => {
             let topics = topics(call, what == Listing::AllTopics).await?.into_iter();
             Entity::KafkaTopics {
@@ -446,6 +447,7 @@ async fn source_description(
         timestamp: source.timestamp.as_ref().map(|it| it.column.clone()).unwrap_or_default(),
         read_queries: summaries(state.catalog.readers(&source.name).collect()),
         write_queries: summaries(state.catalog.writers(&source.name).collect()),
+        indexes: state.catalog.indexes_of(&source.name).map(Into::into).collect(),
         partitions: described.len(),
         replication: described.first().map_or(0, |first| first.replicas.len()),
         ..SourceDescription::default()

@@ -7,6 +7,7 @@ mod audit;
 mod change;
 mod connectors;
 mod functions;
+mod indexes;
 pub(crate) mod insert;
 pub(crate) mod inspect;
 mod managed;
@@ -296,7 +297,9 @@ impl Execution<'_> {
                 inspect::explain_query(call, state, id).await?
             }
             Statement::Explain(statement) => {
-                inspect::explain(call, self.plan(state, statement).await?, self.text).await?
+                let planned = self.plan(state, statement).await?;
+                let planned = Box::pin(self.with_ready_indexes(state, planned)).await?;
+                inspect::explain(call, planned, self.text).await?
             }
             Statement::AssertTopic { topic, exists, partitions, replicas, timeout_ms } => {
                 assert::topic(call, topic, *exists, (*partitions, *replicas), *timeout_ms).await?
@@ -308,6 +311,10 @@ impl Execution<'_> {
                 Entity::TerminateQuery { query_id: id.clone(), was_terminated: true }
             }
             Statement::RefreshView(name) => Box::pin(self.refresh_view(state, name)).await?,
+            Statement::CreateIndex(create) => Box::pin(self.create_index(create)).await?,
+            Statement::DropIndex { name, if_exists } => {
+                Box::pin(self.drop_index(name, *if_exists)).await?
+            }
             Statement::Acknowledge(id) => self.acknowledge(state, id).await?,
             Statement::Create(create) if create.view.is_some() => {
                 Box::pin(self.create_view(state, create)).await?

@@ -19,6 +19,7 @@ use tokio::time::{Instant, timeout};
 
 use super::decode::ParallelDecoder;
 use super::pull::Table;
+use super::pull::index::IndexRead;
 use super::pull::snapshot::StoreScan;
 use super::{Header, MAX_ROW_BYTES, RowSink, Survey, length, row_bytes};
 use crate::catalog::State;
@@ -45,6 +46,7 @@ pub(super) enum Read {
     /// partition.
     Found(Vec<(i32, RawRecord)>),
     Store(Box<StoreScan>),
+    Index(Box<IndexRead>),
 }
 
 /// Warns about a query that writes `input`. A lookup by key only considers this server's
@@ -62,6 +64,7 @@ async fn warn_of_writer(
     let mut has_counted =
         server.persistent.get(&application).is_some_and(|it| it.warning_counts.total() > 0);
     if input.bounds.keys.is_none()
+        && input.index.is_none()
         && let Ok(Ok(offsets)) = timeout(COORDINATOR_WAIT, committed(server, &application)).await
     {
         has_counted |= StoredWarnings::of(&offsets).has_counted();
@@ -92,6 +95,7 @@ fn combined(mut first: Input, second: &Input) -> Input {
         partitions: None,
         keys: keys.map(|(first, second)| [first, second].concat()),
     };
+    first.index = None;
     first.reads_positions |= second.reads_positions;
     first
 }
@@ -102,7 +106,7 @@ impl Read {
         call: &Call,
         state: &State,
         inputs: &[Input],
-        host: &QueryHost,
+        host: &Arc<QueryHost>,
     ) -> Result<Vec<Read>> {
         let mut reads = Vec::<Read>::new();
         for (index, input) in inputs.iter().enumerate() {
@@ -125,15 +129,20 @@ impl Read {
         Ok(reads)
     }
 
-    async fn choose(call: &Call, state: &State, input: &Input, host: &QueryHost) -> Result<Read> {
+    async fn choose(
+        call: &Call,
+        state: &State,
+        input: &Input,
+        host: &Arc<QueryHost>,
+    ) -> Result<Read> {
         let source = &input.source;
         for writer in state.catalog.writers(&source.name) {
             warn_of_writer(&call.server, state, writer, input, host).await;
-            crate::persistent::views::warn_reader(&call.server, state, writer, host).await;
+            crate::persistent::views::warn_reader(&call.server, state, writer, &**host).await;
         }
 
         if source.kind == SourceKind::Table {
-            readers::warn(call, state, source, host).await;
+            readers::warn(call, state, source, &**host).await;
         }
 
         // A paused query's instance takes a moment to stop, and its state must not hide the pause.
@@ -144,6 +153,12 @@ impl Read {
         {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));
+            } else if let Some(scan) = &input.index
+                && let Some(mut read) = IndexRead::open(call, &table, scan, &host.as_host()).await?
+            {
+                return Ok(read
+                    .take_all()
+                    .map_or_else(|| Read::Index(Box::new(read)), Read::Found));
             }
 
             // Scan the table's state store only if it has all rows. A SOURCE table's store lags its
@@ -210,6 +225,15 @@ impl Read {
         Ok(Read::Topic(
             offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?,
         ))
+    }
+
+    /// The next records from a state store, with their partition.
+    async fn next_page(&mut self, call: &Call) -> Result<Option<(i32, Vec<RawRecord>)>> {
+        match self {
+            Read::Store(scan) => scan.next(call).await,
+            Read::Index(read) => read.next(call).await,
+            Read::Topic(_) | Read::Found(_) => Ok(None),
+        }
     }
 
     fn ranges(&self) -> &[Range] {
@@ -319,9 +343,9 @@ impl History {
             Read::Found(records) => block_in_place(|| {
                 records.iter().try_for_each(|(partition, it)| feed_row(*partition, it))
             })?,
-            Read::Store(scan) => {
-                let mut scan = scan.clone();
-                while let Some((partition, records)) = scan.next(call).await? {
+            read @ (Read::Store(_) | Read::Index(_)) => {
+                let mut read = read.clone();
+                while let Some((partition, records)) = read.next_page(call).await? {
                     block_in_place(|| {
                         records.iter().try_for_each(|record| feed_row(partition, record))
                     })?;

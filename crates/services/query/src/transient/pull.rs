@@ -1,6 +1,8 @@
 //! Executes pull queries. A table is read from the state store of the persistent query that
 //! maintains it, either locally or on the SQL server that hosts the partition.
 
+pub(crate) mod index;
+mod index_page;
 pub(crate) mod snapshot;
 
 use std::collections::BTreeSet;

@@ -8,6 +8,7 @@ mod chains;
 mod connectors;
 mod event_time;
 mod freshness;
+mod indexes;
 mod lost_input;
 mod persistent;
 mod registry;

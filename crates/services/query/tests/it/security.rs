@@ -172,3 +172,31 @@ fn only_a_user_who_may_run_a_query_acknowledges_its_damage() {
     );
     bob.refused("ACKNOWLEDGE CST_KEPT_2;", 40300, "WRITE");
 }
+
+#[test]
+fn an_index_has_the_rights_of_its_view() {
+    let (_broker, options) = start_secured_broker();
+    let server = Server::open(&options);
+    let [admin, ann, bob] = ["admin", "ann", "bob"].map(|name| server.user(name));
+    let view = |name: &str| format!("CREATE MATERIALIZED VIEW {name} AS SELECT * FROM orders;");
+    admin.run(&format!("{ORDERS} {} CREATE INDEX of_admin ON ann_not (item);", view("ann_not")));
+    ann.run(&format!("{} CREATE INDEX of_ann ON ann_own (item);", view("ann_own")));
+
+    for (user, statement, reason) in [
+        (&ann, "CREATE INDEX ON ann_not (count);", "belongs to User:admin"),
+        (&ann, "DROP INDEX of_admin;", "belongs to User:admin"),
+        (&bob, "CREATE INDEX ON ann_own (unknown);", "DESCRIBE on topic ANN_OWN"),
+        (&bob, "DROP INDEX IF EXISTS of_ann;", "DESCRIBE on topic ANN_OWN"),
+        (&bob, "SELECT * FROM ann_own WHERE item = 'tea';", "on topic ANN_OWN"),
+    ] {
+        user.refused(statement, 40300, reason);
+    }
+    let read_only = server.user("ann").with("x-headwater-read-only", "true");
+    read_only.refused("DROP INDEX of_ann;", 40300, "read-only");
+
+    // Only a reader of a view learns the state of its index.
+    assert_eq!(bob.run("SHOW INDEXES;")[0]["indexes"], json!([]));
+    let listed = &ann.run("SHOW INDEXES;")[0]["indexes"];
+    assert_eq!([listed[0]["state"].is_null(), listed[1]["state"].is_null()], [true, false]);
+    admin.run("DROP INDEX of_ann;");
+}

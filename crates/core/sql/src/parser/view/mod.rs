@@ -3,6 +3,7 @@
 
 mod expr;
 mod grouping;
+mod index;
 mod operand;
 mod window;
 

@@ -4,6 +4,7 @@ use std::convert::Infallible;
 
 use super::binder::{Binder, Bound};
 use super::output::stored_columns;
+use super::selection::{FirstRows, Selection};
 use super::types::{call, typed};
 use crate::ast::Comparison;
 use crate::ast::view::Query;
@@ -59,8 +60,14 @@ impl Planner<'_> {
         let (columns, exprs) = stored_columns(&names, exprs.into_iter().map(typed).collect())?;
         let exprs = exprs.into_iter().zip(&columns).map(returned).chain(sort_keys).collect();
         let (pipelines, operators) = binder.lower(&relation, exprs)?;
+        let first_rows = query.limit.map(|limit| {
+            let keys = (columns.len()..).map(|index| Expr::column(index, "", Type::Null));
+            let order = keys.zip(order.iter().copied()).collect();
+            FirstRows { count: limit.saturating_add(query.offset), order }
+        });
+        let inputs = pipelines.iter().enumerate();
         let inputs =
-            pipelines.iter().enumerate().map(|it| self.bounded_input(it, &operators)).collect();
+            inputs.map(|it| self.bounded_input(it, &operators, first_rows.as_ref())).collect();
 
         let mut pipelines = pipelines.into_iter();
         let (source, used) = pipelines.next().map_or_else(
@@ -91,19 +98,26 @@ impl Planner<'_> {
     /// All uses of an input read the same records, so only one that is used once has bounds.
     fn bounded_input(
         &self,
-        (index, Pipeline { source, used, .. }): (usize, &Pipeline),
+        (index, pipeline @ Pipeline { source, used, .. }): (usize, &Pipeline),
         operators: &[Operator],
+        first_rows: Option<&FirstRows>,
     ) -> Input {
         let reads = (0..operators.len()).filter(|it| operators[*it] == Operator::Read(index));
-        let filter = match Vec::from_iter(reads)[..] {
-            [read] => Operator::filter_of(operators, read),
-            _ => None,
-        };
+        let only_read = if let [read] = Vec::from_iter(reads)[..] { Some(read) } else { None };
+        let filter = only_read.and_then(|read| Operator::filter_of(operators, read));
 
         let bounds = Bounds {
             keys: filter.and_then(|condition| self.matching_keys(source, condition)),
             ..Bounds::new(source, 0, filter.map(for_bounds).as_ref(), self.host)
         };
-        self.input(source, used, bounds)
+        let mut input = self.input(source, used, bounds);
+        if let Some(read) = only_read
+            && input.bounds.keys.is_none()
+            && !input.reads_positions
+            && self.catalog.indexes_of(&source.name).next().is_some()
+        {
+            input.index = self.index_scan(pipeline, &Selection::of(operators, read, first_rows));
+        }
+        input
     }
 }

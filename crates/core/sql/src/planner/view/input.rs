@@ -1,13 +1,13 @@
 //! Binds the streams, tables, views and topics that a query names.
 
 use super::binder::Binder;
+use super::index::is_read_as;
 use super::relation::{ColumnSet, Relation};
 use super::scope::{Entry, Scope};
 use super::types::{cast, unsupported};
 use crate::ast::view::{Alias, InputName};
 use crate::ast::{self, Name};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{TEXTUAL, is_timestamp};
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
 use crate::parser::schema_of;
 use crate::plan::Pipeline;
@@ -32,8 +32,7 @@ impl Binder<'_> {
         for (index, column) in stored.iter().enumerate() {
             let ty = types.get(index).unwrap_or(&column.ty);
             let label = format!("{}.{}", alias.name, column.name);
-            let keeps_value = is_timestamp(ty) || ty.is_numeric() || TEXTUAL.contains(ty);
-            columns.push(self.new_column(&label, if keeps_value { ty } else { &column.ty }));
+            columns.push(self.new_column(&label, if is_read_as(ty) { ty } else { &column.ty }));
             values.push(cast(self.column(columns[index]), ty)?);
         }
 

@@ -10,7 +10,7 @@ use headwater_topology::Part;
 
 use super::types::args_of;
 use crate::expr::postgres::cast::convert;
-use crate::expr::postgres::{CHAR, TEXTUAL, is_timestamp};
+use crate::expr::postgres::{CHAR, REAL, TEXTUAL, is_timestamp};
 use crate::expr::{Expr, Op, eval};
 use crate::host::Host;
 use crate::plan::view::View;
@@ -27,7 +27,7 @@ impl Planner<'_> {
         let first_key = source.fields(Part::Value).len();
         let key_fields = source.fields(Part::Key);
         let columns = key_fields.iter().zip(first_key..).map(|(field, index)| {
-            let column = Column { index, host: self.host };
+            let column = Column { value: &Expr::column(index, "", Type::Null), host: self.host };
             let values = column.values(condition).filter(|_| has_one_encoding(&field.ty))?;
             // A record without a key has no columns to compare with NULL.
             (!values.contains(&Value::Null)).then_some(values)
@@ -43,7 +43,8 @@ impl Planner<'_> {
     fn matching_row_ids(&self, view: &View, condition: &Expr) -> Option<Vec<Row>> {
         let columns = view.unique_key.as_ref()?.iter().map(|&index| {
             view.column_types.get(index).filter(|ty| is_read_as_computed(ty))?;
-            Column { index, host: self.host }.values(condition)
+            Column { value: &Expr::column(index, "", Type::Null), host: self.host }
+                .values(condition)
         });
 
         let keys = combinations(columns)?;
@@ -65,19 +66,36 @@ fn is_read_as_computed(ty: &Type) -> bool {
     has_one_encoding(ty) || *ty == Type::Double || is_timestamp(ty) || TEXTUAL.contains(ty)
 }
 
-struct Column<'a> {
-    index: usize,
-    host: &'a Arc<dyn Host>,
+/// Whether two expressions are equal, apart from the names and types of their columns.
+pub(super) fn is_same(a: &Expr, b: &Expr) -> bool {
+    match a.as_column() {
+        Some(index) => b.as_column() == Some(index),
+        None => {
+            (&a.op, &a.ty, a.args.len()) == (&b.op, &b.ty, b.args.len())
+                && a.args.iter().zip(&b.args).all(|(a, b)| is_same(a, b))
+        }
+    }
+}
+
+/// Whether the compared `value` of a column is NULL exactly where `subject` is.
+pub(super) fn is_null_with(value: &Expr, subject: &Expr) -> bool {
+    is_same(value, subject) || value.args.first().is_some_and(|column| is_same(column, subject))
+}
+
+pub(super) struct Column<'a> {
+    /// The column, or for an index the value by which it is compared.
+    pub value: &'a Expr,
+    pub host: &'a Arc<dyn Host>,
 }
 
 impl Column<'_> {
     /// The sorted values that the column can have where `condition` is true, if that lists them.
-    fn values(&self, condition: &Expr) -> Option<Vec<Value>> {
+    pub fn values(&self, condition: &Expr) -> Option<Vec<Value>> {
         let of_part = |part: &Expr| self.values(part);
         let mut values = match (&condition.op, &condition.args[..]) {
             (Op::And, parts) => parts.iter().filter_map(of_part).min_by_key(Vec::len)?,
             (Op::Or, parts) => parts.iter().map(of_part).collect::<Option<Vec<_>>>()?.concat(),
-            (Op::IsNull, [subject]) if self.is(subject) => vec![Value::Null],
+            (Op::IsNull, [subject]) if is_null_with(self.value, subject) => vec![Value::Null],
             (Op::Not, [subject]) if self.is(subject) => vec![false.into()],
             _ if self.is(condition) => vec![true.into()],
             (Op::Postgres(name), args) => self.compared_values(name, args)?,
@@ -90,7 +108,7 @@ impl Column<'_> {
     }
 
     fn is(&self, expr: &Expr) -> bool {
-        expr.as_column() == Some(self.index)
+        is_same(expr, self.value)
     }
 
     fn compared_values(&self, operator: &str, args: &[Expr]) -> Option<Vec<Value>> {
@@ -109,7 +127,7 @@ impl Column<'_> {
         // Nothing equals NULL.
         let constants = constants.into_iter().filter(|value| !value.is_null());
         let column = match args_of("CAST", subject) {
-            Some([column]) => column,
+            Some([column]) if !self.is(subject) => column,
             _ => subject,
         };
         if !self.is(column) {
@@ -128,8 +146,9 @@ impl Column<'_> {
 }
 
 /// Whether a cast changes only the type.
-fn keeps_value(from: &Type, to: &Type) -> bool {
+pub(super) fn keeps_value(from: &Type, to: &Type) -> bool {
     from == to
+        || (from, to) == (&REAL, &Type::Double)
         || is_timestamp(from) && is_timestamp(to)
         || TEXTUAL.contains(from) && *from != CHAR && *to == Type::String
 }

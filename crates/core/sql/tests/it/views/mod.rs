@@ -5,6 +5,7 @@ mod expressions;
 mod functions;
 mod generator;
 mod growth;
+mod indexes;
 mod limits;
 mod lookups;
 mod oracle;

@@ -3,10 +3,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::Json;
 use axum::http::{HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse as _, Response};
 use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
 use headwater_sql::TableStore;
@@ -16,6 +18,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::task::block_in_place;
 
+use super::index_page::{IndexPage, IndexRequest};
 use super::{
     Lookup, PAGE_BYTES, Page, Table, WireRecord, absent, forward, from_wire, owner_url, records,
     to_wire,
@@ -49,6 +52,7 @@ pub(crate) struct LeaseRequest {
 enum Step {
     Find(Lookup),
     Page { partition: i32, cursor: Vec<u8> },
+    Index(IndexRequest),
     Release,
 }
 
@@ -156,6 +160,31 @@ impl TableSnapshot {
         }
     }
 
+    pub(super) fn partitions(&self) -> Vec<i32> {
+        self.partitions.keys().copied().collect()
+    }
+
+    /// The snapshot of one partition.
+    pub(super) fn only(&self, partition: i32) -> TableSnapshot {
+        let partitions = [(partition, self.partitions[&partition].clone())].into();
+        TableSnapshot { table: self.table.clone(), partitions }
+    }
+
+    pub(super) async fn index_page(
+        &self,
+        call: &Call,
+        request: IndexRequest,
+    ) -> Result<IndexPage<RawRecord>> {
+        let partition = request.partition;
+        let page = match &self.partitions[&partition] {
+            Partition::Local(snapshot) => IndexPage::read(&self.table.store, snapshot, request),
+            Partition::Remote(lease) => {
+                lease.read(call, Step::Index(request)).await.and_then(IndexPage::from_wire)
+            }
+        };
+        page.ok_or_else(|| lost_state(&self.table, partition))
+    }
+
     pub(super) fn scan(self) -> StoreScan {
         StoreScan { remaining: self, cursor: Vec::new() }
     }
@@ -188,13 +217,8 @@ impl StoreScan {
                 })
             }
         };
-        let Page { records, next } = page.ok_or_else(|| {
-            Failure::unavailable(format!(
-                "The state of partition {partition} of the table {} has become unavailable during \
-                 the query. Try again.",
-                table.name
-            ))
-        })?;
+        let Page { records, next } = page.ok_or_else(|| lost_state(table, partition))?;
+        call.server.lookups.scanned_rows.fetch_add(records.len() as u64, Ordering::Relaxed);
 
         match next {
             Some(cursor) => self.cursor = cursor,
@@ -202,6 +226,14 @@ impl StoreScan {
         }
         Ok(Some((partition, records)))
     }
+}
+
+fn lost_state(table: &Table, partition: i32) -> Failure {
+    Failure::unavailable(format!(
+        "The state of partition {partition} of the table {} has become unavailable during the \
+         query. Try again.",
+        table.name
+    ))
 }
 
 fn page(store: &TableStore, snapshot: &StoreSnapshot, cursor: &[u8]) -> Option<Page<RawRecord>> {
@@ -231,7 +263,7 @@ pub(crate) async fn serve_open(call: Call, Json(request): Json<OpenRequest>) -> 
 pub(crate) async fn serve_read(
     call: Call,
     Json(LeaseRequest { table, lease, step }): Json<LeaseRequest>,
-) -> Result<Json<Page<WireRecord>>> {
+) -> Result<Response> {
     let state = call.server.catalog().await?.current();
     let topic = &state.catalog.source(&table).ok_or_else(absent)?.topic;
     call.require(AclOperation::Read, topic).await?;
@@ -240,19 +272,26 @@ pub(crate) async fn serve_read(
     let table = call.server.leases.renew(lease).filter(|table| table.topic == *topic);
     let table = table.ok_or_else(expired)?;
 
+    let respond =
+        |Page { records, next }| Json(Page { records: to_wire(records), next }).into_response();
     let read = || match step {
         Step::Find(lookup) => {
             let snapshot = table.partitions.get(&lookup.partition?)?;
-            Some(Page { records: super::find_in(&table.store, snapshot, &lookup)?, next: None })
+            let records = super::find_in(&table.store, snapshot, &lookup)?;
+            Some(respond(Page { records, next: None }))
         }
         Step::Page { partition, cursor } => {
-            page(&table.store, table.partitions.get(&partition)?, &cursor)
+            page(&table.store, table.partitions.get(&partition)?, &cursor).map(respond)
+        }
+        Step::Index(request) => {
+            let snapshot = table.partitions.get(&request.partition)?;
+            let page = IndexPage::read(&table.store, snapshot, request)?;
+            Some(Json(page.into_wire()).into_response())
         }
         Step::Release => {
             call.server.leases.release(lease);
-            Some(Page { records: Vec::new(), next: None })
+            Some(respond(Page { records: Vec::new(), next: None }))
         }
     };
-    let Page { records, next } = read().ok_or_else(absent)?;
-    Ok(Json(Page { records: to_wire(records), next }))
+    read().ok_or_else(absent)
 }

@@ -1,0 +1,99 @@
+//! The indexes of views (decision 152).
+//!
+//! An index changes no result, topic or plan. So it is no [`Command`](super::Command), at which a
+//! server of an earlier release would stop.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::Catalog;
+use crate::ast::Direction;
+use crate::error::{Error, Result};
+use crate::limits::MAX_INDEXES;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Index {
+    pub name: String,
+    /// A random number that tells the index from an earlier one with the same name.
+    pub id: u64,
+    pub view: String,
+    pub columns: Vec<IndexColumn>,
+    /// Whether the columns include the view's unique key, which a replacement must then keep.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unique: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexColumn {
+    pub name: String,
+    pub direction: Direction,
+}
+
+/// Formats the column's name, and its direction as in CREATE INDEX.
+impl fmt::Display for IndexColumn {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let direction = match (self.direction.descending, self.direction.nulls_first) {
+            (false, false) => "",
+            (false, true) => " NULLS FIRST",
+            (true, true) => " DESC",
+            (true, false) => " DESC NULLS LAST",
+        };
+        write!(f, "{}{direction}", self.name)
+    }
+}
+
+impl Catalog {
+    pub fn index(&self, name: &str) -> Option<&Index> {
+        self.indexes.get(name).map(|index| &**index)
+    }
+
+    pub fn indexes(&self) -> impl Iterator<Item = &Index> {
+        self.indexes.values().map(|index| &**index)
+    }
+
+    pub fn indexes_of<'a>(&'a self, view: &'a str) -> impl Iterator<Item = &'a Index> {
+        self.indexes().filter(move |index| index.view == view)
+    }
+
+    /// Adds an index, or rejects it without changing anything.
+    pub fn create_index(&mut self, index: Index) -> Result<()> {
+        self.check_index(&index)?;
+        self.indexes.insert(index.name.clone(), Arc::new(index));
+        Ok(())
+    }
+
+    pub fn drop_index(&mut self, id: u64) {
+        self.indexes.retain(|_, index| index.id != id);
+    }
+
+    pub(crate) fn check_index(&self, index: &Index) -> Result<()> {
+        let Index { name, view, .. } = index;
+        self.require_settled(view)?;
+
+        let problem = if self.indexes.contains_key(name) {
+            format!("The index {name} exists already. Use IF NOT EXISTS, or DROP it.")
+        } else if self.indexes_of(view).count() >= MAX_INDEXES {
+            format!("A view can have at most {MAX_INDEXES} indexes.")
+        } else if !self.has_columns_of(index) {
+            format!("The view {view} does not have the columns of the index {name}.")
+        } else {
+            return Ok(());
+        };
+        Err(Error::new(problem))
+    }
+
+    fn has_columns_of(&self, index: &Index) -> bool {
+        let view = self.source(&index.view).filter(|source| source.is_view);
+        view.is_some_and(|view| index.columns.iter().all(|it| view.column(&it.name).is_some()))
+    }
+
+    /// Removes the indexes of dropped views, and those whose column is gone because a server that
+    /// knows no indexes has replaced their view.
+    pub(super) fn drop_orphaned_indexes(&mut self) {
+        let mut indexes = std::mem::take(&mut self.indexes);
+        indexes.retain(|_, index| self.has_columns_of(index));
+        self.indexes = indexes;
+    }
+}
