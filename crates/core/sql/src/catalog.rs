@@ -1,6 +1,7 @@
 //! The streams, tables, types and queries that exist, and the commands that change them.
 
 mod consistency;
+mod indexes;
 mod managed;
 mod replacement;
 
@@ -15,6 +16,7 @@ use crate::source::Source;
 use crate::types::Type;
 use crate::warning::Warning;
 pub use consistency::Consistency;
+pub use indexes::{Index, IndexColumn};
 pub use managed::{ConnectorPhase, ManagedConnector};
 pub use replacement::{Replacement, Switch};
 
@@ -138,6 +140,7 @@ pub struct Catalog {
     connectors: BTreeMap<String, Arc<ManagedConnector>>,
     /// The last sinks that were dropped, oldest first. A new sink can return to their tables.
     dropped_sinks: Arc<Vec<Arc<ManagedConnector>>>,
+    indexes: BTreeMap<String, Arc<Index>>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
     /// reuses the state of an old one.
     pub(crate) started_queries: u64,
@@ -266,6 +269,7 @@ impl Catalog {
             }
         }
 
+        self.drop_orphaned_indexes();
         Ok(())
     }
 

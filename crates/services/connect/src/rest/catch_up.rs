@@ -52,7 +52,12 @@ pub(super) async fn serve(
 
 /// Returns `None` if the task is interrupted, or does not have the connector's latest settings. An
 /// earlier task would not know a table that has been added.
-async fn catch_up(worker: &Worker, name: &str, request: &CatchUpRequest, awaits_repairs: bool) -> Option<()> {
+async fn catch_up(
+    worker: &Worker,
+    name: &str,
+    request: &CatchUpRequest,
+    awaits_repairs: bool,
+) -> Option<()> {
     let now = Instant::now();
     let asked_at = now.checked_sub(Duration::from_millis(request.waited_ms)).unwrap_or(now);
     worker.configs.table.refresh().await.ok()?;

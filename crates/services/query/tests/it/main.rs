@@ -9,6 +9,7 @@ mod connectors;
 mod damaged_topics;
 mod event_time;
 mod freshness;
+mod indexes;
 mod lost_input;
 mod persistent;
 mod registry;

@@ -1,13 +1,13 @@
 //! Binds the streams, tables, views and topics that a query names.
 
 use super::binder::Binder;
+use super::index::read_type;
 use super::relation::{ColumnSet, Relation};
 use super::scope::{Entry, Scope};
-use super::types::{cast, scale, unsupported};
+use super::types::{cast, unsupported};
 use crate::ast::view::{Alias, InputName};
 use crate::ast::{self, Name};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{TEXTUAL, is_timestamp};
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
 use crate::parser::schema_of;
 use crate::plan::Pipeline;
@@ -33,10 +33,7 @@ impl Binder<'_> {
         for (index, column) in stored.iter().enumerate() {
             let ty = types.get(index).unwrap_or(&column.ty);
             let label = format!("{}.{}", alias.name, column.name);
-            let keeps_value = is_timestamp(ty)
-                || ty.is_numeric() && (scale(ty) == scale(&column.ty) || !source.is_view)
-                || TEXTUAL.contains(ty);
-            columns.push(self.new_column(&label, if keeps_value { ty } else { &column.ty }));
+            columns.push(self.new_column(&label, read_type(ty, &column.ty, source.is_view)));
             values.push(cast(self.column(columns[index]), ty)?);
         }
 

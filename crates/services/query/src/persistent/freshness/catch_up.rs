@@ -53,7 +53,7 @@ pub(super) fn has_reached(offsets: &CommittedOffsets, ends: &Ends) -> bool {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Goal {
+pub(in crate::persistent) enum Goal {
     /// The first complete result. A view does not wait for later changes in a database, or for the
     /// open transactions of other producers.
     Build,
@@ -61,7 +61,7 @@ pub(super) enum Goal {
     Refresh,
 }
 
-pub(super) struct CatchUp<'a> {
+pub(in crate::persistent) struct CatchUp<'a> {
     pub server: &'a Arc<Server>,
     /// The credentials for requests to other servers, if the services have none of their own.
     pub authorization: Option<&'a HeaderValue>,
@@ -171,7 +171,12 @@ impl CatchUp<'_> {
         }
     }
 
-    async fn await_query(&self, state: &State, query: &PersistentQuery) -> Result<()> {
+    /// Waits until the input that exists now has passed all stages of one query.
+    pub(in crate::persistent) async fn await_query(
+        &self,
+        state: &State,
+        query: &PersistentQuery,
+    ) -> Result<()> {
         let application = state.application(&query.id);
         let stages = running(self.server, &application)?.input_topics();
         let sources = BTreeSet::from_iter(query.plan.sources().into_iter().map(|it| &it.topic));
@@ -331,8 +336,9 @@ pub(crate) async fn serve_drain(
     let view = state.catalog.source(&request.view).ok_or_else(conflict)?;
     call.require(AclOperation::Read, &view.topic).await?;
 
-    let query = state.catalog.materializer(&view.name).filter(|_| view.is_view);
-    if query.is_none_or(|query| state.application(&query.id) != request.application) {
+    let queries = [state.catalog.materializer(&view.name), state.catalog.next_query(&view.name)];
+    let mut applications = queries.into_iter().flatten().map(|query| state.application(&query.id));
+    if !view.is_view || applications.all(|application| application != request.application) {
         return Err(conflict());
     }
     drain_here(&call.server, &request.application).await.map(Json)

@@ -4,7 +4,7 @@
 
 mod copy;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,10 +21,9 @@ use crate::engine::random;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::persistent::cleanup;
-use crate::persistent::offsets::{committed, has_reached, input_ends};
+use crate::persistent::freshness::catch_up::{CatchUp, Goal};
 use crate::persistent::staging_topic;
 use crate::server::Server;
-use crate::server::split_commits::is_between_cuts;
 use crate::topics::new_topics;
 use crate::topics::offsets::{self, Range};
 use crate::topics::topic_settings::TopicSettings;
@@ -218,39 +217,41 @@ impl Switcher {
     /// Waits until the input that exists now has passed all stages of the query. Under load, its lag
     /// may never be zero.
     async fn await_catch_up(&self) -> Result<()> {
-        let Switcher { server, application, .. } = self;
-        let log = server.catalog().await?;
-        let runs = || {
-            server
-                .persistent
-                .get(application)
-                .is_some_and(|it| it.has_started && it.error.is_none())
-        };
+        let log = self.server.catalog().await?;
+        let mut states = log.subscribe();
+        let is_switching =
+            async { states.wait_for(|it| self.switch_in(it).is_some()).await.is_ok() };
 
-        for stage in 1.. {
-            let ends = input_ends(server, application).await?;
+        // Committed offsets do not suffice: a task can still hold the records that it reorders.
+        let catch_up = CatchUp { server: &self.server, authorization: None, goal: Goal::Build };
+        let has_caught_up = async {
             let began = Instant::now();
-            while !(runs() && has_reached(server, application, &ends).await?) {
-                if self.switch_in(&log.current()).is_some() {
-                    return Ok(());
+            loop {
+                let state = log.current();
+                if let Some(query) = state.catalog.query(&self.id).filter(|_| self.runs()) {
+                    match catch_up.await_query(&state, query).await {
+                        Ok(()) if self.runs() => return,
+                        Ok(()) => {}
+                        Err(failure) => {
+                            let error = failure.message;
+                            tracing::debug!(query = self.id, error, "cannot catch up yet");
+                        }
+                    }
                 }
                 pause(began).await;
             }
+        };
 
-            let topics = BTreeSet::from_iter(ends.iter().map(|it| &it.partition.topic));
-            if stage > topics.len() {
-                break;
-            }
-        }
-
-        // The view must not switch to a state that the database never had.
-        let began = Instant::now();
-        while self.switch_in(&log.current()).is_none()
-            && committed(server, application).await?.values().any(is_between_cuts)
-        {
-            pause(began).await;
+        tokio::select! {
+            () = has_caught_up => {}
+            true = is_switching => {}
         }
         Ok(())
+    }
+
+    fn runs(&self) -> bool {
+        let instance = self.server.persistent.get(&self.application);
+        instance.is_some_and(|it| it.has_started && it.error.is_none())
     }
 
     /// Waits until another server's attempt has written nothing for a while.
