@@ -2,7 +2,16 @@ import { expect, test } from 'vitest'
 import type { ManagedStatus } from '$lib/api/listings'
 import { databaseIdentifier, identifier, literal, tokens } from '$lib/text/sql'
 import { indexObjects } from './objects'
-import { addTables, choiceOf, createSource, defineView, parseQuery, separateCredentials, splitDefinition, urlLiteral } from './statements'
+import {
+  addTables,
+  choiceOf,
+  createSource,
+  defineView,
+  parseQuery,
+  separateCredentials,
+  splitDefinition,
+  urlLiteral,
+} from './statements'
 
 const PIECES = [...`aZ'"\`\\\n;é😀 $@:/?#%&=`, '--', '/*', '*/', '${a}', '$${a}', "$'"]
 

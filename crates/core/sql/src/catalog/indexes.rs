@@ -1,4 +1,4 @@
-//! The indexes of views (decision 152).
+//! The indexes of views (decision 153).
 //!
 //! An index changes no result, topic or plan. So it is no [`Command`](super::Command), at which a
 //! server of an earlier release would stop.

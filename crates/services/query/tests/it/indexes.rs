@@ -251,3 +251,18 @@ fn the_key_of_a_table_is_looked_up_in_its_state() {
         assert_eq!(local() - before, keys, "{query}");
     }
 }
+
+#[test]
+fn a_replaced_view_of_several_partitions_has_all_its_rows_at_once() {
+    let fixture = store();
+    for step in 1..=4 {
+        let query = format!("SELECT id, price + {step} AS price FROM items");
+        let statements = format!(
+            "SET 'commit.interval.ms' = '20'; CREATE OR REPLACE MATERIALIZED VIEW v AS {query};"
+        );
+        script(&fixture.server, &statements, "Replaced");
+
+        let rows = fixture.server.client().rows("SELECT count(*), min(price) FROM v;");
+        assert_eq!(rows, format!("[{ROWS},{step}]"));
+    }
+}
