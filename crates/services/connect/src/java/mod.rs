@@ -344,11 +344,12 @@ impl JavaWorker {
         initial: &[NewConnector],
         stop: &CancellationToken,
     ) -> Result<(), RunError> {
-        let Some(cluster) = stop.run_until_cancelled(worker.admin.describe_cluster()).await else {
+        let count = worker.admin.run(async |admin| admin.count_brokers_for_replicas().await);
+        let Some(brokers) = stop.run_until_cancelled(count).await else {
             return Ok(());
         };
 
-        let brokers = cluster.map_err(RunError::NoBroker)?.brokers.len();
+        let brokers = brokers.flatten().map_err(RunError::NoBroker)?;
         let file = settings::worker_file(&worker.config, self.context.client_properties(), brokers);
         let mut process = Process::spawn(&worker.config, file, initial).map_err(RunError::Spawn)?;
         let child = process.endpoint.clone();

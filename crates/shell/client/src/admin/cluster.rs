@@ -99,6 +99,25 @@ impl Admin {
             .await
     }
 
+    /// The number of brokers that can get a replica of a new topic. It includes the fenced ones, so
+    /// that a topic which is created during an outage gets as many replicas as any other.
+    ///
+    /// # Errors
+    /// No broker responds in time.
+    #[boxed]
+    pub async fn count_brokers_for_replicas(&self) -> Result<usize> {
+        let running = self.brokers(self.api_deadline()).await?.len();
+
+        // A single broker cannot satisfy a minimum ISR of two, and the others may be gone for good.
+        if running < 2 {
+            return Ok(running);
+        }
+
+        // Brokers before Kafka 4.0 do not list the fenced ones.
+        let described = self.describe_cluster(true).await;
+        Ok(described.map_or(running, |cluster| cluster.brokers.len().max(running)))
+    }
+
     /// Compares the metadata of two brokers, and stops using a broker that the cluster has fenced.
     /// Call it before lookups that must see every acknowledged change, such as those of end
     /// offsets: a broker that is cut off from its cluster answers them from its old state.

@@ -71,14 +71,10 @@ impl Admin {
         types: &[String],
     ) -> Result<Vec<ListedGroup>> {
         let deadline = self.api_deadline();
-        let nodes = self.brokers(deadline).await?;
-        let mut groups: BTreeMap<String, ListedGroup> = BTreeMap::new();
-        let asked =
-            together(nodes.into_iter().map(|node| self.groups_of(node, states, types, deadline)))
-                .await;
-        for listed in asked {
-            groups.extend(listed?.into_iter().map(|group| (group.group_id.clone(), group)));
-        }
+        let ask = async |node| self.groups_of(node, states, types, deadline).await;
+        let listed = self.ask_all_brokers(deadline, ask).await?.into_iter().flatten();
+
+        let groups = BTreeMap::from_iter(listed.map(|group| (group.group_id.clone(), group)));
         Ok(groups.into_values().collect())
     }
 

@@ -22,12 +22,14 @@ use std::time::Duration;
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_protocol::Message;
+use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, Tick};
 
 use crate::config::{ClientConfig, Properties};
 use crate::error::{Error, ErrorKind, Result};
 use crate::net::cluster::{Cluster, Topics};
 use crate::net::routing::Target;
+use crate::net::together::together;
 use headwater_link::Link;
 use headwater_protocol::Request;
 
@@ -71,6 +73,9 @@ pub(crate) fn only<K, T>(each: Each<K, T>) -> Result<T> {
 pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
+
+/// How often a call that waits for every broker checks whether they are all still in the cluster.
+const DEPARTURE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The admin client. Cheap to clone; bound to the core on which it was created.
 #[derive(Clone)]
@@ -153,6 +158,32 @@ impl Admin {
             })
             .await?;
         Ok(self.cluster.inner.metadata.borrow().brokers().map(|broker| broker.id).collect())
+    }
+
+    /// Asks every broker. Begins again if one leaves the cluster meanwhile, because it will never
+    /// answer, and the others have taken over its coordinators.
+    async fn ask_all_brokers<T>(
+        &self,
+        deadline: Tick,
+        ask: impl AsyncFn(i32) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        loop {
+            let nodes = self.brokers(deadline).await?;
+            let answers = together(nodes.iter().map(|node| ask(*node)));
+            let departure = async {
+                loop {
+                    self.cluster.runtime().sleep(DEPARTURE_CHECK_INTERVAL).await;
+                    let now = self.brokers(deadline).await;
+                    if now.is_ok_and(|now| nodes.iter().any(|node| !now.contains(node))) {
+                        return;
+                    }
+                }
+            };
+
+            if let Either::First(answers) = select2(answers, departure).await {
+                return answers.into_iter().collect();
+            }
+        }
     }
 
     /// The value for a request's `timeout_ms` field.

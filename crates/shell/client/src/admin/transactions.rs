@@ -191,17 +191,15 @@ impl Admin {
         filter: &TransactionFilter,
     ) -> Result<Vec<TransactionListing>> {
         let deadline = self.api_deadline();
-        let nodes = self.brokers(deadline).await?;
-        let asked = together(nodes.into_iter().map(async |node| {
+        let ask = async |node| {
             self.cluster
                 .attempts("listTransactions", deadline, async || {
                     let link = self.cluster.route(&Target::Node(node), deadline).await?;
                     self.list_transactions_of(node, &link, filter, deadline).await
                 })
                 .await
-        }));
-        let lists = asked.await.into_iter().collect::<Result<Vec<_>>>()?;
-        Ok(lists.into_iter().flatten().collect())
+        };
+        Ok(self.ask_all_brokers(deadline, ask).await?.into_iter().flatten().collect())
     }
 
     async fn list_transactions_of(

@@ -134,6 +134,12 @@ impl Roster {
         brokers.map(|entry| (entry.address.clone(), entry.unlisted_at.is_none())).collect()
     }
 
+    /// The addresses of all other brokers than `ids`, listed or not.
+    pub(crate) fn addresses_except(&self, ids: &[i32]) -> Vec<HostPort> {
+        let others = self.brokers.iter().filter(|(id, _)| !ids.contains(id));
+        others.map(|(_, entry)| entry.address.clone()).collect()
+    }
+
     /// The addresses of the listed brokers. It is empty for a cluster that never had a second
     /// broker, because no other broker could tell anything about the first.
     pub(crate) fn witnesses(&self) -> Vec<HostPort> {

@@ -224,6 +224,18 @@ impl Cluster {
     /// Asks up to two brokers other than `silent` which brokers the cluster has. Returns only
     /// answers of the roster's cluster, and applies them to the roster.
     pub(super) async fn inquire(&self, silent: Option<&HostPort>) -> Vec<MetadataResponse> {
+        let mut addresses = self.roster().map(|roster| roster.witnesses()).unwrap_or_default();
+        if addresses.is_empty() && self.config().bootstrap.len() > 1 {
+            // The cluster may have had only one running broker when it was last asked.
+            addresses = self.config().bootstrap.to_vec();
+        }
+
+        addresses.retain(|address| Some(address) != silent);
+        self.inquire_at(addresses).await
+    }
+
+    /// As [`Self::inquire`], at up to two of these addresses.
+    pub(super) async fn inquire_at(&self, addresses: Vec<HostPort>) -> Vec<MetadataResponse> {
         let Some(cluster_id) = self.roster().and_then(|it| it.cluster_id().map(str::to_owned))
         else {
             return Vec::new();
@@ -232,7 +244,7 @@ impl Cluster {
         let deadline = self.now() + INQUIRY_TIMEOUT;
         let answers = RefCell::new(Vec::new());
         let answered = Notify::new();
-        let asked = together(self.witness_links(silent).into_iter().map(async |link| {
+        let asked = together(self.witness_links(addresses).into_iter().map(async |link| {
             if let Ok(answer) = self.request_metadata(&link, &Topics::None, false, deadline).await
                 && answer.cluster_id.as_ref() == Some(&cluster_id)
                 && !answer.brokers.is_empty()
@@ -257,13 +269,7 @@ impl Cluster {
 
     /// Connections for an inquiry. They are separate from the pool's, on which a fetch may be
     /// waiting, and are kept for the next inquiry.
-    fn witness_links(&self, silent: Option<&HostPort>) -> Vec<Link> {
-        let mut addresses = self.roster().map(|roster| roster.witnesses()).unwrap_or_default();
-        if addresses.is_empty() && self.config().bootstrap.len() > 1 {
-            // The cluster may have had only one running broker when it was last asked.
-            addresses = self.config().bootstrap.to_vec();
-        }
-        addresses.retain(|address| Some(address) != silent);
+    fn witness_links(&self, mut addresses: Vec<HostPort>) -> Vec<Link> {
         if addresses.is_empty() || self.is_closed() {
             return Vec::new();
         }

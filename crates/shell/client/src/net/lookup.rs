@@ -20,6 +20,9 @@ use crate::machine::roster::Revision;
 /// How long a connection attempt or a lookup may take before another broker is tried as well.
 const NEXT_BROKER_AFTER: Duration = Duration::from_millis(500);
 
+/// How long a client tries its own brokers before each question to those that it has forgotten.
+const RECALL_PAUSE: Duration = Duration::from_secs(1);
+
 /// The number of other brokers that a client connects to when it suspects one. One of them may be
 /// down.
 const ALTERNATIVES: usize = 2;
@@ -121,7 +124,8 @@ impl Cluster {
         deadline: Tick,
     ) -> Result<(NodeKey, Link)> {
         let mut connecting = pin!(self.connect_to_any(excluded, deadline));
-        if let Either::First(outcome) = select2(&mut connecting, self.adopt_brokers()).await {
+        let learning = select2(self.adopt_brokers(), self.recall_brokers(excluded));
+        if let Either::First(outcome) = select2(&mut connecting, learning).await {
             return outcome;
         }
 
@@ -227,6 +231,27 @@ impl Cluster {
                 return;
             }
             self.runtime().sleep(INQUIRY_PAUSE).await;
+        }
+        pending().await
+    }
+
+    /// Lets a client that reaches none of its brokers ask those that it has forgotten. They may have
+    /// returned, and a client that only talks to a coordinator would not have noticed.
+    async fn recall_brokers(&self, excluded: Option<NodeKey>) {
+        // With an excluded node, the client has a connection.
+        while excluded.is_none() && !self.config().controllers {
+            self.runtime().sleep(RECALL_PAUSE).await;
+
+            let known = Vec::from_iter(self.inner.metadata.borrow().brokers().map(|it| it.id));
+            let forgotten = match self.roster() {
+                Some(roster) if !known.is_empty() => roster.addresses_except(&known),
+                _ => continue,
+            };
+
+            let answers = self.inquire_at(forgotten).await;
+            if !answers.is_empty() {
+                return self.apply_metadata(&answers);
+            }
         }
         pending().await
     }

@@ -247,6 +247,54 @@ fn an_admin_client_that_never_asked_for_metadata_leaves_its_bootstrap_server() {
 }
 
 #[test]
+fn a_client_finds_the_brokers_again_that_it_has_left_one_after_the_other() {
+    Scene::new(1, 1).play(async |scene| {
+        let config = scene.only(1, &[]);
+        let admin = Admin::from_properties(&scene.runtime, &config).unwrap();
+        let producer = Producer::from_properties(&scene.runtime, &config).unwrap();
+        admin.list_group_offsets(GROUP, None, false).await.unwrap();
+
+        for (number, lost) in [(0, 0), (1, 2)] {
+            // The client has a connection to the broker, and only the producer needs metadata.
+            write_to_all(&producer, number).await;
+            let (target, request) =
+                (Target::Node(lost as i32 + 1), DescribeClusterRequest::default());
+            admin.call(&target, &request).await.unwrap();
+
+            scene.set_fault(lost, Fault::Frozen, true);
+            write_to_all(&producer, number).await;
+            scene.set_fault(lost, Fault::Frozen, false);
+            scene.runtime.sleep(10 * SECOND).await;
+        }
+
+        scene.three.nodes[1].kill();
+        let call = async { admin.list_group_offsets(GROUP, None, false).await.unwrap() };
+        let pause = scene.time(call).await;
+        assert!(pause <= BOUND, "{pause:?}");
+    });
+}
+
+#[test]
+fn a_list_of_all_groups_does_not_wait_for_a_broker_that_has_left() {
+    for (seed, lost, fault) in cases() {
+        Scene::new(seed, lost).play(async move |scene| {
+            let config = scene.only((lost + 1) % 3, &[("group.id", GROUP)]);
+            let consumer = Consumer::from_properties(&scene.runtime, &config).unwrap();
+            consumer.commit_offsets([(partition(0), 0.into())].into()).await.unwrap();
+            let admin = Admin::from_properties(&scene.runtime, &config).unwrap();
+
+            scene.set_fault(lost, fault, true);
+            let list = async { assert_eq!(admin.list_groups(&[], &[]).await.unwrap().len(), 1) };
+            let pause = scene.time(list).await;
+            assert!(pause <= BOUND + SECOND, "seed {seed}, node {lost} {fault:?}: {pause:?}");
+
+            // A service's topic that is created now gets its three replicas.
+            assert_eq!(admin.count_brokers_for_replicas().await.unwrap(), 3);
+        });
+    }
+}
+
+#[test]
 fn a_slow_broker_that_is_listed_keeps_its_request_timeout() {
     Scene::new(1, 0).play(async |scene| {
         let once = [("enable.idempotence", "false"), ("retries", "0")];

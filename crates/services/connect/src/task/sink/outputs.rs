@@ -166,7 +166,8 @@ async fn create_topic(
     replicas: impl FnOnce(i16) -> i16,
 ) -> Result<()> {
     let admin = attempt.task.worker.connector_admin(attempt.connector)?;
-    let brokers = admin.describe_cluster().await.map_err(connect_error)?.brokers.len();
+    let brokers = admin.run(async |admin| admin.count_brokers_for_replicas().await).await;
+    let brokers = brokers.flatten().map_err(connect_error)?;
     let replication_factor = Some(replicas(i16::try_from(brokers).unwrap_or(i16::MAX).max(1)));
     ensure_topic(
         &admin,

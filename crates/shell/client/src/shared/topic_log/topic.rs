@@ -61,11 +61,9 @@ impl TopicSpec {
         admin.cluster.attempts("metadata", deadline, attempt).await
     }
 
-    /// Creates the topic, and also succeeds if another client created it first. The cluster
-    /// metadata must already be fetched, because the default replication factor depends on the
-    /// broker count.
+    /// Creates the topic, and also succeeds if another client created it first.
     pub(super) async fn create(&self, admin: &Admin) -> Result<()> {
-        let brokers = admin.cluster.inner.metadata.borrow().brokers().count();
+        let brokers = admin.count_brokers_for_replicas().await?;
         let topic = NewTopic {
             partitions: Some(self.partitions.unwrap_or(1)),
             replication_factor: self
