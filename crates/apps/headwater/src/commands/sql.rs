@@ -81,7 +81,7 @@ fn target(arguments: &SqlArguments) -> Result<Option<SqlTarget>, Failure> {
             Some(servers) => servers.iter().find_map(|server| credentials::node_at(server))?,
             None => nodes::choose_in_cluster(None, "list").ok()?,
         };
-        running.iter().filter(|it| it.cluster_id == node.cluster_id).find_map(url_of)
+        nodes::services_of(&running, &node.cluster_id).map(|url| format!("{url}/sql"))
     };
     let variable = || {
         std::env::var(VARIABLE)

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::responding::prefer_responding;
 use super::run_files::{self, Running};
 use super::table::table;
 use crate::failure::Failure;
@@ -20,12 +21,22 @@ pub fn choose_in_cluster(wanted: Option<&str>, command: &str) -> Result<Running,
         run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
     let brokers =
         || all.iter().filter(|node| wanted.is_none() && !node.owned && node.address().is_some());
-    match brokers().min_by_key(|node| node.port()) {
-        Some(first) if brokers().all(|node| node.cluster_id == first.cluster_id) => {
-            Ok(first.clone())
-        }
-        _ => choose_among(all, wanted, command),
+    let mut brokers = Vec::from_iter(brokers());
+    brokers.sort_by_key(|node| node.port());
+
+    let is_one_cluster = brokers.iter().all(|node| node.cluster_id == brokers[0].cluster_id);
+    let address = |node: &&Running| node.address().unwrap_or_default();
+    match is_one_cluster.then(|| prefer_responding(brokers, address)).flatten().cloned() {
+        Some(node) => Ok(node),
+        None => choose_among(all, wanted, command),
     }
+}
+
+/// The URL of the services of one of a cluster's nodes. Any of them answers every request.
+pub fn services_of<'a>(running: &'a [Running], cluster_id: &str) -> Option<&'a str> {
+    let nodes = running.iter().filter(|node| node.cluster_id == cluster_id);
+    let urls = nodes.filter_map(|node| node.services.as_deref()).collect();
+    prefer_responding(urls, |url| url.split('/').nth(2).unwrap_or_default().to_owned())
 }
 
 /// Finds a running node by cluster id and node id, among those that this user started with

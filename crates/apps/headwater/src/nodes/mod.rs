@@ -2,11 +2,13 @@
 //! select and stop a node.
 
 mod choice;
+mod responding;
 mod run_files;
 mod table;
 mod terminate;
 
-pub use choice::{choose, choose_in_cluster, member, node_at, node_on};
+pub use choice::{choose, choose_in_cluster, member, node_at, node_on, services_of};
+pub use responding::prefer_responding;
 pub use run_files::{RunFile, Running, all_running, find, folder as own_folder, running};
 pub use table::table;
 pub use terminate::end;

@@ -28,10 +28,8 @@ pub fn find(url: Option<&str>, server: &ServerOption) -> Result<JsonClient, Fail
     };
 
     let of_cluster = || {
-        running
-            .iter()
-            .filter(|it| node.as_ref().is_some_and(|node| it.cluster_id == node.cluster_id))
-            .find_map(url_of)
+        let url = nodes::services_of(&running, &node.as_ref()?.cluster_id)?;
+        Some(format!("{url}/connect"))
     };
     let named = url
         .map(str::to_owned)

@@ -8,7 +8,7 @@ use headwater_serdes::{Builder, JsonClient, RegistryClient};
 use super::credentials;
 use super::servers::{self, ServerOption};
 use crate::failure::Failure;
-use crate::nodes::{self, Running};
+use crate::nodes;
 use crate::settings;
 
 pub const URL_SETTING: &str = "schema.registry.url";
@@ -85,7 +85,7 @@ fn builder(
             Some(servers) => servers.iter().find_map(|server| credentials::node_at(server))?,
             None => nodes::choose_in_cluster(None, "list").ok()?,
         };
-        running.iter().filter(|it| it.cluster_id == node.cluster_id).find_map(url_of)
+        nodes::services_of(&running, &node.cluster_id).map(|url| format!("{url}/registry"))
     };
     let variable = || std::env::var(VARIABLE).ok().filter(|url| !url.is_empty());
     let Some(url) = properties.remove(URL_SETTING).or_else(variable).or_else(of_own_node) else {
@@ -103,10 +103,6 @@ fn builder(
     let builder =
         RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
     Ok(Some(builder.properties(&properties)))
-}
-
-fn url_of(node: &Running) -> Option<String> {
-    node.services.as_ref().map(|url| format!("{url}/registry"))
 }
 
 /// Configures the registry client for a secured local node, using the CA and SASL credentials in

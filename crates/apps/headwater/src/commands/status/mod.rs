@@ -119,19 +119,13 @@ impl StatusArguments {
     }
 
     /// The broker to query through the Kafka protocol, if the user has named a cluster.
-    fn broker(&self, timeout: Duration) -> Result<Option<String>, Failure> {
+    fn broker(&self) -> Result<Option<String>, Failure> {
         let flag = self.bootstrap_server.as_deref();
         if flag.is_none() && (self.node().is_some() || self.metrics.is_some()) {
             return Ok(None);
         }
-        Ok(servers::named(flag, self.command_config.as_deref())?.map(|servers| {
-            match servers.as_slice() {
-                [only] => only.clone(),
-                several => {
-                    servers::first_reachable(several, timeout).unwrap_or(&several[0]).to_owned()
-                }
-            }
-        }))
+        let servers = servers::named(flag, self.command_config.as_deref())?;
+        Ok(servers.and_then(|servers| nodes::prefer_responding(servers, String::clone)))
     }
 }
 
@@ -193,7 +187,7 @@ fn find_services(arguments: &StatusArguments, cluster_id: &str) -> Result<Source
     if !arguments.services || !sources.is_empty() {
         return Ok(sources);
     }
-    let Some(broker) = arguments.broker(arguments.timeout())? else { return Ok(sources) };
+    let Some(broker) = arguments.broker()? else { return Ok(sources) };
     let server =
         ServerOption { server: Some(broker), command_config: arguments.command_config.clone() };
     servers::ask(&server, async |runtime, given| Sources::at_brokers(&runtime, &given, file).await)
@@ -203,7 +197,7 @@ fn read_health(arguments: &StatusArguments) -> Result<Health, Failure> {
     let timeout = arguments.timeout();
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
 
-    let broker = arguments.broker(timeout)?;
+    let broker = arguments.broker()?;
     // If the broker address comes from a file or the environment and belongs to a local node, show
     // that node's metrics too.
     let local = broker

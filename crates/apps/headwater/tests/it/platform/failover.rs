@@ -78,6 +78,11 @@ fn queries_connectors_and_the_registry_continue_while_the_first_node_is_frozen()
     let url = second["services"].as_str().unwrap();
     let command = format!("schemas register b-value b.avsc --registry {url}/registry {login}");
     wait_until("the registry has a leader", || platform.run(&command, b"").0);
+
+    // Without an address, the commands choose a node that responds.
+    assert!(platform.ok("topics").contains("orders"));
+    assert!(platform.ok("schemas").contains("b-value"));
+    assert!(platform.ok_with("sql", "SHOW STREAMS;").contains("COPIED"));
 }
 
 #[test]
