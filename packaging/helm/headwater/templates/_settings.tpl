@@ -39,6 +39,8 @@ headwater.metrics.token: $(HEADWATER_METRICS_TOKEN)
 {{- end }}
 leader.imbalance.check.interval.seconds: 5
 headwater.failover.timeout.ms: 2000
+# A sink that has moved from a lost node starts without waiting for further members.
+group.initial.rebalance.delay.ms: 0
 # These minimums let SQL queries use a short session timeout. Other groups keep the default.
 group.streams.min.session.timeout.ms: 6000
 group.streams.min.heartbeat.interval.ms: 1000
