@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::error::{Error, Result, suggestion};
+use crate::error::{Condition, Error, Result, suggestion};
 use crate::plan::{PLAN_VERSION, Plan};
 use crate::source::Source;
 use crate::types::Type;
@@ -199,6 +199,7 @@ impl Catalog {
         self.source(name).ok_or_else(|| {
             let hint = suggestion(name, self.sources.keys().map(String::as_str));
             Error::new(format!("There is no stream or table {name}.{hint}"))
+                .with_cause(Condition::UndefinedRelation)
         })
     }
 

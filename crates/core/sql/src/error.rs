@@ -51,6 +51,21 @@ pub enum ErrorKind {
     Misfit,
 }
 
+/// The [`Error::cause`] of errors that clients tell apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Condition {
+    #[error("undefined relation")]
+    UndefinedRelation,
+    #[error("undefined column")]
+    UndefinedColumn,
+    #[error("undefined function")]
+    UndefinedFunction,
+    #[error("unsupported SQL")]
+    Unsupported,
+    #[error("out of memory")]
+    OutOfMemory,
+}
+
 impl Error {
     pub fn new(message: impl Into<String>) -> Error {
         Error { kind: ErrorKind::Statement, message: message.into(), position: None, cause: None }

@@ -33,6 +33,7 @@ pub mod limits;
 mod parser;
 mod plan;
 mod planner;
+pub mod postgres;
 mod record;
 mod runtime;
 mod sortable;

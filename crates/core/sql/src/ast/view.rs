@@ -14,6 +14,18 @@ pub struct ViewDefinition {
     pub(crate) query: Query,
     /// The streams, tables and views that the query may refer to.
     pub(crate) inputs: Vec<Name>,
+    /// The positions of the parameters in LIMIT and OFFSET.
+    pub(crate) count_parameters: Vec<usize>,
+}
+
+/// The value of `$1`, `$2` and so on. It becomes a constant of the syntax tree, and is never
+/// parsed as SQL.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Parameter {
+    /// `None` if the context decides, as for a string constant. A DECIMAL's digits are ignored.
+    pub ty: Option<Type>,
+    /// The value in PostgreSQL's text format; `None` for NULL.
+    pub text: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -176,6 +188,8 @@ pub(crate) struct Expr {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum ExprKind {
     Literal(Literal),
+    /// The parameter at this position, which is NULL.
+    NullParameter(usize),
     /// A list of values in parentheses.
     Row,
     Column {

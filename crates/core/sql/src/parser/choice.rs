@@ -21,7 +21,7 @@ pub(super) fn statement(text: &str, catalog: &Catalog) -> Result<Statement> {
         has_choice = cursor.is_history_query();
         cursor.statement()
     });
-    let as_postgres = || parse_with(text, catalog, |cursor| cursor.postgres_select());
+    let as_postgres = || parse_with(text, catalog, |cursor| cursor.postgres_select(&[]));
 
     match parsed {
         Ok(select) if has_choice && has_postgres_inputs(&select, catalog) => as_postgres(),

@@ -23,6 +23,7 @@ use sqlparser::keywords::Keyword;
 use sqlparser::parser::Parser;
 use sqlparser::tokenizer::{Token, TokenWithSpan, Tokenizer};
 
+use crate::ast::view::Parameter;
 use crate::ast::{Expr, Statement};
 use crate::catalog::Catalog;
 use crate::error::{Error, Position, Result};
@@ -54,6 +55,14 @@ pub const KEYWORDS: &[&str] = &[
 /// by CREATE TYPE.
 pub fn parse(text: &str, catalog: &Catalog) -> Result<Statement> {
     choice::statement(text, catalog).map_err(|error| passwords::without_token(error, text))
+}
+
+pub(crate) fn parse_postgres(
+    text: &str,
+    catalog: &Catalog,
+    parameters: &[Parameter],
+) -> Result<Statement> {
+    parse_with(text, catalog, |cursor| cursor.postgres_select(parameters))
 }
 
 pub(crate) fn parse_expression(text: &str) -> Result<Expr> {

@@ -11,7 +11,7 @@ use super::lineage::Lineage;
 use super::query::Mode;
 use super::{Planner, Select, comma_join};
 use crate::ast::{Query, Relation};
-use crate::error::{Error, Result, suggestion_with};
+use crate::error::{Condition, Error, Result, suggestion_with};
 use crate::expr::Expr;
 use crate::expr::scope::{Entry, Origin, PSEUDO_COLUMNS, Scope};
 use crate::format::{Format, FormatSpec};
@@ -352,6 +352,7 @@ impl Planner<'_> {
                 missing
             } else {
                 Error::new(format!("There is no stream, table or topic {name}.{hint}"))
+                    .with_cause(Condition::UndefinedRelation)
             });
         };
 

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use headwater_topology::{InputRecord, UnusableRecord};
 
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::eval::Program;
 use crate::host::Host;
 use crate::planner::Select;
@@ -165,6 +165,7 @@ fn out_of_memory(max_bytes: usize) -> Error {
     let advice =
         "Narrow it with WHERE or LIMIT, group by fewer keys, or make it a persistent query";
     Error::new(format!("The query needs more than its {max_bytes} bytes of memory. {advice}."))
+        .with_cause(Condition::OutOfMemory)
 }
 
 /// Reports a record that the query cannot use, and fails unless the [`Host`] chooses to skip it.

@@ -13,22 +13,37 @@ fn items(array: &Value) -> &[Value] {
     array.as_slice().expect("the planner has checked the argument's type")
 }
 
-/// Splits a constant such as `{a,"b c",NULL}` into texts. It refuses backslashes.
+/// Splits a constant such as `{a,"b \"c",NULL}` into texts. It refuses backslashes outside quotes.
 pub(super) fn parse(text: &str) -> Option<Value> {
     let inner = text.strip_prefix('{')?.strip_suffix('}')?.trim_ascii();
-    let mut is_quoted = false;
+    let (mut is_quoted, mut is_escaped) = (false, false);
     let parts = inner.split(|letter| {
-        is_quoted ^= letter == '"';
+        is_quoted ^= letter == '"' && !is_escaped;
+        is_escaped = letter == '\\' && !is_escaped;
         letter == ',' && !is_quoted
     });
 
     let item = |part: &str| match part.strip_prefix('"').and_then(|it| it.strip_suffix('"')) {
-        Some(text) => (!text.contains(['"', '\\'])).then(|| text.into()),
+        Some(text) => unescaped(text).map(Value::from),
         None if part.eq_ignore_ascii_case("null") => Some(Value::Null),
         None => (!part.is_empty() && !part.contains(['"', '\\', '{', '}'])).then(|| part.into()),
     };
     let items = parts.filter(|_| !inner.is_empty()).map(str::trim_ascii).map(item);
     items.collect::<Option<Vec<Value>>>().map(Value::from)
+}
+
+/// The text between the quotes of an element, without the backslashes that escape characters.
+fn unescaped(quoted: &str) -> Option<String> {
+    let mut text = String::new();
+    let mut letters = quoted.chars();
+    while let Some(letter) = letters.next() {
+        text.push(match letter {
+            '"' => return None,
+            '\\' => letters.next()?,
+            _ => letter,
+        });
+    }
+    Some(text)
 }
 
 pub(super) fn element(args: &[Value], _: &Type) -> Outcome {

@@ -89,7 +89,7 @@ pub(super) fn to_smallint(args: &[Value], _: &Type) -> Outcome {
     number.ok_or_else(|| ValueError::out_of_range("The result is outside the range of SMALLINT."))
 }
 
-pub(super) fn to_text(value: &Value, ty: &Type) -> Result<String, ValueError> {
+pub(crate) fn to_text(value: &Value, ty: &Type) -> Result<String, ValueError> {
     Ok(match (value, ty) {
         (Value::Date(_) | Value::Timestamp(_), _) | (_, Type::Time) => time::to_text(value, ty)?,
         (_, &INTERVAL) => Interval::of(value).to_string(),

@@ -4,6 +4,7 @@
 mod expr;
 mod grouping;
 mod operand;
+mod parameter;
 mod window;
 
 use std::ops::{Deref, DerefMut};
@@ -15,11 +16,11 @@ use super::cursor::Cursor;
 use super::query::JOINS;
 use super::statement::{require_source_name, without_spaces};
 use crate::ast::view::{
-    Alias, Body, FromItem, InputName, Query, Select, SelectItem, SetOperator, SortKey,
+    Alias, Body, FromItem, InputName, Parameter, Query, Select, SelectItem, SetOperator, SortKey,
     TableFunction, ViewDefinition,
 };
 use crate::ast::{Create, JoinKind, Name, Statement, default_sql_name};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::refusal;
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 use crate::source::SourceKind;
@@ -39,6 +40,8 @@ struct ViewParser<'c, 'p, 'd> {
     inputs: Vec<Name>,
     relation_count: usize,
     nesting: usize,
+    parameters: &'c [Parameter],
+    count_parameters: Vec<usize>,
 }
 
 impl<'p, 'd> Deref for ViewParser<'_, 'p, 'd> {
@@ -81,7 +84,7 @@ impl Cursor<'_, '_> {
             columns: Vec::new(),
             properties,
             query: None,
-            view: Some(Box::new(ViewDefinition { columns, query, inputs: parser.inputs })),
+            view: Some(Box::new(parser.definition(columns, query))),
         }))
     }
 
@@ -119,12 +122,12 @@ impl Cursor<'_, '_> {
     }
 
     /// Parses a SELECT, which EXPLAIN may precede.
-    pub(super) fn postgres_select(&mut self) -> Result<Statement> {
+    pub(super) fn postgres_select(&mut self, parameters: &[Parameter]) -> Result<Statement> {
         let is_explained = self.take("EXPLAIN");
-        let mut parser = ViewParser::new(self);
+        let mut parser = ViewParser { parameters, ..ViewParser::new(self) };
         let query = parser.query()?;
 
-        let definition = ViewDefinition { columns: Vec::new(), query, inputs: parser.inputs };
+        let definition = parser.definition(Vec::new(), query);
         let select = Statement::PostgresSelect(Box::new(definition));
         Ok(if is_explained { Statement::Explain(Box::new(select)) } else { select })
     }
@@ -175,11 +178,18 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             inputs: Vec::new(),
             relation_count: 0,
             nesting: 0,
+            parameters: &[],
+            count_parameters: Vec::new(),
         }
     }
 
+    fn definition(self, columns: Vec<Name>, query: Query) -> ViewDefinition {
+        let ViewParser { inputs, count_parameters, .. } = self;
+        ViewDefinition { columns, query, inputs, count_parameters }
+    }
+
     fn refusal(&self, what: &str) -> Error {
-        Error::at(self.position(), refusal(what))
+        Error::at(self.position(), refusal(what)).with_cause(Condition::Unsupported)
     }
 
     fn count_relation(&mut self) -> Result<()> {
@@ -339,17 +349,17 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
 
         query.order_by = self.listed("ORDER BY", Self::sort_key)?;
         self.take("LIMIT ALL");
-        query.limit = self.clause("LIMIT", Cursor::number)?;
+        query.limit = if self.take("LIMIT") { self.row_count()? } else { None };
         if self.take("OFFSET") {
-            query.offset = self.number()?;
+            query.offset = self.row_count()?.unwrap_or(0);
             let _ = self.take("ROWS") || self.take("ROW");
         }
         if query.limit.is_none() && (self.take("FETCH FIRST") || self.take("FETCH NEXT")) {
-            query.limit = Some(if self.word(0).is_some() { 1 } else { self.number()? });
+            query.limit = if self.word(0).is_some() { Some(1) } else { self.row_count()? };
             self.refuse_any(&["ROWS WITH TIES", "ROW WITH TIES"])?;
             self.choose(&[("ROWS ONLY", ()), ("ROW ONLY", ())])?;
-        } else if query.limit.is_none() {
-            query.limit = self.clause("LIMIT", Cursor::number)?;
+        } else if query.limit.is_none() && self.take("LIMIT") {
+            query.limit = self.row_count()?;
         }
         Ok(())
     }

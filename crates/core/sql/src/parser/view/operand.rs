@@ -85,6 +85,9 @@ impl ViewParser<'_, '_, '_> {
     }
 
     fn primary(&mut self) -> Result<Expr> {
+        if let Some(parameter) = self.parameter()? {
+            return Ok(parameter);
+        }
         if [self.peek(1), self.peek(3)] == [&Token::Period, &Token::LParen] {
             // A function of another schema is the user's own, whatever its name.
             let is_known = self.word(2).is_some_and(|it| it.eq_ignore_ascii_case("GROUP_CONCAT"));

@@ -177,6 +177,7 @@ impl Binder<'_> {
     ) -> Result<Expr> {
         match kind {
             ExprKind::Literal(literal) => types::constant(literal),
+            ExprKind::NullParameter(index) => Ok(types::null_parameter(*index)),
             ExprKind::Row => Ok(types::structure(args)),
             ExprKind::Column { relation, name } => resolve(cx, relation.as_deref(), name),
             ExprKind::Field(name) => field(args.remove(0), name),

@@ -56,7 +56,9 @@ impl Planner<'_> {
         let (sort_keys, order): (Vec<_>, Vec<_>) =
             order.into_iter().take(query.order_by.len()).unzip();
 
-        let (columns, exprs) = stored_columns(&names, exprs.into_iter().map(typed).collect())?;
+        let exprs = Vec::from_iter(exprs.into_iter().map(typed));
+        let column_types = exprs.iter().map(|expr| expr.ty.clone()).collect();
+        let (columns, exprs) = stored_columns(&names, exprs)?;
         let exprs = exprs.into_iter().zip(&columns).map(returned).chain(sort_keys).collect();
         let (pipelines, operators) = binder.lower(&relation, exprs)?;
         let inputs =
@@ -67,7 +69,8 @@ impl Planner<'_> {
             || (Source::undeclared("VALUES", "", Vec::new()), Vec::new()),
             |first| (first.source, first.used),
         );
-        let view = View { other_inputs: pipelines.collect(), operators, ..View::default() };
+        let view =
+            View { other_inputs: pipelines.collect(), operators, column_types, ..View::default() };
 
         Ok(Select {
             columns,

@@ -91,13 +91,21 @@ impl Binder<'_> {
         let InputName { schema, name, spelling } = input;
         let declared = input.candidates().iter().find_map(|name| catalog.source(name));
 
+        let has_topic = |topic: &str| {
+            topics.names().map(|names| names.iter().any(|name| name.eq_ignore_ascii_case(topic)))
+        };
+
         // As in any other SELECT, a name with dots is first that of a topic.
         if self.is_history()
             && (declared.is_none() || schema.is_some() && topics.names()?.contains(spelling))
         {
+            // PostgreSQL's catalogs list the topics in the schema `public`.
+            let spelling = match spelling.strip_prefix("public.") {
+                Some(topic) if has_topic(topic)? && !has_topic(spelling)? => topic.to_owned(),
+                _ => spelling.clone(),
+            };
             let name = Name { text: spelling.to_uppercase(), ..name.clone() };
-            let relation =
-                ast::Relation { name, spelling: spelling.clone(), subquery: None, alias: None };
+            let relation = ast::Relation { name, spelling, subquery: None, alias: None };
             return self.planner.relation(&relation, Mode::History);
         }
 

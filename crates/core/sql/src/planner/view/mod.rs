@@ -8,6 +8,7 @@ mod aggregates;
 mod binder;
 mod calls;
 mod decorrelate;
+mod describe;
 mod expr;
 mod from;
 mod history;
@@ -46,6 +47,7 @@ use crate::plan::{Options, Pipeline, Plan, Step};
 use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
 use binder::{Binder, Bound};
+pub use describe::Description;
 
 /// The key column of every view.
 const KEY_COLUMN: &str = "ROWID";

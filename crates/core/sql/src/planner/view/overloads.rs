@@ -2,7 +2,7 @@
 
 use super::types::{self, call, cast, is_untyped, numeric, scale, to_decimal, unsupported};
 use crate::ast::Literal;
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::{
     self, CHAR, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, TIMESTAMPTZ, is_number, is_timestamp,
 };
@@ -12,6 +12,7 @@ use crate::types::{Field, Type};
 pub(super) fn no_overload(name: &str, args: &[Expr]) -> Error {
     let types: Vec<_> = args.iter().map(|arg| arg.ty.base_name()).collect();
     unsupported(format_args!("{name} for ({})", types.join(", ")))
+        .with_cause(Condition::UndefinedFunction)
 }
 
 fn named_type(name: &str) -> Type {
@@ -74,8 +75,9 @@ fn choose<'a>(signatures: &[&'a str], args: &[Expr]) -> Option<(Vec<Type>, &'a s
 }
 
 pub(super) fn overload(name: &str, args: Vec<Expr>) -> Result<Expr> {
-    let function =
-        postgres::find(name).ok_or_else(|| unsupported(format_args!("the function {name}")))?;
+    let function = postgres::find(name).ok_or_else(|| {
+        unsupported(format_args!("the function {name}")).with_cause(Condition::UndefinedFunction)
+    })?;
     let (parameters, result) =
         choose(function.signatures, &args).ok_or_else(|| no_overload(name, &args))?;
 

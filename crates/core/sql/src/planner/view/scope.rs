@@ -2,7 +2,7 @@
 
 use super::relation::{ColumnSet, columns_of};
 use crate::ast::Direction;
-use crate::error::{Error, Result, suggestion};
+use crate::error::{Condition, Error, Result, suggestion};
 use crate::expr::Expr;
 
 #[derive(Clone)]
@@ -110,5 +110,6 @@ impl Scope {
 
         let hint = suggestion(name, self.visible(relation).iter().map(|it| it.name.as_str()));
         Error::new(format!("There is no column {name}.{hint}"))
+            .with_cause(Condition::UndefinedColumn)
     }
 }

@@ -6,7 +6,7 @@
 use crate::ast::Literal;
 use crate::ast::view::CastTarget;
 use crate::cast::{decimal_type, invalid, parse_decimal};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::cast::{convert, is_supported};
 pub(super) use crate::expr::postgres::constant_text;
 use crate::expr::postgres::{
@@ -21,7 +21,7 @@ use crate::types::{Field, Type};
 const CONVERTED_SCALE: u32 = 40;
 
 pub(super) fn unsupported(what: impl std::fmt::Display) -> Error {
-    Error::new(refusal(what))
+    Error::new(refusal(what)).with_cause(Condition::Unsupported)
 }
 
 pub(super) fn numeric(scale: u32) -> Type {
@@ -120,6 +120,11 @@ pub(super) fn null(ty: &Type) -> Expr {
     Expr::literal(Literal::Null, ty.clone())
 }
 
+/// A NULL whose argument is the position of a parameter, which it keeps when it gets a type.
+pub(super) fn null_parameter(index: usize) -> Expr {
+    Expr { args: vec![integer(index as i32)], ..null(&Type::Null) }
+}
+
 /// CASE over pairs of a condition and a result, which an ELSE may follow.
 pub(super) fn case(args: Vec<Expr>) -> Expr {
     let ty = args.last().expect("CASE has a result").ty.clone();
@@ -191,6 +196,9 @@ pub(super) fn typed(expr: Expr) -> Expr {
 
 pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
     match &value.ty {
+        Type::Null if value.op == Op::Literal(Literal::Null) => {
+            return Ok(Expr { ty: to.clone(), ..value });
+        }
         Type::Null => return Ok(null(to)),
         from if from == to => return Ok(value),
         Type::Timestamp if *to == Type::String => return Err(unknown_zone(&value)),

@@ -1,0 +1,72 @@
+//! Turns the parameters of a prepared statement into constants.
+
+use sqlparser::tokenizer::Token;
+
+use super::ViewParser;
+use super::expr::{literal, node};
+use crate::ast::Literal;
+use crate::ast::view::{CastTarget, Expr, ExprKind, Parameter};
+use crate::error::{Error, Result};
+use crate::types::Type;
+
+/// PostgreSQL's name for a selected parameter.
+const COLUMN_NAME: &str = "?column?";
+
+impl ViewParser<'_, '_, '_> {
+    /// The position and the value of the parameter that comes next.
+    fn next_parameter(&self) -> Option<(usize, &Parameter)> {
+        let Token::Placeholder(text) = self.peek(0) else { return None };
+        let index = text.strip_prefix('$')?.parse::<usize>().ok()?.checked_sub(1)?;
+        Some((index, self.parameters.get(index)?))
+    }
+
+    pub(super) fn parameter(&mut self) -> Result<Option<Expr>> {
+        let Some((index, Parameter { ty, text })) = self.next_parameter() else { return Ok(None) };
+        let position = self.position();
+
+        let value = match (text, ty) {
+            (None, _) => node(ExprKind::NullParameter(index), Vec::new(), position)?,
+            // Some functions, such as ROUND, need an integer constant.
+            (Some(text), Some(Type::Integer)) if let Ok(number) = text.parse() => {
+                literal(Literal::Integer(number), position)
+            }
+            (Some(text), _) => literal(Literal::String(text.clone()), position),
+        };
+        let target = match ty {
+            Some(Type::Decimal { .. }) => Some(CastTarget::Numeric),
+            ty => ty.clone().map(CastTarget::Type),
+        };
+
+        self.advance();
+        match target {
+            Some(target) => node(ExprKind::Cast(target, COLUMN_NAME), vec![value], position),
+            None => Ok(value),
+        }
+        .map(Some)
+    }
+
+    /// Parses the count of LIMIT or OFFSET. Returns `None` for a parameter that is NULL.
+    pub(super) fn row_count(&mut self) -> Result<Option<u64>> {
+        let Some((index, parameter)) = self.next_parameter() else {
+            return self.number().map(Some);
+        };
+        let count = parameter.text.as_ref().map(|text| text.trim().parse::<u64>()).transpose();
+        let count = count.map_err(|_| {
+            Error::at(self.position(), "A number of rows must be an integer that is not negative.")
+        })?;
+
+        self.count_parameters.push(index);
+        self.advance();
+        // SQLAlchemy writes `LIMIT $1::INTEGER`.
+        if self.take_token(&Token::DoubleColon) {
+            self.choose(&[
+                ("INTEGER", ()),
+                ("INT", ()),
+                ("INT4", ()),
+                ("BIGINT", ()),
+                ("INT8", ()),
+            ])?;
+        }
+        Ok(count)
+    }
+}
