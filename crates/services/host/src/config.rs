@@ -19,6 +19,9 @@ const PREFIX: &str = "headwater.services.";
 /// The port that the services share.
 const SHARED_PORT: u16 = 9021;
 
+/// The port that `auto` prefers for a service's `PROTOCOL.listener`.
+const PROTOCOL_PORT: u16 = 9432;
+
 /// The host's settings, without their prefix `headwater.services.`.
 #[rustfmt::skip]
 pub const HOST_SETTINGS: &[Definition] = &[
@@ -116,6 +119,17 @@ pub struct Config {
     /// The listener's configured address, or the default.
     pub(crate) listener: HostPort,
     pub(crate) advertised: Option<HostPort>,
+    pub(crate) ports: Vec<Port>,
+}
+
+/// An address at which a service speaks another protocol than HTTP.
+#[derive(Clone)]
+pub(crate) struct Port {
+    /// The full name of its setting.
+    pub(crate) key: String,
+    pub(crate) address: HostPort,
+    /// Whether a free port replaces one that is taken.
+    pub(crate) is_automatic: bool,
 }
 
 impl Config {
@@ -142,11 +156,14 @@ impl Config {
             services.push((service, Settings::parse(service.settings, &prefix, &texts)?));
         }
         let port = alone.and_then(|service| service.usual_port).unwrap_or(SHARED_PORT);
-        let listener =
-            address(&host, "listener")?.unwrap_or(HostPort { host: "127.0.0.1".to_owned(), port });
-        let advertised = address(&host, "advertised.listener")?;
-        let config = Self { options: options.clone(), host, services, alone, listener, advertised };
-        config.check_exposure()?;
+        let listener = address(&host, PREFIX, "listener")?
+            .unwrap_or(HostPort { host: "127.0.0.1".to_owned(), port });
+        let advertised = address(&host, PREFIX, "advertised.listener")?;
+        let ports = ports(&services)?;
+        let options = options.clone();
+        let config = Self { options, host, services, alone, listener, advertised, ports };
+        config.check_exposure(&config.listener)?;
+        config.ports.iter().try_for_each(|port| config.check_exposure(&port.address))?;
         config.oidc_registration()?;
         Ok(config)
     }
@@ -201,8 +218,8 @@ impl Config {
         if self.encrypts() { "https" } else { "http" }
     }
 
-    fn check_exposure(&self) -> Result<(), StartError> {
-        if is_loopback(&self.listener.host) || self.host.boolean("allow.public") {
+    fn check_exposure(&self, address: &HostPort) -> Result<(), StartError> {
+        if is_loopback(&address.host) || self.host.boolean("allow.public") {
             return Ok(());
         }
         let (risk, remedy) = match (self.authenticates(), self.encrypts()) {
@@ -214,10 +231,9 @@ impl Config {
             (false, _) => ("there is no authentication", "secure the cluster with SASL"),
         };
         Err(StartError::config(format!(
-            "The services' address {} can be reached from other machines, and {risk}.\nListen on \
-             127.0.0.1, {remedy}, or accept this with --allow-public (in a file: \
-             headwater.services.allow.public=true).",
-            self.listener
+            "The services' address {address} can be reached from other machines, and {risk}.\n\
+             Listen on 127.0.0.1, {remedy}, or accept this with --allow-public (in a file: \
+             headwater.services.allow.public=true)."
         )))
     }
 }
@@ -240,8 +256,33 @@ fn select(
         .collect())
 }
 
+/// The addresses in the services' settings named `PROTOCOL.listener`, which also take `auto` and
+/// `off`.
+fn ports(services: &[(&'static Service, Settings)]) -> Result<Vec<Port>, StartError> {
+    let mut ports = Vec::new();
+    for (service, settings) in services {
+        let prefix = format!("headwater.{}.", service.name);
+        for row in service.settings.iter().filter(|row| row.name.ends_with(".listener")) {
+            let text = settings.text(row.name).unwrap_or_default().to_ascii_lowercase();
+            let address = match text.as_str() {
+                "off" => None,
+                "auto" => Some(HostPort { host: "127.0.0.1".to_owned(), port: PROTOCOL_PORT }),
+                _ => address(settings, &prefix, row.name)?,
+            };
+
+            let key = format!("{prefix}{}", row.name);
+            ports.extend(address.map(|address| Port {
+                key,
+                address,
+                is_automatic: text == "auto",
+            }));
+        }
+    }
+    Ok(ports)
+}
+
 /// A setting of the form `HOST:PORT`. A port alone is on 127.0.0.1.
-fn address(settings: &Settings, name: &str) -> Result<Option<HostPort>, StartError> {
+fn address(settings: &Settings, prefix: &str, name: &str) -> Result<Option<HostPort>, StartError> {
     let Some(text) = settings.text(name).filter(|text| !text.is_empty()) else { return Ok(None) };
     if let Ok(port) = text.parse() {
         return Ok(Some(HostPort { host: "127.0.0.1".to_owned(), port }));
@@ -251,7 +292,7 @@ fn address(settings: &Settings, name: &str) -> Result<Option<HostPort>, StartErr
     let address = host_port::split(text).ok().filter(|_| !text.contains("://"));
     let invalid = || {
         StartError::config(format!(
-            "{PREFIX}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"
+            "{prefix}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"
         ))
     };
     address.map(Some).ok_or_else(invalid)

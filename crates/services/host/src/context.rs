@@ -1,6 +1,8 @@
 //! The context through which a service uses the service host.
 
+use std::collections::BTreeMap;
 use std::io;
+use std::net::TcpListener;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -29,6 +31,7 @@ use crate::settings::Settings;
 use crate::sign_on::{RelyingParty, SignOn};
 use crate::state_directory;
 use crate::tasks::{TaskResult, Tasks};
+use crate::tls::ServerTls;
 
 /// A service's background task that is started only if the topic with the service's stored state
 /// exists.
@@ -47,6 +50,9 @@ pub(crate) struct Common {
     pub(crate) peers: Peers,
     /// The authenticator; `None` if callers need not authenticate.
     pub(crate) authenticator: Option<Authenticator>,
+    pub(crate) tls: Option<Arc<ServerTls>>,
+    /// The sockets for other protocols than HTTP that no service has taken yet, by their setting.
+    pub(crate) ports: Mutex<BTreeMap<String, TcpListener>>,
     pub(crate) sessions: Sessions,
     pub(crate) relying_party: Option<RelyingParty>,
     pub(crate) audit: Option<Arc<AuditLog>>,

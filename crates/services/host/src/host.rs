@@ -56,7 +56,7 @@ pub struct Host {
 /// peer and OIDC setup.
 struct LoadedFiles {
     base: BaseConfig,
-    tls: Option<ServerTls>,
+    tls: Option<Arc<ServerTls>>,
     peers: Peers,
     relying_party: Option<RelyingParty>,
 }
@@ -67,7 +67,7 @@ impl LoadedFiles {
         let base = base.map_err(StartError::Client)?;
         Ok(Self {
             base,
-            tls: ServerTls::load(&config.host)?,
+            tls: ServerTls::load(&config.host)?.map(Arc::new),
             peers: Peers::new(&config.host, &config.options.client, config.encrypts())?,
             relying_party: config
                 .oidc_registration()?
@@ -102,7 +102,7 @@ impl Host {
     ///
     /// # Errors
     /// Invalid client properties, an unusable key store, or the system refuses threads.
-    pub fn start(config: &Config, listeners: Listeners) -> Result<Self, StartError> {
+    pub fn start(config: &Config, mut listeners: Listeners) -> Result<Self, StartError> {
         let LoadedFiles { base, tls, peers, relying_party } =
             LoadedFiles::load(config, listeners.port())?;
         let uses_https =
@@ -120,6 +120,8 @@ impl Host {
             authenticator: config
                 .authenticates()
                 .then(|| Authenticator::new(Clients::new(&base, "callers"), &config.host)),
+            tls: tls.clone(),
+            ports: Mutex::new(listeners.take_ports(config)),
             own_authorization: basic_authorization(&config.options.client),
             client_properties: config.options.client.clone(),
             sessions: Sessions::new(listeners.port(), uses_https),

@@ -1,6 +1,7 @@
 //! The listening sockets. A node binds them for its child process, so they stay open while the
 //! child restarts.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
 
@@ -13,7 +14,7 @@ use crate::error::StartError;
 #[derive(Debug)]
 pub struct Listeners {
     /// The listening sockets: the main listener first, then the services' conventional ports in the
-    /// order of [`usual_ports`].
+    /// order of [`usual_ports`], then the ports for other protocols than HTTP.
     pub(crate) sockets: Vec<TcpListener>,
     main: SocketAddr,
 }
@@ -42,13 +43,34 @@ impl Listeners {
             }
             outcome => outcome,
         });
-        let sockets = std::iter::once(main).chain(usual).collect::<Result<_, _>>()?;
+        let ports = config.ports.iter().map(|port| {
+            let HostPort { host, port: number } = &port.address;
+            bind(host, *number).or_else(|error| match port.is_automatic {
+                true => bind(host, 0),
+                false => Err(error),
+            })
+        });
+        let sockets = std::iter::once(main).chain(usual).chain(ports).collect::<Result<_, _>>()?;
         Self::of(sockets).map_err(|error| StartError::io(&config.listener, error))
     }
 
     pub(crate) fn of(sockets: Vec<TcpListener>) -> io::Result<Self> {
         let main = sockets.first().ok_or(io::ErrorKind::NotFound)?.local_addr()?;
         Ok(Self { sockets, main })
+    }
+
+    /// The address that is bound for a service's setting, such as
+    /// `headwater.sql.postgresql.listener`.
+    #[must_use]
+    pub fn address_of(&self, config: &Config, key: &str) -> Option<SocketAddr> {
+        let mut ports = config.ports.iter().rev().zip(self.sockets.iter().rev());
+        ports.find(|(port, _)| port.key == key)?.1.local_addr().ok()
+    }
+
+    /// Removes the sockets for other protocols than HTTP, and returns them by their settings.
+    pub(crate) fn take_ports(&mut self, config: &Config) -> BTreeMap<String, TcpListener> {
+        let sockets = self.sockets.split_off(self.sockets.len().saturating_sub(config.ports.len()));
+        config.ports.iter().map(|port| port.key.clone()).zip(sockets).collect()
     }
 
     /// The port of the main listener.

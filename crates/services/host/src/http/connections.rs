@@ -51,7 +51,7 @@ const USE_HTTPS: &[u8] = b"HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\
 /// The HTTP server of all listeners.
 pub(crate) struct Server {
     handler: Handler,
-    tls: Option<ServerTls>,
+    tls: Option<Arc<ServerTls>>,
     idle_timeout: Duration,
     slots: Arc<Semaphore>,
     excess_slots: Arc<Semaphore>,
@@ -59,7 +59,11 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    pub(crate) fn new(settings: &Settings, handler: Handler, tls: Option<ServerTls>) -> Arc<Self> {
+    pub(crate) fn new(
+        settings: &Settings,
+        handler: Handler,
+        tls: Option<Arc<ServerTls>>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             stopping: handler.stopping(),
             handler,
