@@ -417,9 +417,16 @@ pub(super) const ROWS: &[Row] = &[
         ],
     },
     Row {
+        folder: "crates/services/postgres",
+        ours: &["sql"],
+        others: &["bigdecimal", "regex", "thiserror"],
+    },
+    // `pgwire` encodes and decodes PostgreSQL's messages, in the buffers of `bytes`.
+    Row {
         folder: "crates/services/query",
         ours: &[
             "base",
+            "postgres",
             "schema",
             "sql",
             "client",
@@ -432,10 +439,12 @@ pub(super) const ROWS: &[Row] = &[
         others: &[
             "axum",
             "base64",
+            "bytes",
             "futures-core",
             "futures-util",
             "http-body-util",
             "jiff",
+            "pgwire",
             "rustyline",
             "serde",
             "serde_json",

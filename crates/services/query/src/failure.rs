@@ -16,6 +16,8 @@ pub(crate) const BAD_STATEMENT: u32 = 40_001;
 /// query endpoint.
 pub(crate) const QUERY_ENDPOINT: u32 = 40_002;
 pub(crate) const TOO_MANY_PUSH_QUERIES: u32 = 40_003;
+/// A transaction can no longer read what it has read before.
+pub(crate) const SNAPSHOT_LOST: u32 = 40_901;
 pub(crate) const ASSERTION_FAILED: u32 = 41_700;
 pub(crate) const TOO_MANY_REQUESTS: u32 = 42_900;
 

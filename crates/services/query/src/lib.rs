@@ -6,6 +6,8 @@
 //! | Path | Job |
 //! | --- | --- |
 //! | `http/` | the HTTP entrance: ksqlDB's resources, and those for the shell and the console |
+//! | `postgres/` | the PostgreSQL entrance: connections, transactions, prepared statements and cursors |
+//! | `present.rs` | a statement's result as messages and tables |
 //! | `statements/` | one statement: authorization, its effects, and its result |
 //! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect |
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
@@ -37,6 +39,8 @@ mod http;
 mod ksql;
 mod mutex;
 mod persistent;
+mod postgres;
+mod present;
 mod properties;
 mod server;
 mod settings;
@@ -79,7 +83,9 @@ pub const SQL: Service = Service {
         // Exempt the HTTP requests from auditing, because each SQL statement in them is audited
         // separately.
         context.exempt_from_audit(|_, _| true);
-        http::router(Server::start(context, spawn_catalog_tasks))
+        let server = Server::start(context, spawn_catalog_tasks);
+        postgres::listen(&server);
+        http::router(server)
     })
 };
 

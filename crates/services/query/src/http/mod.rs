@@ -2,7 +2,6 @@
 //! `headwater_platform::sql` defines the others.
 
 mod output;
-mod present;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +25,7 @@ use crate::ksql::{
 };
 use crate::persistent::freshness::catch_up;
 use crate::persistent::{report, views};
+use crate::present;
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, owned_topics};
 use crate::transient::pull::snapshot;

@@ -18,6 +18,7 @@ use tokio::time::Instant;
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::failure::Failure;
 use crate::ksql::{DELIMITED, FinalMessage, QueryItem, StreamHeader, V1_JSON};
+use crate::present::Presenter;
 use crate::transient::{Header, RowSink};
 
 /// The maximum number of response chunks queued for a client. The query pauses while the queue is
@@ -164,13 +165,8 @@ impl Output {
         has_any
     }
 
-    /// Writes one row of a listing statement's result to a SQL script's response, as a JSON array.
-    pub(super) fn listed_row(&mut self, cells: &[Value]) {
-        self.json(&cells);
-    }
-
     async fn write_header(&mut self, header: Header<'_>) {
-        let Header { query_id, columns, key_columns, is_live } = header;
+        let Header { query_id, columns, key_columns, is_live, .. } = header;
         (self.columns, self.is_live) = (columns.to_vec(), is_live);
         let (names, types): (Vec<_>, Vec<_>) =
             columns.iter().map(|it| (it.name.clone(), it.ty.to_string())).unzip();
@@ -284,6 +280,16 @@ impl Output {
             self.buffer.extend(b"]\n");
         }
         self.flush().await;
+    }
+}
+
+impl Presenter for Output {
+    fn event(&mut self, event: &ScriptEvent) {
+        Output::event(self, event);
+    }
+
+    fn listed_row(&mut self, cells: &[Value]) {
+        self.json(&cells);
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod connector_statuses;
 mod instances;
+pub(crate) mod recent;
 pub(crate) mod snapshots;
 pub(crate) mod transient_queries;
 
@@ -12,10 +13,10 @@ use std::time::Duration;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Method, Request, StatusCode, header};
+use axum::http::{Extensions, HeaderValue, Method, Request, StatusCode, header};
 use headwater_client::shared::SharedProducer;
 use headwater_host::metrics_text::{Kind, Text};
-use headwater_host::{AclOperation, Caller, Context, Resource};
+use headwater_host::{AclOperation, Caller, Context, Login, Resource};
 use headwater_streams::Pool;
 use serde_json::Value;
 use tokio::sync::OnceCell;
@@ -27,6 +28,7 @@ use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
 use connector_statuses::ConnectorStatuses;
 use instances::Instances;
+use recent::{Check, RecentChecks};
 use snapshots::Leases;
 use transient_queries::TransientQueries;
 
@@ -223,6 +225,8 @@ pub(crate) struct Call {
     /// The caller's credentials, if the host has checked them.
     pub authorization: Option<HeaderValue>,
     pub received_at: Instant,
+    /// What the connection keeps between its statements, by type.
+    pub extensions: Extensions,
     is_read_only: bool,
     producer: OnceCell<SharedProducer>,
 }
@@ -240,6 +244,7 @@ impl FromRequestParts<Arc<Server>> for Call {
                 .filter(|_| caller.is_authenticated())
                 .cloned(),
             received_at: Instant::now(),
+            extensions: Extensions::new(),
             is_read_only: parts.headers.contains_key(READ_ONLY),
             producer: OnceCell::new(),
             caller,
@@ -248,6 +253,19 @@ impl FromRequestParts<Arc<Server>> for Call {
 }
 
 impl Call {
+    /// A statement of a connection whose user has logged in once.
+    pub(crate) fn of_login(server: &Arc<Server>, login: &Login) -> Call {
+        Call {
+            server: Arc::clone(server),
+            caller: login.caller.clone(),
+            authorization: login.authorization.clone(),
+            received_at: Instant::now(),
+            extensions: Extensions::new(),
+            is_read_only: false,
+            producer: OnceCell::new(),
+        }
+    }
+
     /// The SQL catalog. If the brokers are reachable, it is first refreshed to include every
     /// command that any server has acknowledged.
     pub(crate) async fn state(&self) -> Result<Arc<State>> {
@@ -280,7 +298,13 @@ impl Call {
     }
 
     pub(crate) async fn require(&self, operation: AclOperation, topic: &str) -> Result<()> {
-        Ok(self.caller.require(operation, Resource::Topic(topic)).await?)
+        let recent = self.extensions.get::<RecentChecks>();
+        let check = || Check::Right(operation.code(), topic.to_owned());
+        if !recent.is_some_and(|recent| recent.has_passed(&check())) {
+            self.caller.require(operation, Resource::Topic(topic)).await?;
+            recent.inspect(|recent| recent.note_passed(check()));
+        }
+        Ok(())
     }
 
     /// The caller's permissions on topics that decide what a listing shows. A refusal is no denial.

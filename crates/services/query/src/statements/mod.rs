@@ -6,6 +6,7 @@ mod assert;
 mod audit;
 mod change;
 mod connectors;
+pub(crate) mod describe;
 mod functions;
 pub(crate) mod insert;
 pub(crate) mod inspect;
@@ -32,6 +33,7 @@ use crate::ksql::entity::{Entity, StatementResult, Warning};
 use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
+pub(crate) use names::visible_statement;
 
 /// The most variables of one session.
 const MAX_VARIABLES: usize = 1_000;
@@ -146,6 +148,18 @@ pub(crate) async fn execute(
         _ => {}
     }
 
+    execute_parsed(call, session, &state, &text, &statement, accepted).await.map_err(located)
+}
+
+/// Runs a statement that has been parsed with the catalog of `state`.
+pub(crate) async fn execute_parsed(
+    call: &Call,
+    session: &mut Session,
+    state: &State,
+    text: &str,
+    statement: &Statement,
+    accepted: Accepted,
+) -> Result<Executed<StatementResult>> {
     let host = QueryHost::new(
         &call.server,
         &format!("transient_{:016x}", random()),
@@ -153,8 +167,8 @@ pub(crate) async fn execute(
     );
     let execution = Execution {
         call,
-        text: &text,
-        statement: &statement,
+        text,
+        statement,
         properties: session.properties.clone(),
         host,
         wait_until: match accepted {
@@ -163,9 +177,9 @@ pub(crate) async fn execute(
         },
     };
 
-    let outcome = execution.run(&state, session).await;
-    audit::record(&call.caller, &state, &statement, &outcome);
-    let executed = outcome.map_err(located)?;
+    let outcome = execution.run(state, session).await;
+    audit::record(&call.caller, state, statement, &outcome);
+    let executed = outcome?;
 
     session.warnings.extend(execution.host.take_warnings().into_iter().map(Warning::from));
     let entity = match executed {
@@ -183,7 +197,7 @@ pub(crate) async fn execute(
     let warnings = std::mem::take(&mut session.warnings);
     Ok(Executed::Entity(StatementResult {
         entity,
-        statement_text: redacted_text(&statement, &text),
+        statement_text: redacted_text(statement, text),
         warnings,
     }))
 }

@@ -50,7 +50,7 @@ fn difference(create: &Create, planned: &Source, existing: &Source) -> Option<&'
 
 /// Returns the SQL statement that created a stream or table, or an empty string if the statement
 /// reads a topic that the caller may not describe.
-pub(super) async fn visible_statement<'a>(
+pub(crate) async fn visible_statement<'a>(
     call: &Call,
     state: &State,
     source: &'a Source,

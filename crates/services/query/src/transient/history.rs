@@ -28,6 +28,7 @@ use crate::mutex::lock;
 use crate::persistent::freshness::readers;
 use crate::persistent::offsets::committed;
 use crate::persistent::{StoredWarnings, longer_topic_retention_ms, waits};
+use crate::server::recent::{Check, RecentChecks};
 use crate::server::{Call, Server};
 use crate::topics::offsets::{self, Range};
 use crate::topics::scan::Scan;
@@ -75,6 +76,25 @@ async fn warn_of_writer(
             "A query that writes {} has warnings about its results. See SHOW QUERIES.",
             input.source.name
         ));
+    }
+}
+
+/// Warns if the view of `writer` leaves out rows, unless the connection has just found it complete.
+async fn warn_of_missing_rows(
+    call: &Call,
+    state: &State,
+    writer: &PersistentQuery,
+    host: &QueryHost,
+) {
+    let recent = call.extensions.get::<RecentChecks>();
+    let check = Check::HasAllRows(writer.id.clone());
+    if recent.is_some_and(|recent| recent.has_passed(&check)) {
+        return;
+    }
+
+    crate::persistent::views::warn_reader(&call.server, state, writer, host).await;
+    if let Some(recent) = recent.filter(|_| lock(&host.diagnostics).warnings.is_empty()) {
+        recent.note_passed(check);
     }
 }
 
@@ -129,7 +149,7 @@ impl Read {
         let source = &input.source;
         for writer in state.catalog.writers(&source.name) {
             warn_of_writer(&call.server, state, writer, input, host).await;
-            crate::persistent::views::warn_reader(&call.server, state, writer, host).await;
+            warn_of_missing_rows(call, state, writer, host).await;
         }
 
         if source.kind == SourceKind::Table {

@@ -6,6 +6,7 @@
 
 mod decode;
 mod history;
+mod pinned;
 pub(crate) mod pull;
 mod push;
 mod sink;
@@ -15,7 +16,7 @@ mod topics;
 use std::sync::Arc;
 
 use headwater_host::AclOperation;
-use headwater_sql::{Field, Host as _, ResultRow, Select, Type, Value, describe_bytes};
+use headwater_sql::{Field, Host as _, ResultRow, Select, Source, Type, Value, describe_bytes};
 use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
 
@@ -30,6 +31,7 @@ use crate::server::transient_queries::{QueryKind, Registration};
 use crate::topics::offsets::{self, Range};
 use crate::topics::scan::Scan;
 use history::{History, Read};
+pub(crate) use pinned::PinnedReads;
 use push::Push;
 pub(crate) use sink::{Header, RowSink};
 pub(crate) use survey::Survey;
@@ -81,7 +83,10 @@ impl Query {
             )
         } else {
             lock(&host.diagnostics).warns_of_nonstandard_results = true;
-            let reads = Read::choose_all(call, state, &select.inputs, &host).await?;
+            let reads = match call.extensions.get::<PinnedReads>() {
+                Some(pinned) => Box::pin(pinned.choose(call, state, &select.inputs, &host)).await?,
+                None => Read::choose_all(call, state, &select.inputs, &host).await?,
+            };
             let kind = if reads.iter().all(|read| matches!(read, Read::Found(_))) {
                 QueryKind::Lookup
             } else {
@@ -126,6 +131,15 @@ impl Query {
             host,
             work: Work::Print { ranges, interval: interval.max(1), limit },
         })
+    }
+
+    /// The relations of a query that ends by itself.
+    pub(crate) fn sources(&self) -> impl Iterator<Item = &Source> {
+        let inputs = match &self.work {
+            Work::History(history) => &history.select.inputs[..],
+            Work::Push(_) | Work::Print { .. } => &[],
+        };
+        inputs.iter().map(|input| &input.source)
     }
 
     pub(crate) fn is_print(&self) -> bool {
@@ -190,7 +204,9 @@ async fn print(
         ("PARTITION", Type::Integer),
     ];
     let columns = &columns.map(|(name, ty)| Field::new(name, ty));
-    output.header(Header { query_id: id, columns, key_columns: &[], is_live: true }).await;
+    output
+        .header(Header { query_id: id, columns, key_columns: &[], is_live: true, select: None })
+        .await;
 
     let mut scan = Scan::open(call.caller.clients(), ranges, true).await?;
     let schemas = host.as_host();

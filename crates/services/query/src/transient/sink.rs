@@ -12,12 +12,19 @@ pub(crate) struct Header<'a> {
     pub key_columns: &'a [usize],
     /// Whether rows follow until the query is stopped, as in a push query.
     pub is_live: bool,
+    /// The query, unless it is PRINT.
+    pub select: Option<&'a Select>,
 }
 
 impl<'a> Header<'a> {
     pub(super) fn of(query_id: &'a str, select: &'a Select) -> Header<'a> {
         let Select { columns, key_columns, is_push, .. } = select;
-        Header { query_id, columns, key_columns, is_live: *is_push }
+        Header { query_id, columns, key_columns, is_live: *is_push, select: Some(select) }
+    }
+
+    /// The columns with the types that they have in PostgreSQL's dialect.
+    pub(crate) fn postgres_columns(&self) -> Vec<Field> {
+        self.select.map_or_else(|| self.columns.to_vec(), Select::postgres_columns)
     }
 }
 

@@ -5,12 +5,21 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::output::Output;
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::ksql::description::{
     FieldInfo, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
 };
 use crate::ksql::entity::{ConnectorDescription, Entity, ManagedStatus, StatementResult};
+
+/// Receives the messages and tables of a result.
+pub(crate) trait Presenter {
+    fn event(&mut self, event: &ScriptEvent);
+
+    /// Takes a row of the table whose header was the last event.
+    fn listed_row(&mut self, cells: &[Value]);
+}
+
+type Output = dyn Presenter;
 
 fn message(output: &mut Output, message: String) {
     output.event(&ScriptEvent::Message(message));
@@ -257,7 +266,7 @@ fn managed(
     }
 }
 
-pub(super) fn present(result: &StatementResult, output: &mut Output) {
+pub(crate) fn present(result: &StatementResult, output: &mut Output) {
     result.warnings.iter().for_each(|warning| message(output, warning.message.clone()));
 
     match &result.entity {

@@ -1,0 +1,441 @@
+//! Splits a query string into statements, and finds out what each of them is.
+
+use headwater_sql::Field;
+use headwater_sql::limits::MAX_STATEMENT_BYTES;
+
+use crate::copy::CopyFormat;
+use crate::error::{Error, Result, state};
+use crate::settings::Settings;
+use crate::system;
+use crate::tokens::{Token, Tokens, scan};
+use crate::types::Column;
+
+/// A statement that returns rows.
+#[derive(Debug)]
+pub enum Query {
+    /// A SELECT of views, tables and topics, or of nothing.
+    User(UserQuery),
+    System(Box<system::Query>),
+    /// SHOW for one setting, or for all.
+    Setting(Option<String>),
+    /// One of Headwater's statements that change nothing, such as SHOW VIEWS or DESCRIBE.
+    Inspection(String),
+    /// EXPLAIN of a SELECT.
+    Explain(UserQuery),
+}
+
+#[derive(Debug)]
+pub struct UserQuery {
+    pub text: String,
+    /// The names in quotes after AS, which keep their case in the result.
+    aliases: Vec<String>,
+}
+
+impl UserQuery {
+    pub fn columns(&self, fields: &[Field]) -> Vec<Column> {
+        let column = |field: &Field| match self.aliases.binary_search(&field.name) {
+            Ok(_) => Column { name: field.name.clone(), ..Column::of(field) },
+            Err(_) => Column::of(field),
+        };
+        fields.iter().map(column).collect()
+    }
+}
+
+/// The modes that BEGIN or SET TRANSACTION names.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Isolation {
+    pub is_repeatable: Option<bool>,
+    pub is_read_only: Option<bool>,
+}
+
+#[derive(Debug)]
+pub enum Command {
+    Empty,
+    Query(Query),
+    Copy(Query, CopyFormat),
+    Declare {
+        name: String,
+        query: Query,
+        is_binary: bool,
+        is_held: bool,
+    },
+    /// FETCH, or MOVE if the rows are skipped. Without a count, it takes all rows.
+    Fetch {
+        name: String,
+        count: Option<u64>,
+        skips: bool,
+    },
+    /// CLOSE of one cursor, or of all.
+    Close(Option<String>),
+    /// DEALLOCATE of one prepared statement, or of all.
+    Deallocate(Option<String>),
+    DiscardAll,
+    Begin(Isolation),
+    SetTransaction(Isolation),
+    /// SET SESSION CHARACTERISTICS.
+    SetDefaults(Isolation),
+    Commit,
+    Rollback,
+    Savepoint(String),
+    Release(String),
+    RollbackTo(String),
+    /// SET, or RESET without a value.
+    Set {
+        name: String,
+        value: Option<String>,
+        is_local: bool,
+    },
+    ResetAll,
+    /// A statement that ends something which a session here never has. Holds its tag.
+    Nothing(&'static str),
+    /// One of Headwater's statements that return no rows, with its tag.
+    Definition {
+        text: String,
+        tag: String,
+        changes_catalog: bool,
+    },
+}
+
+/// The statements of a query string, without their semicolons and the comments around them.
+pub fn split(text: &str) -> Result<Vec<&str>> {
+    let mut statements = Vec::new();
+    let mut current: Option<std::ops::Range<usize>> = None;
+    for token in scan(text) {
+        match token? {
+            (Token::Symbol(";"), _) => statements.extend(current.take().map(|it| &text[it])),
+            (_, range) => current = Some(current.map_or(range.start, |it| it.start)..range.end),
+        }
+    }
+    statements.extend(current.map(|it| &text[it]));
+    Ok(statements)
+}
+
+const WRITES: &[&str] = &["insert", "update", "delete", "merge", "truncate"];
+const QUERIES: &[&str] = &["select", "with", "values", "("];
+const DEFINITIONS: &[&str] =
+    &["create", "drop", "alter", "pause", "resume", "terminate", "acknowledge"];
+/// PostgreSQL's other statements, and Headwater's that need another entrance.
+const UNSUPPORTED: &str = "analyze call checkpoint cluster comment define do execute grant import \
+    listen load lock notify prepare print reassign reindex revoke run security table undefine vacuum";
+
+impl Command {
+    /// Parses one statement of [`split`]. Also returns the number of its parameters.
+    pub fn parse(text: &str) -> Result<(Command, usize)> {
+        if text.len() > MAX_STATEMENT_BYTES {
+            let message = format!("A statement can have at most {MAX_STATEMENT_BYTES} bytes.");
+            return Err(Error::new(state::PROGRAM_LIMIT_EXCEEDED, message));
+        }
+
+        let mut tokens = Tokens::new(text)?;
+        let numbers = tokens.all.iter().map(|(token, _)| match token {
+            Token::Parameter(index) => index + 1,
+            _ => 0,
+        });
+        let parameter_count = numbers.max().unwrap_or(0);
+
+        let command = match headwater_statement(&tokens)? {
+            Some(command) => command,
+            None => {
+                session_statement(&mut tokens).and_then(|it| tokens.expect_end().map(|()| it))?
+            }
+        };
+        Ok((command, parameter_count))
+    }
+
+    /// Whether the statement can run in a transaction that has failed.
+    pub fn ends_failure(&self) -> bool {
+        matches!(
+            self,
+            Command::Commit | Command::Rollback | Command::RollbackTo(_) | Command::Empty
+        )
+    }
+}
+
+fn read_only() -> Error {
+    let message = "Rows cannot be written through the PostgreSQL port. Write to the source \
+                   database or the topic.";
+    Error::new(state::READ_ONLY_SQL_TRANSACTION, message)
+}
+
+fn user_query(tokens: &Tokens<'_>) -> UserQuery {
+    let aliases = tokens.all.windows(2).filter_map(|pair| match pair {
+        [(Token::Word(word), _), (Token::Quoted(name), _)] if word == "as" => Some(name.clone()),
+        _ => None,
+    });
+    let mut aliases = Vec::from_iter(aliases);
+    aliases.sort();
+    UserQuery { text: tokens.text.to_owned(), aliases }
+}
+
+fn select(text: &str) -> Result<Query> {
+    let mut tokens = Tokens::new(text)?;
+    if !QUERIES.iter().any(|start| tokens.is(start)) {
+        return Err(tokens.unexpected());
+    }
+    let is_push = |pair: &[(Token<'_>, _)]| match pair {
+        [(Token::Word(first), _), (Token::Word(second), _)] => {
+            first == "emit" && ["changes", "final"].contains(&second.as_str())
+        }
+        _ => false,
+    };
+    if tokens.all.windows(2).any(is_push) {
+        return Err(Error::unsupported("push queries. Use `headwater sql` or the REST API"));
+    }
+
+    Ok(match system::Query::parse(&mut tokens)? {
+        Some(query) => Query::System(Box::new(query)),
+        None => Query::User(user_query(&tokens)),
+    })
+}
+
+/// Classifies a statement that is parsed elsewhere. Returns `None` for one about the session.
+fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
+    let is_any = |starts: &[&str]| starts.iter().any(|start| tokens.is(start));
+    let text = || tokens.text.to_owned();
+    let second = match tokens.ahead(1) {
+        Token::Word(word) | Token::Quoted(word) => word.as_str(),
+        Token::Symbol(symbol) => symbol,
+        _ => "",
+    };
+    let definition =
+        |changes_catalog| Command::Definition { text: text(), tag: tag(tokens), changes_catalog };
+    let listings = "streams tables views materialized topics queries sources sinks source sink \
+                    connectors connector functions types properties variables";
+    let lists = listings.split(' ').any(|word| word == second) || tokens.is("show all topics");
+
+    Ok(Some(match tokens.peek() {
+        Token::End => Command::Empty,
+        _ if is_any(QUERIES) => Command::Query(select(tokens.text)?),
+        _ if is_any(WRITES) => return Err(read_only()),
+        _ if is_any(DEFINITIONS) => definition(true),
+        _ if is_any(&["refresh", "assert", "unset"]) => definition(false),
+        // A property of Headwater's queries has its name in single quotes.
+        _ if tokens.is("set") && matches!(tokens.ahead(1), Token::Text(_)) => definition(false),
+        _ if tokens.is("explain") && ["select", "with"].contains(&second) => {
+            Command::Query(Query::Explain(user_query(tokens)))
+        }
+        _ if tokens.is("explain") && ["(", "analyze", "verbose"].contains(&second) => {
+            return Err(Error::unsupported("options of EXPLAIN"));
+        }
+        _ if is_any(&["explain", "describe", "list"]) || tokens.is("show") && lists => {
+            Command::Query(Query::Inspection(text()))
+        }
+        Token::Word(word) if UNSUPPORTED.split(' ').any(|it| it == word) => {
+            return Err(Error::unsupported(word.to_ascii_uppercase()));
+        }
+        _ => return Ok(None),
+    }))
+}
+
+/// The keywords with which a definition begins, such as `CREATE MATERIALIZED VIEW`.
+fn tag(tokens: &Tokens<'_>) -> String {
+    const KINDS: [&str; 9] =
+        ["materialized", "view", "source", "sink", "stream", "table", "index", "type", "connector"];
+
+    let mut words = tokens.all.iter().map_while(|(token, _)| match token {
+        Token::Word(word) => Some(word.as_str()),
+        _ => None,
+    });
+    let mut tag = Vec::from_iter(words.next());
+    let mut kinds = words.skip_while(|word| ["or", "replace"].contains(word));
+    tag.extend(kinds.next().filter(|word| KINDS.contains(word)));
+    tag.extend((tag.last() == Some(&"materialized")).then_some("view"));
+    tag.join(" ").to_ascii_uppercase()
+}
+
+fn session_statement(tokens: &mut Tokens<'_>) -> Result<Command> {
+    let name_or_all = |tokens: &mut Tokens<'_>| (!tokens.take("all")).then(|| tokens.name());
+    let unexpected = tokens.unexpected();
+    let Token::Word(verb) = tokens.next() else { return Err(unexpected) };
+    if ["begin", "commit", "end", "rollback", "abort"].contains(&verb.as_str()) {
+        tokens.take_any(&["work", "transaction"]);
+    }
+
+    Ok(match verb.as_str() {
+        "begin" => Command::Begin(isolation(tokens)?),
+        "start" if tokens.take("transaction") => Command::Begin(isolation(tokens)?),
+        "commit" | "end" => Command::Commit,
+        "rollback" if tokens.take_any(&["to savepoint", "to"]).is_some() => {
+            Command::RollbackTo(tokens.name()?)
+        }
+        "rollback" | "abort" => Command::Rollback,
+        "savepoint" => Command::Savepoint(tokens.name()?),
+        "release" => {
+            tokens.take("savepoint");
+            Command::Release(tokens.name()?)
+        }
+        "set" => set(tokens)?,
+        "reset" if tokens.take("all") => Command::ResetAll,
+        "reset" => Command::Set { name: setting_name(tokens)?, value: None, is_local: false },
+        "show" if tokens.take("all") => Command::Query(Query::Setting(None)),
+        "show" => Command::Query(Query::Setting(Some(setting_name(tokens)?))),
+        "declare" => declare(tokens)?,
+        "fetch" | "move" => fetch(tokens, verb == "move")?,
+        "close" => Command::Close(name_or_all(tokens).transpose()?),
+        "deallocate" => {
+            tokens.take("prepare");
+            Command::Deallocate(name_or_all(tokens).transpose()?)
+        }
+        "discard" if tokens.take("all") => Command::DiscardAll,
+        "discard" if tokens.take("plans") => Command::Nothing("DISCARD PLANS"),
+        "discard" if tokens.take("sequences") => Command::Nothing("DISCARD SEQUENCES"),
+        "discard" if tokens.take_any(&["temp", "temporary"]).is_some() => {
+            Command::Nothing("DISCARD TEMP")
+        }
+        "unlisten" if tokens.take("*") || tokens.name().is_ok() => Command::Nothing("UNLISTEN"),
+        "copy" => copy(tokens)?,
+        _ => return Err(unexpected),
+    })
+}
+
+fn isolation(tokens: &mut Tokens<'_>) -> Result<Isolation> {
+    let mut modes = Isolation::default();
+    while !tokens.is_at_end() {
+        if tokens.take("isolation level") {
+            let levels = ["repeatable read", "read committed", "read uncommitted"];
+            let level =
+                tokens.take_any(&levels).ok_or_else(|| match tokens.is("serializable") {
+                    true => Error::unsupported("SERIALIZABLE"),
+                    false => tokens.unexpected(),
+                })?;
+            modes.is_repeatable = Some(level == levels[0]);
+        } else if let Some(access) = tokens.take_any(&["read only", "read write"]) {
+            modes.is_read_only = Some(access == "read only");
+        } else if tokens.is("snapshot") {
+            return Err(Error::unsupported("SET TRANSACTION SNAPSHOT"));
+        } else if tokens.take_any(&[",", "deferrable", "not deferrable"]).is_none() {
+            return Err(tokens.unexpected());
+        }
+    }
+    Ok(modes)
+}
+
+fn setting_name(tokens: &mut Tokens<'_>) -> Result<String> {
+    let phrases = [
+        ("time zone", "timezone"),
+        ("names", "client_encoding"),
+        ("schema", "search_path"),
+        ("transaction isolation level", "transaction_isolation"),
+    ];
+    if let Some((_, name)) = phrases.into_iter().find(|(phrase, _)| tokens.take(phrase)) {
+        return Ok(name.to_owned());
+    }
+
+    let mut name = tokens.name()?;
+    while tokens.take(".") {
+        name += ".";
+        name += &tokens.name()?;
+    }
+    // Report an unknown name before its value, whose syntax may be its own.
+    Settings::default().get(&name).map(|(name, _)| name.to_owned())
+}
+
+fn set(tokens: &mut Tokens<'_>) -> Result<Command> {
+    if tokens.take("session characteristics as transaction") {
+        return isolation(tokens).map(Command::SetDefaults);
+    }
+    let is_local = tokens.take_any(&["local", "session"]) == Some("local");
+    if tokens.take("transaction") {
+        return isolation(tokens).map(Command::SetTransaction);
+    } else if tokens.is("role") || tokens.is("authorization") {
+        return Err(Error::unsupported("changing the user of a session"));
+    }
+
+    let name = setting_name(tokens)?;
+    tokens.take_any(&["to", "="]);
+    if tokens.take("default") {
+        return Ok(Command::Set { name, value: None, is_local });
+    }
+    let mut values = vec![tokens.value()?];
+    while tokens.take(",") {
+        values.push(tokens.value()?);
+    }
+    Ok(Command::Set { name, value: Some(values.join(", ")), is_local })
+}
+
+fn declare(tokens: &mut Tokens<'_>) -> Result<Command> {
+    let name = tokens.name()?;
+    let mut is_binary = false;
+    while let Some(option) = tokens.take_any(&["binary", "insensitive", "asensitive", "no scroll"])
+    {
+        is_binary |= option == "binary";
+    }
+    if tokens.is("scroll") {
+        return Err(Error::unsupported("SCROLL cursors"));
+    }
+    tokens.expect("cursor")?;
+    let is_held = tokens.take_any(&["with hold", "without hold"]) == Some("with hold");
+    tokens.expect("for")?;
+
+    let query = select(&tokens.text[tokens.offset()..])?;
+    tokens.index = tokens.all.len();
+    Ok(Command::Declare { name, query, is_binary, is_held })
+}
+
+fn fetch(tokens: &mut Tokens<'_>, skips: bool) -> Result<Command> {
+    let others = ["prior", "first", "last", "absolute", "relative", "backward", "-", "forward -"];
+    if others.iter().any(|direction| tokens.is(direction)) {
+        return Err(Error::unsupported("moving a cursor other than forward"));
+    }
+
+    tokens.take_any(&["forward", "next"]);
+    let count = match *tokens.peek() {
+        Token::Number(number) => {
+            let count = number.parse().map_err(|_| tokens.unexpected())?;
+            tokens.next();
+            Some(count)
+        }
+        _ => (!tokens.take("all")).then_some(1),
+    };
+    if count == Some(0) && !skips {
+        return Err(Error::unsupported("fetching the current row again"));
+    }
+
+    tokens.take_any(&["from", "in"]);
+    Ok(Command::Fetch { name: tokens.name()?, count, skips })
+}
+
+/// Skips a part in parentheses, if one follows, and returns the text between them.
+fn enclosed<'a>(tokens: &mut Tokens<'a>) -> Result<Option<&'a str>> {
+    if !tokens.take("(") {
+        return Ok(None);
+    }
+
+    let (start, mut depth) = (tokens.offset(), 1);
+    loop {
+        let end = tokens.offset();
+        match tokens.next() {
+            Token::Symbol("(") => depth += 1,
+            Token::Symbol(")") if depth == 1 => return Ok(Some(&tokens.text[start..end])),
+            Token::Symbol(")") => depth -= 1,
+            Token::End => return Err(tokens.unexpected()),
+            _ => {}
+        }
+    }
+}
+
+fn copy(tokens: &mut Tokens<'_>) -> Result<Command> {
+    let text = match enclosed(tokens)? {
+        Some(query) => query.to_owned(),
+        None => {
+            let start = tokens.offset();
+            tokens.name()?;
+            while tokens.take(".") {
+                tokens.name()?;
+            }
+            let relation = &tokens.text[start..tokens.offset()];
+            format!("SELECT {} FROM {relation}", enclosed(tokens)?.unwrap_or("*"))
+        }
+    };
+
+    if tokens.is("from") {
+        return Err(read_only());
+    }
+    tokens.expect("to")?;
+    if !tokens.take("stdout") {
+        return Err(Error::unsupported(
+            "COPY to a file or a program. Use TO STDOUT or psql's \\copy",
+        ));
+    }
+    Ok(Command::Copy(select(&text)?, CopyFormat::parse(tokens)?))
+}

@@ -1,0 +1,194 @@
+//! The parameters of SET and SHOW. A value is accepted only if results then are as PostgreSQL's.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::error::{Error, Result, state};
+use crate::limits::MAX_SETTING_BYTES;
+use crate::tokens::parse_boolean;
+
+/// The version of PostgreSQL whose catalogs the port has.
+pub const SERVER_VERSION: &str = concat!("15.0 (Headwater ", env!("CARGO_PKG_VERSION"), ")");
+
+#[derive(Clone, Copy)]
+enum Rule {
+    ReadOnly,
+    /// Any value, because it has no effect on what the port can do.
+    Any,
+    Boolean,
+    /// These spellings of the default, without regard to case and spaces.
+    Default(&'static [&'static str]),
+    OneOf(&'static [&'static str]),
+    Duration,
+    SearchPath,
+}
+
+struct Definition {
+    name: &'static str,
+    default: &'static str,
+    rule: Rule,
+}
+
+const fn setting(name: &'static str, default: &'static str, rule: Rule) -> Definition {
+    Definition { name, default, rule }
+}
+
+const UTC: &[&str] = &["utc", "etc/utc", "gmt", "etc/gmt", "z", "0", "+00:00", "utc+0", "gmt+0"];
+const ISOLATION: Rule = Rule::OneOf(&["read committed", "read uncommitted", "repeatable read"]);
+const LEVELS: &[&str] =
+    &["debug5", "debug4", "debug3", "debug2", "debug1", "log", "notice", "warning", "error"];
+
+/// The settings whose changes a client is told, which come first in [`DEFINITIONS`].
+const REPORTED_COUNT: usize = 12;
+
+const DEFINITIONS: &[Definition] = &[
+    setting("application_name", "", Rule::Any),
+    setting("client_encoding", "UTF8", Rule::Default(&["utf8", "utf-8", "unicode", "sql_ascii"])),
+    setting("DateStyle", "ISO, MDY", Rule::Default(&["iso", "iso,mdy", "iso,dmy", "iso,ymd"])),
+    setting("default_transaction_read_only", "off", Rule::Boolean),
+    setting("in_hot_standby", "off", Rule::ReadOnly),
+    setting("integer_datetimes", "on", Rule::ReadOnly),
+    setting("IntervalStyle", "postgres", Rule::Default(&["postgres"])),
+    setting("is_superuser", "off", Rule::ReadOnly),
+    setting("server_encoding", "UTF8", Rule::ReadOnly),
+    setting("server_version", SERVER_VERSION, Rule::ReadOnly),
+    setting("standard_conforming_strings", "on", Rule::Default(&["on", "true"])),
+    setting("TimeZone", "UTC", Rule::Default(UTC)),
+    setting("bytea_output", "hex", Rule::Default(&["hex"])),
+    setting("client_min_messages", "notice", Rule::OneOf(LEVELS)),
+    setting("default_transaction_isolation", "read committed", ISOLATION),
+    setting("extra_float_digits", "1", Rule::OneOf(&["1", "2", "3"])),
+    setting("idle_in_transaction_session_timeout", "0", Rule::Duration),
+    setting("jit", "off", Rule::Boolean),
+    setting("lc_collate", "C", Rule::ReadOnly),
+    setting("lc_ctype", "C.UTF-8", Rule::ReadOnly),
+    setting("lock_timeout", "0", Rule::Duration),
+    setting("max_identifier_length", "255", Rule::ReadOnly),
+    setting("max_index_keys", "32", Rule::ReadOnly),
+    setting("row_security", "on", Rule::Boolean),
+    setting("search_path", "\"$user\", public", Rule::SearchPath),
+    setting("server_version_num", "150000", Rule::ReadOnly),
+    setting("statement_timeout", "0", Rule::Duration),
+    setting("synchronous_commit", "on", Rule::Any),
+    setting("transaction_isolation", "read committed", Rule::ReadOnly),
+    setting("transaction_read_only", "off", Rule::ReadOnly),
+    setting("work_mem", "4MB", Rule::Any),
+];
+
+/// The settings of a session.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Settings {
+    /// The values from the start of the connection, to which RESET returns.
+    initial: BTreeMap<&'static str, String>,
+    session: BTreeMap<&'static str, String>,
+    /// The values that end with the transaction.
+    local: BTreeMap<&'static str, String>,
+}
+
+fn find(name: &str) -> Result<&'static Definition> {
+    DEFINITIONS.iter().find(|it| it.name.eq_ignore_ascii_case(name)).ok_or_else(|| {
+        Error::new(state::UNDEFINED_OBJECT, format!("There is no setting \"{name:.80}\"."))
+    })
+}
+
+fn parse_duration(text: &str) -> Option<Duration> {
+    let (number, unit) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
+    let units = [("", 1), ("ms", 1), ("s", 1_000), ("min", 60_000), ("h", 3_600_000)];
+    let (_, unit_ms) = units.into_iter().find(|(name, _)| *name == unit.trim())?;
+    Some(Duration::from_millis(u64::from(number.parse::<u32>().ok()?) * unit_ms))
+}
+
+impl Definition {
+    /// The value as SHOW gives it.
+    fn check(&self, value: &str) -> Result<String> {
+        let name = self.name;
+        let lower = value.to_ascii_lowercase();
+        let is_default_schema = |schema: &str| {
+            ["", "$user", "public", "pg_catalog"].contains(&schema.trim().trim_matches('"'))
+        };
+
+        let checked = match self.rule {
+            _ if value.len() > MAX_SETTING_BYTES => None,
+            Rule::ReadOnly => {
+                let message = format!("The setting {name} cannot be changed.");
+                return Err(Error::new(state::CANT_CHANGE_RUNTIME_PARAM, message));
+            }
+            Rule::Any => Some(value),
+            Rule::Boolean => parse_boolean(value).map(|is_on| if is_on { "on" } else { "off" }),
+            Rule::Default(spellings) => {
+                spellings.contains(&&*lower.replace([' ', '\''], "")).then_some(self.default)
+            }
+            Rule::OneOf(values) => values.iter().copied().find(|it| *it == lower),
+            Rule::Duration => parse_duration(value).map(|_| value),
+            Rule::SearchPath => value.split(',').all(is_default_schema).then_some(value),
+        };
+        let unsupported = || Error::unsupported(format_args!("{name} = '{value:.80}'"));
+        checked.map(str::to_owned).ok_or_else(unsupported)
+    }
+}
+
+impl Settings {
+    /// A setting's name in PostgreSQL's spelling, and its value.
+    pub fn get(&self, name: &str) -> Result<(&'static str, &str)> {
+        let definition = find(name)?;
+        Ok((definition.name, self.value(definition)))
+    }
+
+    fn value(&self, Definition { name, default, .. }: &Definition) -> &str {
+        let layers = [&self.local, &self.session, &self.initial];
+        layers.into_iter().find_map(|layer| layer.get(name)).map_or(default, String::as_str)
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        DEFINITIONS.iter().map(|definition| (definition.name, self.value(definition)))
+    }
+
+    /// The settings that ParameterStatus messages report.
+    pub fn reported(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        self.all().take(REPORTED_COUNT)
+    }
+
+    /// Sets a value from the startup message.
+    pub fn set_initial(&mut self, name: &str, value: &str) -> Result<()> {
+        let definition = find(name)?;
+        self.initial.insert(definition.name, definition.check(value)?);
+        Ok(())
+    }
+
+    /// Sets a value, or with `None` resets it. A local one ends with the transaction.
+    pub fn set(&mut self, name: &str, value: Option<&str>, is_local: bool) -> Result<()> {
+        let definition = find(name)?;
+        let initial = self.initial.get(definition.name).map_or(definition.default, String::as_str);
+        let value = definition.check(value.unwrap_or(initial))?;
+
+        self.local.remove(definition.name);
+        if is_local { &mut self.local } else { &mut self.session }.insert(definition.name, value);
+        Ok(())
+    }
+
+    pub fn reset_all(&mut self) {
+        self.session.clear();
+        self.local.retain(|name, _| name.starts_with("transaction_"));
+    }
+
+    /// Shows the modes of the current transaction.
+    pub fn set_transaction(&mut self, is_repeatable: bool, is_read_only: bool) {
+        let isolation = if is_repeatable { "repeatable read" } else { "read committed" };
+        let read_only = if is_read_only { "on" } else { "off" };
+        self.local.insert("transaction_isolation", isolation.to_owned());
+        self.local.insert("transaction_read_only", read_only.to_owned());
+    }
+
+    pub fn end_transaction(&mut self) {
+        self.local.clear();
+    }
+
+    pub fn has_value(&self, name: &str, value: &str) -> bool {
+        self.get(name).is_ok_and(|(_, own)| own == value)
+    }
+
+    /// The value of a timeout; `None` if it is 0.
+    pub fn timeout(&self, name: &str) -> Option<Duration> {
+        parse_duration(self.get(name).ok()?.1).filter(|timeout| !timeout.is_zero())
+    }
+}

@@ -1,0 +1,337 @@
+//! Binds FROM and WHERE into nested loops. A condition is tested as soon as its columns are known,
+//! and an equality finds its rows through an index.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use headwater_sql::Value;
+
+use super::{Binder, Entry, NAMED_ROWS_SLOT, Origin, Plan, Produce, Typed, renamed};
+use crate::error::{Error, Result, state};
+use crate::system::ast::{Alias, Expr, Join, Source};
+use crate::system::catalog::{Catalog, Row, Rows, Table, find_table, get_or_try_init};
+use crate::types::{Column, Type};
+
+/// One loop: a relation, and how it joins those before it.
+pub(super) struct Step<'a> {
+    catalog: &'a Catalog<'a>,
+    produce: Produce<'a>,
+    table: Option<&'static Table>,
+    /// The slot of each column.
+    slots: Vec<usize>,
+    /// The first slot that belongs to this step or a later one.
+    first_slot: usize,
+    is_left: bool,
+    is_correlated: bool,
+    on: Vec<Typed<'a>>,
+    filters: Vec<Typed<'a>>,
+    /// A column, and the value that it has in all rows that matter.
+    probe: Option<(usize, Typed<'a>)>,
+    rows: OnceCell<Rows>,
+    index: OnceCell<BTreeMap<Value, Rows>>,
+}
+
+/// A bound conjunct.
+struct Condition<'a> {
+    test: Typed<'a>,
+    /// The last slot of FROM that it reads.
+    last_read: usize,
+    /// For each side of an equality that is a column: its slot, and the other side with the last
+    /// slot that it reads.
+    equalities: Vec<(usize, Typed<'a>, usize)>,
+}
+
+impl<'a> Step<'a> {
+    fn key_column(&self) -> Option<usize> {
+        self.table.and_then(Catalog::key_column)
+    }
+
+    fn choose_probe(&mut self, condition: &Condition<'a>) {
+        for (slot, value, last_read) in &condition.equalities {
+            if let Some(column) = self.slots.iter().position(|own| own == slot)
+                && *last_read < self.first_slot
+                && !self.is_correlated
+                && (self.probe.is_none() || Some(column) == self.key_column())
+            {
+                self.probe = Some((column, value.clone()));
+            }
+        }
+    }
+
+    fn all_rows(&self, row: &mut Row) -> Result<&Rows> {
+        get_or_try_init(&self.rows, || (self.produce)(row))
+    }
+
+    fn candidates(&self, row: &mut Row) -> Result<Rows> {
+        if self.is_correlated {
+            return (self.produce)(row);
+        }
+        let Some((column, value)) = &self.probe else {
+            return self.all_rows(row).cloned();
+        };
+        if let Some(table) = self.table.filter(|_| self.key_column() == Some(*column)) {
+            return self.catalog.rows_with_key(table, &value.get(row)?);
+        }
+
+        let index = get_or_try_init(&self.index, || {
+            let mut index = BTreeMap::<Value, Rows>::new();
+            for values in self.all_rows(row)?.iter() {
+                let rows = Rc::make_mut(index.entry(values[*column].clone()).or_default());
+                rows.push(self.catalog.keep(values.clone())?);
+            }
+            Ok(index)
+        })?;
+        // Without rows, the value is not needed, and so must not fail.
+        if index.is_empty() {
+            return Ok(Rows::default());
+        }
+        Ok(index.get(&value.get(row)?).cloned().unwrap_or_default())
+    }
+}
+
+fn all_hold(conditions: &[Typed<'_>], row: &mut Row) -> Result<bool> {
+    conditions.iter().try_fold(true, |holds, condition| Ok(holds && condition.holds(row)?))
+}
+
+/// Calls `visit` for each row of the joins.
+pub(super) fn scan(
+    steps: &[Step<'_>],
+    row: &mut Row,
+    visit: &mut dyn FnMut(&mut Row) -> Result<()>,
+) -> Result<()> {
+    // Tools join the columns of all relations with an empty catalog, such as that of constraints.
+    for step in steps.iter().skip(1) {
+        let is_cheap = !step.is_correlated && step.key_column().is_none();
+        if is_cheap && !step.is_left && step.all_rows(row)?.is_empty() {
+            return Ok(());
+        }
+    }
+    scan_loops(steps, row, visit)
+}
+
+fn scan_loops(
+    steps: &[Step<'_>],
+    row: &mut Row,
+    visit: &mut dyn FnMut(&mut Row) -> Result<()>,
+) -> Result<()> {
+    let Some((step, later)) = steps.split_first() else { return visit(row) };
+    let mut has_match = false;
+    for values in step.candidates(row)?.iter() {
+        step.catalog.count_steps(1 + values.len() / 16)?;
+        step.slots.iter().zip(values).for_each(|(slot, value)| row[*slot] = value.clone());
+        if all_hold(&step.on, row)? {
+            has_match = true;
+            if all_hold(&step.filters, row)? {
+                scan_loops(later, row, visit)?;
+            }
+        }
+    }
+
+    if step.is_left && !has_match {
+        step.catalog.count_steps(1 + step.slots.len() / 16)?;
+        step.slots.iter().for_each(|slot| row[*slot] = Value::Null);
+        if all_hold(&step.filters, row)? {
+            scan_loops(later, row, visit)?;
+        }
+    }
+    Ok(())
+}
+
+impl<'a> Binder<'a> {
+    /// Binds FROM and WHERE, and adds the columns to the innermost scope.
+    pub(super) fn from(&mut self, joins: &[Join], filter: Option<&Expr>) -> Result<Vec<Step<'a>>> {
+        let mut steps = joins.iter().map(|join| self.join(join)).collect::<Result<Vec<_>>>()?;
+        if steps.is_empty() {
+            let produce: Produce<'a> = Rc::new(|_| Ok(Rc::new(vec![Vec::new()])));
+            steps.push(self.step(produce, Vec::new(), self.slot_count));
+        }
+
+        let end = self.slot_count;
+        for conjunct in filter.into_iter().flat_map(Expr::conjuncts) {
+            let condition = self.condition(conjunct, end)?;
+            // WHERE also rejects the NULLs of a left join, so its equalities can choose the rows.
+            steps.iter_mut().for_each(|step| step.choose_probe(&condition));
+            let index = steps.iter().rposition(|step| step.first_slot <= condition.last_read);
+            steps[index.unwrap_or(0)].filters.push(condition.test);
+        }
+        Ok(steps)
+    }
+
+    /// Binds a conjunct. The slots from `end` on are those of its own subqueries.
+    fn condition(&mut self, conjunct: &Expr, end: usize) -> Result<Condition<'a>> {
+        let mut bind = |expr: &Expr| {
+            let mark = self.reads.len();
+            let bound = self.expr(expr)?;
+            Ok::<_, Error>((
+                bound,
+                self.reads_since(mark).filter(|it| *it < end).max().unwrap_or(0),
+            ))
+        };
+        let (left, right) = match conjunct {
+            Expr::Call(name, args) if name == "=" => (bind(&args[0])?, bind(&args[1])?),
+            _ => {
+                let (test, last_read) = bind(conjunct)?;
+                let test = self.coerce(test, Type::BOOL)?;
+                return Ok(Condition { test, last_read, equalities: Vec::new() });
+            }
+        };
+
+        let last_reads = [left.1, right.1];
+        let sides = self.comparable(vec![left.0, right.0])?;
+        let equality = |side: usize| match sides[side].origin {
+            Origin::Slot(slot) => Some((slot, sides[1 - side].clone(), last_reads[1 - side])),
+            _ => None,
+        };
+        let equalities = (0..2).filter_map(equality).collect();
+        let last_read = last_reads[0].max(last_reads[1]);
+        Ok(Condition { test: self.operator("=", sides)?, last_read, equalities })
+    }
+
+    fn step(&self, produce: Produce<'a>, slots: Vec<usize>, first_slot: usize) -> Step<'a> {
+        Step {
+            catalog: self.catalog,
+            produce,
+            table: None,
+            slots,
+            first_slot,
+            is_left: false,
+            is_correlated: false,
+            on: Vec::new(),
+            filters: Vec::new(),
+            probe: None,
+            rows: OnceCell::new(),
+            index: OnceCell::new(),
+        }
+    }
+
+    fn join(&mut self, Join { source, alias, is_left, on, using }: &Join) -> Result<Step<'a>> {
+        let (mark, first_slot) = (self.reads.len(), self.slot_count);
+        let mut table = None;
+        let (produce, slots) = match source {
+            Source::Joins(joins) => self.nested(|binder| binder.enclosed_joins(joins))?,
+            Source::Query(query) => self.query(query).and_then(|plan| self.declare(plan, alias))?,
+            Source::Function { name, args, has_ordinality } => {
+                let plan = self.table_function(name, args, *has_ordinality, alias)?;
+                self.declare(plan, alias)?
+            }
+            Source::Table { schema, name } => {
+                let plan;
+                (plan, table) = self.table(schema.as_deref(), name)?;
+                self.declare(plan, alias)?
+            }
+        };
+
+        let is_correlated = self.reads_since(mark).any(|slot| slot < first_slot);
+        let mut step = Step {
+            table,
+            is_left: *is_left,
+            is_correlated,
+            ..self.step(produce, slots, first_slot)
+        };
+        let end = self.slot_count;
+        let equalities = using.iter().map(|name| self.merge(name, &alias.name));
+        let equalities = equalities.collect::<Result<Vec<_>>>()?;
+        for conjunct in on.iter().flat_map(Expr::conjuncts).chain(&equalities) {
+            let condition = self.condition(conjunct, end)?;
+            step.choose_probe(&condition);
+            step.on.push(condition.test);
+        }
+        Ok(step)
+    }
+
+    /// Merges a column of USING in `relation` into the earlier one, and returns their equality.
+    fn merge(&mut self, name: &str, relation: &str) -> Result<Expr> {
+        let scope = self.scopes.last_mut().expect("FROM is in a SELECT");
+        let count = scope.iter().filter(|entry| entry.name == name && !entry.is_merged).count();
+        let own = scope.iter_mut().rfind(|entry| entry.name == name && entry.relation == relation);
+        let Some(own) = own.filter(|_| count == 2) else {
+            let message = format!("Each side of USING must have one column {name}.");
+            return Err(Error::new(state::UNDEFINED_COLUMN, message));
+        };
+        own.is_merged = true;
+
+        let column = |relation| Expr::Column { relation, name: name.to_owned() };
+        Ok(Expr::call("=", [column(None), column(Some(relation.to_owned()))]))
+    }
+
+    /// Gives the columns of a relation slots and names.
+    fn declare(&mut self, plan: Plan<'a>, alias: &Alias) -> Result<(Produce<'a>, Vec<usize>)> {
+        let mut slots = Vec::new();
+        for Column { name, ty, .. } in renamed(plan.columns, alias)? {
+            let (relation, slot) = (alias.name.clone(), self.new_slot());
+            let entry = Entry { relation, name, ty, slot, is_merged: false };
+            slots.push(entry.slot);
+            self.scopes.last_mut().expect("FROM is in a SELECT").push(entry);
+        }
+        Ok((plan.produce, slots))
+    }
+
+    fn enclosed_joins(&mut self, joins: &[Join]) -> Result<(Produce<'a>, Vec<usize>)> {
+        let steps = self.from(joins, None)?;
+        let slots = Vec::from_iter(steps.iter().flat_map(|step| &step.slots).copied());
+        let (catalog, own) = (self.catalog, slots.clone());
+
+        let produce = move |row: &mut Row| {
+            let mut rows = Vec::new();
+            scan(&steps, row, &mut |row| {
+                rows.push(catalog.keep(own.iter().map(|slot| row[*slot].clone()).collect())?);
+                Ok(())
+            })?;
+            Ok(Rc::new(rows))
+        };
+        Ok((Rc::new(produce), slots))
+    }
+
+    fn table(
+        &mut self,
+        schema: Option<&str>,
+        name: &str,
+    ) -> Result<(Plan<'a>, Option<&'static Table>)> {
+        if let Some(named) = self.named.iter().rfind(|it| schema.is_none() && it.name == name) {
+            let (columns, rows) = (named.columns.clone(), Rc::clone(&named.rows));
+            self.reads.push((NAMED_ROWS_SLOT, false));
+            return Ok((
+                Plan { columns, produce: Rc::new(move |_| Ok(rows.borrow().clone())) },
+                None,
+            ));
+        }
+
+        let table = find_table(schema, name).ok_or_else(|| {
+            Error::new(state::UNDEFINED_TABLE, format!("There is no system relation {name}."))
+        })?;
+        let catalog = self.catalog;
+        let produce = Rc::new(move |_: &mut Row| catalog.rows(table));
+        Ok((Plan { columns: table.columns.clone(), produce }, Some(table)))
+    }
+
+    fn table_function(
+        &mut self,
+        name: &str,
+        args: &[Expr],
+        has_ordinality: bool,
+        alias: &Alias,
+    ) -> Result<Plan<'a>> {
+        let args = self.exprs(args)?;
+        let (values, ty) = match self.set_function(name, &args)? {
+            Some(found) => found,
+            None => {
+                let value = self.call(name, args)?;
+                let ty = value.ty;
+                (Typed::new(ty, move |row| Ok(Value::array([value.get(row)?]))), ty)
+            }
+        };
+
+        let mut columns = vec![Column::new(&alias.name, ty)];
+        columns.extend(has_ordinality.then(|| Column::new("ordinality", Type::INT8)));
+        let catalog = self.catalog;
+        let produce = move |row: &mut Row| {
+            let values = values.get(row)?;
+            let numbered = values.as_slice().unwrap_or_default().iter().zip(1..);
+            let rows =
+                numbered.map(|(value, at)| catalog.keep(vec![value.clone(), Value::BigInt(at)]));
+            rows.collect::<Result<_>>().map(Rc::new)
+        };
+        Ok(Plan { columns, produce: Rc::new(produce) })
+    }
+}

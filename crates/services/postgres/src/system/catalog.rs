@@ -1,0 +1,244 @@
+//! The relations that one query can see, with their OIDs, and the limits on that query's work.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+use headwater_sql::Value;
+
+use crate::error::{Error, Result, state};
+use crate::limits::{MAX_BYTES, MAX_STEPS};
+use crate::settings::Settings;
+use crate::types::{Column, Type};
+
+pub(super) const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
+pub(super) const PG_CATALOG: i64 = 11;
+/// The role that is shown as the owner of everything.
+pub(super) const OWNER: (i64, &str) = (10, "headwater");
+/// PostgreSQL's own objects have lower OIDs.
+const FIRST_USER_OID: i64 = 16_384;
+
+pub(super) type Row = Vec<Value>;
+pub(super) type Rows = Rc<Vec<Row>>;
+
+/// A view, table, stream or topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Relation {
+    pub schema: String,
+    pub name: String,
+    pub is_view: bool,
+}
+
+/// The relations that the session's user may describe. The calls may block.
+pub trait Database {
+    fn relations(&self) -> Result<Vec<Relation>>;
+
+    /// Is called only if a query needs the columns, because a topic's come from its records.
+    fn columns(&self, relation: &Relation) -> Result<Vec<Column>>;
+
+    /// The statement that has created a view, if the user may see it.
+    fn definition(&self, relation: &Relation) -> Result<Option<String>>;
+
+    fn may_read(&self, relation: &Relation) -> Result<bool>;
+}
+
+/// What a query can find out about its connection.
+pub struct Session<'a> {
+    pub database: &'a dyn Database,
+    pub database_name: &'a str,
+    pub user: &'a str,
+    pub process_id: i32,
+    pub now_ms: i64,
+    pub settings: &'a RefCell<Settings>,
+}
+
+/// A system relation.
+pub(super) struct Table {
+    /// `None` for a view.
+    oid: Option<i64>,
+    schema: &'static str,
+    pub name: &'static str,
+    pub columns: Vec<Column>,
+}
+
+static TABLES: LazyLock<Vec<Table>> = LazyLock::new(|| {
+    let table = |line: &'static str| {
+        let mut words = line.split(' ');
+        let (oid, schema, name) = (words.next()?.parse().ok(), words.next()?, words.next()?);
+        let column = |word: &str| {
+            let (name, ty) = word.split_once(':')?;
+            Some(Column::new(name, Type::named(ty)?))
+        };
+        Some(Table { oid, schema, name, columns: words.map(column).collect::<Option<_>>()? })
+    };
+    let lines = include_str!("relations.txt").lines().filter(|line| !line.starts_with('#'));
+    lines.map(|line| table(line).expect("relations.txt is well-formed")).collect()
+});
+
+pub(super) fn find_table(schema: Option<&str>, name: &str) -> Option<&'static Table> {
+    let schema = schema.unwrap_or(SYSTEM_SCHEMAS[0]);
+    TABLES.iter().find(|table| table.schema == schema && table.name == name)
+}
+
+/// An OID that depends only on a name, so that it is the same on every server and after a restart.
+pub(super) fn oid_of(kind: &str, name: &str) -> i64 {
+    let fnv = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
+    let hash = kind.bytes().chain([0]).chain(name.bytes()).fold(0x811c_9dc5, fnv);
+    FIRST_USER_OID + i64::from(hash >> 2)
+}
+
+pub(super) fn schema_oid(name: &str) -> i64 {
+    match name {
+        "pg_catalog" => PG_CATALOG,
+        "public" => 2_200,
+        _ => oid_of("", name),
+    }
+}
+
+/// A row of `pg_class`.
+pub(super) struct Class {
+    pub oid: i64,
+    pub relation: Relation,
+    pub table: Option<&'static Table>,
+    columns: OnceCell<Vec<Column>>,
+}
+
+impl Class {
+    /// Whether the name needs no schema.
+    pub fn is_visible(&self) -> bool {
+        self.relation.schema != SYSTEM_SCHEMAS[1]
+    }
+}
+
+pub(super) struct Catalog<'a> {
+    pub session: &'a Session<'a>,
+    classes: OnceCell<BTreeMap<i64, Class>>,
+    /// The rows of the system relations that have been read in full.
+    pub tables: RefCell<BTreeMap<&'static str, Rows>>,
+    steps: Cell<usize>,
+    bytes: Cell<usize>,
+}
+
+pub(super) fn get_or_try_init<T>(
+    cell: &OnceCell<T>,
+    init: impl FnOnce() -> Result<T>,
+) -> Result<&T> {
+    if let Some(value) = cell.get() {
+        return Ok(value);
+    }
+    init().map(|value| cell.get_or_init(|| value))
+}
+
+fn add(counter: &Cell<usize>, amount: usize, limit: usize) -> Result<()> {
+    counter.set(counter.get().saturating_add(amount));
+    if counter.get() > limit {
+        let message = "The query of the system catalogs needs too much time or memory. Narrow it.";
+        return Err(Error::new(state::PROGRAM_LIMIT_EXCEEDED, message));
+    }
+    Ok(())
+}
+
+impl<'a> Catalog<'a> {
+    pub fn new(session: &'a Session<'a>) -> Catalog<'a> {
+        let (classes, tables, steps, bytes) = Default::default();
+        Catalog { session, classes, tables, steps, bytes }
+    }
+
+    pub fn count_steps(&self, steps: usize) -> Result<()> {
+        add(&self.steps, steps, MAX_STEPS)
+    }
+
+    /// Counts the work of reading a value.
+    pub fn count_value(&self, value: &Value) -> Result<()> {
+        const BYTES_PER_STEP: usize = 32;
+        self.count_steps(1 + value.byte_size() / BYTES_PER_STEP)
+    }
+
+    pub fn count_bytes(&self, bytes: usize) -> Result<()> {
+        add(&self.bytes, bytes, MAX_BYTES)
+    }
+
+    /// Counts the memory of a row that the query keeps.
+    pub fn keep(&self, row: Row) -> Result<Row> {
+        let bytes = size_of::<Row>() + row.iter().map(Value::byte_size).sum::<usize>();
+        self.count_bytes(bytes).map(|()| row)
+    }
+
+    pub fn classes(&self) -> Result<&BTreeMap<i64, Class>> {
+        get_or_try_init(&self.classes, || {
+            let system = TABLES.iter().map(|table| {
+                let (schema, name) = (table.schema.to_owned(), table.name.to_owned());
+                (Relation { schema, name, is_view: table.oid.is_none() }, Some(table))
+            });
+            let mut own = self.session.database.relations()?;
+            own.sort_by(|first, second| first.name.cmp(&second.name));
+
+            let mut classes = BTreeMap::new();
+            for (relation, table) in system.chain(own.into_iter().map(|it| (it, None))) {
+                let fixed = table.and_then(|table| table.oid);
+                let mut oid = fixed.unwrap_or_else(|| oid_of(&relation.schema, &relation.name));
+                while classes.contains_key(&oid) {
+                    oid += 1;
+                }
+                classes.insert(oid, Class { oid, relation, table, columns: OnceCell::new() });
+            }
+            Ok(classes)
+        })
+    }
+
+    pub fn class(&self, oid: &Value) -> Result<Option<&Class>> {
+        let classes = self.classes()?;
+        Ok(oid.as_i64().and_then(|oid| classes.get(&oid)))
+    }
+
+    pub fn class_named(&self, schema: Option<&str>, name: &str) -> Result<Option<&Class>> {
+        let classes = self.classes()?;
+        self.count_steps(classes.len())?;
+        Ok(classes.values().find(|class| {
+            let Relation { schema: own, name: own_name, .. } = &class.relation;
+            own_name == name && schema.map_or(class.is_visible(), |schema| schema == own)
+        }))
+    }
+
+    pub fn columns<'c>(&self, class: &'c Class) -> Result<&'c [Column]> {
+        if let Some(table) = class.table {
+            return Ok(&table.columns);
+        }
+        Ok(get_or_try_init(&class.columns, || self.session.database.columns(&class.relation))?)
+    }
+
+    pub fn definition(&self, class: &Class) -> Result<Value> {
+        if class.table.is_some() || !class.relation.is_view {
+            return Ok(Value::Null);
+        }
+        self.count_request()?;
+        Ok(self.session.database.definition(&class.relation)?.into())
+    }
+
+    pub fn may_read(&self, class: &Class) -> Result<bool> {
+        if class.table.is_some() {
+            return Ok(true);
+        }
+        self.count_request()?;
+        self.session.database.may_read(&class.relation)
+    }
+
+    /// Counts a call that may ask a broker.
+    fn count_request(&self) -> Result<()> {
+        self.count_steps(MAX_STEPS / 50_000)
+    }
+
+    pub fn schemas(&self) -> Result<BTreeMap<i64, &str>> {
+        let classes = self.classes()?;
+        self.count_steps(classes.len())?;
+        let names = classes.values().map(|class| class.relation.schema.as_str()).chain(["public"]);
+        Ok(names.map(|name| (schema_oid(name), name)).collect())
+    }
+
+    /// The owner's role, and the user's.
+    pub fn roles(&self) -> Vec<(i64, &'a str)> {
+        let user = self.session.user;
+        [OWNER].into_iter().chain((user != OWNER.1).then(|| (oid_of("role", user), user))).collect()
+    }
+}

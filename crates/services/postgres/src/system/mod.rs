@@ -1,0 +1,77 @@
+//! `pg_catalog` and `information_schema`, and the queries with which tools read them.
+//!
+//! These queries need what users' queries do not, such as `regclass`, recursion and functions that
+//! read the session. So they have a small interpreter of their own. Its types are checked before it
+//! runs, and whatever has no rule here is refused.
+//!
+//! | Path | Job |
+//! | --- | --- |
+//! | `parser.rs`, `parser/` | builds the tree of `ast.rs` |
+//! | `binder.rs`, `binder/` | resolves names and types, and turns the tree into closures |
+//! | `functions.rs`, `casts.rs` | compute single values |
+//! | `rows.rs` | the contents of the relations |
+//! | `catalog.rs`, `relations.txt` | the relations and their OIDs, and the limits of one query |
+
+mod ast;
+mod binder;
+mod casts;
+mod catalog;
+mod functions;
+mod parser;
+mod rows;
+
+use headwater_sql::Value;
+use headwater_sql::postgres::Parameter;
+
+pub use catalog::{Database, Relation, Session};
+
+use crate::error::Result;
+use crate::tokens::{Token, Tokens, scan};
+use crate::types::{Column, Type};
+use binder::Binder;
+use catalog::Catalog;
+
+/// The query in a statement that creates a view.
+pub fn view_query(statement: &str) -> Option<&str> {
+    let mut tokens = scan(statement).map_while(Result::ok);
+    let (_, keyword) =
+        tokens.find(|(token, _)| matches!(token, Token::Word(word) if word == "as"))?;
+    Some(statement[keyword.end..].trim())
+}
+
+/// A SELECT of system relations or of functions about the session.
+#[derive(Debug)]
+pub struct Query(ast::Query);
+
+impl Query {
+    /// Returns `None` for a query that is for the SQL engine.
+    pub(crate) fn parse(tokens: &mut Tokens<'_>) -> Result<Option<Query>> {
+        Ok(parser::parse(tokens)?.map(Query))
+    }
+
+    /// The result's columns, and the type of each parameter. `declared` has the types that the
+    /// client has given them.
+    pub fn describe(
+        &self,
+        session: &Session<'_>,
+        declared: &[Type],
+    ) -> Result<(Vec<Column>, Vec<Type>)> {
+        let catalog = Catalog::new(session);
+        let mut binder = Binder::new(&catalog, declared, &[]);
+        let columns = binder.statement(&self.0)?.columns;
+        Ok((columns, binder.parameter_types))
+    }
+
+    pub fn run(
+        &self,
+        session: &Session<'_>,
+        declared: &[Type],
+        parameters: &[Parameter],
+    ) -> Result<(Vec<Column>, Vec<Vec<Value>>)> {
+        let catalog = Catalog::new(session);
+        let mut binder = Binder::new(&catalog, declared, parameters);
+        let plan = binder.statement(&self.0)?;
+        let rows = (plan.produce)(&mut vec![Value::Null; binder.slot_count])?;
+        Ok((plan.columns, std::rc::Rc::unwrap_or_clone(rows)))
+    }
+}

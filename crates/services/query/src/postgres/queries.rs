@@ -1,0 +1,285 @@
+//! Describes and starts the statements that return rows, and runs Headwater's other statements.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+use futures_util::FutureExt as _;
+use headwater_host::Login;
+use headwater_postgres::{Column, Error, Query, Result, Settings, Type, UserQuery, state, system};
+use headwater_sql::ast::Statement;
+use headwater_sql::postgres::{self, Parameter};
+use headwater_sql::{Row, Value};
+use tokio::task::block_in_place;
+
+use super::relations::{Relations, error_of};
+use super::rows::{Rows, Sink};
+use super::startup::Identity;
+use crate::api::ScriptEvent;
+use crate::catalog::State;
+use crate::persistent::freshness::readers;
+use crate::present::{Presenter, present};
+use crate::server::recent::RecentChecks;
+use crate::server::{Call, Server};
+use crate::statements::{Accepted, Executed, Session, describe, execute_parsed};
+use crate::transient::PinnedReads;
+
+/// Who runs the statements of a connection, and with which settings.
+pub(super) struct Executor {
+    pub server: Arc<Server>,
+    pub login: Login,
+    pub identity: Identity,
+    pub process_id: i32,
+    pub settings: RefCell<Settings>,
+    /// The properties of Headwater's queries.
+    pub session: Session,
+    pub recent: RecentChecks,
+    /// Set in a transaction with REPEATABLE READ.
+    pub pinned: Option<PinnedReads>,
+}
+
+/// The parameters of a statement.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Arguments<'a> {
+    pub declared: &'a [Type],
+    pub values: &'a [Parameter],
+    /// Whether the statement has run before. It then relies on recent checks, and on this server's
+    /// copy of the catalog, without asking a broker for the latest change.
+    pub is_repeated: bool,
+}
+
+/// A result of Headwater's statements, as lines and tables.
+#[derive(Default)]
+pub(super) struct Presentation {
+    pub messages: Vec<String>,
+    /// The titles and the rows of each table.
+    tables: Vec<(Vec<String>, Vec<Row>)>,
+    /// Everything in its order.
+    lines: Vec<String>,
+}
+
+impl Presenter for Presentation {
+    fn event(&mut self, event: &ScriptEvent) {
+        match event {
+            ScriptEvent::Message(message) => {
+                self.lines.extend(message.lines().map(str::to_owned));
+                self.messages.push(message.clone());
+            }
+            ScriptEvent::Header { columns, .. } => {
+                let titles = Vec::from_iter(columns.iter().map(|it| it.name.to_lowercase()));
+                self.lines.push(titles.join(" | "));
+                self.tables.push((titles, Vec::new()));
+            }
+            _ => {}
+        }
+    }
+
+    fn listed_row(&mut self, cells: &[serde_json::Value]) {
+        let text = |cell: &serde_json::Value| {
+            cell.as_str().map_or_else(|| cell.to_string(), str::to_owned)
+        };
+        let texts = Vec::from_iter(cells.iter().map(text));
+        self.lines.push(texts.join(" | "));
+        if let Some((_, rows)) = self.tables.last_mut() {
+            rows.push(texts.into_iter().map(Value::from).collect());
+        }
+    }
+}
+
+impl Presentation {
+    /// The only table, with the messages as warnings; otherwise all lines in the column `title`.
+    fn into_rows(mut self, title: &str) -> Rows {
+        if self.tables.len() != 1 || title == EXPLAIN_COLUMN {
+            let rows = self.lines.into_iter().map(|line| vec![line.into()]).collect();
+            return Rows::complete(text_columns([title]), rows);
+        }
+
+        let (titles, rows) = self.tables.remove(0);
+        let mut rows = Rows::complete(text_columns(titles), rows);
+        rows.notices = self.messages;
+        rows
+    }
+}
+
+const EXPLAIN_COLUMN: &str = "QUERY PLAN";
+
+fn text_columns(names: impl IntoIterator<Item = impl Into<String>>) -> Vec<Column> {
+    names.into_iter().map(|name| Column::new(name, Type::TEXT)).collect()
+}
+
+fn syntax_error(error: headwater_sql::Error) -> Error {
+    Error::of_sql(&error, state::SYNTAX_ERROR)
+}
+
+/// Runs one of Headwater's statements other than a query.
+pub(super) async fn run_statement(
+    call: &Call,
+    session: &mut Session,
+    text: &str,
+) -> Result<Presentation> {
+    let state = call.state().await.map_err(error_of)?;
+    let statement = block_in_place(|| headwater_sql::parse(text, &state.catalog));
+    presented(call, session, &state, text, &statement.map_err(syntax_error)?).await
+}
+
+async fn presented(
+    call: &Call,
+    session: &mut Session,
+    state: &State,
+    text: &str,
+    statement: &Statement,
+) -> Result<Presentation> {
+    // The port has classified the statement by its own lexical rules.
+    if matches!(statement, Statement::InsertValues { .. } | Statement::InsertSelect { .. }) {
+        return Err(Error::unsupported("INSERT"));
+    }
+
+    let mut presentation = Presentation::default();
+    let executed = Box::pin(execute_parsed(call, session, state, text, statement, Accepted::All));
+    match executed.await.map_err(error_of)? {
+        Executed::Entity(result) => present(&result, &mut presentation),
+        Executed::Nothing => {}
+        Executed::Query(_) => return Err(Error::unsupported("this query")),
+    }
+    Ok(presentation)
+}
+
+impl Executor {
+    pub(super) fn call(&self) -> Call {
+        Call::of_login(&self.server, &self.login)
+    }
+
+    /// Runs `work`, which blocks, with what a query of the system catalogs can read.
+    fn with_catalogs<T>(&self, work: impl FnOnce(&system::Session<'_>) -> T) -> T {
+        let call = self.call();
+        let session = system::Session {
+            database: &Relations::new(&call, &self.session),
+            database_name: &self.identity.database,
+            user: &self.identity.user,
+            process_id: self.process_id,
+            now_ms: jiff::Timestamp::now().as_millisecond(),
+            settings: &self.settings,
+        };
+        block_in_place(|| work(&session))
+    }
+
+    /// The columns of a query, and the types of its parameters.
+    pub(super) async fn describe(
+        &mut self,
+        query: &Query,
+        declared: &[Type],
+    ) -> Result<(Vec<Column>, Vec<Type>)> {
+        let (columns, types) = match query {
+            Query::User(query) => self.describe_select(query, declared).await?,
+            Query::System(query) => self.with_catalogs(|it| query.describe(it, declared))?,
+            Query::Explain(_) => (text_columns([EXPLAIN_COLUMN]), declared.to_vec()),
+            // These change nothing, and only their result has their columns.
+            Query::Setting(_) | Query::Inspection(_) => {
+                (self.start(query, Arguments::default()).await?.columns, declared.to_vec())
+            }
+        };
+
+        let known = |ty| if ty == Type::UNSPECIFIED { Type::TEXT } else { ty };
+        Ok((columns, types.into_iter().map(known).collect()))
+    }
+
+    async fn describe_select(
+        &self,
+        query: &UserQuery,
+        declared: &[Type],
+    ) -> Result<(Vec<Column>, Vec<Type>)> {
+        let null = |ty: &Type| {
+            headwater_postgres::parameter(None, headwater_postgres::Format::Text, *ty, *ty)
+        };
+        let nulls = declared.iter().map(null).collect::<Result<Vec<_>>>()?;
+
+        let call = self.call();
+        let state = call.state().await.map_err(error_of)?;
+        let statement =
+            postgres::parse(&query.text, &state.catalog, &nulls).map_err(syntax_error)?;
+        let description = describe::select(&call, &self.session, &state, &statement);
+        let description = description.await.map_err(error_of)?;
+
+        let mut types = declared.to_vec();
+        for (index, ty) in &description.parameters {
+            if types[*index] == Type::UNSPECIFIED {
+                types[*index] = Type::of(ty);
+            }
+        }
+        Ok((query.columns(&description.columns), types))
+    }
+
+    pub(super) async fn start(&mut self, query: &Query, arguments: Arguments<'_>) -> Result<Rows> {
+        let Arguments { declared, values, .. } = arguments;
+        match query {
+            Query::User(query) => self.select(query, arguments).await,
+            Query::System(query) => {
+                let (columns, rows) = self.with_catalogs(|it| query.run(it, declared, values))?;
+                Ok(Rows::complete(columns, rows))
+            }
+            Query::Setting(Some(name)) => {
+                let settings = self.settings.borrow();
+                let (name, value) = settings.get(name)?;
+                Ok(Rows::complete(text_columns([name]), vec![vec![value.into()]]))
+            }
+            Query::Setting(None) => {
+                let settings = self.settings.borrow();
+                let rows =
+                    settings.all().map(|(name, value)| vec![name.into(), value.into(), "".into()]);
+                Ok(Rows::complete(text_columns(["name", "setting", "description"]), rows.collect()))
+            }
+            Query::Inspection(text) => {
+                let presentation = run_statement(&self.call(), &mut self.session, text).await?;
+                Ok(presentation.into_rows("description"))
+            }
+            Query::Explain(UserQuery { text, .. }) => {
+                let call = self.call();
+                let state = call.state().await.map_err(error_of)?;
+                let statement =
+                    postgres::parse(text, &state.catalog, values).map_err(syntax_error)?;
+                let presentation = presented(&call, &mut self.session, &state, text, &statement);
+                Ok(presentation.await?.into_rows(EXPLAIN_COLUMN))
+            }
+        }
+    }
+
+    async fn select(&mut self, query: &UserQuery, arguments: Arguments<'_>) -> Result<Rows> {
+        let mut call = self.call();
+        if arguments.is_repeated {
+            call.extensions.insert(self.recent.clone());
+        }
+        if let Some(pinned) = &self.pinned {
+            call.extensions.insert(pinned.clone());
+        }
+
+        let log = self.server.catalog().await.map_err(error_of)?;
+        let state = if arguments.is_repeated { log.current() } else { log.refreshed().await };
+        let state = self.server.denials.apply(state);
+        let text = &query.text;
+        let statement =
+            postgres::parse(text, &state.catalog, arguments.values).map_err(syntax_error)?;
+
+        let executed =
+            execute_parsed(&call, &mut self.session, &state, text, &statement, Accepted::All);
+        let Executed::Query(running) = Box::pin(executed).await.map_err(error_of)? else {
+            return Err(Error::unsupported("this query"));
+        };
+
+        // The statement has waited for builds. Other entrances only warn of one that has not ended.
+        let state = log.current();
+        let mut sources = running.sources();
+        if let Some(source) = sources.find(|source| readers::is_building(&state, source)) {
+            let message = format!(
+                "{} is still being built, so its rows would be incomplete. SHOW VIEWS and SHOW \
+                 SOURCES have the reason.",
+                source.name
+            );
+            return Err(Error::new(state::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
+        }
+        drop(sources);
+
+        let sink = Sink::default();
+        let mut output = sink.clone();
+        let run = async move { running.run(&call, &mut output).await.map(drop).map_err(error_of) };
+        Rows::start(sink, run.boxed_local(), |fields| query.columns(fields)).await
+    }
+}

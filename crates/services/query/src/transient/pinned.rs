@@ -1,0 +1,102 @@
+//! Lets all queries of a transaction read each relation as the first of them did.
+//!
+//! A table's state is pinned by a snapshot, and a topic by its offsets. Each relation is pinned when
+//! it is first read, so two of them can be of different times.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use headwater_sql::{Bounds, Input, Source, SourceKind};
+
+use super::history::Read;
+use crate::catalog::State;
+use crate::engine::QueryHost;
+use crate::failure::{Failure, Result, SNAPSHOT_LOST};
+use crate::mutex::lock;
+use crate::server::Call;
+use crate::topics::offsets::{self, Range};
+
+const MAX_RELATIONS: usize = 256;
+
+/// By the name and topic of each relation, its definition and its records.
+#[derive(Clone, Default)]
+pub(crate) struct PinnedReads(Arc<Mutex<BTreeMap<(String, String), Pinned>>>);
+
+#[derive(Clone)]
+struct Pinned {
+    source: Source,
+    read: Read,
+}
+
+fn unbounded(input: &Input) -> Input {
+    let all = || i64::MIN..=i64::MAX;
+    let mut input = input.clone();
+    input.bounds = Bounds {
+        time: all(),
+        offset: all(),
+        partition: all(),
+        window_start: all(),
+        window_end: all(),
+        partitions: None,
+        keys: None,
+    };
+    input
+}
+
+fn ends(ranges: &[Range]) -> Vec<i64> {
+    ranges.iter().map(|range| range.end).collect()
+}
+
+impl PinnedReads {
+    pub(crate) fn is_empty(&self) -> bool {
+        lock(&self.0).is_empty()
+    }
+
+    pub(super) async fn choose(
+        &self,
+        call: &Call,
+        state: &State,
+        inputs: &[Input],
+        host: &QueryHost,
+    ) -> Result<Vec<Read>> {
+        let mut reads = Vec::new();
+        for input in inputs {
+            let key = (input.source.name.clone(), input.source.topic.clone());
+            let known = lock(&self.0).get(&key).cloned();
+            if let Some(pinned) = known {
+                pinned.check(call, state, input).await?;
+                reads.push(pinned.read);
+                continue;
+            } else if lock(&self.0).len() >= MAX_RELATIONS {
+                return Err(Failure::statement(format!(
+                    "A transaction with REPEATABLE READ can read at most {MAX_RELATIONS} relations."
+                )));
+            }
+
+            let read = Read::choose_all(call, state, &[unbounded(input)], host).await?.remove(0);
+            lock(&self.0).insert(key, Pinned { source: input.source.clone(), read: read.clone() });
+            reads.push(read);
+        }
+        Ok(reads)
+    }
+}
+
+impl Pinned {
+    async fn check(&self, call: &Call, state: &State, input: &Input) -> Result<()> {
+        let source = &input.source;
+        let reason = match &self.read {
+            _ if !source.is_inferred() && *source != self.source => "has been replaced",
+            Read::Store(_) if input.reads_positions => "was first read without its offsets",
+            // Compaction can remove a row of the pinned range as soon as the row has changed.
+            Read::Topic(ranges)
+                if source.kind == SourceKind::Table
+                    && ends(&offsets::of_source(call, state, source).await?) != ends(ranges) =>
+            {
+                "has changed, and its topic may no longer have the earlier rows"
+            }
+            _ => return Ok(()),
+        };
+        let message = format!("{} {reason}. Repeat the transaction.", source.name);
+        Err(Failure::new(SNAPSHOT_LOST, message))
+    }
+}
