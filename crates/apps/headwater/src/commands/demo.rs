@@ -83,6 +83,7 @@ fn ready_text(node: &Running, facts: &DemoFacts, program: &str, is_alone: bool) 
     let database = data.join(facts.database).display().to_string();
     let server = if is_alone { String::new() } else { format!(" --server {broker}") };
     let dead_letters = facts.dead_letter_topic;
+    let psql = banner::psql_command(node).map(|psql| format!("  {psql}\n")).unwrap_or_default();
     format!(
         "The demo is ready. Open the console at {console}
 
@@ -93,7 +94,7 @@ To explore them from another terminal:
   {program} sql -e 'SELECT * FROM delays ORDER BY average_delay DESC'{server}
   {program} groups billing{server}
   {program} redrive {dead_letters}{server}
-
+{psql}
 A connector copies the table of delays to {database}
 
 Ctrl-C stops the demo and deletes its data.

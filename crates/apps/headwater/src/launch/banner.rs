@@ -1,6 +1,7 @@
 //! The banner that is printed when a node is ready: its addresses, its data directory and the next
 //! commands to try.
 
+use std::io::IsTerminal as _;
 use std::path::Path;
 
 use headwater_base::properties;
@@ -20,10 +21,11 @@ pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -
     let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
     let services =
         node.services.as_ref().map(|url| format!("  console     {url}\n")).unwrap_or_default();
+    let psql = psql_command(node).map(|it| format!("  SQL         {it}\n")).unwrap_or_default();
     let store = tiered_location(node).map(|it| format!("  tiered to   {it}\n")).unwrap_or_default();
     let text = format!(
         "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n{store}  metrics at  {}\n\
-         {services}  cluster id  {}\n",
+         {services}{psql}  cluster id  {}\n",
         env!("CARGO_PKG_VERSION"),
         node.listeners.join(", "),
         node.data.join(", "),
@@ -36,6 +38,18 @@ pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -
         ""
     };
     text + origin + &next_steps(node, program, ending)
+}
+
+/// The command that connects to the node's PostgreSQL port. Only a terminal gets it, because scripts
+/// parse the other output.
+pub fn psql_command(node: &Running) -> Option<String> {
+    let address = node.postgresql.filter(|_| std::io::stdout().is_terminal())?;
+    let host = match address.ip() {
+        any if any.is_unspecified() => "localhost".to_owned(),
+        own => own.to_string(),
+    };
+    let user = if node.client_config.is_some() { " -U USER" } else { "" };
+    Some(format!("psql -h {host} -p {}{user}", address.port()))
 }
 
 /// The object store that `headwater start` has stored in the node's data directory.
@@ -58,6 +72,7 @@ pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
         let label = if index == 0 { "\n  console" } else { "       or" };
         text.push_str(&format!("{label}  {url}\n"));
     }
+    text.extend(nodes.iter().find_map(psql_command).map(|psql| format!("      SQL  {psql}\n")));
     text + &next_steps(&nodes[0], program, ending)
 }
 

@@ -23,6 +23,7 @@ pub fn bind(plan: &Plan, running: &mut Running) -> Result<Bound, Failure> {
     plan.client.insert("bootstrap.servers".to_owned(), address);
     let bound = Bound::new(&plan)?;
     running.services = Some(bound.url());
+    running.postgresql = bound.postgresql_address();
     Ok(bound)
 }
 

@@ -41,6 +41,8 @@ pub struct Running {
     pub services: Option<String>,
     /// The id of the child process that runs the node's HTTP services, while it is running.
     pub services_pid: Option<u32>,
+    /// The address of the SQL service's PostgreSQL port, if it is open.
+    pub postgresql: Option<SocketAddr>,
     /// The cluster id; empty while the node starts.
     pub cluster_id: String,
     /// The log file, if the node logs to a file.
@@ -91,6 +93,7 @@ impl Running {
         let listeners = self.listeners.join(",");
         let data = self.data.join(",");
         let services_pid = self.services_pid.map(|pid| pid.to_string()).unwrap_or_default();
+        let postgresql = self.postgresql.map(|address| address.to_string()).unwrap_or_default();
         let entries = [
             ("pid", pid.as_str()),
             ("started", &self.started),
@@ -103,6 +106,7 @@ impl Running {
             ("metrics", self.metrics.as_deref().unwrap_or_default()),
             ("services", self.services.as_deref().unwrap_or_default()),
             ("services.pid", &services_pid),
+            ("postgresql", &postgresql),
             ("cluster.id", &self.cluster_id),
             ("log", self.log.as_deref().unwrap_or_default()),
             ("client.config", self.client_config.as_deref().unwrap_or_default()),
@@ -131,6 +135,7 @@ impl Running {
             metrics: optional("metrics"),
             services: optional("services"),
             services_pid: of("services.pid").parse().ok(),
+            postgresql: of("postgresql").parse().ok(),
             cluster_id: of("cluster.id"),
             log: optional("log"),
             client_config: optional("client.config"),

@@ -1,6 +1,7 @@
 //! Stubs for the API of `hosted.rs`, used when the binary is built without services.
 
 use std::io;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::sync::Arc;
@@ -49,6 +50,10 @@ impl Bound {
     }
 
     pub fn url(&self) -> String {
+        match *self {}
+    }
+
+    pub fn postgresql_address(&self) -> Option<SocketAddr> {
         match *self {}
     }
 

@@ -1,6 +1,7 @@
 //! Runs the platform services, in a build with the `services` feature.
 
 use std::io;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::Command;
 
@@ -16,7 +17,7 @@ pub use super::outbox::{outbox_table, run_outbox};
 pub use super::sql_shell::run_sql;
 use super::table::table;
 pub use super::validator::record_validator;
-use super::{DIRECTORY, Plan};
+use super::{DIRECTORY, POSTGRESQL_LISTENER, Plan};
 use crate::failure::Failure;
 
 pub(super) const ARE_BUILT: bool = true;
@@ -83,6 +84,10 @@ impl Bound {
 
     pub fn url(&self) -> String {
         self.listeners.url(&self.config)
+    }
+
+    pub fn postgresql_address(&self) -> Option<SocketAddr> {
+        self.listeners.address_of(&self.config, POSTGRESQL_LISTENER)
     }
 
     /// Starts the child process for the platform services and keeps it running; see

@@ -49,6 +49,7 @@ pub const USUAL_PORTS: &str = "headwater.services.usual.ports";
 pub const ALLOW_PUBLIC: &str = "headwater.services.allow.public";
 pub const DIRECTORY: &str = "headwater.services.dir";
 pub const COMMAND_CONFIG: &str = "headwater.services.command.config";
+pub const POSTGRESQL_LISTENER: &str = "headwater.sql.postgresql.listener";
 
 /// The setting for the parent directory of `connect-files`, the default directory for connectors'
 /// files.

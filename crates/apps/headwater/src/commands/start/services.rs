@@ -11,8 +11,8 @@ use super::member::Member;
 use super::secure::Secured;
 use crate::failure::Failure;
 use crate::services::{
-    ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Demand, FILES_PARENT, LISTENER, OFF, Plan,
-    USUAL_PORTS, directory_beside,
+    ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Demand, FILES_PARENT, LISTENER, OFF,
+    POSTGRESQL_LISTENER, Plan, USUAL_PORTS, directory_beside,
 };
 use crate::{address, settings};
 
@@ -71,6 +71,9 @@ pub fn plan(
         arguments.services.is_none() && member.node_id != 1 && demand == Demand::Default
     }) {
         plan.set_default(LISTENER, "0");
+    }
+    if let Some(plan) = &mut plan {
+        plan.set_default(POSTGRESQL_LISTENER, if member.node_id == 1 { "auto" } else { "0" });
     }
     Ok(plan)
 }
@@ -136,6 +139,7 @@ pub fn arguments_of_other(first: Option<&Plan>, directory: &Path) -> Vec<String>
     let overrides = [
         (LISTENER, with_free_port(LISTENER).or(Some("0".to_owned()))),
         (ADVERTISED_LISTENER, with_free_port(ADVERTISED_LISTENER)),
+        (POSTGRESQL_LISTENER, with_free_port(POSTGRESQL_LISTENER)),
         (USUAL_PORTS, Some("false".to_owned())),
         (DIRECTORY, Some(directory_beside(directory).display().to_string())),
         (FILES_PARENT, first.get(FILES_PARENT).or(first.get(DIRECTORY)).map(str::to_owned)),
@@ -148,7 +152,9 @@ pub fn arguments_of_other(first: Option<&Plan>, directory: &Path) -> Vec<String>
 
 /// The names by which the services are reached, for the node's certificate.
 pub fn host_names(plan: Option<&Plan>) -> Vec<String> {
-    let addresses = [LISTENER, ADVERTISED_LISTENER].into_iter().filter_map(|key| plan?.get(key));
+    let addresses = [LISTENER, ADVERTISED_LISTENER, POSTGRESQL_LISTENER]
+        .into_iter()
+        .filter_map(|key| plan?.get(key));
     addresses.filter_map(|text| address::split(text).ok()).map(|(host, _)| host).collect()
 }
 
