@@ -361,6 +361,7 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/services/sql/run headwater shell client differential",
         ..DEFAULTS
     },
+    Suite { name: "postgres-port", run: "conformance/services/postgres-port/run", ..DEFAULTS },
     Suite {
         name: "sources-and-sinks",
         run: "conformance/services/sources-and-sinks/run postgresql domains freshness \

@@ -1,0 +1,53 @@
+"""See `run`."""
+import importlib
+import signal
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+
+import safety
+from harness.databases import PostgreSQL
+from harness.results import Checks, Failed
+from servers import Node, psql
+from shop import SCHEMA, TOTALS, Servers
+
+MODULES = {"psql": "terminal", "python": "libraries", "java": "drivers", "go": "drivers", "node": "drivers"}
+
+
+def create_view(servers: Servers) -> None:
+    psql(servers.postgresql, SCHEMA, f"CREATE VIEW totals AS {TOTALS}")
+    psql(servers.headwater, f"CREATE SOURCE shop FROM '{servers.postgresql}' FOR TABLES (orders)", f"CREATE MATERIALIZED VIEW totals AS {TOTALS}",
+         "REFRESH MATERIALIZED VIEW totals")
+
+
+def compare(checks: Checks, work: Path, parts: list[str]) -> None:
+    with PostgreSQL() as database, Node(work / "node") as node:
+        database.sql("ALTER DATABASE postgres SET TimeZone = 'UTC'")
+        servers = Servers(f"postgresql://postgres@127.0.0.1:{database.port}/postgres", node.postgresql)
+        checks.check("a source and a view are created through the port", create_view, servers)
+
+        for part in parts:
+            found: dict[str, Callable[[Servers], None]] = importlib.import_module(MODULES[part]).CHECKS[part]
+            for name, check in found.items():
+                with suppress(Failed):
+                    checks.check(f"{part}: {name}", check, servers)
+
+
+def main() -> int:
+    # An exception, so that the parts stop their processes.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    work, parts = Path(sys.argv[1]), sys.argv[2:]
+    checks = Checks()
+    if clients := [part for part in parts if part != "safety"]:
+        with suppress(Failed):
+            compare(checks, work, clients)
+    if "safety" in parts:
+        with suppress(Failed):
+            safety.run(checks, work / "secured")
+
+    print(f"{checks.passed} passed, {checks.failed} failed")
+    return 1 if checks.failed else 0
+
+
+sys.exit(main())
