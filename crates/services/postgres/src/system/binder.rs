@@ -330,7 +330,8 @@ impl<'a> Binder<'a> {
                     let new = latest.iter().filter(|it| *is_all || seen.insert((*it).clone()));
                     let new = new.map(|it| catalog.keep(it.clone())).collect::<Result<Vec<_>>>()?;
                     all.extend_from_slice(&new);
-                    if if *repeats { new.is_empty() } else { round > 0 } {
+                    let has_ended = if *repeats { new.is_empty() } else { round > 0 };
+                    if has_ended {
                         break;
                     }
                     rows.replace(Rc::new(new));

@@ -30,7 +30,7 @@ use crate::engine::schemas::{Schemas, registry_error};
 use crate::engine::spill::TemporaryFile;
 use crate::failure::Failure;
 use crate::mutex::lock;
-use crate::server::Server;
+use crate::server::{Call, Server};
 
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())
@@ -53,14 +53,21 @@ pub(crate) fn registry_access(
     }
 }
 
+/// A connection to the registry and its schemas, which several statements of one user share.
+#[derive(Clone, Default)]
+pub(crate) struct SharedSchemas {
+    registry: Arc<OnceLock<Result<RegistryClient, Error>>>,
+    schemas: Arc<Schemas>,
+}
+
 /// The environment that the SQL engine uses for one statement or query.
 pub(crate) struct QueryHost {
     server: Arc<Server>,
     pub diagnostics: Arc<Mutex<Diagnostics>>,
     pub query_id: String,
     authorization: Option<HeaderValue>,
-    registry: OnceLock<Result<RegistryClient, Error>>,
-    schemas: Schemas,
+    registry: Arc<OnceLock<Result<RegistryClient, Error>>>,
+    schemas: Arc<Schemas>,
     /// The registry's first refusal to send a record's schema.
     denial: OnceLock<Error>,
     /// The runtime that fetches schemas in the background. Until it is set, schema lookups block.
@@ -85,8 +92,8 @@ impl QueryHost {
             diagnostics: Arc::default(),
             query_id: query_id.to_owned(),
             authorization,
-            registry: OnceLock::new(),
-            schemas: Schemas::default(),
+            registry: Arc::default(),
+            schemas: Arc::default(),
             denial: OnceLock::new(),
             background: OnceLock::new(),
             followed_topics: OnceLock::new(),
@@ -96,6 +103,16 @@ impl QueryHost {
             warning_counts: Arc::default(),
             missed_keys: Mutex::default(),
         })
+    }
+
+    /// The host of a statement, with the call's [`SharedSchemas`] if it has any.
+    pub(crate) fn of_call(call: &Call, query_id: &str) -> Arc<QueryHost> {
+        let mut host = QueryHost::new(&call.server, query_id, call.authorization.clone());
+        if let Some(SharedSchemas { registry, schemas }) = call.extensions.get::<SharedSchemas>() {
+            let own = Arc::get_mut(&mut host).expect("the host is new");
+            (own.registry, own.schemas) = (Arc::clone(registry), Arc::clone(schemas));
+        }
+        host
     }
 
     /// Reports records that were deleted before the query could read them. They count as one

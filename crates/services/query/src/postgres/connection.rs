@@ -61,7 +61,7 @@ impl Connection<'_> {
             process_id: key.0,
             settings: RefCell::new(settings),
             session: Default::default(),
-            recent: Default::default(),
+            recent: None,
             pinned: None,
         };
         let (transaction, portals) = Default::default();

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use futures_util::FutureExt as _;
 use headwater_host::Login;
@@ -16,6 +17,7 @@ use super::rows::{Rows, Sink};
 use super::startup::Identity;
 use crate::api::ScriptEvent;
 use crate::catalog::State;
+use crate::engine::SharedSchemas;
 use crate::persistent::freshness::readers;
 use crate::present::{Presenter, present};
 use crate::server::recent::RecentChecks;
@@ -32,9 +34,26 @@ pub(super) struct Executor {
     pub settings: RefCell<Settings>,
     /// The properties of Headwater's queries.
     pub session: Session,
-    pub recent: RecentChecks,
+    pub recent: Option<Recent>,
     /// Set in a transaction with REPEATABLE READ.
     pub pinned: Option<PinnedReads>,
+}
+
+/// How long repeated statements rely on what an earlier one has found out.
+const RECENT_LIFETIME: Duration = Duration::from_secs(1);
+
+/// What repeated statements share, so that a lookup asks neither a broker nor the registry.
+pub(super) struct Recent {
+    start: Instant,
+    checks: RecentChecks,
+    schemas: SharedSchemas,
+}
+
+impl Recent {
+    fn begin() -> Recent {
+        let (checks, schemas) = Default::default();
+        Recent { start: Instant::now(), checks, schemas }
+    }
 }
 
 /// The parameters of a statement.
@@ -245,7 +264,10 @@ impl Executor {
     async fn select(&mut self, query: &UserQuery, arguments: Arguments<'_>) -> Result<Rows> {
         let mut call = self.call();
         if arguments.is_repeated {
-            call.extensions.insert(self.recent.clone());
+            self.recent.take_if(|recent| recent.start.elapsed() > RECENT_LIFETIME);
+            let recent = self.recent.get_or_insert_with(Recent::begin);
+            call.extensions.insert(recent.checks.clone());
+            call.extensions.insert(recent.schemas.clone());
         }
         if let Some(pinned) = &self.pinned {
             call.extensions.insert(pinned.clone());
@@ -266,8 +288,8 @@ impl Executor {
 
         // The statement has waited for builds. Other entrances only warn of one that has not ended.
         let state = log.current();
-        let mut sources = running.sources();
-        if let Some(source) = sources.find(|source| readers::is_building(&state, source)) {
+        if let Some(source) = running.sources().find(|source| readers::is_building(&state, source))
+        {
             let message = format!(
                 "{} is still being built, so its rows would be incomplete. SHOW VIEWS and SHOW \
                  SOURCES have the reason.",
@@ -275,7 +297,9 @@ impl Executor {
             );
             return Err(Error::new(state::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
         }
-        drop(sources);
+
+        // A suspended query must not keep the checks beyond their lifetime.
+        call.extensions.remove::<RecentChecks>();
 
         let sink = Sink::default();
         let mut output = sink.clone();

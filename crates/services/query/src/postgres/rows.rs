@@ -13,8 +13,8 @@ use headwater_sql::{Field, ResultRow, Row, Value};
 use crate::mutex::lock;
 use crate::transient::{Header, RowSink};
 
-/// A query pauses when this much of its result is unsent. A smaller result is complete before its
-/// first row is sent, so that a cursor over it keeps no query running.
+/// A query pauses when this much of its result is unsent. A quick query with a smaller result ends
+/// before its first row is sent, so that an idle cursor over it holds no slot.
 const MAX_BUFFERED_BYTES: usize = 1 << 20;
 
 #[derive(Default)]

@@ -160,11 +160,7 @@ pub(crate) async fn execute_parsed(
     statement: &Statement,
     accepted: Accepted,
 ) -> Result<Executed<StatementResult>> {
-    let host = QueryHost::new(
-        &call.server,
-        &format!("transient_{:016x}", random()),
-        call.authorization.clone(),
-    );
+    let host = QueryHost::of_call(call, &format!("transient_{:016x}", random()));
     let execution = Execution {
         call,
         text,

@@ -348,7 +348,7 @@ impl<'a> Binder<'a> {
                     Ok(parts.join(text(&args[1])).into())
                 })
             }
-            ("json_build_object", count) if count % 2 == 0 => self.json_object(args)?,
+            ("json_build_object", count) if count.is_multiple_of(2) => self.json_object(args)?,
             _ => self.operator(name, args)?,
         })
     }
@@ -356,7 +356,7 @@ impl<'a> Binder<'a> {
     fn json_object(&mut self, mut args: Vec<Typed<'a>>) -> Result<Typed<'a>> {
         for (index, arg) in args.iter_mut().enumerate() {
             let is_plain = [Type::BOOL, Type::INT2, Type::INT4, Type::INT8].contains(&arg.ty);
-            if index % 2 == 0 || !is_plain {
+            if index.is_multiple_of(2) || !is_plain {
                 *arg = self.coerce(arg.clone(), Type::TEXT)?;
             }
         }
