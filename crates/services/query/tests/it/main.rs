@@ -10,6 +10,7 @@ mod event_time;
 mod freshness;
 mod lost_input;
 mod persistent;
+mod postgres;
 mod registry;
 mod rest;
 mod scans;

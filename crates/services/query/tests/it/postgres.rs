@@ -1,0 +1,140 @@
+//! The PostgreSQL port, with tokio-postgres and with damaged messages.
+
+use std::io::{Read as _, Write as _};
+use std::net::{Shutdown, SocketAddr, TcpStream};
+use std::time::Duration;
+
+use headwater_client::Record;
+use headwater_host::{Config, Host, Listeners};
+use headwater_query::SQL;
+use headwater_test_broker::TestBroker;
+use headwater_testkit::{Random, TempDir, seeds};
+use tokio_postgres::error::SqlState;
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, NoTls};
+
+use crate::support::{broker, options, produce};
+
+const LISTENER: &str = "headwater.sql.postgresql.listener";
+
+fn open(broker: &TestBroker, directory: &TempDir) -> (Host, SocketAddr) {
+    let options = options(broker).set(LISTENER, "0");
+    let options = options.set("headwater.services.dir", directory.to_str().unwrap());
+    let config = Config::read(&[&SQL], &options).unwrap();
+    let listeners = Listeners::bind(&config).unwrap();
+    let address = listeners.address_of(&config, LISTENER).unwrap();
+    (Host::start(&config, listeners).unwrap(), address)
+}
+
+async fn connect(address: SocketAddr) -> Client {
+    let url = format!("postgresql://ann@{address}/shop");
+    let (client, connection) = tokio_postgres::connect(&url, NoTls).await.unwrap();
+    tokio::spawn(connection);
+    client
+}
+
+#[test]
+fn a_prepared_lookup_has_typed_parameters_and_notices_a_new_result_type() {
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+    let order = |json: &str| Record::new("orders", json.to_owned());
+    produce(&broker, [r#"{"customer":7,"total":2}"#, r#"{"customer":7,"total":3}"#].map(order));
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let client = connect(address).await;
+        let view = |total| {
+            format!(
+                "CREATE MATERIALIZED VIEW totals AS SELECT customer, {total} AS total FROM orders \
+                 GROUP BY customer"
+            )
+        };
+        let stream = "CREATE STREAM orders (customer INT, total INT) WITH (KAFKA_TOPIC = 'orders', \
+                      VALUE_FORMAT = 'JSON')";
+        client.batch_execute(&format!("{stream}; {}", view("sum(total)"))).await.unwrap();
+
+        let lookup = client.prepare("SELECT total FROM totals WHERE customer = $1").await.unwrap();
+        assert_eq!(lookup.params(), [Type::INT4]);
+        assert_eq!(client.query_one(&lookup, &[&7]).await.unwrap().get::<_, i64>("total"), 5);
+        assert!(client.query(&lookup, &[&8]).await.unwrap().is_empty());
+
+        let drop = "DROP MATERIALIZED VIEW totals DELETE TOPIC";
+        client.batch_execute(&format!("{drop}; {}", view("max(total)"))).await.unwrap();
+        let error = client.query(&lookup, &[&7]).await.unwrap_err();
+        assert_eq!(error.code(), Some(&SqlState::FEATURE_NOT_SUPPORTED));
+
+        produce(&broker, [order("not JSON")]);
+        let error = client.query("SELECT total FROM orders", &[]).await.unwrap_err();
+        assert_eq!(error.code(), Some(&SqlState::DATA_EXCEPTION));
+    });
+}
+
+#[test]
+fn a_public_address_needs_authentication_and_tls() {
+    let options = headwater_host::Options::new("localhost:1").set(LISTENER, "0.0.0.0:9432");
+    let error = Config::read(&[&SQL], &options).err().unwrap().to_string();
+    assert!(error.contains("0.0.0.0:9432 can be reached from other machines"), "{error}");
+}
+
+fn frame(kind: &[u8], body: &[u8]) -> Vec<u8> {
+    [kind, &(body.len() as u32 + 4).to_be_bytes(), body].concat()
+}
+
+#[test]
+fn every_exchange_of_damaged_messages_ends_with_ready_or_an_error() {
+    const MESSAGES: &[(&[u8], &[u8])] = &[
+        (b"Q", b"BEGIN; DECLARE c CURSOR FOR SELECT generate_series(1, 3); SAVEPOINT s\0"),
+        (b"Q", b"FETCH 2 c; ROLLBACK TO s; COMMIT\0"),
+        (b"Q", b"COPY (SELECT version()) TO STDOUT (FORMAT binary); DISCARD ALL\0"),
+        (b"P", b"\0SELECT $1 + 1, ARRAY[1.5]\0\0\x01\0\0\0\0"),
+        (b"P", b"s\0FETCH c\0\0\x01\0\0\0\x17"),
+        (b"B", b"\0\0\0\x01\0\x01\0\x01\0\0\0\x04\0\0\0\x07\0\x01\0\x01"),
+        (b"B", b"c\0s\0\0\0\0\x01\0\0\0\x017\0\0"),
+        (b"D", b"S\0"),
+        (b"D", b"P\0"),
+        (b"E", b"\0\0\0\0\x01"),
+        (b"E", b"c\0\0\0\0\0"),
+        (b"C", b"Pc\0"),
+        (b"H", b""),
+        (b"S", b""),
+    ];
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+
+    for seed in seeds(300) {
+        let mut random = Random::new(seed);
+        let mut sent = frame(b"", b"\0\x03\0\0user\0ann\0\0");
+        for _ in 0..20 {
+            let (kind, body) = random.pick(MESSAGES);
+            let mut body = body.to_vec();
+            if !body.is_empty() && random.one_in(8) {
+                let at = random.below(body.len());
+                match random.one_in(3) {
+                    true => body.truncate(at),
+                    false => body[at] = *random.pick(&[0, 1, b'\'', 0x7f, 0xff]),
+                }
+            }
+            sent.extend(frame(kind, &body));
+        }
+        sent.extend([frame(b"S", b""), frame(b"X", b"")].concat());
+
+        let mut stream = TcpStream::connect(address).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(90))).unwrap();
+        stream.write_all(&sent).unwrap();
+        let mut received = Vec::new();
+        stream.read_to_end(&mut received).unwrap();
+        let _ = stream.shutdown(Shutdown::Both);
+
+        // A panic would end the connection without either.
+        let (mut rest, mut last, mut readies) = (&received[..], &[][..], 0);
+        while let [_, a, b, c, d, ..] = *rest {
+            (last, rest) = rest.split_at(1 + u32::from_be_bytes([a, b, c, d]) as usize);
+            readies += usize::from(last[0] == b'Z');
+        }
+        let syncs = sent.windows(5).filter(|window| *window == b"S\0\0\0\x04").count();
+        let is_refused = last[0] == b'E' && last[5..].starts_with(b"SFATAL");
+        assert!(
+            rest.is_empty() && (is_refused || last[0] == b'Z' && readies > syncs),
+            "seed {seed}"
+        );
+    }
+}
