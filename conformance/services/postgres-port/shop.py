@@ -35,5 +35,5 @@ class Servers:
         """`read` gets a URL, and must return the same for both."""
         expected, found = (str(read(url, *arguments)) for url in (self.postgresql, self.headwater))
         must(len(expected) > len("[]"), "the client has read nothing")
-        lines = [text.replace(", ", ",\n").splitlines() for text in (expected, found)]
-        must(found == expected, " ".join(difflib.unified_diff(*lines, "PostgreSQL", "Headwater", n=1)))
+        first, second = (text.replace(", ", ",\n").splitlines() for text in (expected, found))
+        must(found == expected, " ".join(difflib.unified_diff(first, second, "PostgreSQL", "Headwater", n=1)))
