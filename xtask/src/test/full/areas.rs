@@ -102,7 +102,8 @@ pub(super) const AREAS: &[Area] = &[
             run: "conformance/scenarios/docs/reference.py --check && packaging/manual_site.py && \
                   actionlint && conformance/lib/install postgresql && \
                   conformance/scenarios/docs/run --postgresql && \
-                  conformance/scenarios/docs/run docs/process/postgresql-to-sink.md",
+                  conformance/scenarios/docs/run docs/process/postgresql-to-sink.md \
+                  docs/process/slow-query.md",
         },
     },
     Area {
