@@ -6,6 +6,7 @@ mod assert;
 mod audit;
 mod change;
 mod connectors;
+pub(crate) mod describe;
 mod functions;
 mod indexes;
 pub(crate) mod insert;
@@ -33,6 +34,7 @@ use crate::ksql::entity::{Entity, StatementResult, Warning};
 use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
+pub(crate) use names::visible_statement;
 
 /// The most variables of one session.
 const MAX_VARIABLES: usize = 1_000;
@@ -147,15 +149,23 @@ pub(crate) async fn execute(
         _ => {}
     }
 
-    let host = QueryHost::new(
-        &call.server,
-        &format!("transient_{:016x}", random()),
-        call.authorization.clone(),
-    );
+    execute_parsed(call, session, &state, &text, &statement, accepted).await.map_err(located)
+}
+
+/// Runs a statement that has been parsed with the catalog of `state`.
+pub(crate) async fn execute_parsed(
+    call: &Call,
+    session: &mut Session,
+    state: &State,
+    text: &str,
+    statement: &Statement,
+    accepted: Accepted,
+) -> Result<Executed<StatementResult>> {
+    let host = QueryHost::of_call(call, &format!("transient_{:016x}", random()));
     let execution = Execution {
         call,
-        text: &text,
-        statement: &statement,
+        text,
+        statement,
         properties: session.properties.clone(),
         host,
         wait_until: match accepted {
@@ -164,9 +174,9 @@ pub(crate) async fn execute(
         },
     };
 
-    let outcome = execution.run(&state, session).await;
-    audit::record(call, &state, &statement, &outcome);
-    let executed = outcome.map_err(located)?;
+    let outcome = execution.run(state, session).await;
+    audit::record(call, state, statement, &outcome);
+    let executed = outcome?;
 
     session.warnings.extend(execution.host.take_warnings().into_iter().map(Warning::from));
     let entity = match executed {
@@ -184,7 +194,7 @@ pub(crate) async fn execute(
     let warnings = std::mem::take(&mut session.warnings);
     Ok(Executed::Entity(StatementResult {
         entity,
-        statement_text: redacted_text(&statement, &text),
+        statement_text: redacted_text(statement, text),
         warnings,
     }))
 }

@@ -12,6 +12,7 @@ mod freshness;
 mod indexes;
 mod lost_input;
 mod persistent;
+mod postgres;
 mod registry;
 mod rest;
 mod scans;
