@@ -31,7 +31,7 @@ pub(crate) async fn select(
 
     let outcome = execution.describe_select(state).await;
     if let Err(failure) = &outcome {
-        audit::record(&call.caller, state, statement, &Err::<Executed, _>(failure.clone()));
+        audit::record(call, state, statement, &Err::<Executed, _>(failure.clone()));
     }
     outcome
 }

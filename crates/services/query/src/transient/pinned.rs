@@ -40,6 +40,7 @@ fn unbounded(input: &Input) -> Input {
         partitions: None,
         keys: None,
     };
+    input.index = None;
     input
 }
 
@@ -57,7 +58,7 @@ impl PinnedReads {
         call: &Call,
         state: &State,
         inputs: &[Input],
-        host: &QueryHost,
+        host: &Arc<QueryHost>,
     ) -> Result<Vec<Read>> {
         let mut reads = Vec::new();
         for input in inputs {
