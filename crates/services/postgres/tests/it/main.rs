@@ -87,7 +87,7 @@ fn expression(random: &mut Random, depth: usize) -> String {
     }
 
     let mut parts = random.pick(FORMS).split('#');
-    let first = parts.next().unwrap().to_owned();
+    let first = parts.next().expect("a split has a first part").to_owned();
     parts.fold(first, |text, part| format!("{text}({}){part}", expression(random, depth - 1)))
 }
 

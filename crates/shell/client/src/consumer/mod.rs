@@ -219,7 +219,7 @@ impl Consumer {
         change: impl Fn(&mut state::Assigned),
     ) -> Result<()> {
         let mut state = self.core.state.borrow_mut();
-        if let Some(unknown) = partitions.iter().find(|key| !state.partitions.contains_key(*key)) {
+        if let Some(unknown) = partitions.iter().find(|key| !state.partitions.contains_key(key)) {
             let message = format!("No current assignment for partition {unknown}");
             return Err(Error::new(ErrorKind::IllegalState, message));
         }

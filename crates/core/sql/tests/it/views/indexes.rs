@@ -1,5 +1,7 @@
 //! Tests that the ranges of an index have the rows of a scan, and the statements about indexes.
 
+#![allow(clippy::unwrap_used)]
+
 use std::collections::BTreeMap;
 
 use headwater_sql::ast::Statement;
@@ -220,7 +222,7 @@ fn generated_queries_have_the_rows_of_a_scan_for_every_type() {
         world.execute(&format!("CREATE MATERIALIZED VIEW {view}")).unwrap();
         change_rows(&mut world, &mut random, 50);
 
-        for first in 0..COLUMNS.len() {
+        for (first, tested) in COLUMNS.iter().enumerate() {
             let mut with_rows = 0;
             for direction in 0..DIRECTIONS.len() {
                 let mut indexed = vec![(first, direction)];
@@ -241,7 +243,7 @@ fn generated_queries_have_the_rows_of_a_scan_for_every_type() {
                     with_rows += usize::from(compared.is_some_and(|(rows, _)| rows > 0));
                 }
             }
-            assert!(with_rows > 0, "seed {seed}: {} has not been tested", COLUMNS[first].0);
+            assert!(with_rows > 0, "seed {seed}: {} has not been tested", tested.0);
         }
     }
 }

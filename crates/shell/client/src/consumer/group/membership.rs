@@ -275,7 +275,7 @@ impl Core {
         let added: Vec<TopicPartition> = {
             let state = &mut *self.state.borrow_mut();
             let added: Vec<_> =
-                target.iter().filter(|key| !state.partitions.contains_key(*key)).cloned().collect();
+                target.iter().filter(|key| !state.partitions.contains_key(key)).cloned().collect();
             state.partitions.replace(target);
             if reports_events {
                 for key in &added {
