@@ -60,6 +60,12 @@ pub enum Condition {
     UndefinedColumn,
     #[error("undefined function")]
     UndefinedFunction,
+    #[error("ambiguous column")]
+    AmbiguousColumn,
+    #[error("ungrouped column")]
+    UngroupedColumn,
+    #[error("limit exceeded")]
+    LimitExceeded,
     #[error("unsupported SQL")]
     Unsupported,
     #[error("out of memory")]

@@ -200,7 +200,7 @@ fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
     let definition =
         |changes_catalog| Command::Definition { text: text(), tag: tag(tokens), changes_catalog };
     let listings = "streams tables views materialized topics queries sources sinks source sink \
-                    connectors connector functions types properties variables";
+                    connectors connector functions types properties variables indexes";
     let lists = listings.split(' ').any(|word| word == second) || tokens.is("show all topics");
 
     Ok(Some(match tokens.peek() {
@@ -237,7 +237,7 @@ fn tag(tokens: &Tokens<'_>) -> String {
         _ => None,
     });
     let mut tag = Vec::from_iter(words.next());
-    let mut kinds = words.skip_while(|word| ["or", "replace"].contains(word));
+    let mut kinds = words.skip_while(|word| ["or", "replace", "unique"].contains(word));
     tag.extend(kinds.next().filter(|word| KINDS.contains(word)));
     tag.extend((tag.last() == Some(&"materialized")).then_some("view"));
     tag.join(" ").to_ascii_uppercase()

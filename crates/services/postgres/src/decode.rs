@@ -12,6 +12,9 @@ use crate::encode::{
 use crate::error::{Error, Result, state};
 use crate::types::Type;
 
+/// The text of a binary NUMERIC can be eighty times as long, so a message's limit does not suffice.
+const MAX_ARRAY_BYTES: usize = 4 << 20;
+
 /// Reads a parameter for which the client has declared the type `declared`. `described` is the type
 /// that the server has given it, in which binary values are.
 pub fn parameter(
@@ -183,12 +186,20 @@ impl<'a> Reader<'a> {
             _ => return Err(Error::unsupported("arrays of several dimensions")),
         };
 
-        let mut items = Vec::new();
+        let (mut items, mut bytes) = (Vec::new(), 0);
         for _ in 0..count {
-            items.push(match usize::try_from(self.int4()?) {
-                Ok(length) => binary_to_text(self.slice(length)?, element)?.into(),
-                Err(_) => Value::Null,
-            });
+            let Ok(length) = usize::try_from(self.int4()?) else {
+                items.push(Value::Null);
+                continue;
+            };
+
+            let item = binary_to_text(self.slice(length)?, element)?;
+            bytes += item.len();
+            if bytes > MAX_ARRAY_BYTES {
+                let message = "An array parameter has more than 4 MiB as text.";
+                return Err(Error::new(state::PROGRAM_LIMIT_EXCEEDED, message));
+            }
+            items.push(item.into());
         }
 
         let mut text = Vec::new();

@@ -86,6 +86,9 @@ impl Error {
                 Condition::UndefinedRelation => state::UNDEFINED_TABLE,
                 Condition::UndefinedColumn => state::UNDEFINED_COLUMN,
                 Condition::UndefinedFunction => state::UNDEFINED_FUNCTION,
+                Condition::AmbiguousColumn => state::AMBIGUOUS_COLUMN,
+                Condition::UngroupedColumn => state::GROUPING_ERROR,
+                Condition::LimitExceeded => state::PROGRAM_LIMIT_EXCEEDED,
                 Condition::Unsupported => state::FEATURE_NOT_SUPPORTED,
                 Condition::OutOfMemory => state::OUT_OF_MEMORY,
             });

@@ -69,6 +69,31 @@ fn a_prepared_lookup_has_typed_parameters_and_notices_a_new_result_type() {
 }
 
 #[test]
+fn failures_have_the_states_of_postgresql_and_repeated_parameters_have_a_limit() {
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let client = connect(address).await;
+        client.batch_execute("SHOW INDEXES").await.unwrap();
+
+        let pair = "(SELECT 1 AS n) a, (SELECT 2 AS n) b";
+        for (query, state) in [
+            (format!("SELECT n FROM {pair}"), SqlState::AMBIGUOUS_COLUMN),
+            (format!("SELECT a.n FROM {pair} GROUP BY b.n"), SqlState::GROUPING_ERROR),
+        ] {
+            assert_eq!(client.query(&query, &[]).await.unwrap_err().code(), Some(&state));
+        }
+
+        let uses = ["$1::text = 'a'"; 10].join(" OR ");
+        let query = format!("SELECT 1 FROM {pair} WHERE {uses}");
+        assert_eq!(client.query(&query, &[&"a"]).await.unwrap().len(), 1);
+        let error = client.query(&query, &[&"a".repeat(500_000)]).await.unwrap_err();
+        assert_eq!(error.code(), Some(&SqlState::PROGRAM_LIMIT_EXCEEDED));
+    });
+}
+
+#[test]
 fn a_public_address_needs_authentication_and_tls() {
     let options = headwater_host::Options::new("localhost:1").set(LISTENER, "0.0.0.0:9432");
     let error = Config::read(&[&SQL], &options).err().unwrap().to_string();

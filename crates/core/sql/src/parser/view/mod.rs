@@ -43,6 +43,8 @@ struct ViewParser<'c, 'p, 'd> {
     nesting: usize,
     parameters: &'c [Parameter],
     count_parameters: Vec<usize>,
+    /// The size of the constants into which parameters have been turned.
+    parameter_bytes: usize,
 }
 
 impl<'p, 'd> Deref for ViewParser<'_, 'p, 'd> {
@@ -181,6 +183,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             nesting: 0,
             parameters: &[],
             count_parameters: Vec::new(),
+            parameter_bytes: 0,
         }
     }
 

@@ -6,11 +6,13 @@ use super::ViewParser;
 use super::expr::{literal, node};
 use crate::ast::Literal;
 use crate::ast::view::{CastTarget, Expr, ExprKind, Parameter};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::types::Type;
 
 /// PostgreSQL's name for a selected parameter.
 const COLUMN_NAME: &str = "?column?";
+/// Each use of a parameter copies its value, so a short statement could fill the memory.
+const MAX_PARAMETER_BYTES: usize = 4 << 20;
 
 impl ViewParser<'_, '_, '_> {
     /// The position and the value of the parameter that comes next.
@@ -23,6 +25,12 @@ impl ViewParser<'_, '_, '_> {
     pub(super) fn parameter(&mut self) -> Result<Option<Expr>> {
         let Some((index, Parameter { ty, text })) = self.next_parameter() else { return Ok(None) };
         let position = self.position();
+
+        let bytes = self.parameter_bytes + text.as_ref().map_or(0, String::len);
+        if bytes > MAX_PARAMETER_BYTES {
+            let message = "The parameters have more than 4 MiB, with each use of one counted.";
+            return Err(Error::at(position, message).with_cause(Condition::LimitExceeded));
+        }
 
         let value = match (text, ty) {
             (None, _) => node(ExprKind::NullParameter(index), Vec::new(), position)?,
@@ -37,6 +45,7 @@ impl ViewParser<'_, '_, '_> {
             ty => ty.clone().map(CastTarget::Type),
         };
 
+        self.parameter_bytes = bytes;
         self.advance();
         match target {
             Some(target) => node(ExprKind::Cast(target, COLUMN_NAME), vec![value], position),

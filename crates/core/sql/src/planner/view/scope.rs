@@ -95,7 +95,8 @@ impl Scope {
             }
             [] => Ok(None),
             [entry] => Ok(Some(entry)),
-            _ => Err(Error::new(format!("The column {name} is ambiguous. Name its relation."))),
+            _ => Err(Error::new(format!("The column {name} is ambiguous. Name its relation."))
+                .with_cause(Condition::AmbiguousColumn)),
         }
     }
 

@@ -20,7 +20,7 @@ use super::types::{self, unsupported};
 use super::windows::order_lists;
 use crate::ast::Direction;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, Select};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::plan::view::AggregateFunction;
 use crate::sortable::ASCENDING;
@@ -268,7 +268,8 @@ impl Binder<'_> {
                 return Err(Error::new(format!(
                     "The column {} must be in GROUP BY or inside an aggregate function.",
                     self.column(id)
-                )));
+                ))
+                .with_cause(Condition::UngroupedColumn));
             }
             keys.push((id, self.column(id)));
         }
