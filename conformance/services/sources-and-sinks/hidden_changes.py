@@ -26,6 +26,11 @@ NEW_KEYS = {
     "padded": ("TEXT", "'00' || n", "ALTER id TYPE INT USING id::int"),
     "replaced": ("INT", "n", "DROP id, ADD uid UUID PRIMARY KEY DEFAULT gen_random_uuid()"),
 }
+# The same for migrations after which as many keys seem deleted as seem new.
+RESPELLED_KEYS = {
+    "shouted": ("TEXT", "upper(md5(n::text)::uuid::text)", "ALTER id TYPE UUID USING id::uuid"),
+    "coarser": ("TIMESTAMP(6)", "timestamp '2026-01-01' + n * interval '1 s'", "ALTER id TYPE TIMESTAMP(3)"),
+}
 
 
 def a_pipeline_is_created(node: Node, shop: Shop) -> None:
@@ -90,7 +95,7 @@ def a_deleted_row_leaves_the_topic_after_its_key_has_changed(node: Node, shop: S
 
 
 def erased_rows_leave_the_topic_after_any_change_of_the_key(node: Node, shop: Shop) -> None:
-    for table, (key, value, migration) in NEW_KEYS.items():
+    for table, (key, value, migration) in (NEW_KEYS | RESPELLED_KEYS).items():
         shop.sql(f"CREATE TABLE {table} (id {key} PRIMARY KEY, n INT NOT NULL); INSERT INTO {table} SELECT {value}, n FROM generate_series(1, 20) n")
         addition = f"ALTER SOURCE shop ADD TABLES ({table});"
         shop.sql(node.advice(addition))
@@ -98,7 +103,16 @@ def erased_rows_leave_the_topic_after_any_change_of_the_key(node: Node, shop: Sh
         shop.must_equal(f"SELECT n FROM writer.{table}", f"SELECT n FROM {table}")
         node.must_become_healthy()
 
-        shop.sql(f"ALTER TABLE {table} {migration}; DELETE FROM {table} WHERE n <= 5")
+        erasure = f"DELETE FROM {table} WHERE n <= 5"
+        if table in RESPELLED_KEYS:
+            shop.sql(f"ALTER TABLE {table} {migration}; UPDATE {table} SET n = 21 WHERE n = 20")
+            shop.must_equal(f"SELECT n FROM writer.{table}", f"SELECT n FROM {table}")
+            must_become_equal(partial(live_keys, node, table), [["20"]])
+            node.must_become_healthy()
+            shop.must_equal(f"SELECT n FROM writer.{table}", f"SELECT n FROM {table}")
+            shop.sql(erasure)
+        else:
+            shop.sql(f"ALTER TABLE {table} {migration}; {erasure}")
         must_become_equal(partial(live_keys, node, table), [["15"]])
         node.must_become_healthy()
         shop.must_equal(f"SELECT n FROM writer.{table}", f"SELECT n FROM {table}")

@@ -189,6 +189,15 @@ impl Rows {
                     let mut consumed = events.of_consumed(&record).await?;
                     let mut position = reader.position(&record);
 
+                    // A delete of such a key could remove a present row, as that of the same UUID
+                    // in other letters. `former_keys` removes it, and has the table read again.
+                    if source.replaces_former_keys()
+                        && consumed.has_obsolete_key
+                        && matches!(consumed.key_form, KeyForm::Present)
+                    {
+                        continue;
+                    }
+
                     if source.capture.has_update_events {
                         position.images = consumed.images;
                         if position.timestamp_ms < source.gap.opened_ms - MAX_DETECTION_DELAY_MS {
