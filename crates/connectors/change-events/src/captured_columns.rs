@@ -41,6 +41,10 @@ impl CapturedColumns {
         self.0.get(table).map_or(&[], |entry| &entry.columns)
     }
 
+    pub fn has_lists(&self) -> bool {
+        self.0.values().any(|entry| !entry.columns.is_empty())
+    }
+
     pub fn includes(&self, table: &str, column: &str) -> bool {
         let listed = self.list(table);
         listed.is_empty() || listed.iter().any(|name| name == column)

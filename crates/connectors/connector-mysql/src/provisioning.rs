@@ -79,8 +79,11 @@ impl Provisioner for BinlogConnector {
         let [user] = connection.row("SELECT CURRENT_USER()").await?;
         let grants = Grants(connection.rows::<1>("SHOW GRANTS").await?.concat());
         let account = quote_account(&user);
+        let has_column_lists = columns.iter().any(|request| !request.listed.is_empty())
+            || settings.common.captured_columns.has_lists();
+        let found = Inspection::default();
         let mut inspector =
-            Inspector { connection, server, account, grants, found: Inspection::default() };
+            Inspector { connection, server, account, grants, has_column_lists, found };
 
         inspector.check_server();
         let tables = inspector.find(wanted, columns, &settings).await?;
@@ -122,6 +125,8 @@ struct Inspector {
     /// The connector's user, as GRANT names it.
     account: String,
     grants: Grants,
+    /// Whether a grant on a whole database would reveal columns that a list leaves out.
+    has_column_lists: bool,
     found: Inspection,
 }
 
@@ -187,6 +192,7 @@ impl Inspector {
     fn require_select(&mut self, id: &TableId, listed: &[String]) {
         // SHOW CREATE TABLE needs some privilege on the whole table, and SHOW VIEW reveals no row.
         let privileges = match listed {
+            [] if self.has_column_lists => format!("SELECT ON {}", id.quoted()),
             [] => format!("SELECT ON {}.*", quoted(&id.database)),
             _ => format!("SELECT ({}), SHOW VIEW ON {}", select_list(listed), id.quoted()),
         };

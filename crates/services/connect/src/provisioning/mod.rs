@@ -178,11 +178,17 @@ impl<'a> Draft<'a> {
                     ("key.converter", AVRO),
                     ("value.converter", AVRO),
                 ]);
-                self.captured_columns(connector, table).await?
+
+                // A sink's new address or password must not depend on the source's database.
+                let stored = self.former.as_ref().and_then(|former| former.get(TABLE_COLUMNS));
+                match (self.captured_columns(connector, table).await, stored) {
+                    (Err(_), Some(stored)) => stored.clone(),
+                    (columns, _) => api::Column::format_list(&columns?)?,
+                }
             }
             Rows::Declared { columns, key_format, value_format } => {
                 self.set(&converters(columns, *key_format, *value_format)?);
-                columns.iter().map(columns::declared).collect()
+                api::Column::format_list(&Vec::from_iter(columns.iter().map(columns::declared)))?
             }
         };
 
@@ -191,7 +197,7 @@ impl<'a> Draft<'a> {
             ("consumer.override.isolation.level", "read_committed"),
             // The brokers would create a missing topic without compaction.
             ("consumer.override.allow.auto.create.topics", "false"),
-            (TABLE_COLUMNS, &api::Column::format_list(&columns)?),
+            (TABLE_COLUMNS, &columns),
         ]);
         self.inspect(std::slice::from_ref(&request.table), &[]).await?;
         self.check_address().await?;

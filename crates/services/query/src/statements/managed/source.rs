@@ -250,7 +250,7 @@ impl Execution<'_> {
         // its tables, unlike the failure of a whole database or source.
         let is_named = |table: &TableMapping| {
             let names = [table.qualified_table(), format!("no table {}.", table.table)];
-            names.iter().any(|name| failure.message.contains(name))
+            names.iter().any(|name| has_whole_name(&failure.message, name))
         };
         let others = Vec::from_iter(source.tables.iter().filter(|it| !is_named(it)).cloned());
         if others.is_empty() || others.len() == source.tables.len() {
@@ -461,5 +461,27 @@ impl Execution<'_> {
             "The topic {topic} {problem}. Give the source another name, or run: headwater topics \
              delete {topic}"
         )))
+    }
+}
+
+/// Whether a text has `name` other than as the beginning or the end of a longer name.
+fn has_whole_name(text: &str, name: &str) -> bool {
+    let is_in_name = |letter: char| letter.is_alphanumeric() || letter == '_';
+
+    text.match_indices(name).any(|(start, _)| {
+        !text[..start].ends_with(is_in_name) && !text[start + name.len()..].starts_with(is_in_name)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_of_one_table_does_not_name_another_with_a_shorter_name() {
+        let refusal = "The table public.orders_old has no primary key.";
+        assert!(has_whole_name(refusal, "public.orders_old"));
+        assert!(!has_whole_name(refusal, "public.orders"));
+        assert!(has_whole_name("The column public.orders.total is gone.", "public.orders"));
     }
 }
