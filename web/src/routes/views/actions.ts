@@ -34,7 +34,7 @@ function ofManaged({ kind, name, status, writes }: Managed, objects: Objects, fr
   // The status has the statement that a copied or an incomplete object needs only in its problems.
   const needs = (words: string) => status.problems.some(problem => problem.includes(`${name} ${words}`))
   if (status.state === 'MISSING') return [drop]
-  if (needs('ADOPT'))
+  if (needs('was copied from another cluster'))
     return [alter('ADOPT', 'Adopt', `This cluster takes over the ${kind}. Stop it in the former cluster first.`), drop]
   if (status.state === 'INCOMPLETE')
     return [...(needs('ADD TABLES') ? [addTables] : []), ...(needs('DROP TABLES') ? [dropTables] : []), drop]
@@ -53,6 +53,7 @@ function ofManaged({ kind, name, status, writes }: Managed, objects: Objects, fr
     ['PAUSED', 'STOPPED', 'FAILED'].includes(status.state) ? resume : alter('PAUSE', 'Pause', whilePaused),
     ...(kind === 'source' ? ofSource : []),
     form('set-url', 'Change the URL'),
+    ...(needs('ADOPT') ? [alter('ADOPT', 'Adopt', `You become the owner of the ${kind}.`)] : []),
     drop,
   ]
 }

@@ -49,6 +49,13 @@ impl OwnerLookup<'_> {
             return Ok(());
         }
 
+        if name.starts_with("_headwater-sql-") && name.contains("-CMV_") {
+            return Err(refusal(&format!(
+                "The topic {name} has the state of a materialized view. DROP MATERIALIZED VIEW \
+                 deletes it."
+            )));
+        }
+
         // A view can also write to a topic that existed before it, with other settings.
         match self.ask_services(name, self.has_owned_settings(name).await).await {
             Ownership::Free => Ok(()),

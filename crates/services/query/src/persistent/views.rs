@@ -25,6 +25,8 @@ use crate::topics::{damage, new_topics};
 
 /// The internal HTTP path at which a server gives the highest command version that it can apply.
 pub(crate) const VERSION_PATH: &str = "/ksql/command-version";
+/// Kafka's default of `delete.retention.ms`.
+const DEFAULT_TOMBSTONE_RETENTION_MS: &str = "86400000";
 const CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Refuses a view that would not equal its query. It runs before anything is created.
@@ -126,11 +128,19 @@ async fn use_existing_topic(call: &Call, topic: &str) -> Result<()> {
     }
 
     let settings = TopicSettings::read(server, topic).await?;
-    if settings.is_none_or(|it| it.get("cleanup.policy") != "compact") {
-        let admin = call.caller.clients().admin()?;
-        new_topics::configure(&admin, topic, &NewTopic::table_configs()).await?;
+    let is_compacted = settings.as_ref().is_some_and(|it| it.get("cleanup.policy") == "compact");
+    let drops_tombstones =
+        settings.is_some_and(|it| it.get("delete.retention.ms") == DEFAULT_TOMBSTONE_RETENTION_MS);
+    if is_compacted && !drops_tombstones {
+        return Ok(());
     }
-    Ok(())
+
+    // A compacted topic also works as it is, so its user needs no ALTER_CONFIGS.
+    let admin = call.caller.clients().admin()?;
+    match new_topics::configure(&admin, topic, &NewTopic::table_configs()).await {
+        Err(_) if is_compacted => Ok(()),
+        outcome => outcome,
+    }
 }
 
 /// Refuses a command that would block the catalog of a running server. Servers know each other

@@ -78,7 +78,12 @@ impl<W: Write> PagedOutput<W> {
     }
 
     fn start_pager(&self) -> Option<Child> {
-        let mut words = self.paging.as_ref()?.command.split_whitespace();
+        // Only without a shell does a missing program fail to start, so that the result is printed.
+        let line = self.paging.as_ref()?.command.as_str();
+        let mut words = match line.contains(['|', ';', '>', '$', '"', '\'']) {
+            true => vec!["sh", "-c", line].into_iter(),
+            false => Vec::from_iter(line.split_whitespace()).into_iter(),
+        };
         let mut command = Command::new(words.next()?);
         if std::env::var_os("LESS").is_none() {
             command.env("LESS", LESS_OPTIONS);

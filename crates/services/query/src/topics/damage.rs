@@ -39,11 +39,22 @@ pub(crate) async fn find(server: &Server, state: &State, table: &Source) -> Resu
 
     // A source creates its topics before it is ready, and deletes them before it is dropped.
     if let Some(source) = state.catalog.capturer(name) {
-        let problem = match source.unfinished_statement() {
-            Some(_) => None,
-            None => TopicSettings::read(server, topic).await?.and_then(|it| policy_problem(&it)),
-        };
-        return Ok(problem.map(|problem| {
+        if source.unfinished_statement().is_some() {
+            return Ok(None);
+        }
+        let Some(settings) = TopicSettings::read(server, topic).await? else { return Ok(None) };
+
+        let partitions = offsets::partitions(&server.context.clients().admin()?, topic).await;
+        if partitions.is_ok_and(|partitions| partitions.len() > 1) {
+            return Ok(Some(format!(
+                "The topic {topic} of {name} has got more partitions, so a view or a sink can keep \
+                 an old value of a row, whatever is repaired. Drop those, run ALTER SOURCE {} DROP \
+                 TABLES ({name}) DELETE TOPICS, and add the table again.",
+                source.name
+            )));
+        }
+
+        return Ok(policy_problem(&settings).map(|problem| {
             format!(
                 "The topic {topic} of {name} {problem}. Run: headwater topics config {topic} \
                  cleanup.policy=compact"
