@@ -66,6 +66,12 @@ pub(super) fn converted(value: &Value, schema: &Schema) -> Option<Value> {
         return value.has_type_of(schema).then(|| value.clone());
     };
 
+    // A database reads a UUID in any case and without hyphens, but writes it in one way.
+    let is_canonical = original.len() == 36 && !original.contains(char::is_uppercase);
+    if schema.name().is_some_and(|name| name.ends_with(".Uuid")) && !is_canonical {
+        return None;
+    }
+
     let converted = match schema.schema_type() {
         SchemaType::String => original.as_str().into(),
         _ => json::read(&original, Some(schema), KEY_FORMAT).ok()?,

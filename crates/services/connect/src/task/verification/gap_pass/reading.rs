@@ -190,8 +190,9 @@ impl Rows {
                     let mut position = reader.position(&record);
 
                     // A delete of such a key could remove a present row, as that of the same UUID
-                    // in other letters. `former_keys` removes it, and has the table read again.
-                    if source.replaces_former_keys()
+                    // in other letters. The repair of every gap leaves it to `former_keys`, which
+                    // also has the table read again.
+                    if !may_be_summed(&source.job.connector)
                         && consumed.has_obsolete_key
                         && matches!(consumed.key_form, KeyForm::Present)
                     {
