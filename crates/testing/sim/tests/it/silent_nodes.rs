@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use headwater_base::{NodeId, PartitionIndex, PlantedBug};
 use headwater_client::config::properties;
+use headwater_client::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
+use headwater_client::{Admin, Target};
 use headwater_client::{Producer, Record};
 use headwater_sim::server::{Roles, Server, Shape};
 
@@ -150,6 +152,23 @@ fn a_stalled_or_disconnected_controller_fences_no_broker() {
     });
 }
 
+/// Creates a topic through one node. A broker responds once it serves the topic, which a slow disk
+/// can delay beyond the request's timeout.
+fn create_through(three: &ThreeNodes, index: usize, name: String) {
+    let (clients, config) = (three.clients.clone(), three.client());
+    let topic =
+        CreatableTopic { name, num_partitions: -1, replication_factor: -1, ..Default::default() };
+    let request =
+        CreateTopicsRequest { topics: vec![topic], timeout_ms: 30_000, validate_only: false };
+
+    three.sim.run_until(async move {
+        let admin = Admin::from_properties(&clients, &config).unwrap();
+        let response = admin.call(&Target::Node(index as i32 + 1), &request).await.unwrap();
+        assert_eq!(response.topics[0].error_code, 0, "{response:?}");
+        admin.close();
+    });
+}
+
 #[test]
 fn ten_minutes_of_slow_disks_and_short_stalls_cause_no_failover() {
     let three = cluster(1, &[1, 2, 3], [&[TIMEOUT]; 3]);
@@ -161,7 +180,7 @@ fn ten_minutes_of_slow_disks_and_short_stalls_cause_no_failover() {
             three.sim.set_disk_delay(slow, Duration::from_secs(3));
             // Create a topic, because heartbeat responses wait for the metadata log only while it
             // has new records.
-            three.create(headwater_client::admin::NewTopic::new(&format!("round{round}")));
+            create_through(&three, (round + 1) % 3, format!("round{round}"));
             for is_frozen in [true, false].repeat(8) {
                 three.sim.set_frozen(stalled, is_frozen);
                 three.sim.run_for(Duration::from_millis(800));

@@ -118,7 +118,7 @@ impl ThreeNodes {
         let config = self.client();
         self.sim.run_until(async move {
             let admin = Admin::from_properties(&clients, &config).unwrap();
-            assert!(admin.create_topics(vec![topic], false).await.unwrap()[0].1.is_ok());
+            admin.create_topics(vec![topic], false).await.unwrap().remove(0).1.unwrap();
             admin.close();
         });
     }
