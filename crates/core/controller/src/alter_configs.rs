@@ -1,5 +1,6 @@
 //! AlterConfigs, key 33 (`ConfigurationControlManager.legacyAlterConfigs`): the request replaces
-//! all settings of a resource. A topic keeps its state as an exact copy unless the request sets it.
+//! all settings of a resource. A topic keeps its state as an exact copy and its deletion
+//! protection unless the request sets them.
 
 use std::collections::BTreeMap;
 
@@ -8,6 +9,7 @@ use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::metadata::MetadataRecord;
 
 use crate::decision::Decision;
+use crate::delete_protection::protects;
 use crate::error::ApiError;
 use crate::incremental_alter_configs::{AlterMode, Results, altered, records};
 use crate::state::Controller;
@@ -61,6 +63,8 @@ impl Controller {
         let forgotten = current.into_iter().flat_map(|configs| configs.keys());
         let forgotten =
             forgotten.filter(|key| resource.kind != ResourceType::TOPIC || !is_copy_setting(key));
+        let forgotten =
+            forgotten.filter(|key| !protects(resource, key, before(key).map(String::as_str)));
         let forgotten: Vec<&String> = forgotten.filter(|key| !configs.contains_key(*key)).collect();
         let named = set.iter().map(|(key, value)| (*key, Some(*value)));
         let named = named.chain(forgotten.iter().map(|key| (*key, None)));

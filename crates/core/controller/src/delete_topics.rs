@@ -2,7 +2,7 @@
 //! `ControllerApis.deleteTopics`.
 //!
 //! Differs from Kafka: results have a fixed order (Kafka shuffles them, to hide topics that the
-//! client may not see).
+//! client may not see), and a topic with `headwater.delete.protection=true` is refused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ use crate::decision::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::mutation_quota::MutatingClient;
 use crate::state::Controller;
-use crate::tiered;
+use crate::{delete_protection, tiered};
 
 /// The names or ids of a request, split into unique and duplicate ones.
 #[derive(Default)]
@@ -112,6 +112,7 @@ impl Controller {
             let partitions =
                 self.state.image.topics.by_id(*id).map_or(0, |topic| topic.partition_count());
             let taken = tiered::check_deletion(&self.state.image, name)
+                .and_then(|()| delete_protection::check_deletion(&self.state.image, name))
                 .and_then(|()| quota.take(partitions));
             if taken.is_ok() {
                 records.push(RemoveTopicRecord { topic_id: *id }.into());

@@ -10,6 +10,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::config_record::ConfigRecord;
 
 use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::delete_protection;
 use crate::error::{ApiError, invalid_config};
 use crate::state::Controller;
 
@@ -132,6 +133,10 @@ impl Controller {
                 (*operation, operand.as_deref()),
                 before.as_deref(),
             )?;
+            if after.is_none() && delete_protection::protects(resource, key, before.as_deref()) {
+                return Err(delete_protection::removal_refused(&resource.name));
+            }
+
             // Write records for unchanged broker settings too, as Kafka does, so that the brokers
             // reload secrets.
             if before == after && resource.kind != ResourceType::BROKER {

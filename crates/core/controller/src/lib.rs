@@ -39,6 +39,7 @@ mod decide;
 mod decision;
 mod delegation_tokens;
 mod delete_acls;
+pub mod delete_protection;
 mod delete_topics;
 mod effective_config;
 pub mod elect_leaders;

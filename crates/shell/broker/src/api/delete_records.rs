@@ -11,6 +11,9 @@
 //! Extension: an offset from `accept_loss_offset` deletes only a damaged range, also in a compacted
 //! or internal topic. The response does not wait for the followers. It also needs ALTER on the
 //! cluster, because only the client checks that no other replica has the range.
+//!
+//! Extension: a topic with `headwater.delete.protection=true` gets POLICY_VIOLATION, except for a
+//! damaged range, whose records are lost already.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -20,7 +23,7 @@ use std::time::Duration;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::extensions::accepted_loss_end;
 use headwater_base::{AclOperation, LeaderEpoch, Offset, Resource};
-use headwater_controller::tiered;
+use headwater_controller::{delete_protection, tiered};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::delete_records_request::DeleteRecordsRequest;
 use headwater_protocol::messages::delete_records_response::{
@@ -124,7 +127,11 @@ fn delete(broker: &Broker, topic: &str, index: i32, offset: Offset) -> Result<De
         return Err(ErrorCode::InvalidTopicException);
     }
     let partition = partition?;
-    tiered::check_deletion(&broker.image(), topic).map_err(|error| error.code)?;
+
+    let image = broker.image();
+    tiered::check_deletion(&image, topic).map_err(|error| error.code)?;
+    delete_protection::check_deletion(&image, topic).map_err(|error| error.code)?;
+
     let start = partition.delete_records(offset)?;
     Ok(Deletion { partition, start })
 }

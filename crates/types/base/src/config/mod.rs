@@ -9,6 +9,7 @@ mod check;
 pub mod client_metrics;
 pub mod copy_state;
 pub mod definition;
+pub mod delete_protection;
 pub mod group;
 pub mod host_port;
 pub mod iso_duration;

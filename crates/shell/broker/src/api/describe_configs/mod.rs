@@ -101,7 +101,7 @@ async fn answer(
                     }
                 }
                 if kind == ResourceType::TOPIC {
-                    resources::protect_copy_state(&mut configs, peer, message.include_synonyms);
+                    resources::report_as_defaults(&mut configs, peer, message.include_synonyms);
                 }
                 configs.iter_mut().for_each(|entry| trim(entry, message, version));
                 result.configs = configs;

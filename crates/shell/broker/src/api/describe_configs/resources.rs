@@ -1,6 +1,7 @@
 //! The configuration of topics, groups and subscriptions to client metrics.
 
 use headwater_base::config::copy_state::is_copy_setting;
+use headwater_base::config::delete_protection;
 use headwater_base::config::{Value, client_metrics as metrics, group as groups, topic as topics};
 use headwater_metadata::{ConfigResource, Configs, ResourceType};
 
@@ -41,15 +42,21 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
     Some(entries.collect())
 }
 
-/// Reports a copy's state as defaults to a client that may be a tool that manages topics, which
-/// would delete it as overrides that it does not know. Headwater's commands of every release see the
-/// overrides. So does `kafka-configs --describe`, which asks for synonyms, unlike Strimzi.
-pub(super) fn protect_copy_state(entries: &mut Entries, peer: &Peer, include_synonyms: bool) {
+/// Reports a copy's state and an enabled deletion protection as defaults to a client that may be a
+/// tool that manages topics, which would try to delete them as overrides that it does not know.
+/// Headwater's commands of every release see the overrides. So does `kafka-configs --describe`,
+/// which asks for synonyms, unlike Strimzi.
+pub(super) fn report_as_defaults(entries: &mut Entries, peer: &Peer, include_synonyms: bool) {
+    let must_stay = |name: &str, value: Option<&str>| {
+        is_copy_setting(name)
+            || name == delete_protection::SETTING && delete_protection::is_enabled(value)
+    };
+
     match peer.library.get() {
         Some(Library::Headwater) => {}
         Some(Library::Java) if include_synonyms => {}
         _ => {
-            for entry in entries.iter_mut().filter(|it| is_copy_setting(&it.name)) {
+            for entry in entries.iter_mut().filter(|it| must_stay(&it.name, it.value.as_deref())) {
                 entry.config_source = Source::Default as i8;
             }
         }

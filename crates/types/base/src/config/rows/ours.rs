@@ -81,6 +81,8 @@ pub(in crate::config) const TOPIC: &[Definition] = &[
         .doc("Marks an exact copy that a mirror or a restore is filling. It refuses other producers, and retention is suspended."),
     text("headwater.copy.origin", is("")).topic().extension().used()
         .doc("The topic id that an exact copy was made from, and each partition's end offset at its promotion."),
+    boolean("headwater.delete.protection", is("false")).topic().extension().used()
+        .doc("Whether requests to delete the topic or its records are refused. Retention and compaction still run. Only the value false lifts the protection; removing the setting does not."),
     text("headwater.schema.validation", is("none")).check(OneOf(&["none", "reject"])).topic().extension().used()
         .doc("With reject, the broker refuses batches whose records do not fit a schema that is registered for this topic."),
     text("headwater.schema.subject.name.strategy", is("topic")).check(OneOf(&["topic", "record", "topic_record"])).topic().extension().used()
