@@ -8,8 +8,8 @@ use crate::connect::{
 };
 use crate::{Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
 
-/// The kind of the gap in a source's topic from which another tool has deleted records.
-const ROWS_DELETED: &str = "rows-deleted";
+/// The kinds of the gaps in a source's topic in which another tool has deleted or written records.
+const DAMAGE_GAPS: [&str; 2] = ["rows-deleted", "foreign-records"];
 
 impl ServiceReport {
     /// Adds a connector to the platform report: its state, input and output topics, consumer group
@@ -118,7 +118,7 @@ fn open_gaps(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
         count => format!("has {count} gaps in its data"),
     };
     let causes = Vec::from_iter(status.gaps.iter().map(|gap| gap.cause.as_str())).join(" ");
-    let is_damage = status.gaps.iter().all(|gap| gap.kind == ROWS_DELETED);
+    let is_damage = status.gaps.iter().all(|gap| DAMAGE_GAPS.contains(&gap.kind.as_str()));
     if is_damage {
         let detail = format!("{causes} Run: headwater connectors repair {}", status.name);
         return Some(Problem::new(ProblemKind::TopicDamaged, &job.subject, &predicate, &detail));

@@ -29,7 +29,7 @@ const BUSY_LISTING_INTERVAL: Duration = Duration::from_secs(30);
 const LISTING_TIMEOUT: Duration = Duration::from_secs(1);
 const FIRST_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 
-const UNKNOWN_ID: [u8; 16] = [0; 16];
+pub(super) const UNKNOWN_ID: [u8; 16] = [0; 16];
 
 /// The id and the end offset of topics, by name.
 pub(super) type TopicEnds = BTreeMap<String, ([u8; 16], i64)>;

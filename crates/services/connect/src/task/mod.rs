@@ -19,6 +19,7 @@
 mod bulk;
 mod cuts;
 mod deleted_rows;
+mod foreign_records;
 mod gaps;
 mod ownership;
 mod recreated_topics;

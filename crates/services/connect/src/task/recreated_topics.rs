@@ -180,7 +180,7 @@ pub(super) fn is_copy_of(origins: &TopicOrigins, id: Uuid) -> bool {
     origins.nearest() == Some(id) || origins.end_offset(id, 0).is_some()
 }
 
-fn is_new(gap: &Gap, context: &Context) -> bool {
+pub(super) fn is_new(gap: &Gap, context: &Context) -> bool {
     let id = gap.id();
     !context.gaps().iter().any(|it| it.id == id && it.gap.position == gap.position)
 }

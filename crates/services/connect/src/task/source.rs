@@ -20,7 +20,7 @@ use super::topic_creation::TopicCreation;
 use super::truncation::LiveKeys;
 use super::verification::{Offsets, TruncateDeletes, Truncation};
 use super::writer::{Batch, Event, Writer};
-use super::{Attempt, Command, stop_in_time, stop_requested, table_topics};
+use super::{Attempt, Command, foreign_records, stop_in_time, stop_requested, table_topics};
 use crate::capture::run_id;
 use crate::clients::connect_error;
 use crate::config::common::TransactionBoundary;
@@ -59,6 +59,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
         attempt.load_gaps().await?;
+        let tail_check = foreign_records::check_tails(attempt)?;
         request_snapshots_of_returned_tables(attempt).await?;
         let is_first_start = stored.iter().all(|(_, offset)| offset.is_none());
         let check = match connector.tables().filter(|_| is_first_start) {
@@ -78,11 +79,11 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         if let Some(identity) = source.database_identity() {
             attempt.note_source_database(&identity).await?;
         }
-        Ok::<_, ConnectError>((offsets, writer, source))
+        Ok::<_, ConnectError>((offsets, writer, source, tail_check))
     };
 
     let Some(started) = task.unless_stopped(start).await else { return Ok(()) };
-    let (offsets, mut writer, mut source) = started?;
+    let (offsets, mut writer, mut source, _tail_check) = started?;
     writer.set_observer(source.write_observer());
     task.status.verification.note_start();
     attempt.note_start();
@@ -578,6 +579,10 @@ impl Running<'_, '_> {
                     &StageError { stage, class, error: ConnectError::data(message) },
                     "a record",
                 )
+            }
+            Event::ForeignRecords(topic, end) => {
+                self.attempt.task.status.context.report_gap(foreign_records::gap(&topic, end));
+                Ok(())
             }
             Event::Failed(error) => Err(connect_error(error).context("Cannot write to Kafka")),
         }

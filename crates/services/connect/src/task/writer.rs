@@ -22,6 +22,7 @@ use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, Writt
 use tokio::sync::{mpsc, oneshot};
 
 use super::cuts::{NextCut, TopicEnds};
+use super::foreign_records::{OwnOffsets, Written};
 use super::{Attempt, bulk};
 use crate::clients::{ClientSettings, connect_error, is_fault_of_record};
 use crate::config::common::TransactionBoundary;
@@ -74,6 +75,8 @@ pub(super) enum Event {
     /// Kafka rejected a source record with this error message, and the record was skipped because
     /// the connector tolerates errors.
     Skipped(String),
+    /// Another producer has written to this topic of a source's table, before this offset.
+    ForeignRecords(String, i64),
     /// The producer has failed. No event follows.
     Failed(Error),
 }
@@ -139,8 +142,15 @@ impl Writer {
         let (ready, is_ready) = oneshot::channel();
         let (observer_sender, observer) = oneshot::channel();
         let cut = attempt.connector.source.cut_topic.clone().map(NextCut::new);
-        let actor =
-            ProducerLoop { batches, events: events.clone(), policy, offsets, observer: None, cut };
+        let actor = ProducerLoop {
+            batches,
+            events: events.clone(),
+            policy,
+            offsets,
+            observer: None,
+            cut,
+            own_offsets: OwnOffsets::default(),
+        };
 
         let spawn = move |runtime: Runtime| async move {
             runtime.clone().spawn_detached("connect-writer", async move {
@@ -247,12 +257,13 @@ enum Channel<'a> {
 /// The pending and acknowledged sends of a source task that belong to one offset commit.
 struct Session<'a> {
     channel: Channel<'a>,
-    /// Pending sends, each with the record's index in its batch and its source offset.
-    deliveries: VecDeque<(usize, Option<i64>, Delivery)>,
+    /// Pending sends, each with the first record's index in its batch, its source offset, and the
+    /// number of records.
+    deliveries: VecDeque<(usize, Option<i64>, usize, Delivery)>,
     /// The acknowledged records that have source offsets.
     written: Vec<WrittenRun>,
-    /// By topic, the offset after the last acknowledged record; 0 if the broker has not told it.
-    ends: BTreeMap<String, i64>,
+    /// The acknowledged records by topic.
+    ends: BTreeMap<String, Written>,
 }
 
 /// A record that was not written.
@@ -284,7 +295,7 @@ impl Session<'_> {
         for record in records {
             match self.enqueue_one(contents.of(record)).await {
                 Ok(delivery) => {
-                    self.deliveries.push_back((record.index, record.source_offset, delivery))
+                    self.deliveries.push_back((record.index, record.source_offset, 1, delivery))
                 }
                 Err(error) => {
                     return Some(RejectedRecord {
@@ -316,7 +327,7 @@ impl Session<'_> {
                 Channel::Plain(producer) => producer.enqueue_all(&group).await?,
                 Channel::Transaction(transaction) => transaction.enqueue_all(&group).await?,
             };
-            self.deliveries.push_back((first.index, None, delivery));
+            self.deliveries.push_back((first.index, None, group.len(), delivery));
         }
         Ok(())
     }
@@ -327,20 +338,20 @@ impl Session<'_> {
         if let (true, Channel::Plain(producer)) = (waits, &self.channel) {
             producer.flush().await;
         }
-        while let Some((index, source_offset, delivery)) = self.deliveries.front_mut() {
+        while let Some((index, source_offset, count, delivery)) = self.deliveries.front_mut() {
             let outcome =
                 match Pin::new(&mut *delivery).poll(&mut Context::from_waker(Waker::noop())) {
                     Poll::Ready(outcome) => outcome,
                     Poll::Pending if waits => delivery.await,
                     Poll::Pending => break,
                 };
-            let index = *index;
-            let source_offset = *source_offset;
+            let (index, source_offset, count) = (*index, *source_offset, *count as i64);
             self.deliveries.pop_front();
             if let Ok(place) = &outcome {
+                let end = place.offset + 1;
                 match self.ends.get_mut(&place.topic) {
-                    Some(end) => *end = place.offset + 1,
-                    None => _ = self.ends.insert(place.topic.clone(), place.offset + 1),
+                    Some(known) => *known = Written { end, count: known.count + count },
+                    None => _ = self.ends.insert(place.topic.clone(), Written { end, count }),
                 }
             }
             match (outcome, source_offset) {
@@ -405,7 +416,7 @@ impl Session<'_> {
 
     /// Notes the acknowledged records, and writes a cut if they end with a transaction.
     async fn write_cut(&mut self, cut: &mut NextCut) -> Result<()> {
-        for (topic, end) in &self.ends {
+        for (topic, Written { end, .. }) in &self.ends {
             if *end <= 0 {
                 let message = format!("The offset of a record of {topic} is unknown.");
                 return Err(Error::new(ErrorKind::Disconnected, message));
@@ -443,6 +454,7 @@ struct ProducerLoop {
     offsets: Arc<ConnectorOffsets>,
     observer: Option<Box<dyn WriteObserver>>,
     cut: Option<NextCut>,
+    own_offsets: OwnOffsets,
 }
 
 impl ProducerLoop {
@@ -484,7 +496,9 @@ impl ProducerLoop {
 
     fn note_for_cut(&mut self, batch: &mut Batch) {
         if let Some(cut) = &mut self.cut {
-            cut.note_listed(batch.listed_ends.take().unwrap_or_default());
+            let listed = batch.listed_ends.take().unwrap_or_default();
+            self.own_offsets.note_listed(&listed);
+            cut.note_listed(listed);
             cut.note_batch(!batch.encoded.records.is_empty(), batch.is_whole);
         }
     }
@@ -576,6 +590,7 @@ impl ProducerLoop {
             return self.commit(session, batch.offsets, batch.repairs, true).await;
         };
         session.abort().await?;
+        self.own_offsets.forget();
         if !refusal.is_local && matches!(producer, AnyProducer::Transactional(_)) {
             // Find the rejected record by binary search over prefixes of the batch, each sent in a
             // transaction that is then aborted.
@@ -620,6 +635,11 @@ impl ProducerLoop {
         }
         if let Some(cut) = &mut self.cut {
             session.write_cut(cut).await?;
+
+            let markers = i64::from(matches!(session.channel, Channel::Transaction(_)));
+            for (topic, end) in self.own_offsets.note_commit(&session.ends, markers) {
+                let _ = self.events.send(Event::ForeignRecords(topic, end));
+            }
         }
 
         match session.channel {

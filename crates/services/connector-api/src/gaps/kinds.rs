@@ -97,6 +97,8 @@ kinds! {
     TOPIC_RECREATED = "topic-recreated", WRITES, Event;
     /// Records were deleted from the topic of a table that a source of SQL captures.
     ROWS_DELETED = "rows-deleted", WRITES, Event;
+    /// Another producer has written to the topic of a table that a source of SQL captures.
+    FOREIGN_RECORDS = "foreign-records", ALL, Event;
     /// A sink reads a restored or mirrored copy of its topic.
     TOPIC_RESTORED = "topic-restored", ALL, Event;
     /// Records were deleted before a sink read them.
