@@ -120,8 +120,23 @@ def erased_rows_leave_the_topic_after_any_change_of_the_key(node: Node, shop: Sh
         node.shows(f"SELECT 1000 + COUNT(*) FROM {table};", "1015")
 
 
+def a_forced_repair_keeps_the_rows_whose_keys_were_padded(node: Node, shop: Shop) -> None:
+    shop.sql("CREATE TABLE codes (id TEXT PRIMARY KEY, n INT); INSERT INTO codes SELECT 'k' || n, n FROM generate_series(1, 20) n")
+    addition = "ALTER SOURCE shop ADD TABLES (codes);"
+    shop.sql(node.advice(addition))
+    node.sql(f"{addition} CREATE SINK codes FROM codes INTO {shop.url('writer')};")
+    shop.must_equal("SELECT n FROM writer.codes", "SELECT n FROM codes")
+
+    shop.sql("ALTER TABLE codes ALTER id TYPE CHAR(6); DELETE FROM codes WHERE n <= 5")
+    node.run_remedy("SHOW SOURCES;", "codes", "FORCE")
+    must_become_equal(partial(live_keys, node, "codes"), [["15"]])
+    node.must_become_healthy()
+    shop.must_equal("SELECT n FROM writer.codes", "SELECT n FROM codes")
+
+
 STEPS = [a_pipeline_is_created, a_partition_is_loaded_while_it_is_unlogged, a_partition_is_created_filled_and_dropped,
-         a_deleted_row_leaves_the_topic_after_its_key_has_changed, erased_rows_leave_the_topic_after_any_change_of_the_key]
+         a_deleted_row_leaves_the_topic_after_its_key_has_changed, erased_rows_leave_the_topic_after_any_change_of_the_key,
+         a_forced_repair_keeps_the_rows_whose_keys_were_padded]
 
 
 def run(checks: Checks, work: Path) -> None:

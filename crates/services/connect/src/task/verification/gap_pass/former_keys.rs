@@ -77,6 +77,17 @@ pub(super) async fn remove(source: &Source<'_>, writes: bool, pass: &mut Pass) -
     Ok(())
 }
 
+/// Makes the next [`remove`] read a table again. Call it before the barrier of the first delete.
+pub(super) fn require_snapshot(source: &Source<'_>, table: &str) {
+    let Some(task) = source.job.task.upgrade() else { return };
+    let gap = snapshot_gap(table);
+
+    let id = gap.id();
+    if !task.context.open_gaps().iter().any(|it| it.id == id && it.gap.repair == Repair::Manual) {
+        task.context.report_gap(gap);
+    }
+}
+
 fn snapshot_gap(table: &str) -> Gap {
     let cause = format!(
         "The records under the former keys of {table} are deleted, which a consumer can take for \

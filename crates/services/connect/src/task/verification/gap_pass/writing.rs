@@ -13,6 +13,7 @@ use headwater_host::platform::provisioning::FORMER_KEY_HEADER;
 use headwater_records::partitioner::partition_for_key;
 
 use super::before::before;
+use super::former_keys;
 use super::outcome::{Pass, Written};
 use super::plan::{Change, Changes};
 use super::reading::{Rows, Source, set_field};
@@ -149,6 +150,14 @@ impl Writing<'_> {
             if !allows_rows || change.row.is_none() {
                 return Ok(());
             }
+        }
+
+        // A sink's database can take a similar key for that of the row, as in a CHAR(n) column.
+        if let Some(table) = table.filter(|_| change.row.is_none() && change.resembles_row)
+            && self.source.job.is_forced
+            && self.source.replaces_former_keys()
+        {
+            former_keys::require_snapshot(self.source, &table.name);
         }
 
         // The topic has the row's delete, which a consumer must not subtract twice.
