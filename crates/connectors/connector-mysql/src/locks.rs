@@ -19,8 +19,9 @@ use crate::settings::LockingMode;
 const ACCESS_DENIED: [u16; 4] = [1044, 1045, 1142, 1227];
 const LOCK_WAIT_TIMEOUT: u16 = 1205;
 const GLOBAL_LOCK: &str = "FLUSH TABLES WITH READ LOCK";
-/// The time limit of a whole attempt. The server's own limit applies to each table separately.
-const ATTEMPT_LIMIT: Duration = Duration::from_millis(1500);
+/// The time limit of a whole attempt, which ends within a second with its KILL. The server's own
+/// limit applies to each table separately.
+const ATTEMPT_LIMIT: Duration = Duration::from_millis(950);
 /// How many tables one query of the guard opens.
 const PROBED_TABLES: usize = 50;
 
