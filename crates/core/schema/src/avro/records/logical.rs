@@ -11,6 +11,9 @@ const CONNECT_DECIMAL: &str = "org.apache.kafka.connect.data.Decimal";
 const VARIABLE_DECIMAL: &str = "io.debezium.data.VariableScaleDecimal";
 /// The attribute that marks the keys and the rows of a source of SQL.
 const SOURCE_ROW: &str = "headwater.source.row";
+const MILLISECOND: i128 = SECOND / 1000;
+const INFINITE_DAYS: [i64; 2] = [2_146_033_979, -2_147_472_691];
+const INFINITE_MILLISECONDS: [i64; 2] = [9_223_372_036_825_200_000, -9_223_372_036_832_400_000];
 
 /// An Avro logical type. `unit` is the length of the type's time unit in nanoseconds.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +32,8 @@ pub enum Logical {
         unit: i128,
         is_local: bool,
     },
+    /// A date or time of a source, which also has the values that only PostgreSQL knows.
+    OfSource(&'static Logical),
 }
 
 /// Sets the logical type of each node of a parsed schema.
@@ -94,18 +99,31 @@ impl Logical {
     fn of_debezium(node: &Node) -> Option<Self> {
         let name = node.properties.get_str("connect.name")?.strip_prefix("io.debezium.time.")?;
         let Shape::Primitive(primitive) = node.shape else { return None };
-        let timestamp = |unit| Self::Timestamp { unit, is_local: true };
 
-        Some(match (primitive, name) {
-            (Primitive::Int, "Date") => Self::Date,
-            (Primitive::Int, "Time") => Self::Time { unit: SECOND / 1000 },
-            (Primitive::Long, "MicroTime") => Self::Time { unit: 1000 },
-            (Primitive::Long, "NanoTime") => Self::Time { unit: 1 },
-            (Primitive::Long, "Timestamp") => timestamp(SECOND / 1000),
-            (Primitive::Long, "MicroTimestamp") => timestamp(1000),
-            (Primitive::Long, "NanoTimestamp") => timestamp(1),
+        Some(Self::OfSource(match (primitive, name) {
+            (Primitive::Int, "Date") => &Self::Date,
+            (Primitive::Int, "Time") => &Self::Time { unit: MILLISECOND },
+            (Primitive::Long, "MicroTime") => &Self::Time { unit: 1000 },
+            (Primitive::Long, "NanoTime") => &Self::Time { unit: 1 },
+            (Primitive::Long, "Timestamp") => {
+                &Self::Timestamp { unit: MILLISECOND, is_local: true }
+            }
+            (Primitive::Long, "MicroTimestamp") => &Self::Timestamp { unit: 1000, is_local: true },
+            (Primitive::Long, "NanoTimestamp") => &Self::Timestamp { unit: 1, is_local: true },
             _ => return None,
-        })
+        }))
+    }
+
+    /// The numbers by which Debezium represents PostgreSQL's special values, with their texts.
+    fn special_values(self) -> Vec<(i64, &'static str)> {
+        let infinities = |[last, first]: [i64; 2]| vec![(last, "infinity"), (first, "-infinity")];
+        match self {
+            Self::Date => infinities(INFINITE_DAYS),
+            Self::Time { unit } => vec![((86_400 * SECOND / unit) as i64, "24:00:00")],
+            Self::Timestamp { unit: MILLISECOND, .. } => infinities(INFINITE_MILLISECONDS),
+            Self::Timestamp { .. } => infinities([i64::MAX, i64::MIN]),
+            _ => Vec::new(),
+        }
     }
 
     /// Whether this is a decimal for which every JSON string is its bytes. Releases up to 0.4.0
@@ -130,6 +148,7 @@ impl Logical {
                 format!("a decimal with the precision {precision} and the scale {scale}")
             }
             Self::VariableDecimal => format!("a decimal with at most {MAX_DIGITS} digits"),
+            Self::OfSource(plain) => plain.describe(),
             Self::Date => "a date such as 2024-01-31".to_owned(),
             Self::Time { unit } => format!("a time such as 23:59:59 {}", precision(unit)),
             Self::Timestamp { unit, is_local } => {
@@ -142,8 +161,12 @@ impl Logical {
     /// Formats a date, time or timestamp; `None` if the number is outside the range that the text
     /// can express.
     pub fn print_time(self, number: i64) -> Option<String> {
-        let number = i128::from(number);
+        let (stored, number) = (number, i128::from(number));
         match self {
+            Self::OfSource(plain) => {
+                let special = plain.special_values().into_iter().find(|it| it.0 == stored);
+                special.map(|(_, text)| text.to_owned()).or_else(|| plain.print_time(stored))
+            }
             Self::Date => time::print_date(number),
             Self::Time { unit } => time::print_time(number * unit),
             Self::Timestamp { unit, is_local } => {
@@ -156,6 +179,10 @@ impl Logical {
     /// Parses a date, time or timestamp without rounding. A timestamp without an offset is in UTC.
     pub fn parse_time(self, text: &str) -> Option<i64> {
         let (amount, unit) = match self {
+            Self::OfSource(plain) => {
+                let special = plain.special_values().into_iter().find(|it| it.1 == text);
+                return special.map(|(number, _)| number).or_else(|| plain.parse_time(text));
+            }
             Self::Date => (time::parse_date(text)?, 1),
             Self::Time { unit } => (time::parse_time(text)?, unit),
             Self::Timestamp { unit, is_local } => match time::parse_date_time(text)? {

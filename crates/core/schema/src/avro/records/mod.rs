@@ -56,7 +56,7 @@ impl AvroSchema {
             Logical::Date => Some(TimeField::Date),
             Logical::Time { .. } => Some(TimeField::Time),
             Logical::Timestamp { unit, .. } => Some(TimeField::Timestamp { unit }),
-            Logical::Decimal { .. } | Logical::VariableDecimal => None,
+            Logical::Decimal { .. } | Logical::VariableDecimal | Logical::OfSource(_) => None,
         });
 
         let nodes = || alternatives.iter().map(|id| &self.nodes[*id]);
