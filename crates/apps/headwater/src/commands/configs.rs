@@ -12,6 +12,7 @@ use super::tiered::disable;
 use super::time::TIME_UNITS;
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
+use crate::remote::ownership::OWNED_TOMBSTONE_RETENTION_MS;
 use crate::terminal::OutputFormat;
 
 /// The DescribeConfigs `ConfigSource` codes for a value that is set directly on a topic (1) or on a
@@ -131,11 +132,13 @@ impl ConfigArguments {
         !self.changes().is_empty()
     }
 
-    pub fn may_end_compaction(&self) -> bool {
-        let is_other_policy = |change: &AlterConfig| {
-            change.name == "cleanup.policy" && change.value.as_deref() != Some("compact")
-        };
-        self.changes().iter().any(is_other_policy)
+    /// Whether the changes can let a compacted topic lose rows or tombstones.
+    pub fn may_expire_rows(&self) -> bool {
+        self.changes().iter().any(|change| match change.name.as_str() {
+            "cleanup.policy" => change.value.as_deref() != Some("compact"),
+            "delete.retention.ms" => change.value.as_deref() != Some(OWNED_TOMBSTONE_RETENTION_MS),
+            _ => false,
+        })
     }
 
     fn changes(&self) -> Vec<AlterConfig> {

@@ -1,4 +1,4 @@
-//! Keeps commands from changing the topics of sources and materialized views.
+//! Keeps commands from changing the topics, subjects and groups of sources, views and sinks.
 //!
 //! Only the SQL service knows the owner of a topic. If it cannot be asked, the settings that it
 //! gives these topics still show that there may be one.
@@ -8,12 +8,12 @@ use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
 
 use super::platform::{ServicesOption, Sources};
-use super::servers::ServerOption;
+use super::servers::{ServerOption, client_properties};
 use super::topic::{self, TopicSettings};
 use crate::failure::Failure;
 
 /// The `delete.retention.ms` of the topics that sources and views create, which is 100 years.
-const OWNED_TOMBSTONE_RETENTION_MS: &str = "3153600000000";
+pub const OWNED_TOMBSTONE_RETENTION_MS: &str = "3153600000000";
 
 #[derive(Debug, Default, clap::Args)]
 pub struct ForceOption {
@@ -25,6 +25,59 @@ pub struct ForceOption {
 /// The failure of a command that needs `--force`.
 pub fn refusal(explanation: &str) -> Failure {
     Failure(format!("{explanation}\nNothing was changed. --force goes ahead anyway."))
+}
+
+/// Whether an internal topic or a group belongs to the query of a materialized view.
+fn is_of_view(name: &str) -> bool {
+    name.starts_with("_headwater-sql-") && name.contains("-CMV_")
+}
+
+/// Fails for the group of a view or of a sink, whose offsets match its state or its table.
+pub fn require_free_group(
+    server: &ServerOption,
+    group: &str,
+    option: &ForceOption,
+) -> Result<(), Failure> {
+    if option.force {
+        return Ok(());
+    }
+
+    if is_of_view(group) {
+        return Err(refusal(&format!(
+            "The group {group} has the offsets of a materialized view. CREATE OR REPLACE \
+             MATERIALIZED VIEW computes it again, and DROP MATERIALIZED VIEW deletes the group."
+        )));
+    }
+
+    let Some(connector) = group.strip_prefix("connect-") else { return Ok(()) };
+    let explanation = local_services(server).and_then(|it| it.explain_connector_owner(connector));
+    explanation.map_or(Ok(()), |it| Err(refusal(&it)))
+}
+
+/// Fails for a subject of an owned topic, whose records are unreadable without their schemas.
+pub fn require_free_subjects(
+    server: &ServerOption,
+    subjects: &[String],
+    option: &ForceOption,
+) -> Result<(), Failure> {
+    let services = (!option.force).then(|| local_services(server)).flatten();
+    for owned in services.and_then(|it| it.owned_topics().ok()).unwrap_or_default() {
+        let is_own = |subject: &&String| {
+            subject.strip_prefix(&owned.topic).is_some_and(|it| ["-key", "-value"].contains(&it))
+        };
+        if let Some(subject) = subjects.iter().find(is_own) {
+            let explanation = owned.explanation;
+            return Err(refusal(&format!("The subject {subject} is in use. {explanation}")));
+        }
+    }
+    Ok(())
+}
+
+/// The services of the cluster's nodes on this machine.
+fn local_services(server: &ServerOption) -> Option<Sources> {
+    let given = client_properties(server).ok()?;
+    let file = server.command_config.as_deref();
+    Some(ServicesOption::default().of_servers(&given["bootstrap.servers"], file))
 }
 
 pub enum Ownership {
@@ -49,7 +102,7 @@ impl OwnerLookup<'_> {
             return Ok(());
         }
 
-        if name.starts_with("_headwater-sql-") && name.contains("-CMV_") {
+        if is_of_view(name) {
             return Err(refusal(&format!(
                 "The topic {name} has the state of a materialized view. DROP MATERIALIZED VIEW \
                  deletes it."

@@ -158,6 +158,18 @@ impl Sources {
         outcome
     }
 
+    /// The sentences about the source or sink that owns a connector; `None` if there is none, or if
+    /// Connect does not say.
+    pub fn explain_connector_owner(&self, name: &str) -> Option<String> {
+        self.0.iter().find_map(|source| {
+            let client = source.connect(TIMEOUT).ok()?;
+            let body = block_on(client.call("GET", &["connect", "connectors", name], "", None));
+            headwater_platform::provisioning::explain_owner(
+                &serde_json::from_value(body.ok()?).ok()?,
+            )
+        })
+    }
+
     /// Requests the platform status report from all service processes in parallel, and merges the
     /// results. Blocks until each has responded or timed out.
     pub fn read(&self, timeout: Duration) -> Platform {

@@ -23,6 +23,7 @@ use super::internal::{Listing, read_report};
 use super::outcomes;
 use crate::failure::Failure;
 use crate::remote::admin::READ_ALL;
+use crate::remote::ownership::{ForceOption, require_free_group};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::{self, OutputFormat};
@@ -88,6 +89,8 @@ pub enum GroupsCommand {
         /// Delete only the offsets of this topic, which no member may be subscribed to.
         #[arg(long)]
         topic: Option<String>,
+        #[command(flatten)]
+        force: ForceOption,
     },
 }
 
@@ -151,9 +154,24 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     }
 }
 
+fn require_no_owner(
+    GroupsArguments { server, command, .. }: &GroupsArguments,
+) -> Result<(), Failure> {
+    match command {
+        Some(GroupsCommand::Delete { names, force, .. }) => {
+            names.iter().try_for_each(|name| require_free_group(server, name, force))
+        }
+        Some(GroupsCommand::Reset(reset)) if reset.execute => {
+            require_free_group(server, &reset.name, &reset.force)
+        }
+        _ => Ok(()),
+    }
+}
+
 fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     let named = arguments.group.as_ref().or(arguments.group_flag.as_ref());
     refuse_name_before_verb(named, arguments.command.is_some())?;
+    require_no_owner(arguments)?;
 
     let format = arguments.format;
     ask(&arguments.server, async |runtime, mut given| {
@@ -178,10 +196,10 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 Some(GroupsCommand::Config(config)) => {
                     return config.run(&admin, ResourceType::Group, format).await;
                 }
-                Some(GroupsCommand::Delete { names, topic: None }) => {
+                Some(GroupsCommand::Delete { names, topic: None, .. }) => {
                     return delete(&admin, names, format).await;
                 }
-                Some(GroupsCommand::Delete { names, topic: Some(topic) }) => {
+                Some(GroupsCommand::Delete { names, topic: Some(topic), .. }) => {
                     return delete_offsets(&admin, names, topic, format).await;
                 }
                 Some(GroupsCommand::Describe { name, members: true }) => {

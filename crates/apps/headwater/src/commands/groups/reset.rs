@@ -11,6 +11,7 @@ use serde_json::json;
 use crate::commands::time;
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
+use crate::remote::ownership::ForceOption;
 use crate::remote::topic::{self, Offsets, committed_offsets};
 use crate::terminal::OutputFormat;
 
@@ -19,7 +20,7 @@ use crate::terminal::OutputFormat;
     group(clap::ArgGroup::new("position").args(["to", "to_offset", "shift_by", "to_group"]).required(true))
 )]
 pub struct ResetArguments {
-    name: String,
+    pub(super) name: String,
     /// The new position: earliest, latest, an age such as 2h, or a time such as 2030-01-31T08:00.
     #[arg(long, value_name = "POSITION")]
     to: Option<String>,
@@ -41,7 +42,9 @@ pub struct ResetArguments {
     topics: Vec<String>,
     /// Commit the new offsets. Without it, they are only shown.
     #[arg(long)]
-    execute: bool,
+    pub(super) execute: bool,
+    #[command(flatten)]
+    pub(super) force: ForceOption,
 }
 
 impl ResetArguments {

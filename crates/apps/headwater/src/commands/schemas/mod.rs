@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use super::arguments::refuse_name_before_verb;
 use super::outcomes;
 use crate::failure::Failure;
+use crate::remote::ownership::{ForceOption, require_free_subjects};
 use crate::remote::registry::RegistryOption;
 use crate::remote::servers::ServerOption;
 use crate::schema_file::SchemaFileOptions;
@@ -92,6 +93,8 @@ pub enum SchemasCommand {
         /// unreadable.
         #[arg(long)]
         permanent: bool,
+        #[command(flatten)]
+        force: ForceOption,
     },
 }
 
@@ -116,8 +119,10 @@ pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
 
     let registry = arguments.registry.require(&arguments.server);
     let (text, json) = match &arguments.command {
-        Some(SchemasCommand::Delete { subjects, permanent }) => {
+        Some(SchemasCommand::Delete { subjects, permanent, force }) => {
             let registry = registry?;
+            require_free_subjects(&arguments.server, subjects, force)?;
+
             let delete = |subject| {
                 block_on(registry.delete_subject(subject, *permanent))
                     .map(drop)

@@ -171,7 +171,7 @@ async fn execute(command: &TopicsCommand, context: &Context<'_>) -> Result<ExitC
     match command {
         TopicsCommand::List { all } => list(admin, context.server, *all, format).await,
         TopicsCommand::Config { config, partitions, force } => {
-            if partitions.is_some() || config.may_end_compaction() {
+            if partitions.is_some() || config.may_expire_rows() {
                 context.require_no_owner(&config.name, force).await?;
             }
             if let Some(total) = *partitions {

@@ -11,7 +11,7 @@ use crate::settings;
 const FILE: &str = "/etc/kafka/docker/defaults.properties";
 
 const FAILOVER_TIMEOUT: &str = "headwater.failover.timeout.ms";
-/// Whoever sets one of these has chosen when a silent broker is fenced.
+/// A user who sets one of these has chosen when a silent broker is fenced.
 const BROKER_SESSION: [&str; 2] = ["broker.session.timeout.ms", "broker.heartbeat.interval.ms"];
 
 pub(super) fn apply(texts: &mut Texts) -> Result<(), Failure> {
