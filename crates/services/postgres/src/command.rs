@@ -5,6 +5,7 @@ use headwater_sql::limits::MAX_STATEMENT_BYTES;
 
 use crate::copy::CopyFormat;
 use crate::error::{Error, Result, state};
+use crate::quoted_names::QuotedNames;
 use crate::settings::Settings;
 use crate::system;
 use crate::tokens::{Token, Tokens, scan};
@@ -27,17 +28,20 @@ pub enum Query {
 #[derive(Debug)]
 pub struct UserQuery {
     pub text: String,
-    /// The names in quotes after AS, which keep their case in the result.
-    aliases: Vec<String>,
+    names: QuotedNames,
 }
 
 impl UserQuery {
     pub fn columns(&self, fields: &[Field]) -> Vec<Column> {
-        let column = |field: &Field| match self.aliases.binary_search(&field.name) {
-            Ok(_) => Column { name: field.name.clone(), ..Column::of(field) },
-            Err(_) => Column::of(field),
+        let column = |(index, field): (usize, &Field)| match self.names.keeps_case(
+            &field.name,
+            index,
+            fields.len(),
+        ) {
+            true => Column { name: field.name.clone(), ..Column::of(field) },
+            false => Column::of(field),
         };
-        fields.iter().map(column).collect()
+        fields.iter().enumerate().map(column).collect()
     }
 }
 
@@ -158,13 +162,7 @@ fn read_only() -> Error {
 }
 
 fn user_query(tokens: &Tokens<'_>) -> UserQuery {
-    let aliases = tokens.all.windows(2).filter_map(|pair| match pair {
-        [(Token::Word(word), _), (Token::Quoted(name), _)] if word == "as" => Some(name.clone()),
-        _ => None,
-    });
-    let mut aliases = Vec::from_iter(aliases);
-    aliases.sort();
-    UserQuery { text: tokens.text.to_owned(), aliases }
+    UserQuery { text: tokens.text.to_owned(), names: QuotedNames::of(tokens) }
 }
 
 fn select(text: &str) -> Result<Query> {

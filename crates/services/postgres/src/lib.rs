@@ -18,6 +18,7 @@ mod decode;
 mod encode;
 mod error;
 pub mod limits;
+mod quoted_names;
 mod settings;
 pub mod system;
 mod tokens;
