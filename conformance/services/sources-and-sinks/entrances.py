@@ -172,6 +172,23 @@ def check_filters(node: Node, shop: Shop) -> None:
         compare(shop, f"SELECT * FROM {oracle}", COLUMNS, partial(download_json, node, topic, "&filter=" + urllib.parse.quote(condition)))
 
 
+def check_print(node: Node, shop: Shop) -> None:
+    output = node.sql("PRINT 'shop.public.typed' FROM BEGINNING LIMIT 1;")
+    must(output.count(shop.sql("SELECT day FROM typed WHERE id = 0")[0][0]) == 2, f"the key or the value lacks its date: {output}")
+
+
+def check_special_values(node: Node, shop: Shop) -> None:
+    columns = {"id": "int", "day": "date", "coarse": "timestamp(3)", "fine": "timestamp", "zoned": "timestamptz", "hour": "time"}
+    shop.sql(f"""CREATE TABLE special ({', '.join(f'{name} {kind}' for name, kind in columns.items())}, PRIMARY KEY (id));
+        INSERT INTO special VALUES (1, {"'infinity', " * 4} '24:00'), (2, {"'-infinity', " * 4} '00:00')""")
+    addition = "ALTER SOURCE shop ADD TABLES (special);"
+    shop.sql(node.advice(addition))
+    node.sql(f"{addition} SELECT count(*) FROM special;")
+
+    for entrance in consume, browse, download_json, download_csv, rest_proxy:
+        compare(shop, "SELECT * FROM special", columns, partial(entrance, node, "shop.public.special"))
+
+
 def run(checks: Checks, work: Path) -> None:
     with Shop() as shop, Node(work) as node:
         checks.check("a source and two views have generated rows of every type", create, node, shop)
@@ -184,3 +201,5 @@ def run(checks: Checks, work: Path) -> None:
             checks.check(f"{name}: SQL", compare, shop, oracle, columns, partial(select, node, name), True)
 
         checks.check("the filters of consume and of the console compare decimals and dates", check_filters, node, shop)
+        checks.check("PRINT shows a source's dates", check_print, node, shop)
+        checks.check("infinite dates and the end of a day are shown as in PostgreSQL", check_special_values, node, shop)

@@ -1,11 +1,14 @@
 """A SELECT waits for snapshots and new views, and REFRESH for the database. No result is polled for."""
+import re
 from pathlib import Path
 
-from shop import Node, Shop
+from shop import WAIT_S, Node, Shop
 
-from harness.results import Checks, must
+from harness.results import Checks, eventually, must
 
 ROWS = 5000
+# How many times a slow view repeats each row.
+COPIES = 10
 TOTALS = "SELECT count(*) AS n, sum(total) AS total FROM orders"
 
 
@@ -49,6 +52,31 @@ def a_paused_source_is_reported(node: Node, shop: Shop) -> None:
     node.must_not_have_warned()
 
 
+def a_view_that_lags_behind_the_repair_of_a_gap_warns(node: Node, shop: Shop) -> None:
+    """The view misses a row until the repair, which follows a backlog of several commits."""
+    shop.sql("CREATE TABLE prices (price NUMERIC(10, 2) PRIMARY KEY, n INT); INSERT INTO prices VALUES (0, 0)")
+    addition = "ALTER SOURCE shop ADD TABLES (prices);"
+    shop.sql(node.advice(addition))
+    node.sql(f"""{addition} CREATE MATERIALIZED VIEW slow AS SELECT min(n) AS low, count(DISTINCT n * 1000 + k) AS n
+                 FROM prices, generate_series(1, {COPIES}) k; REFRESH MATERIALIZED VIEW slow;""")
+    query = re.findall(r"CMV_SLOW_\d+", node.sql("SHOW QUERIES;"))[0]
+    node.sql(f"PAUSE {query};")
+
+    shop.sql("INSERT INTO prices VALUES ('NaN', -1)")
+    shop.sql(f"INSERT INTO prices SELECT n, n FROM generate_series(1, {ROWS}) n")
+    node.shows("SHOW SOURCES;", "are skipped")
+    shop.sql("UPDATE prices SET price = -1 WHERE n = -1")
+    node.run_remedy("SHOW SOURCES;", "are skipped", "prices")
+    node.run_remedy("SHOW SOURCES;", "prices.price does not fit")
+    eventually(lambda: must("out of date" not in node.sql("SELECT count(*) FROM prices;"), "the gap is open"), WAIT_S, 0.3)
+
+    node.sql(f"RESUME {query};")
+    last = f"-1,{(ROWS + 2) * COPIES}"
+    while last not in (output := node.headwater("sql", "--format", "csv", "-e", "SELECT * FROM slow;")).splitlines():
+        must("can include the repair of a gap" in output, f"an earlier state has no warning: {output}")
+    must_give(node, "REFRESH MATERIALIZED VIEW slow; SELECT * FROM slow;", last)
+
+
 def a_gap_is_reported_for_its_table(node: Node, shop: Shop) -> None:
     shop.sql("DROP TABLE extras")
     node.shows("SELECT count(*) FROM extras;", "The source SHOP has an open gap.")
@@ -56,7 +84,7 @@ def a_gap_is_reported_for_its_table(node: Node, shop: Shop) -> None:
 
 
 STEPS = [the_first_select_is_complete, an_added_table_is_complete, refresh_includes_the_last_commit, a_paused_source_is_reported,
-         a_gap_is_reported_for_its_table]
+         a_view_that_lags_behind_the_repair_of_a_gap_warns, a_gap_is_reported_for_its_table]
 
 
 def run(checks: Checks, work: Path) -> None:

@@ -67,7 +67,8 @@ def one_statement_gives_whole_transactions(node: Node, shop: Shop) -> None:
     node.shows(explain, statement)
     must("-cuts" not in node.sql("SHOW ALL TOPICS;"), "the upgrade alone has created a cut topic")
 
-    node.sql(f"{statement}; {statement};")
+    output = node.sql(f"{statement}; {statement};")
+    must("has not reached" not in output, f"the statement has not waited for the views: {output}")
     node.shows(explain, "Consistency: whole transactions of the source SHOP")
     shop.sql("UPDATE orders SET total = total + 2 WHERE id > 9")
     node.sql("".join(f"REFRESH MATERIALIZED VIEW {name};" for name in VIEWS))

@@ -71,11 +71,11 @@ pub use planner::{
 };
 pub use record::{
     ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,
-    describe_bytes,
+    describe_bytes, describe_with_columns,
 };
 pub use runtime::{
-    Built, Decoded, IndexKeys, InputDecoder, LeftOut, Next, RangeCutoff, ResultRow, Run,
-    TableStore, ViewFailures, WriteLimits,
+    Built, Decoded, IndexKeys, InputDecoder, Interrupter, LeftOut, Next, RangeCutoff, ResultRow,
+    Run, TableStore, ViewFailures, WriteLimits,
 };
 pub use source::{Capture, Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
 pub use types::{Field, PostgresType, Type};

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::RecordLocation;
-use crate::gaps::ConnectorGap;
+use crate::gaps::{ConnectorGap, EndedGap};
 use crate::json::default_if_invalid;
 
 /// The name of the gauge that counts the bad records that a task has skipped since it started.
@@ -49,6 +49,10 @@ pub struct ConnectorStatus<R = RunStatus> {
     /// The open gaps, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<ConnectorGap>,
+    /// The gaps that have ended, if the connector is a source of SQL.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(skip))]
+    pub ended_gaps: Vec<EndedGap>,
 }
 
 impl ConnectorStatus {

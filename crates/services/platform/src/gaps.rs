@@ -52,6 +52,14 @@ impl ConnectorGap {
     }
 }
 
+/// A gap that was repaired or acknowledged. A view that lags can still be at a state from its time.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct EndedGap {
+    pub subject_type: String,
+    pub subject: String,
+    pub revision: i64,
+}
+
 /// The response of `GET /connectors/NAME/gaps`, which includes the gaps that have ended.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct GapList {

@@ -12,6 +12,7 @@ use crate::builtins::{self, Body};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, WINDOWSTART};
 use crate::plan::index::IndexScan;
+use crate::plan::view::Operator;
 use crate::plan::{JoinMethod, Pipeline, Step};
 use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
@@ -82,6 +83,27 @@ impl Select {
     #[must_use]
     pub fn provisional(&self) -> Select {
         Select { is_provisional: true, ..self.clone() }
+    }
+
+    /// The most rows that a step of the query can form from inputs with these numbers of rows;
+    /// `None` if that also depends on their values.
+    pub fn max_rows(&self, counts: &[usize]) -> Option<usize> {
+        let joined =
+            |left: usize, right: usize| left.max(1).saturating_mul(right.saturating_add(1));
+        let Some(view) = self.pipeline.view() else {
+            return Some(counts.iter().copied().reduce(joined).unwrap_or(1));
+        };
+
+        let mut rows = Vec::new();
+        for operator in &view.operators {
+            rows.push(match operator {
+                Operator::Read(input) => *counts.get(*input)?,
+                Operator::Join([left, right], _) => joined(rows[*left], rows[*right]),
+                Operator::Unnest(_) => return None,
+                other => other.inputs().iter().map(|it| rows[*it]).fold(1, usize::saturating_add),
+            });
+        }
+        rows.into_iter().max()
     }
 
     /// Whether the query has a windowed aggregation or a stream-stream join. Later records close

@@ -17,8 +17,8 @@ use headwater_topology::{self as topology, FormatError, Part};
 use crate::error::{Result, ValueError};
 use crate::format::{Format, FormatSpec, JsonStyle, kafka, subject, write_json};
 use crate::host::Host;
-use crate::source::{ColumnRole, Source, SourceKind};
-use crate::types::Type;
+use crate::source::{Column, ColumnRole, Source, SourceKind};
+use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 
 pub use key_rewriter::KeyRewriter;
@@ -117,6 +117,27 @@ pub fn describe_bytes(
     bytes: &[u8],
     host: &Arc<dyn Host>,
 ) -> (&'static str, String) {
+    describe_with_columns(topic, part, bytes, &[], host)
+}
+
+/// Like [`describe_bytes`], for the topic of a source's table with these `declared` columns. Only
+/// they say which of a record's numbers are dates and times.
+pub fn describe_with_columns(
+    topic: &str,
+    part: Part,
+    bytes: &[u8],
+    declared: &[Column],
+    host: &Arc<dyn Host>,
+) -> (&'static str, String) {
+    let as_declared = |field: &Field| {
+        let column = declared.iter().find(|column| column.name.eq_ignore_ascii_case(&field.name));
+        let column = column.filter(|column| {
+            matches!(column.ty, Type::Date | Type::Time | Type::Timestamp)
+                && matches!(field.ty, Type::Integer | Type::BigInt)
+        });
+        Field::new(&field.name, column.map_or(&field.ty, |column| &column.ty).clone())
+    };
+
     let by_schema = || {
         let schema =
             host.schema(&subject(topic, part), Frame::read(None, bytes).ok()?.id).ok()??;
@@ -124,7 +145,11 @@ pub fn describe_bytes(
             unwrapped: schema.format() != Format::Protobuf,
             ..FormatSpec::new(schema.format())
         };
-        let columns = infer::columns(schema.to_type(None).ok()?, spec.unwrapped, "").ok()?;
+        let inferred = match schema.to_type(None).ok()? {
+            Type::Struct(fields) => Type::Struct(fields.iter().map(as_declared).collect()),
+            other => other,
+        };
+        let columns = infer::columns(inferred, spec.unwrapped, "").ok()?;
         let ty = spec.record_type(&columns);
         if let Some(warning) = schema.recursion_warning(None, topic) {
             host.warn(warning);

@@ -13,6 +13,7 @@ mod source;
 mod topology;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use headwater_topology::{InputRecord, UnusableRecord};
 
@@ -56,6 +57,25 @@ pub struct Run {
     engine: Engine,
     /// The number of rows that the query may still return before it reaches its LIMIT.
     remaining: u64,
+    interrupter: Interrupter,
+}
+
+/// Makes a history query fail from another thread, also within a step that takes long.
+#[derive(Clone, Default)]
+pub struct Interrupter(Arc<AtomicBool>);
+
+impl Interrupter {
+    pub fn interrupt(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+
+    #[inline]
+    fn check(&self) -> Result<()> {
+        match self.0.load(Ordering::Relaxed) {
+            true => Err(Error::new("The query was interrupted.")),
+            false => Ok(()),
+        }
+    }
 }
 
 enum Engine {
@@ -67,12 +87,17 @@ impl Run {
     /// Prepares a query for execution. The query fails if its state and its buffered result rows
     /// exceed about `max_bytes`.
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Run> {
+        let interrupter = Interrupter::default();
         let engine = if select.is_push {
             Engine::Push(Box::new(Push::new(select, host, max_bytes)?))
         } else {
-            Engine::History(Box::new(History::new(select, host, max_bytes)?))
+            Engine::History(Box::new(History::new(select, host, max_bytes, &interrupter)?))
         };
-        Ok(Run { engine, remaining: select.limit.unwrap_or(u64::MAX) })
+        Ok(Run { engine, remaining: select.limit.unwrap_or(u64::MAX), interrupter })
+    }
+
+    pub fn interrupter(&self) -> Interrupter {
+        self.interrupter.clone()
     }
 
     /// Processes a record of one of [`Select::inputs`]. A record that cannot be read goes to

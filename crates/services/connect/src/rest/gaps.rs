@@ -10,7 +10,8 @@ use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::gaps::{self, Repair, StoredGap};
 use headwater_connector_api::provisioning::{OWNER, TABLE_COLUMNS};
 use headwater_host::HttpError;
-use headwater_host::platform::gaps::{ConnectorGap, GapList, GapState};
+use headwater_host::platform::gaps::{ConnectorGap, EndedGap, GapList, GapState};
+use headwater_host::platform::provisioning::CUT_TOPIC;
 
 use super::{Parameters, Result, State, bad_request, connector_not_found, find, not_found};
 use crate::capture::{Capture, expects_added_tables};
@@ -95,6 +96,19 @@ pub(super) fn open(worker: &Worker, name: &str, config: &Properties) -> Option<V
     let is_expected = |gap: &StoredGap| gap.awaits_first_snapshot() && expects_added_tables(config);
     let gaps = worker.gaps.of(name)?.into_iter().filter(|gap| !is_expected(gap));
     Some(gaps.filter(|gap| gap.state.is_open()).map(|gap| shown(worker, name, gap)).collect())
+}
+
+/// The ended gaps for the status of a source whose views have whole transactions.
+pub(super) fn ended(worker: &Worker, name: &str, config: &Properties) -> Vec<EndedGap> {
+    let gaps = config.contains_key(CUT_TOPIC).then(|| worker.gaps.of(name)).flatten();
+    let has_ended = |it: &StoredGap| !it.state.is_open() && !it.awaits_first_snapshot();
+
+    let ended = |StoredGap { gap, revision, .. }| EndedGap {
+        subject_type: gap.subject.type_name().to_owned(),
+        subject: gap.subject.name().to_owned(),
+        revision,
+    };
+    gaps.into_iter().flatten().filter(has_ended).map(ended).collect()
 }
 
 fn shown(worker: &Worker, connector: &str, stored: StoredGap) -> ConnectorGap {

@@ -449,6 +449,7 @@ impl Routing<'_> {
             tasks: Vec::new(),
             kind: info.kind.clone(),
             gaps: Vec::new(),
+            ended_gaps: Vec::new(),
         };
         to_sorted(&ExpandedConnector {
             info: expands("info").then_some(info),

@@ -71,7 +71,10 @@ pub(super) fn of_connector(
         connector.details.warnings.push(GAPS_UNKNOWN.to_owned());
         Vec::new()
     });
-    ConnectorStatus { name: name.to_owned(), connector, tasks, kind: kind.to_owned(), gaps }
+    let ended_gaps = gaps::ended(worker, name, &stored.config);
+
+    let (name, kind) = (name.to_owned(), kind.to_owned());
+    ConnectorStatus { name, connector, tasks, kind, gaps, ended_gaps }
 }
 
 fn of_subject(

@@ -6,6 +6,7 @@ pub(crate) mod cleanup;
 mod creation;
 pub(crate) mod cuts;
 mod damage;
+mod foreign_records;
 pub(crate) mod freshness;
 mod indexes;
 mod launch;

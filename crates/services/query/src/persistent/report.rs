@@ -9,7 +9,7 @@ use headwater_client::ErrorCode;
 use headwater_host::platform::{
     Job, JobState, Owned, Problem, ProblemKind, ServiceReport, Subject, SubjectKind,
 };
-use headwater_sql::PersistentQuery;
+use headwater_sql::{PersistentQuery, Source};
 use tokio::time::Instant;
 
 use crate::api::Freshness;
@@ -99,9 +99,9 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
 }
 
 /// Reports the views and sources whose topics another tool has changed.
-async fn damaged_topics(server: &Server, state: &State) -> Result<Vec<Problem>> {
+async fn damaged_topics(server: &Arc<Server>, state: &State) -> Result<Vec<Problem>> {
     let tables = Vec::from_iter(state.catalog.sources());
-    let checks = Vec::from_iter(tables.iter().map(|table| damage::find(server, state, table)));
+    let checks = Vec::from_iter(tables.iter().map(|table| damage_of(server, state, table)));
 
     let mut problems = Vec::new();
     for (table, found) in tables.iter().zip(join_all(checks).await) {
@@ -114,6 +114,13 @@ async fn damaged_topics(server: &Server, state: &State) -> Result<Vec<Problem>> 
         problems.push(Problem::new(ProblemKind::TopicDamaged, &subject, predicate, &detail));
     }
     Ok(problems)
+}
+
+async fn damage_of(server: &Arc<Server>, state: &State, table: &Source) -> Result<Option<String>> {
+    Ok(match damage::find(server, state, table).await? {
+        None => super::foreign_records::find(server, state, table).await,
+        found => found,
+    })
 }
 
 /// Reports the sources and sinks whose last statement was interrupted.

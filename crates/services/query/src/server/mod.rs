@@ -9,8 +9,8 @@ mod topic_checks;
 pub(crate) mod transient_queries;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use axum::extract::FromRequestParts;
@@ -64,6 +64,28 @@ pub(crate) struct Server {
     pub leases: Leases,
     pub connector_statuses: ConnectorStatuses,
     whole_commits: split_commits::WholeCommits,
+    /// By the applications of a view's lineage, how far they have passed the gaps that have ended.
+    pub gap_progress: Mutex<BTreeMap<Vec<String>, Arc<GapProgress>>>,
+    /// By the application of a view's query, the search for other producers' records in its topic.
+    pub record_searches: Mutex<BTreeMap<String, Arc<RecordSearch>>>,
+}
+
+#[derive(Default)]
+pub(crate) struct GapProgress {
+    /// The revisions of the gaps.
+    pub revisions: Vec<i64>,
+    /// How many queries of the lineage have passed them.
+    pub passed: AtomicUsize,
+    /// Held by the task that waits for the others.
+    pub turn: Arc<tokio::sync::Mutex<()>>,
+}
+
+#[derive(Default)]
+pub(crate) struct RecordSearch {
+    /// The offset at which each partition's search continues. A running search holds the lock.
+    pub positions: Arc<tokio::sync::Mutex<Vec<i64>>>,
+    /// The partition and the offset of the first record of another producer.
+    pub found: OnceLock<(i32, i64)>,
 }
 
 /// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
@@ -100,6 +122,8 @@ impl Server {
             leases: Leases::default(),
             connector_statuses: ConnectorStatuses::default(),
             whole_commits: split_commits::WholeCommits::default(),
+            gap_progress: Mutex::default(),
+            record_searches: Mutex::default(),
             service_id,
             context,
         });

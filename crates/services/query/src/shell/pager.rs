@@ -158,6 +158,9 @@ mod tests {
         assert_eq!(unpaged(&pager, true, "a\nb\nc\nd\n").unwrap(), "");
         assert_eq!(std::fs::read_to_string(&file).unwrap(), "a\nb\nc\nd\n");
 
+        assert_eq!(unpaged(&format!("sort -r | {pager}"), true, "a\nb\nc\nd\n").unwrap(), "");
+        assert_eq!(std::fs::read_to_string(&file).unwrap(), "d\nc\nb\na\n");
+
         assert_eq!(unpaged("no-such-pager", true, "a\nb\nc\nd\n").unwrap(), "a\nb\nc\nd\n");
     }
 

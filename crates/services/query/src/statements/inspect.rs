@@ -8,8 +8,8 @@ use futures_util::future::join_all;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
-    KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type,
-    processing_log_source, suggestion,
+    Consistency, KEYWORDS, NewTopic, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind,
+    Type, processing_log_source, suggestion,
 };
 
 use super::names::visible_statement;
@@ -217,12 +217,26 @@ fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummar
     }
 }
 
-fn plan_description(state: &State, query: &PersistentQuery) -> QueryDescription {
+/// `new_topic` is the topic that the query's statement would create.
+fn plan_description(
+    state: &State,
+    query: &PersistentQuery,
+    new_topic: Option<&NewTopic>,
+) -> QueryDescription {
     let sink = query.plan.sink.as_ref();
     let mut execution_plan = query.plan.to_string();
     if query.plan.is_view() {
         let consistency = state.catalog.consistency(&query.plan);
-        execution_plan = format!("{}\n{consistency}\n", execution_plan.trim_end());
+        let stored = sink.and_then(|view| query.topics.get(&view.topic));
+        let is_partitioned = stored.is_some_and(|topic| topic.end_offsets.len() > 1)
+            || new_topic.is_some_and(|topic| topic.partitions > 1);
+        let exception = match consistency {
+            Consistency::WholeTransactions { .. } if is_partitioned => {
+                ", but eventual for a sink, because the view's topic has several partitions"
+            }
+            _ => "",
+        };
+        execution_plan = format!("{}\n{consistency}{exception}\n", execution_plan.trim_end());
     }
 
     QueryDescription {
@@ -265,7 +279,7 @@ fn query_description(
                 .of_query(&query.id, &running.created_by)
                 .and_then(|owner| owner.groups_issued_ms),
         }),
-        ..plan_description(state, query)
+        ..plan_description(state, query, None)
     }
 }
 
@@ -547,7 +561,7 @@ pub(super) async fn explain(
             (description, select.inputs.iter().map(|it| it.source.topic.as_str()).collect())
         }
         Planned::Command(prepared) if let Some(query) = prepared.command.query() => {
-            (plan_description(state, query), topics_of(query))
+            (plan_description(state, query, prepared.create_topic.as_ref()), topics_of(query))
         }
         _ => {
             return Err(Failure::statement(

@@ -21,6 +21,7 @@ use super::decode::ParallelDecoder;
 use super::pull::Table;
 use super::pull::index::IndexRead;
 use super::pull::snapshot::StoreScan;
+use super::steps::Steps;
 use super::{Header, MAX_ROW_BYTES, RowSink, Survey, length, row_bytes};
 use crate::catalog::State;
 use crate::engine::QueryHost;
@@ -39,6 +40,9 @@ use crate::topics::table_topics::expired_rows;
 /// The maximum time for which a query may delay its response header once its column types are
 /// known. The client needs the header to learn the query id.
 const MAX_HOLD_TIME: Duration = Duration::from_secs(1);
+
+/// The most rows that the joins of a lookup may form. A query with more counts as a scan.
+const MAX_LOOKUP_ROWS: usize = 100_000;
 
 /// Where the records of one input come from.
 #[derive(Clone)]
@@ -178,11 +182,9 @@ impl Read {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));
             } else if let Some(scan) = &input.index
-                && let Some(mut read) = IndexRead::open(call, &table, scan, &host.as_host()).await?
+                && let Some(read) = IndexRead::open(call, &table, scan, &host.as_host()).await?
             {
-                return Ok(read
-                    .take_all()
-                    .map_or_else(|| Read::Index(Box::new(read)), Read::Found));
+                return Ok(Read::of_index(read));
             }
 
             // Scan the table's state store only if it has all rows. A SOURCE table's store lags its
@@ -251,6 +253,27 @@ impl Read {
         ))
     }
 
+    fn of_index(mut read: IndexRead) -> Read {
+        read.take_all().map_or_else(|| Read::Index(Box::new(read)), Read::Found)
+    }
+
+    /// Narrows a read of a whole state to the keys or the index range of `input`.
+    pub(super) async fn narrowed(
+        self,
+        call: &Call,
+        input: &Input,
+        host: &Arc<QueryHost>,
+    ) -> Result<Read> {
+        let Read::Store(whole) = &self else { return Ok(self) };
+        if let Some(records) = whole.find(call, input).await {
+            return Ok(Read::Found(records));
+        }
+
+        let Some(scan) = &input.index else { return Ok(self) };
+        let read = IndexRead::open_in(call, whole, scan, &host.as_host()).await?;
+        Ok(read.map_or(self, Read::of_index))
+    }
+
     /// The next records from a state store, with their partition.
     async fn next_page(&mut self, call: &Call) -> Result<Option<(i32, Vec<RawRecord>)>> {
         match self {
@@ -272,6 +295,16 @@ pub(super) struct History {
 }
 
 impl History {
+    /// Whether the query needs so little work that it does not count against the limit on scans.
+    pub(super) fn is_lookup(&self) -> bool {
+        let counts = self.reads.iter().map(|read| match read {
+            Read::Found(records) => Some(records.len()),
+            _ => None,
+        });
+        let most_rows = counts.collect::<Option<Vec<_>>>().and_then(|it| self.select.max_rows(&it));
+        most_rows.is_some_and(|rows| rows <= MAX_LOOKUP_ROWS)
+    }
+
     /// Runs the query, and retries it if a record does not fit the inferred column types. The retry
     /// replaces `host`, so that no error is counted twice.
     pub(super) async fn run(
@@ -311,7 +344,8 @@ impl History {
     ) -> Result<()> {
         let select = if is_provisional { &self.select.provisional() } else { &*self.select };
         let max_bytes = call.server.context.settings().size("query.max.bytes");
-        let mut run = block_in_place(|| Run::new(select, &host.as_host(), max_bytes))?;
+        let run = block_in_place(|| Run::new(select, &host.as_host(), max_bytes))?;
+        let mut steps = Steps::new(run, self.is_lookup());
         // If the column types were inferred from only part of the topic and the query has a LIMIT,
         // buffer more rows, so that it can finish without scanning the whole topic to infer them.
         let room =
@@ -325,19 +359,24 @@ impl History {
             room,
             began: Instant::now(),
         };
-        let outcome = self.drive(call, &mut run, &mut response).await;
+        let outcome = self.drive(call, &mut steps, &mut response).await;
         if !outcome.as_ref().is_err_and(is_misfit) {
             response.release(true).await;
         }
         outcome
     }
 
-    async fn drive(&self, call: &Call, run: &mut Run, response: &mut Response<'_>) -> Result<()> {
+    async fn drive(
+        &self,
+        call: &Call,
+        steps: &mut Steps,
+        response: &mut Response<'_>,
+    ) -> Result<()> {
         loop {
-            let next = block_in_place(|| run.advance())?;
-            response.rows(run.take_rows()).await?;
+            let next = steps.take(Run::advance).await?;
+            response.rows(steps.run().take_rows()).await?;
             match next {
-                Next::Read(input) => self.read(call, input, run, response).await?,
+                Next::Read(input) => self.read(call, input, steps, response).await?,
                 Next::Continue => {}
                 Next::End => return Ok(()),
             }
@@ -348,45 +387,31 @@ impl History {
         &self,
         call: &Call,
         input: usize,
-        run: &mut Run,
+        steps: &mut Steps,
         response: &mut Response<'_>,
     ) -> Result<()> {
-        // Feed table rows without draining results, because the query emits no rows while it reads
-        // a table.
-        let mut feed_row = |partition, RawRecord { key, value, timestamp, .. }: &RawRecord| {
-            let record = InputRecord {
-                timestamp: *timestamp,
-                key: key.as_deref(),
-                value: value.as_deref(),
-                ..InputRecord::default()
-            };
-            run.feed(input, partition, record)
-        };
-
         match &self.reads[input] {
-            Read::Found(records) => block_in_place(|| {
-                records.iter().try_for_each(|(partition, it)| feed_row(*partition, it))
-            })?,
+            Read::Found(records) => {
+                let records = records.clone();
+                steps.take(move |run| feed_rows(run, input, records)).await?;
+            }
             read @ (Read::Store(_) | Read::Index(_)) => {
                 let mut read = read.clone();
                 while let Some((partition, records)) = read.next_page(call).await? {
-                    block_in_place(|| {
-                        records.iter().try_for_each(|record| feed_row(partition, record))
-                    })?;
+                    let records = records.into_iter().map(move |record| (partition, record));
+                    steps.take(move |run| feed_rows(run, input, records)).await?;
                     response.rows(Vec::new()).await?;
-                    // Reading a local store never suspends, so yield to let the query be cancelled.
-                    tokio::task::yield_now().await;
                 }
             }
             Read::Topic(ranges) => {
                 let [before, total] = [&self.reads[..input], &self.reads]
                     .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
                 let mut scan = Scan::open(call.caller.clients(), ranges.clone(), false).await?;
-                let mut decoder =
-                    ParallelDecoder::new(run.decoder().expect("the run has asked for this input"));
+                let decoder = steps.run().decoder().expect("the run has asked for this input");
+                let mut decoder = ParallelDecoder::new(decoder);
                 let mut has_more = true;
 
-                while has_more && !run.is_done() {
+                while has_more && !steps.run().is_done() {
                     match scan.next().await? {
                         Some(records) => decoder.push(records),
                         None => has_more = false,
@@ -394,12 +419,15 @@ impl History {
                     scan.report_gap(response.host)?;
 
                     while (decoder.is_due() || !has_more)
-                        && !run.is_done()
+                        && !steps.run().is_done()
                         && let Some(mut records) = decoder.pop().await?
                     {
-                        while !records.is_empty() && !run.is_done() {
-                            block_in_place(|| run.feed_decoded(&mut records))?;
-                            response.rows(run.take_rows()).await?;
+                        while !records.is_empty() && !steps.run().is_done() {
+                            let feed = move |run: &mut Run| {
+                                run.feed_decoded(&mut records).map(|()| records)
+                            };
+                            records = steps.take(feed).await?;
+                            response.rows(steps.run().take_rows()).await?;
                         }
                     }
                     response.output.progress(before + scan.offsets_read(), total);
@@ -410,6 +438,18 @@ impl History {
 
         Ok(())
     }
+}
+
+/// Feeds a table's rows, each with its partition. The query emits none while it reads a table.
+fn feed_rows(
+    run: &mut Run,
+    input: usize,
+    records: impl IntoIterator<Item = (i32, RawRecord)>,
+) -> std::result::Result<(), headwater_sql::Error> {
+    records.into_iter().try_for_each(|(partition, RawRecord { key, value, timestamp, .. })| {
+        let (key, value) = (key.as_deref(), value.as_deref());
+        run.feed(input, partition, InputRecord { timestamp, key, value, ..InputRecord::default() })
+    })
 }
 
 fn is_misfit(failure: &Failure) -> bool {

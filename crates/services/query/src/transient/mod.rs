@@ -10,13 +10,16 @@ mod pinned;
 pub(crate) mod pull;
 mod push;
 mod sink;
+mod steps;
 mod survey;
 mod topics;
 
 use std::sync::Arc;
 
 use headwater_host::AclOperation;
-use headwater_sql::{Field, Host as _, ResultRow, Select, Source, Type, Value, describe_bytes};
+use headwater_sql::{
+    Field, Host as _, ResultRow, Select, Source, Type, Value, describe_with_columns,
+};
 use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
 
@@ -87,12 +90,9 @@ impl Query {
                 Some(pinned) => Box::pin(pinned.choose(call, state, &select.inputs, &host)).await?,
                 None => Read::choose_all(call, state, &select.inputs, &host).await?,
             };
-            let kind = if reads.iter().all(|read| matches!(read, Read::Found(_))) {
-                QueryKind::Lookup
-            } else {
-                QueryKind::Scan
-            };
-            (Work::History(Box::new(History { select, reads, survey })), kind)
+            let history = History { select, reads, survey };
+            let kind = if history.is_lookup() { QueryKind::Lookup } else { QueryKind::Scan };
+            (Work::History(Box::new(history)), kind)
         };
 
         let registration = call
@@ -208,8 +208,14 @@ async fn print(
         .header(Header { query_id: id, columns, key_columns: &[], is_live: true, select: None })
         .await;
 
+    let state = call.server.catalog().await?.current();
+    let topic = ranges.first().map(|range| range.partition.topic.clone()).unwrap_or_default();
+    let table = state.catalog.sources().find(|it| it.topic == topic && it.capture.is_some());
+    let (declared, schemas) = (table.map_or(&[][..], |table| &table.columns), host.as_host());
+    let describe =
+        |part, bytes: &[u8]| describe_with_columns(&topic, part, bytes, declared, &schemas).1;
+
     let mut scan = Scan::open(call.caller.clients(), ranges, true).await?;
-    let schemas = host.as_host();
     let mut seen = 0_u64;
     while limit > 0
         && let Some(records) = scan.next().await?
@@ -222,11 +228,7 @@ async fn print(
             for record in records.iter() {
                 if seen.is_multiple_of(interval) && limit > 0 {
                     let [key, value] = [(Part::Key, record.key()), (Part::Value, record.value())]
-                        .map(|(part, bytes)| {
-                            bytes
-                                .map(|it| describe_bytes(record.topic(), part, it, &schemas).1)
-                                .into()
-                        });
+                        .map(|(part, bytes)| bytes.map(|it| describe(part, it)).into());
                     rows.push(ResultRow {
                         values: vec![
                             Value::Timestamp(record.timestamp()),

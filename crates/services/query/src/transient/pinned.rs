@@ -66,7 +66,7 @@ impl PinnedReads {
             let known = lock(&self.0).get(&key).cloned();
             if let Some(pinned) = known {
                 pinned.check(call, state, input).await?;
-                reads.push(pinned.read);
+                reads.push(pinned.read.narrowed(call, input, host).await?);
                 continue;
             } else if lock(&self.0).len() >= MAX_RELATIONS {
                 return Err(Failure::statement(format!(
@@ -76,7 +76,7 @@ impl PinnedReads {
 
             let read = Read::choose_all(call, state, &[unbounded(input)], host).await?.remove(0);
             lock(&self.0).insert(key, Pinned { source: input.source.clone(), read: read.clone() });
-            reads.push(read);
+            reads.push(read.narrowed(call, input, host).await?);
         }
         Ok(reads)
     }

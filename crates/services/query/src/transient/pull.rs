@@ -174,6 +174,16 @@ impl Table {
     /// partitions. `None` if the stores cannot answer, including when a key is in several
     /// partitions, because only the topic shows which row is newest.
     pub(super) async fn find(&self, call: &Call, input: &Input) -> Option<Vec<(i32, RawRecord)>> {
+        self.find_at(call, input, None).await
+    }
+
+    /// Like [`Table::find`], in `snapshot` if there is one.
+    async fn find_at(
+        &self,
+        call: &Call,
+        input: &Input,
+        mut snapshot: Option<TableSnapshot>,
+    ) -> Option<Vec<(i32, RawRecord)>> {
         let mut keys = input.bounds.keys.clone()?;
         keys.sort();
         keys.dedup();
@@ -194,8 +204,7 @@ impl Table {
         }
 
         // A commit between two lookups would mix two states.
-        let mut snapshot = None;
-        if keys.len() > 1 {
+        if keys.len() > 1 && snapshot.is_none() {
             let locations = searches.iter().flat_map(|(_, locations)| locations);
             let partitions = BTreeSet::from_iter(locations.map(|location| location.partition));
             let is_searched = |partition| partitions.contains(&partition);

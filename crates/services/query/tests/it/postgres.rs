@@ -94,6 +94,67 @@ fn failures_have_the_states_of_postgresql_and_repeated_parameters_have_a_limit()
 }
 
 #[test]
+fn a_large_join_is_a_scan_that_a_timeout_and_a_cancellation_end() {
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+    let series = |name| format!("generate_series(1, 10000) {name}");
+    let join = format!("SELECT count(*) FROM {}", ["a", "b", "c"].map(series).join(", "));
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let client = connect(address).await;
+        client.batch_execute("SET statement_timeout = 300").await.unwrap();
+        let error = client.query(&join, &[]).await.unwrap_err();
+        assert_eq!(error.code(), Some(&SqlState::QUERY_CANCELED));
+
+        client.batch_execute("RESET statement_timeout").await.unwrap();
+        let cancel = async {
+            loop {
+                tokio::time::sleep(Duration::from_millis(200)).await;
+                client.cancel_token().cancel_query(NoTls).await.unwrap();
+            }
+        };
+        let error = tokio::select! {
+            outcome = client.query(&join, &[]) => outcome.unwrap_err(),
+            () = cancel => unreachable!(),
+        };
+        assert_eq!(error.code(), Some(&SqlState::QUERY_CANCELED));
+    });
+}
+
+#[test]
+fn a_lookup_in_repeatable_read_reads_the_state_of_the_first_one() {
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+    let order = |customer| Record::new("orders", format!(r#"{{"customer":{customer}}}"#));
+    produce(&broker, [order(7), order(8)]);
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let (client, other) = (connect(address).await, connect(address).await);
+        let statements = "CREATE STREAM orders (customer INT) WITH (KAFKA_TOPIC = 'orders', \
+                          VALUE_FORMAT = 'JSON'); CREATE MATERIALIZED VIEW counts AS SELECT \
+                          customer, count(*) AS n FROM orders GROUP BY customer; \
+                          CREATE INDEX by_n ON counts (n); REFRESH MATERIALIZED VIEW counts";
+        client.batch_execute(statements).await.unwrap();
+        let sum = async |condition: &str| {
+            let query = format!("SELECT sum(n)::bigint FROM counts WHERE {condition}");
+            client.query_one(&query, &[]).await.unwrap().get::<_, Option<i64>>(0)
+        };
+
+        client.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ").await.unwrap();
+        assert_eq!(sum("customer = 7").await, Some(1));
+        produce(&broker, [order(8), order(9)]);
+        other.batch_execute("REFRESH MATERIALIZED VIEW counts").await.unwrap();
+
+        let conditions = ["customer = 8", "customer = 9", "n = 1", "true"];
+        for (condition, expected) in conditions.into_iter().zip([Some(1), None, Some(2), Some(2)]) {
+            assert_eq!(sum(condition).await, expected, "{condition}");
+        }
+        client.batch_execute("COMMIT").await.unwrap();
+        assert_eq!(sum("customer = 8").await, Some(2));
+    });
+}
+
+#[test]
 fn a_public_address_needs_authentication_and_tls() {
     let options = headwater_host::Options::new("localhost:1").set(LISTENER, "0.0.0.0:9432");
     let error = Config::read(&[&SQL], &options).err().unwrap().to_string();

@@ -32,6 +32,7 @@ pub(super) struct Shared<'a> {
     pub root: &'a Select,
     pub host: &'a Arc<dyn Host>,
     pub memory: Memory,
+    pub interrupter: &'a crate::runtime::Interrupter,
     /// The index to assign to the next input stream or table. Inputs are numbered across the
     /// outermost query and its subqueries.
     pub next_input: usize,

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::source::TopicFormat;
-use super::{Next, ResultRow, explode, out_of_memory};
+use super::{Interrupter, Next, ResultRow, explode, out_of_memory};
 use crate::ast::JoinKind;
 use crate::error::Result;
 use crate::expr::Expr;
@@ -139,13 +139,19 @@ fn input_limit(select: &Select) -> Option<usize> {
 }
 
 impl History {
-    pub fn new(root: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<History> {
+    pub fn new(
+        root: &Select,
+        host: &Arc<dyn Host>,
+        max_bytes: usize,
+        interrupter: &Interrupter,
+    ) -> Result<History> {
         History::of(
             root,
             &mut Shared {
                 root,
                 host,
                 memory: Memory { used: Arc::default(), max: max_bytes },
+                interrupter,
                 next_input: 0,
             },
         )
@@ -158,7 +164,7 @@ impl History {
                 ended_inputs: 0,
                 stages: Vec::new(),
                 is_filter_pushed_down: false,
-                output: Output::new(select, shared.memory.clone()),
+                output: Output::new(select, shared.memory.clone(), shared.interrupter.clone()),
             });
         }
 
@@ -212,7 +218,7 @@ impl History {
                 select.pipeline.steps.first(), Some(Step::Filter(it)) if !it.is_volatile()
             ),
             stages: stages.collect::<Result<_>>()?,
-            output: Output::new(select, shared.memory.clone()),
+            output: Output::new(select, shared.memory.clone(), shared.interrupter.clone()),
         })
     }
 
@@ -394,9 +400,11 @@ fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64
         Stage::Filter(condition) if condition.is_true(row) => pass(rest, output, row, timestamp),
         Stage::Filter(_) => Ok(()),
         Stage::Explode(calls) => {
+            output.interrupter.check()?;
             explode(calls, row).try_for_each(|row| pass(rest, output, &row, timestamp))
         }
         Stage::Join(lookup) => {
+            output.interrupter.check()?;
             lookup.join(row, timestamp, |row, timestamp| pass(rest, output, &row, timestamp))
         }
         Stage::Aggregate(groups) => output.memory.add(groups.add(row, timestamp)?),

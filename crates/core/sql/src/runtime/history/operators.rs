@@ -61,6 +61,7 @@ fn first_of<'a>(nodes: &'a mut [Node], output: &'a mut Output) -> (&'a mut State
 
 impl Downstream<'_> {
     fn emit(&mut self, row: &[Value]) -> Result<()> {
+        self.output.interrupter.check()?;
         match self.parent {
             _ if self.output.is_full() => Ok(()),
             None => self.output.add(row.to_vec()),
@@ -233,6 +234,10 @@ fn join_left_row(
 ) -> Result<()> {
     let mut has_match = false;
     for (partner, is_matched) in partners {
+        if next.output.is_full() {
+            return Ok(());
+        }
+
         let joined = pair(0, row, partner);
         if condition.as_ref().map_or(Ok(true), |it| holds(it, &joined))? {
             (has_match, *is_matched) = (true, true);

@@ -7,11 +7,12 @@ use super::Memory;
 use crate::ast::Direction;
 use crate::error::Result;
 use crate::planner::Select;
-use crate::runtime::ResultRow;
+use crate::runtime::{Interrupter, ResultRow};
 use crate::value::{Row, row_bytes};
 
 pub(super) struct Output {
     pub memory: Memory,
+    pub interrupter: Interrupter,
     pub ready: Vec<Row>,
     pub ready_bytes: usize,
     /// The number of result columns. The ORDER BY values follow them in each row.
@@ -26,10 +27,11 @@ pub(super) struct Output {
 }
 
 impl Output {
-    pub fn new(select: &Select, memory: Memory) -> Output {
+    pub fn new(select: &Select, memory: Memory, interrupter: Interrupter) -> Output {
         let offset = usize::try_from(select.offset).unwrap_or(usize::MAX);
         Output {
             memory,
+            interrupter,
             offset,
             ready: Vec::new(),
             ready_bytes: 0,

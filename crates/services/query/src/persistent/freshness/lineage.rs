@@ -10,12 +10,16 @@ use headwater_host::platform::gaps::{ConnectorGap, GapState};
 use headwater_host::platform::sql::FreshnessState::{self, Behind, Building, Stopped};
 use headwater_sql::{ConnectorPhase, Consistency, ManagedConnector, PersistentQuery, Source};
 
+use super::ended_gaps;
 use crate::catalog::State;
 use crate::server::Server;
 use crate::server::connector_statuses::Statuses;
 
 /// The condition of a query whose last commit was between two cuts.
 pub(super) const SPLIT_COMMIT: &str = "has published part of a transaction or backlog";
+/// The condition of a query that lags behind the end of a gap.
+pub(super) const BEFORE_END_OF_GAP: &str =
+    "has a backlog that can include the repair of a gap in its source";
 
 /// A reason why a view or table is not current. It quotes no error, which could have a record's
 /// data.
@@ -116,9 +120,12 @@ impl<'a> Lineage<'a> {
         authorization: Option<&HeaderValue>,
     ) -> Vec<Finding> {
         let mut findings = Vec::new();
+        let mut revisions = Vec::new();
         if !self.tables.is_empty() {
             let statuses = server.connector_statuses(self.state.sequence(), authorization).await;
             for (table, source) in &self.tables {
+                revisions.extend(ended_revisions(table, source, &statuses).into_iter().flatten());
+
                 let is_building = self.state.builds.contains_key(&table.name);
                 let snapshot = is_building.then_some((Building, "has not finished its snapshot"));
                 let conditions = source_condition(table, is_building, source, &statuses)
@@ -145,6 +152,19 @@ impl<'a> Lineage<'a> {
             } else if self.has_split_commit(server, query).await {
                 findings.push(Finding::of_query(Behind, query, SPLIT_COMMIT));
             }
+        }
+
+        if findings.is_empty()
+            && let Some(query) = ended_gaps::lagging_query(
+                server,
+                authorization,
+                self.state,
+                &self.queries,
+                revisions,
+            )
+            .await
+        {
+            findings.push(Finding::of_query(Behind, query, BEFORE_END_OF_GAP));
         }
 
         findings.sort_by_key(|finding| Reverse(finding.state));
@@ -193,21 +213,39 @@ fn source_condition(
     connector_condition(connector.status.as_ref()?, &database_table, &table.topic)
 }
 
+/// The revisions of the gaps of a table that have ended.
+fn ended_revisions(
+    table: &Source,
+    source: &ManagedConnector,
+    statuses: &Statuses,
+) -> Option<Vec<i64>> {
+    let Statuses::Known(listing) = statuses else { return None };
+    let gaps = &listing.get(&source.connector_name())?.status.as_ref()?.ended_gaps;
+    let name = source.table(&table.name)?.qualified_table();
+
+    let own =
+        gaps.iter().filter(|it| affects((&it.subject_type, &it.subject), &name, &table.topic));
+    Some(own.map(|gap| gap.revision).collect())
+}
+
+fn affects((subject_type, subject): (&str, &str), database_table: &str, topic: &str) -> bool {
+    match subject_type {
+        "table" => subject == database_table,
+        "topic" => subject == topic,
+        // The name of a column follows that of its table.
+        "resource" => subject.strip_prefix(database_table).is_some_and(|it| it.starts_with('.')),
+        _ => true,
+    }
+}
+
 fn connector_condition(
     status: &ConnectorStatus,
     database_table: &str,
     topic: &str,
 ) -> Option<(FreshnessState, &'static str)> {
     let is_in = |state| status.first_in(state).is_some();
-    let affects_table = |gap: &&ConnectorGap| match gap.subject_type.as_str() {
-        "table" => gap.subject == database_table,
-        "topic" => gap.subject == topic,
-        // The name of a column follows that of its table.
-        "resource" => {
-            gap.subject.strip_prefix(database_table).is_some_and(|it| it.starts_with('.'))
-        }
-        _ => true,
-    };
+    let affects_table =
+        |gap: &&ConnectorGap| affects((&gap.subject_type, &gap.subject), database_table, topic);
     let is_stop = |gap: &ConnectorGap| gap.kind == "stopped-table" && gap.state == GapState::Open;
     let has_gap = |state| status.gaps.iter().filter(affects_table).any(|gap| gap.state == state);
 

@@ -4,12 +4,14 @@
 //! | File | Job |
 //! | --- | --- |
 //! | `lineage.rs` | those queries and sources, and what keeps each from being current |
+//! | `ended_gaps.rs` | the views that lag behind the end of a gap |
 //! | `catch_up.rs` | waits until they have passed on all earlier input |
 //! | `builds.rs` | stores in the catalog that a view or table has had its first complete result |
 //! | `readers.rs` | what SELECT and REFRESH wait for, and their warnings |
 
 pub(crate) mod builds;
 pub(crate) mod catch_up;
+mod ended_gaps;
 mod lineage;
 pub(crate) mod readers;
 
@@ -24,6 +26,7 @@ use headwater_host::platform::sql::{Freshness, FreshnessState};
 use headwater_sql::PersistentQuery;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::foreign_records;
 use super::offsets::committed;
 use crate::catalog::State;
 use crate::failure::Result;
@@ -79,7 +82,11 @@ pub(crate) async fn of_views(
     // A deleted topic stalls its view, so the damage is the better cause.
     let written = views.iter().filter_map(|(query, ..)| Some((query, query.plan.sink.as_ref()?)));
     let checks = written.map(async |(query, view)| {
-        Some((query.id.clone(), damage::recent(server, state, view).await?))
+        let cause = match damage::recent(server, state, view).await {
+            None => foreign_records::find(server, state, view).await,
+            cause => cause,
+        };
+        Some((query.id.clone(), cause?))
     });
     for (id, cause) in join_all(Vec::from_iter(checks)).await.into_iter().flatten() {
         all.entry(id).and_modify(|freshness| {

@@ -10,7 +10,8 @@ use headwater_sql::{Host, Source};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::catch_up::{CatchUp, Goal};
-use super::lineage::{Finding, Lineage, SPLIT_COMMIT, Subject};
+use super::ended_gaps;
+use super::lineage::{BEFORE_END_OF_GAP, Finding, Lineage, SPLIT_COMMIT, Subject};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::server::Call;
@@ -100,7 +101,8 @@ pub(crate) async fn warn(call: &Call, state: &State, table: &Source, host: &dyn 
 
     // The choice between the table's state and its topic reports a stop of its own query.
     others.retain(|finding| {
-        Some(&finding.subject) != own_query.as_ref() || finding.condition == SPLIT_COMMIT
+        Some(&finding.subject) != own_query.as_ref()
+            || [SPLIT_COMMIT, BEFORE_END_OF_GAP].contains(&finding.condition)
     });
     if let Some(finding) = others.first() {
         let explanation = explain(call, state, table, finding).await;
@@ -145,6 +147,7 @@ pub(crate) async fn refresh(
 
     // The cached statuses may be from before a source was resumed or a gap was repaired.
     server.connector_statuses.forget();
+    ended_gaps::forget_waits(server);
     warn(call, &*current_state(call).await?, view, host).await;
     Ok(())
 }

@@ -11,10 +11,13 @@ mod sink;
 mod source;
 mod status;
 
+use std::time::Duration;
+
 use headwater_host::platform::provisioning::{CUT_TOPIC, OWNER_CLUSTER, OWNER_DENIED};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement};
 use headwater_sql::{Change, Command, ConnectorPhase, Host as _, ManagedConnector, Source};
+use tokio::time::Instant;
 
 use super::change::command_id;
 use super::{Execution, redacted_text, unknown, warning};
@@ -26,6 +29,9 @@ use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::cuts;
 use connect::{Connector, Settings};
+
+/// How long ENABLE WHOLE TRANSACTIONS waits for the views.
+const ENABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a ManagedConnector> {
     match state.catalog.connector(&name.text) {
@@ -353,6 +359,15 @@ impl Execution<'_> {
         if !source.writes_cuts {
             let new = ManagedConnector { writes_cuts: true, ..source.clone() };
             self.store(&source.name, Some(source), put(&new, Vec::new())).await?;
+        }
+
+        let state = self.call.state().await?;
+        let deadline = self.wait_until.min(Instant::now() + ENABLE_TIMEOUT);
+        for view in cuts::await_whole_commits(&self.call.server, &state, source, deadline).await {
+            self.host.warn(format!(
+                "The view {view} has not reached the end of a transaction yet. It has the guarantee \
+                 once REFRESH MATERIALIZED VIEW has returned."
+            ));
         }
         self.completed("Altered", source).await
     }

@@ -46,10 +46,28 @@ impl IndexRead {
         scan: &IndexScan,
         host: &Arc<dyn Host>,
     ) -> Result<Option<IndexRead>> {
-        let Some(snapshot) = TableSnapshot::open(call, table, |_| true).await else {
-            return Ok(None);
-        };
+        match TableSnapshot::open(call, table, |_| true).await {
+            Some(snapshot) => IndexRead::begin(call, snapshot, scan, host).await,
+            None => Ok(None),
+        }
+    }
 
+    /// Like [`IndexRead::open`], in the state of a scan that has not begun.
+    pub(in crate::transient) async fn open_in(
+        call: &Call,
+        pinned: &StoreScan,
+        scan: &IndexScan,
+        host: &Arc<dyn Host>,
+    ) -> Result<Option<IndexRead>> {
+        IndexRead::begin(call, pinned.snapshot(), scan, host).await
+    }
+
+    async fn begin(
+        call: &Call,
+        snapshot: TableSnapshot,
+        scan: &IndexScan,
+        host: &Arc<dyn Host>,
+    ) -> Result<Option<IndexRead>> {
         let mut read = IndexRead {
             partitions: snapshot.partitions(),
             snapshot,

@@ -11,7 +11,7 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
-use headwater_sql::TableStore;
+use headwater_sql::{Input, TableStore};
 use headwater_streams::StoreSnapshot;
 use headwater_streams::topology::RawRecord;
 use serde::de::DeserializeOwned;
@@ -199,6 +199,19 @@ pub(in crate::transient) struct StoreScan {
 }
 
 impl StoreScan {
+    /// Looks up the keys of `input` in the state of a scan that has not begun.
+    pub(in crate::transient) async fn find(
+        &self,
+        call: &Call,
+        input: &Input,
+    ) -> Option<Vec<(i32, RawRecord)>> {
+        self.remaining.table.find_at(call, input, Some(self.remaining.clone())).await
+    }
+
+    pub(super) fn snapshot(&self) -> TableSnapshot {
+        self.remaining.clone()
+    }
+
     /// The next records with their partition; `None` at the end.
     pub(in crate::transient) async fn next(
         &mut self,
