@@ -1,4 +1,4 @@
-"""Three nodes of `headwater start` in network namespaces, with a view, connectors and clients that report their pauses."""
+"""Three nodes of `headwater start` or `headwater server` in network namespaces, with a view, connectors and clients that report their pauses."""
 import itertools
 import json
 import os
@@ -14,7 +14,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from harness.network import Namespaces
-from harness.paths import HEADWATER
+from harness.paths import CONFORMANCE, HEADWATER
 from harness.processes import Process
 from harness.results import eventually, must
 
@@ -23,7 +23,11 @@ NODES = (1, 2, 3)
 KEYS = 12
 INTERVAL_S = 0.2
 LIMIT_S = 150
+CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk"
 STRINGS = {f"{part}.converter": "org.apache.kafka.connect.storage.StringConverter" for part in ("key", "value")}
+# The file from which each way to deploy `headwater server` takes its settings for failovers.
+SHIPPED = {"packages": "debian/server.properties", "image": "container/defaults.properties", "chart": "helm/headwater/templates/_settings.tpl"}
+FAILOVER_SETTING = re.compile(r"^((?:headwater\.failover|group)\.[a-z.]+)(?:=|: )(\d+)$", re.MULTILINE)
 
 
 class Node(Process):
@@ -115,6 +119,34 @@ def start_cluster(work: Path, network: Namespaces, cleanup: ExitStack) -> list[N
         node.spawn(node.command if node is nodes[0] else [*node.command, "--join", nodes[0].address])
         node.wait_for_output("is ready" if node is nodes[0] else "has joined")
     nodes[-1].wait_for_output("survives the loss")
+    return nodes
+
+
+def start_servers(deployment: str, work: Path, network: Namespaces, cleanup: ExitStack) -> list[Node]:
+    """The nodes have Kafka's defaults, except for their addresses and the shipped settings for failovers."""
+    shipped = dict(FAILOVER_SETTING.findall((CONFORMANCE.parent / "packaging" / SHIPPED[deployment]).read_text()))
+    voters = ",".join(f"{number}@{network.host(number)}:9093" for number in NODES)
+
+    nodes = [Node(number, network, work) for number in NODES]
+    for node in nodes:
+        settings = shipped | {
+            "process.roles": "broker,controller", "node.id": node.id, "log.dirs": work / f"node-{node.id}", "default.replication.factor": 3,
+            "listeners": f"PLAINTEXT://{node.address},CONTROLLER://{network.host(node.id)}:9093", "controller.listener.names": "CONTROLLER",
+            "controller.quorum.voters": voters, "min.insync.replicas": 2, "headwater.connect.allowed.paths": work,
+            "headwater.services.listener": node.url.removeprefix("http://"), "headwater.services.allow.public": "true"}
+        file = work / f"node-{node.id}.properties"
+        file.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
+        subprocess.run([HEADWATER, "kafka-storage", "format", "-t", CLUSTER_ID, "-c", file], check=True, stdout=subprocess.DEVNULL)
+
+        cleanup.callback(node.signal_machine, signal.SIGKILL)
+        node.spawn([*network.enter(node.id), "env", f"HEADWATER_RUN_DIR={work}/run-{node.id}", HEADWATER, "server", str(file)])
+
+    def has_all_brokers() -> None:
+        versions = subprocess.run([HEADWATER, "kafka-broker-api-versions", "--bootstrap-server", nodes[0].address], capture_output=True, text=True, check=False)
+        must(all(node.address in versions.stdout for node in nodes), f"a broker is missing: {versions.stderr}")
+        for node in nodes:
+            node.request("GET", "/services", None)
+    eventually(has_all_brokers, LIMIT_S, 0.5)
     return nodes
 
 
