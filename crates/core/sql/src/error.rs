@@ -64,6 +64,14 @@ pub enum Condition {
     AmbiguousColumn,
     #[error("ungrouped column")]
     UngroupedColumn,
+    #[error("invalid column reference")]
+    InvalidColumnReference,
+    #[error("wrong number of columns")]
+    ColumnCount,
+    #[error("duplicate alias")]
+    DuplicateAlias,
+    #[error("type mismatch")]
+    TypeMismatch,
     #[error("limit exceeded")]
     LimitExceeded,
     #[error("unsupported SQL")]
@@ -172,6 +180,8 @@ pub enum ValueErrorKind {
     /// A result, or the work for it, exceeds a limit.
     Limit,
     DivisionByZero,
+    /// A scalar subquery has several rows.
+    Cardinality,
 }
 
 impl ValueError {
@@ -198,6 +208,10 @@ impl ValueError {
 
     pub(crate) fn limit(message: impl Into<String>) -> ValueError {
         ValueError::new(ValueErrorKind::Limit, message.into())
+    }
+
+    pub(crate) fn cardinality(message: impl Into<String>) -> ValueError {
+        ValueError::new(ValueErrorKind::Cardinality, message.into())
     }
 
     pub(crate) fn division_by_zero() -> ValueError {

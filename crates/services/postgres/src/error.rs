@@ -39,6 +39,7 @@ pub mod state {
     pub const AMBIGUOUS_COLUMN: &str = "42702";
     pub const UNDEFINED_COLUMN: &str = "42703";
     pub const UNDEFINED_OBJECT: &str = "42704";
+    pub const DUPLICATE_ALIAS: &str = "42712";
     pub const GROUPING_ERROR: &str = "42803";
     pub const DATATYPE_MISMATCH: &str = "42804";
     pub const UNDEFINED_FUNCTION: &str = "42883";
@@ -46,6 +47,7 @@ pub mod state {
     pub const UNDEFINED_PARAMETER: &str = "42P02";
     pub const DUPLICATE_CURSOR: &str = "42P03";
     pub const DUPLICATE_PREPARED_STATEMENT: &str = "42P05";
+    pub const INVALID_COLUMN_REFERENCE: &str = "42P10";
     pub const OUT_OF_MEMORY: &str = "53200";
     pub const TOO_MANY_CONNECTIONS: &str = "53300";
     pub const CONFIGURATION_LIMIT_EXCEEDED: &str = "53400";
@@ -88,6 +90,10 @@ impl Error {
                 Condition::UndefinedFunction => state::UNDEFINED_FUNCTION,
                 Condition::AmbiguousColumn => state::AMBIGUOUS_COLUMN,
                 Condition::UngroupedColumn => state::GROUPING_ERROR,
+                Condition::InvalidColumnReference => state::INVALID_COLUMN_REFERENCE,
+                Condition::ColumnCount => state::SYNTAX_ERROR,
+                Condition::DuplicateAlias => state::DUPLICATE_ALIAS,
+                Condition::TypeMismatch => state::DATATYPE_MISMATCH,
                 Condition::LimitExceeded => state::PROGRAM_LIMIT_EXCEEDED,
                 Condition::Unsupported => state::FEATURE_NOT_SUPPORTED,
                 Condition::OutOfMemory => state::OUT_OF_MEMORY,
@@ -109,6 +115,7 @@ fn value_state(error: &ValueError) -> &'static str {
         ValueErrorKind::OutOfRange => state::NUMERIC_VALUE_OUT_OF_RANGE,
         ValueErrorKind::Limit => state::PROGRAM_LIMIT_EXCEEDED,
         ValueErrorKind::DivisionByZero => state::DIVISION_BY_ZERO,
+        ValueErrorKind::Cardinality => state::CARDINALITY_VIOLATION,
         _ => state::DATA_EXCEPTION,
     }
 }

@@ -81,6 +81,15 @@ fn failures_have_the_states_of_postgresql_and_repeated_parameters_have_a_limit()
         for (query, state) in [
             (format!("SELECT n FROM {pair}"), SqlState::AMBIGUOUS_COLUMN),
             (format!("SELECT a.n FROM {pair} GROUP BY b.n"), SqlState::GROUPING_ERROR),
+            (format!("SELECT 1 FROM {pair} WHERE sum(a.n) > 1"), SqlState::GROUPING_ERROR),
+            (format!("SELECT 1 FROM {pair} WHERE a.n"), SqlState::DATATYPE_MISMATCH),
+            (format!("SELECT coalesce(a.n, 'x'::text) FROM {pair}"), SqlState::DATATYPE_MISMATCH),
+            (format!("SELECT 1 FROM {pair} WHERE a.n = 'x'::text"), SqlState::UNDEFINED_FUNCTION),
+            (format!("SELECT c.n FROM {pair}"), SqlState::UNDEFINED_TABLE),
+            (format!("SELECT 1 FROM {pair}, (SELECT 3) b"), SqlState::DUPLICATE_ALIAS),
+            (format!("SELECT a.n FROM {pair} ORDER BY 2"), SqlState::INVALID_COLUMN_REFERENCE),
+            ("SELECT 1 UNION SELECT 1, 2".to_owned(), SqlState::SYNTAX_ERROR),
+            ("SELECT (SELECT generate_series(1, 2))".to_owned(), SqlState::CARDINALITY_VIOLATION),
         ] {
             assert_eq!(client.query(&query, &[]).await.unwrap_err().code(), Some(&state));
         }

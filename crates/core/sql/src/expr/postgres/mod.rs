@@ -324,7 +324,7 @@ fn is_in(args: &[Value], _: &Type) -> Outcome {
 /// The value of a scalar subquery, from one of its values and the number of its rows.
 fn only_row(args: &[Value], _: &Type) -> Outcome {
     if args[1].as_i64() > Some(1) {
-        return Err(ValueError::argument("A scalar subquery has more than one row."));
+        return Err(ValueError::cardinality("A scalar subquery has more than one row."));
     }
     Ok(args[0].clone())
 }

@@ -9,7 +9,7 @@ use super::relation::{
 use super::scope::Scope;
 use crate::ast::Direction;
 use crate::ast::view::Window;
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 use crate::plan::Pipeline;
@@ -147,7 +147,8 @@ impl Prerequisites {
         if !self.aggregates.is_empty() || !self.groupings.is_empty() || !self.windows.is_empty() {
             return Err(Error::new(format!(
                 "{clause} cannot have an aggregate or window function."
-            )));
+            ))
+            .with_cause(Condition::UngroupedColumn));
         } else if self.unnested.is_some() {
             return Err(Error::new(format!("{clause} cannot have a function that returns rows.")));
         }

@@ -4,7 +4,7 @@ use super::binder::{Binder, Context, Prerequisites};
 use super::types::{cast, fixed, numeric, unsupported};
 use crate::ast::Literal;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryKind};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::expr::postgres::{JSONB, REAL, TEXTUAL, is_timestamp};
 use crate::limits::MAX_COLUMNS;
@@ -54,7 +54,8 @@ pub(super) fn selected(key: &ast::Expr, names: &[String], exprs: &[Expr]) -> Res
             Ok(Some(exprs[*position as usize - 1].clone()))
         }
         ExprKind::Literal(_) => {
-            Err(Error::at(key.position, "This constant is not the position of a selected column."))
+            Err(Error::at(key.position, "This constant is not the position of a selected column.")
+                .with_cause(Condition::InvalidColumnReference))
         }
         ExprKind::Column { relation: None, name } => {
             let mut found = names.iter().zip(exprs).filter(|it| it.0 == name).map(|it| it.1);

@@ -44,7 +44,8 @@ impl Scope {
         let mut aliases: Vec<&str> = other.entries.iter().map(|it| &*it.relation).collect();
         aliases.dedup();
         if let Some(alias) = aliases.iter().find(|it| !it.is_empty() && self.has_relation(it)) {
-            return Err(Error::new(format!("FROM has {alias} twice. Give one of them an alias.")));
+            return Err(Error::new(format!("FROM has {alias} twice. Give one of them an alias."))
+                .with_cause(Condition::DuplicateAlias));
         }
 
         self.entries.extend(other.entries);
@@ -102,7 +103,8 @@ impl Scope {
 
     pub fn unknown(&self, relation: Option<&str>, name: &str) -> Error {
         if let Some(alias) = relation.filter(|it| !self.has_relation(it)) {
-            return Error::new(format!("There is no relation {alias} in this part of the query."));
+            return Error::new(format!("There is no relation {alias} in this part of the query."))
+                .with_cause(Condition::UndefinedRelation);
         } else if relation.is_none() && self.has_relation(name) {
             return Error::new(format!(
                 "The whole row of {name} cannot be a value. List its columns."

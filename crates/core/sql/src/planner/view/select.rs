@@ -307,7 +307,8 @@ impl Binder<'_> {
     ) -> Result<Bound> {
         if clauses.is_distinct {
             if clauses.order.iter().any(|(key, _)| !clauses.exprs.contains(key)) {
-                return Err(Error::new("With DISTINCT, ORDER BY can use only selected columns."));
+                return Err(Error::new("With DISTINCT, ORDER BY can use only selected columns.")
+                    .with_cause(Condition::InvalidColumnReference));
             }
             let keys = self.keys([&clauses.partition[..], &clauses.exprs].concat(), &relation);
             clauses.substitute(&keys, &self.columns);

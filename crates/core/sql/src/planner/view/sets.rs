@@ -7,7 +7,7 @@ use super::overloads::overload;
 use super::relation::{Aggregate, ColumnId, ColumnSet, Relation};
 use super::types::{self, bigint, boolean, integer, null};
 use crate::ast::view::{self as ast, Query, SetOperator};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_VALUES_COLUMNS;
 use crate::plan::view::{AggregateCall, AggregateFunction};
@@ -35,7 +35,8 @@ impl Binder<'_> {
         is_all: bool,
     ) -> Result<NamedRows> {
         if left.exprs.len() != right.exprs.len() {
-            return Err(Error::new("The combined queries need the same number of columns."));
+            return Err(Error::new("The combined queries need the same number of columns.")
+                .with_cause(Condition::ColumnCount));
         }
         left.apply_correlation();
         right.apply_correlation();

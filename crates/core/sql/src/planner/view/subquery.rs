@@ -6,7 +6,7 @@ use super::operators::operator;
 use super::relation::{BoundCall, INNER, LEFT, Relation, columns_of, equated, membership};
 use super::types::{self, boolean, is_null, typed, unsupported};
 use crate::ast::view::{self as ast, ExprKind, Query, SubqueryKind};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::{Expr, Op};
 use crate::plan::view::{AggregateCall, AggregateFunction, Matching};
 use crate::sortable::ASCENDING;
@@ -108,7 +108,9 @@ impl Binder<'_> {
         let allows_several = kind == SubqueryKind::Exists
             || kind == SubqueryKind::Any("=") && !bound.lacks_empty_group;
         if !allows_several && bound.exprs.len() != 1 {
-            return Err(Error::new("The subquery must have one column."));
+            return Err(
+                Error::new("The subquery must have one column.").with_cause(Condition::ColumnCount)
+            );
         } else if kind == SubqueryKind::Exists && bound.lacks_empty_group {
             bound.apply_correlation();
         }
@@ -118,7 +120,8 @@ impl Binder<'_> {
     fn is_found(&mut self, value: Expr, bound: &Bound, needs: &mut Prerequisites) -> Result<Expr> {
         let values = if value.op == Op::Struct { value.args } else { vec![value] };
         if values.len() != bound.exprs.len() {
-            return Err(Error::new("The subquery must have one column for each value before IN."));
+            return Err(Error::new("The subquery must have one column for each value before IN.")
+                .with_cause(Condition::ColumnCount));
         }
 
         let mut conditions = bound.correlation.clone();

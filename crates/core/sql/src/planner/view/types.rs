@@ -292,7 +292,8 @@ pub(super) fn to_decimal(value: Expr) -> Result<Expr> {
 
 pub(super) fn condition(expr: Expr) -> Result<Expr> {
     if expr.ty != Type::Boolean && !is_untyped(&expr) {
-        return Err(Error::new(format!("A condition must be a BOOLEAN, not {}.", expr.ty)));
+        return Err(Error::new(format!("A condition must be a BOOLEAN, not {}.", expr.ty))
+            .with_cause(Condition::TypeMismatch));
     }
     cast(expr, &Type::Boolean)
 }
@@ -334,7 +335,8 @@ fn wider(a: &Type, b: &Type) -> Result<Type> {
             Ok(numeric(larger))
         }
         (.., Some(common)) if common.is_numeric() => Ok(common),
-        _ => Err(Error::new(format!("The types {a} and {b} do not match. CAST one of them."))),
+        _ => Err(Error::new(format!("The types {a} and {b} do not match. CAST one of them."))
+            .with_cause(Condition::TypeMismatch)),
     }
 }
 
@@ -345,7 +347,8 @@ pub(super) fn unify(values: Vec<Expr>) -> Result<Vec<Expr>> {
 
 /// The type in which an operator takes its operands. A REAL meets another number as a DOUBLE.
 pub(super) fn operand_type(values: &[Expr]) -> Result<Type> {
-    match common_type(values)? {
+    // PostgreSQL reports that no such operator exists.
+    match common_type(values).map_err(|error| error.with_cause(Condition::UndefinedFunction))? {
         REAL if values.iter().any(|value| value.ty.is_numeric()) => Ok(Type::Double),
         ty => Ok(ty),
     }
