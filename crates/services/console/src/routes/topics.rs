@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::{Path, Query};
 use axum::http::StatusCode;
+use headwater_base::config::delete_protection;
 use headwater_base::{AclOperation, Resource};
 use headwater_client::Admin;
 use headwater_client::admin::{NewPartitions, NewTopic};
@@ -110,18 +111,27 @@ pub(super) async fn empty(
     let work = async move |admin: &Admin| {
         all(admin.delete_records(partitions.into_iter().map(|it| (it, -1)).collect()).await)
     };
-    call.kafka
-        .run_as((AclOperation::Delete, Resource::Topic(&name)), work)
-        .await
-        .map(|()| DONE)
-        .map_err(|error| match error.kafka_code.as_deref() {
-            Some("POLICY_VIOLATION") => ApiError {
-                message: "Records can be deleted only if cleanup.policy includes delete."
-                    .to_owned(),
-                ..error
-            },
-            _ => error,
-        })
+    match call.kafka.run_as((AclOperation::Delete, Resource::Topic(&name)), work).await {
+        Err(error) if error.kafka_code.as_deref() == Some("POLICY_VIOLATION") => {
+            Err(ApiError { message: why_records_stay(&call, &name).await, ..error })
+        }
+        outcome => outcome.map(|()| DONE),
+    }
+}
+
+/// Explains a POLICY_VIOLATION of DeleteRecords, whose response has no message.
+async fn why_records_stay(call: &Call, topic: &str) -> String {
+    const POLICY: &str = "Records can be deleted only if cleanup.policy includes delete";
+    const SETTING: &str = delete_protection::SETTING;
+
+    let Ok(settings) = call.kafka.admin.topic_config(topic).await else {
+        return format!("{POLICY}, and {SETTING} is not true.");
+    };
+    let value = settings.iter().find(|it| it.name == SETTING).and_then(|it| it.value.as_deref());
+    match delete_protection::is_enabled(value) {
+        true => delete_protection::refusal(topic),
+        false => format!("{POLICY}."),
+    }
 }
 
 pub(super) async fn history(

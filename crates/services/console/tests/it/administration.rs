@@ -183,3 +183,14 @@ fn every_address_has_the_page_under_a_strict_policy() {
         world.get("/topics").header("content-security-policy").starts_with("default-src 'none'")
     );
 }
+
+#[test]
+fn the_refusals_of_a_protected_topic_name_its_setting() {
+    let world = World::new(TestBroker::builder(), &[]);
+    let topic = json!({"name": "t", "settings": {"headwater.delete.protection": "true"}});
+    world.send("POST /topics", topic).ok();
+
+    for request in ["POST /topics/t/empty", "DELETE /topics/t"] {
+        world.send(request, json!({})).error(400, "set headwater.delete.protection=false");
+    }
+}

@@ -49,6 +49,7 @@ pub use plan::{RestoreOptions, RestorePlan, TopicRestore};
 pub use restore::restore;
 pub use save::{BackupReport, backup};
 pub use state::{Difference, StateKind, StateOptions, StatePlan, restore_state};
+pub use topics::being_restored;
 pub use verify::{Verification, verify};
 
 /// Describes the data that backups never include.

@@ -1,5 +1,6 @@
 //! Saves and restores the settings of topics.
 
+use headwater_base::config::delete_protection;
 use headwater_client::admin::{
     AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType,
 };
@@ -226,7 +227,8 @@ async fn set_if_accepted(admin: &Admin, topic: &Topic, changes: Vec<AlterConfig>
 }
 
 /// Replaces the topic's configuration overrides with `settings`, but keeps those that mark the
-/// topic as a copy. Tiered storage stays enabled, because disabling it deletes the remote records.
+/// topic as a copy or protect it against deletion. Tiered storage stays enabled, because disabling
+/// it deletes the remote records.
 pub(crate) async fn replace<'s>(
     admin: &Admin,
     topic: &str,
@@ -242,6 +244,7 @@ pub(crate) async fn replace<'s>(
         it.name == REMOTE_STORAGE
             && it.value.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
     };
+    let is_protected = is_protected(&present.values);
     let keeps_tiering = present.is_tiered() && !changes.iter().any(enables_tiering);
 
     // Also delete the temporary restore settings that the broker did not report, because its
@@ -250,7 +253,8 @@ pub(crate) async fn replace<'s>(
     let local = LOCAL_RETENTION.iter().map(|(name, _)| *name).filter(|_| present.is_tiered());
     let temporary = Vec::from_iter(temporary.chain(local).map(str::to_owned));
     for name in present.overridden.into_iter().chain(temporary) {
-        if !is_copy_setting(&name) && changes.iter().all(|change| change.name != name) {
+        let stays = is_copy_setting(&name) || is_protected && name == delete_protection::SETTING;
+        if !stays && changes.iter().all(|change| change.name != name) {
             changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
         }
     }
@@ -263,6 +267,18 @@ pub(crate) async fn replace<'s>(
         Some((_, Err(error))) => Err(Error::about(format!("the settings of {topic}"), &error)),
         _ => Ok(()),
     }
+}
+
+pub(crate) fn is_protected(settings: &Settings) -> bool {
+    delete_protection::is_enabled(settings.get(delete_protection::SETTING).map(String::as_str))
+}
+
+/// The topic as an unfinished copy has it. A copy follows the log start offset of its source with
+/// DeleteRecords, so it gets the deletion protection only at its promotion.
+pub(crate) fn while_mirrored(topic: &Topic) -> Topic {
+    let mut topic = topic.clone();
+    topic.settings.remove(delete_protection::SETTING);
+    topic
 }
 
 pub(super) fn is_tiering_setting(name: &str) -> bool {

@@ -53,7 +53,7 @@ impl Listing {
 
 /// Lists the topics whose restore is unfinished. They have only some of their records, and
 /// temporary settings instead of their original ones.
-pub(super) async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
+pub async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
     // A restore marks its unfinished topics with offsets in a special group. Check that this group
     // exists first, because requesting its offsets could create the offsets topic. A ListGroups
     // failure is reported when the backup reads group offsets.

@@ -92,12 +92,17 @@ impl PartitionLog<'_> {
 
     /// Advances the log start offset, at most to the high watermark.
     pub async fn start_at(&self, offset: i64) -> Result<()> {
-        self.admin
-            .delete_records(vec![(self.name.clone(), offset)])
-            .await
-            .pop()
-            .ok_or_else(no_data)?
-            .1?;
-        Ok(())
+        let mut outcomes = self.admin.delete_records(vec![(self.name.clone(), offset)]).await;
+
+        match outcomes.pop().ok_or_else(no_data)?.1 {
+            Err(error) if error.is(ErrorCode::PolicyViolation) => {
+                let message = format!(
+                    "the copy may not delete its records before offset {offset}. It is already \
+                     promoted, or it has headwater.delete.protection=true."
+                );
+                Err(ClientError::api(ErrorCode::PolicyViolation, Some(message)).into())
+            }
+            outcome => Ok(outcome.map(drop)?),
+        }
     }
 }

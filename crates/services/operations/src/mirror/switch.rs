@@ -279,6 +279,7 @@ impl Mirror<'_> {
                 failure.map(|error| format!("Group {}: {error}", group.group.id)),
             )?;
         }
+        omissions.extend(self.protect().await?);
         self.promote().await?;
 
         self.read_topics().await?;
@@ -318,6 +319,17 @@ impl Mirror<'_> {
             })
             .await?;
         refuse_if_any(NOT_SWITCHED, status.failures.into_iter().chain(status.outages))
+    }
+
+    /// Gives the copies the deletion protection of their sources, and returns what was refused.
+    async fn protect(&self) -> Result<Vec<String>> {
+        let copies = self.topics.values().filter(|it| !it.is_promoted).map(|it| &it.saved);
+        let protected = copies.filter(|it| crate::backup::settings::is_protected(&it.settings));
+
+        match Vec::from_iter(protected.cloned()) {
+            none if none.is_empty() => Ok(Vec::new()),
+            topics => crate::backup::settings::restore(&self.clusters.target, &topics).await,
+        }
     }
 
     async fn promote(&self) -> Result<()> {

@@ -355,9 +355,8 @@ impl Mirror<'_> {
         for topic in
             self.topics.values_mut().filter(|it| it.is_copying() && !it.has_current_settings)
         {
-            topic.refused_settings =
-                settings::restore(&self.clusters.target, std::slice::from_ref(&topic.saved))
-                    .await?;
+            let saved = [settings::while_mirrored(&topic.saved)];
+            topic.refused_settings = settings::restore(&self.clusters.target, &saved).await?;
             topic.has_current_settings = true;
         }
         Ok(())

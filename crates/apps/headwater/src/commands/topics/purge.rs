@@ -4,6 +4,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use headwater_base::AclOperation;
+use headwater_base::config::delete_protection;
 use headwater_client::ErrorCode;
 use headwater_client::admin::{AclResourceType, OffsetSpec, TopicDescription};
 use headwater_health::words::things;
@@ -108,6 +109,7 @@ impl PurgeArguments {
     }
 }
 
+/// Fails for a protected topic, so that the user is not asked and no setting is changed.
 async fn settings_if_only_compacted(
     context: &Context<'_>,
     topic: &TopicDescription,
@@ -118,6 +120,9 @@ async fn settings_if_only_compacted(
     }
 
     let settings = TopicSettings::read(&context.admin, name).await?;
+    if delete_protection::is_enabled(settings.get(delete_protection::SETTING)) {
+        return Err(Failure(delete_protection::refusal(name)));
+    }
     if settings.has_policy("delete") || !settings.has_policy("compact") {
         return Ok(None);
     }
@@ -173,7 +178,8 @@ async fn delete(
             Some((partition, error)) if error.is(ErrorCode::PolicyViolation) => {
                 return Err(Failure::about(
                     partition,
-                    "a purge of a compacted topic needs ALTER_CONFIGS.",
+                    "the topic has headwater.delete.protection=true, or it is compacted. A purge \
+                     of a compacted topic needs ALTER_CONFIGS.",
                 ));
             }
             Some((partition, error)) => return Err(Failure::about(partition, error)),

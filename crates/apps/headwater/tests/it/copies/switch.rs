@@ -85,6 +85,35 @@ fn overrides(node: Node<'_>, library: &str, include_synonyms: bool) -> Vec<Strin
     entries.filter(|it| it.config_source == DYNAMIC_TOPIC_CONFIG).map(|it| it.name).collect()
 }
 
+#[test]
+fn the_deletion_protection_outlasts_tools_and_reaches_each_copy() {
+    const SETTING: &str = "headwater.delete.protection";
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    source.create("orders", &[]);
+    source.fill_with_gaps();
+    source.ok("backup unprotected");
+    let moment = super::history::this_moment();
+
+    source.ok(&format!("topics config orders {SETTING}=true"));
+    assert!(overrides(source, "apache-kafka-java", false).is_empty());
+    remove_overrides(source);
+    source.ok(&format!("restore unprotected --state-of {moment} --only settings --execute"));
+    assert_eq!(overrides(source, "apache-kafka-java", true), [SETTING]);
+
+    // Both copies have to delete the records before offset 3.
+    source.ok("backup saved");
+    let restored = Node::start(&user, 9094, &[]);
+    restored.ok("restore saved --execute");
+    mirror(&user, 0, "--until-ready");
+    mirror(&user, 0, "--switch --execute");
+
+    for copy in [restored, target] {
+        assert_eq!(copy.extent("orders"), [3, 14]);
+        says(&copy.exits(1, "topics delete orders"), &["is protected against deletion"]);
+    }
+}
+
 /// Removes the overrides of `orders` as tools that manage topics do: Strimzi's Topic Operator
 /// deletes those that DescribeConfigs reports, and others replace all with AlterConfigs.
 fn remove_overrides(node: Node<'_>) {

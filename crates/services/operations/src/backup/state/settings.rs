@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use headwater_base::config::delete_protection;
 use headwater_client::Admin;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
 
@@ -125,6 +126,12 @@ fn topic_changes(
     });
     let mut wanted = saved.settings.clone();
     wanted.extend(inherited.map(|(name, value)| (name.clone(), value.clone())));
+
+    // Only an explicit `false` lifts a deletion protection.
+    if settings::is_protected(&current.settings) {
+        let name = delete_protection::SETTING;
+        wanted.entry(name.to_owned()).or_insert_with(|| current.settings[name].clone());
+    }
 
     let names = BTreeSet::from_iter(wanted.keys().chain(current.settings.keys()));
     names
