@@ -67,7 +67,7 @@ pub use plan::index::{IndexScan, KeyRange};
 pub use plan::{PLAN_VERSION, Plan, Tuning};
 pub use planner::{
     Bounds, CapturedColumn, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared,
-    Select, processing_log_source,
+    Select, is_altered, processing_log_source,
 };
 pub use record::{
     ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,

@@ -7,6 +7,7 @@
 //! | `problem.rs` | the kinds of problems, with their severities |
 //! | `visibility.rs` | the part of a report that a caller may see |
 //! | `connect.rs`, `provisioning.rs`, `prune.rs`, `verification.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
+//! | `definition.rs` | the bodies with which `headwater apply` compares SQL scripts with the catalog |
 //! | `json.rs` | conversions between bodies and JSON values, and the shared error body |
 //! | `connectors.rs` | the jobs and problems that follow from connectors' statuses |
 //! | `typescript.rs` | a test that generates the console's TypeScript types |
@@ -15,6 +16,7 @@
 
 pub mod connect;
 mod connectors;
+pub mod definition;
 pub mod gaps;
 pub mod json;
 mod problem;

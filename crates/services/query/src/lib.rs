@@ -10,6 +10,7 @@
 //! | `present.rs` | a statement's result as messages and tables |
 //! | `statements/` | one statement: authorization, its effects, and its result |
 //! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect |
+//! | `statements/definition/` | compares the scripts of `headwater apply` with the catalog, and exports it |
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
 //! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, indexes, replacement and cleanup |
 //! | `persistent/freshness/` | whether a view is building, current, behind or stopped, and the waits of SELECT and REFRESH |

@@ -4,6 +4,7 @@
 mod bounds;
 mod captured;
 mod comma_join;
+mod compare;
 mod create;
 mod declaration;
 mod from;
@@ -43,6 +44,7 @@ use crate::value::Row;
 
 pub use bounds::Bounds;
 pub use captured::CapturedColumn;
+pub use compare::is_altered;
 pub(crate) use pushdown::own_conditions;
 pub(crate) use query::check_scalar;
 pub(crate) use select::KeyPart;

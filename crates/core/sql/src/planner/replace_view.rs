@@ -149,7 +149,7 @@ impl Planner<'_> {
     }
 
     /// Plans a view as if `old` did not exist, with its topic and format as the defaults.
-    fn plan_in_place_of(
+    pub(super) fn plan_in_place_of(
         &self,
         old: &Source,
         catalog: &Catalog,

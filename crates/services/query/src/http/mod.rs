@@ -27,6 +27,7 @@ use crate::persistent::freshness::catch_up;
 use crate::persistent::{report, views};
 use crate::present;
 use crate::server::{Call, Server};
+use crate::statements::definition::{self, export::export};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, owned_topics};
 use crate::transient::pull::snapshot;
 use crate::transient::{RowSink as _, pull};
@@ -53,6 +54,9 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route("/names", get(async |call: Call| inspect::names(&call).await.map(Json)))
         .route("/queries", get(async |call: Call| inspect::running_queries(&call).await.map(Json)))
         .route("/owned-topics", get(async |call: Call| owned_topics::list(&call).await.map(Json)))
+        .route("/definition", get(async |call: Call| export(&call).await.map(Json)))
+        .route("/definition/plan", post(plan_definition))
+        .route("/definition/apply", post(apply_definition))
         .route(views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
         .route(pull::STORE_PATH, post(pull::serve))
         .route(pull::PAGE_PATH, post(pull::serve_page))
@@ -238,6 +242,14 @@ async fn run_script(call: &Call, mut session: Session, script: &str, output: &mu
     }
 
     output.event(&ScriptEvent::Done(true));
+}
+
+async fn plan_definition(call: Call, body: Bytes) -> Result<Response> {
+    Ok(Json(definition::plan(&call, &read(&body)?).await?).into_response())
+}
+
+async fn apply_definition(call: Call, body: Bytes) -> Result<Response> {
+    Ok(Json(definition::apply(&call, &read(&body)?).await?).into_response())
 }
 
 async fn close_query(call: Call, body: Bytes) -> Result<()> {

@@ -6,6 +6,7 @@ mod assert;
 mod audit;
 mod change;
 mod connectors;
+pub(crate) mod definition;
 pub(crate) mod describe;
 mod functions;
 mod indexes;

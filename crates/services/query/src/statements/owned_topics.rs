@@ -7,17 +7,24 @@ use headwater_sql::{Catalog, Source};
 use super::inspect::spelled;
 use crate::api::OwnedTopic;
 use crate::failure::Result;
-use crate::server::Call;
+use crate::server::{Call, Server};
+
+/// Whether the cluster has ever used SQL. Reading the catalog would create its topic.
+pub(super) async fn has_catalog(server: &Server) -> Result<bool> {
+    if server.catalog.initialized() {
+        return Ok(true);
+    }
+
+    match server.context.clients().admin()?.describe_topic(&server.name("catalog")).await {
+        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => Ok(false),
+        outcome => Ok(outcome.map(|_| true)?),
+    }
+}
 
 /// The owned topics that the caller may describe.
 pub(crate) async fn list(call: &Call) -> Result<Vec<OwnedTopic>> {
-    // Reading the catalog would create its topic in a cluster that has never used SQL.
-    let server = &call.server;
-    if !server.catalog.initialized() {
-        match server.context.clients().admin()?.describe_topic(&server.name("catalog")).await {
-            Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(Vec::new()),
-            outcome => drop(outcome?),
-        }
+    if !has_catalog(&call.server).await? {
+        return Ok(Vec::new());
     }
 
     let state = call.state().await?;

@@ -5,6 +5,7 @@
 
 mod backlog;
 mod columns;
+mod compare;
 mod connect;
 mod gaps;
 mod sink;

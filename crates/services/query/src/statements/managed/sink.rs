@@ -53,7 +53,7 @@ impl Execution<'_> {
     }
 
     /// If the table exists, the sink takes the token of the dropped sink that has created it.
-    async fn plan_new_sink(
+    pub(super) async fn plan_new_sink(
         &self,
         state: &State,
         sink: &mut ManagedConnector,

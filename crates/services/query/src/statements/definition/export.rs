@@ -1,0 +1,247 @@
+//! Writes the catalog as a script, in which each statement follows those that it depends on.
+
+use std::collections::BTreeSet;
+
+use headwater_host::platform::definition::Export;
+use headwater_host::{AclOperation, Resource};
+use headwater_sql::ast::{ConnectorKind, Create, Literal, TableMapping};
+use headwater_sql::{
+    Catalog, Column, ColumnRole, Index, IndexColumn, KEYWORDS, ManagedConnector, PersistentQuery,
+    Source, SourceKind, is_altered,
+};
+
+use super::{existing_state, is_fixed};
+use crate::failure::Result;
+use crate::properties::{self, ERROR_POLICY, OFFSET_RESET, Properties};
+use crate::server::Call;
+use crate::statements::inspect::spelled;
+use crate::statements::visible_statement;
+
+const CREDENTIALS: &str =
+    "-- For a new cluster, add the user, the password and the parameters to the URL.\n";
+
+fn name(name: &str) -> String {
+    if KEYWORDS.contains(&name) { format!("`{name}`") } else { spelled(name, false) }
+}
+
+fn string(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}
+
+fn joined(parts: impl Iterator<Item = String>) -> String {
+    Vec::from_iter(parts).join(", ")
+}
+
+/// Ends a statement, and keeps what looks like a variable from being substituted.
+fn terminated(statement: &str) -> String {
+    let statement = statement.trim_end_matches(';');
+    let mut parts = statement.split("${");
+    let mut text = parts.next().unwrap_or_default().to_owned();
+
+    for part in parts {
+        let after_name = part.trim_start_matches(|it: char| it.is_alphanumeric() || it == '_');
+        text += if after_name.starts_with('}') { "$${" } else { "${" };
+        text += part;
+    }
+    text + ";\n"
+}
+
+pub(crate) async fn export(call: &Call) -> Result<Export> {
+    let state = existing_state(call).await?;
+    let visible = call.visible_topics(&state).await?;
+    let administers = call.caller.may(AclOperation::Alter, Resource::Cluster).await?;
+
+    let mut catalog = state.catalog.clone();
+    catalog.complete_replacements()?;
+    let mut script = Script {
+        catalog: &catalog,
+        defaults: properties::stored(call.server.context.settings(), &Properties::new()),
+        statements: Vec::new(),
+    };
+    let mut hidden = 0;
+
+    for (type_name, ty) in catalog.types() {
+        script.statements.push(terminated(&format!("CREATE TYPE {} AS {ty}", name(type_name))));
+    }
+
+    let (sources, sinks): (Vec<_>, Vec<_>) =
+        catalog.connectors().partition(|it| it.kind == ConnectorKind::Source);
+    match administers {
+        true => sources.iter().for_each(|source| script.add_connector(source)),
+        false => hidden += sources.len() + sinks.len(),
+    }
+
+    for source in in_order(&catalog) {
+        if visible.contains(&source.topic)
+            && !visible_statement(call, &state, source).await?.is_empty()
+        {
+            script.add_source(source);
+        } else {
+            hidden += 1;
+        }
+    }
+
+    for query in catalog.queries().filter(|query| query.owner.is_none()) {
+        let mut used = query.plan.sources().into_iter().chain(&query.plan.sink);
+        match used.all(|source| visible.contains(&source.topic)) {
+            true => script.add_query(&query.statement, query, true),
+            false => hidden += 1,
+        }
+    }
+
+    sinks.iter().filter(|_| administers).for_each(|sink| script.add_connector(sink));
+    Ok(Export { script: script.statements.join("\n"), hidden })
+}
+
+/// The streams, tables and views that are no tables of a source, each after its inputs.
+fn in_order(catalog: &Catalog) -> Vec<&Source> {
+    let mut waiting = Vec::from_iter(catalog.sources().filter(|it| it.capture.is_none()));
+    let mut ordered = Vec::new();
+
+    while !waiting.is_empty() {
+        let names = BTreeSet::from_iter(waiting.iter().map(|it| &it.name));
+        let is_ready = |source: &&Source| {
+            let inputs = catalog.materializer(&source.name).map(|it| it.plan.sources());
+            inputs.iter().flatten().all(|it| it.name == source.name || !names.contains(&it.name))
+        };
+
+        // Declarations come first, because one may be that of a query's topic.
+        let (mut ready, rest): (Vec<_>, Vec<_>) = waiting.iter().copied().partition(is_ready);
+        if ready.is_empty() {
+            ordered.extend(rest);
+            break;
+        }
+        ready.sort_by_key(|it| catalog.materializer(&it.name).is_some());
+        ordered.extend(ready);
+        waiting = rest;
+    }
+    ordered
+}
+
+struct Script<'a> {
+    catalog: &'a Catalog,
+    /// The properties that a query gets without any SET.
+    defaults: Properties,
+    statements: Vec<String>,
+}
+
+impl Script<'_> {
+    fn add_source(&mut self, source: &Source) {
+        let stored = self.catalog.stored_statement(source);
+        let has_select = stored.as_ref().is_some_and(|it| it.query.is_some());
+
+        match (self.catalog.materializer(&source.name), stored) {
+            (Some(query), _) => self.add_query(&source.statement, query, has_select),
+            // The query was terminated, and must not start again.
+            (None, Some(stored)) if has_select || is_altered(source, &stored) => {
+                self.statements.push(terminated(&declaration(source, &stored)));
+            }
+            (None, _) => self.statements.push(terminated(&source.statement)),
+        }
+
+        for index in self.catalog.indexes_of(&source.name) {
+            self.statements.push(terminated(&create_index(index)));
+        }
+    }
+
+    /// Adds a statement between SET and UNSET of the properties that it was run with.
+    fn add_query(&mut self, statement: &str, query: &PersistentQuery, needs_offset_reset: bool) {
+        let mut own = query.properties.clone();
+        own.retain(|name, value| {
+            let is_default_of_views =
+                query.plan.is_view() && name == ERROR_POLICY && value == "fail";
+            self.defaults.get(name) != Some(value) && !is_fixed(query, name) && !is_default_of_views
+        });
+        if needs_offset_reset {
+            own.entry(OFFSET_RESET.to_owned()).or_insert_with(|| "latest".to_owned());
+        }
+
+        let set =
+            own.iter().map(|(name, value)| format!("SET {} = {}", string(name), string(value)));
+        let unset = own.keys().map(|name| format!("UNSET {}", string(name)));
+        let all = set.chain([statement.to_owned()]).chain(unset);
+        self.statements.push(all.map(|statement| terminated(&statement)).collect());
+    }
+
+    fn add_connector(&mut self, connector: &ManagedConnector) {
+        let (own_name, url) = (name(&connector.name), string(&connector.database));
+
+        let statement = match (connector.kind, &connector.tables[..]) {
+            (ConnectorKind::Sink, [table]) => {
+                let (input, table) = (name(&table.sql_name), database_table(table));
+                format!("CREATE SINK {own_name} FROM {input} INTO {url} TABLE {table}")
+            }
+            (_, tables) => {
+                let tables = joined(tables.iter().map(source_table));
+                format!("CREATE SOURCE {own_name} FROM {url}\n  FOR TABLES ({tables})")
+            }
+        };
+        self.statements.push(CREDENTIALS.to_owned() + &terminated(&statement));
+    }
+}
+
+fn in_database(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\""))
+}
+
+fn database_table(table: &TableMapping) -> String {
+    let schema = table.schema.iter().map(|schema| in_database(schema) + ".");
+    schema.chain([in_database(&table.table)]).collect()
+}
+
+fn source_table(table: &TableMapping) -> String {
+    let columns = match &table.columns[..] {
+        [] => String::new(),
+        columns => format!(" ({})", joined(columns.iter().map(|it| in_database(it)))),
+    };
+    format!("{}{columns} AS {}", database_table(table), name(&table.sql_name))
+}
+
+fn create_index(index: &Index) -> String {
+    let column = |column: &IndexColumn| {
+        IndexColumn { name: name(&column.name), ..column.clone() }.to_string()
+    };
+    let unique = if index.is_unique { "UNIQUE " } else { "" };
+    let columns = joined(index.columns.iter().map(column));
+    format!("CREATE {unique}INDEX {} ON {} ({columns})", name(&index.name), name(&index.view))
+}
+
+/// A CREATE without a query, with the columns that a stream or table has now.
+fn declaration(source: &Source, stored: &Create) -> String {
+    let column = |Column { name: column, ty, role }: &Column| {
+        let role = match role {
+            ColumnRole::Value => String::new(),
+            ColumnRole::Key if source.kind == SourceKind::Table => " PRIMARY KEY".to_owned(),
+            ColumnRole::Key => " KEY".to_owned(),
+            ColumnRole::Headers => " HEADERS".to_owned(),
+            ColumnRole::Header(header) => format!(" HEADER({})", string(header)),
+        };
+        format!("{} {ty}{role}", name(column))
+    };
+
+    // A query inherits what its statement leaves out.
+    let mut properties = vec![
+        ("KAFKA_TOPIC".to_owned(), string(&source.topic)),
+        ("KEY_FORMAT".to_owned(), string(source.key_format.format.name())),
+        ("VALUE_FORMAT".to_owned(), string(source.value_format.format.name())),
+    ];
+    if let Some(window) = source.window {
+        properties.push(("WINDOW_TYPE".to_owned(), string(window.name())));
+        let size = window.size_ms().map(|size| string(&format!("{size} MILLISECONDS")));
+        properties.extend(size.map(|size| ("WINDOW_SIZE".to_owned(), size)));
+    }
+    for (key, value) in &stored.properties {
+        if key.text != "FORMAT" && properties.iter().all(|(known, _)| *known != key.text) {
+            let value = if let Literal::String(text) = value { string(text) } else { value.text() };
+            properties.push((key.text.clone(), value));
+        }
+    }
+
+    format!(
+        "CREATE {} {} ({})\n  WITH ({})",
+        source.kind.to_string().to_uppercase(),
+        name(&source.name),
+        joined(source.columns.iter().map(column)),
+        joined(properties.iter().map(|(key, value)| format!("{key} = {value}")))
+    )
+}

@@ -1,0 +1,274 @@
+//! Compares CREATE SOURCE and CREATE SINK with the catalog and with Connect, for `headwater apply`.
+//! An unchanged one needs no connection to its database.
+
+use headwater_host::platform::connect::{ConnectorStatus, RunState};
+use headwater_host::platform::provisioning::{Plan, TableColumns};
+use headwater_host::{AclOperation, Resource};
+use headwater_sql::ast::{
+    ConnectorKind, DatabaseUrl, Manage, ManageAction, Statement, TableMapping, default_sql_name,
+};
+use headwater_sql::{ConnectorPhase, ManagedConnector};
+
+use super::connect::{Settings, missing_connector};
+use super::{canonical_url, columns, find, require_ready};
+use crate::failure::{Failure, Result};
+use crate::statements::Execution;
+use crate::statements::definition::{Difference, DryRun};
+
+/// Whether a table of the catalog, which has the database's spelling, is the declared one.
+fn is_declared_as(known: &TableMapping, declared: &TableMapping) -> bool {
+    let equals = |left: &str, right: &str| left.to_lowercase() == right.to_lowercase();
+    let has_schema = |schema: &String| known.schema.as_ref().is_some_and(|it| equals(it, schema));
+
+    equals(&known.table, &declared.table) && declared.schema.as_ref().is_none_or(has_schema)
+}
+
+/// The settings with a connector's URL and password.
+fn connection(settings: &Settings) -> [Option<&String>; 2] {
+    [["headwater.database.url", "connection.url"], ["database.password", "connection.password"]]
+        .map(|names| names.iter().find_map(|name| settings.get(*name)))
+}
+
+/// Whether the settings show that they were made from this URL. Connect also knows other spellings.
+fn has_url(settings: &Settings, url: &str) -> bool {
+    match connection(settings) {
+        [Some(stored), None] => stored == url,
+        [Some(stored), Some(password)] => {
+            let encoded = headwater_http::percent_encode(password).to_string();
+            let with = |password: &str| stored.replacen('@', &format!(":{password}@"), 1);
+            stored.contains('@')
+                && (url == with(&encoded) || url == with(password) && !password.contains('%'))
+        }
+        [None, _] => false,
+    }
+}
+
+impl Execution<'_> {
+    pub(in crate::statements) async fn compare_managed(
+        &self,
+        run: &mut DryRun<'_>,
+        manage: &Manage,
+    ) -> Result<Difference> {
+        self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
+
+        let (url, tables) = match &manage.action {
+            ManageAction::CreateSource { url, tables, .. } => (url, &tables[..]),
+            ManageAction::CreateSink { url, table, .. } => (url, std::slice::from_ref(table)),
+            _ => return Err(Failure::statement("This statement cannot be compared.")),
+        };
+        if manage.kind == ConnectorKind::Source {
+            let new = tables.iter().filter(|it| run.catalog.source(&it.sql_name).is_none());
+            run.unknown.extend(Vec::from_iter(new.map(|it| it.sql_name.clone())));
+            tables.iter().try_for_each(|table| run.declare("relation", &table.sql_name))?;
+        }
+
+        let state = run.state;
+        let known = state.catalog.connector(&manage.name.text);
+        match known.map(|_| find(state, manage.kind, &manage.name)).transpose()? {
+            Some(known) if known.phase != ConnectorPhase::Creating => {
+                self.compare_existing(run, manage, known, (url, tables)).await
+            }
+            // The statement also completes an interrupted creation.
+            _ => self.check_new(run, manage, url, tables).await,
+        }
+    }
+
+    async fn check_new(
+        &self,
+        run: &mut DryRun<'_>,
+        Manage { kind, name, .. }: &Manage,
+        url: &DatabaseUrl,
+        tables: &[TableMapping],
+    ) -> Result<Difference> {
+        let mut draft = self.draft(run.state, *kind, name).await?;
+        let mut is_unchecked = false;
+
+        if *kind == ConnectorKind::Source {
+            run.unknown.extend(tables.iter().map(|table| table.sql_name.clone()));
+            self.check_tables(&draft, Some(url), tables).await?;
+        } else {
+            let names = [tables[0].sql_name.clone(), default_sql_name(&tables[0].sql_name)];
+            is_unchecked = names.iter().any(|name| run.unknown.contains(name));
+
+            if !is_unchecked {
+                let catalog = &run.catalog;
+                let input =
+                    catalog.require(&names[0]).or_else(|it| catalog.source(&names[1]).ok_or(it))?;
+                let rows = columns::rows(catalog, input, None)?;
+                draft.tables =
+                    vec![TableMapping { sql_name: input.name.clone(), ..tables[0].clone() }];
+                self.plan_new_sink(run.state, &mut draft, url, (&input.topic, rows)).await?;
+            }
+        }
+
+        let summary = format!("create {kind} {}", name.text);
+        Ok(Difference::change(summary, self.statement.clone(), is_unchecked))
+    }
+
+    /// Has Connect check that the database can capture these tables.
+    async fn check_tables(
+        &self,
+        source: &ManagedConnector,
+        url: Option<&DatabaseUrl>,
+        tables: &[TableMapping],
+    ) -> Result<Plan> {
+        let columns = tables
+            .iter()
+            .map(|table| TableColumns { listed: table.columns.clone(), declared: Vec::new() });
+        self.connector(source).plan_source(url, tables, columns.collect()).await
+    }
+
+    async fn compare_existing(
+        &self,
+        run: &mut DryRun<'_>,
+        manage: &Manage,
+        known: &ManagedConnector,
+        (url, tables): (&DatabaseUrl, &[TableMapping]),
+    ) -> Result<Difference> {
+        self.require_adopted(known).await?;
+        let mut changes = Vec::new();
+
+        let has_new_url = self.has_other_url(run, known, url).await?;
+        if has_new_url {
+            changes.push(("set its URL".to_owned(), ManageAction::SetUrl(url.clone())));
+        }
+
+        let added = match known.kind {
+            ConnectorKind::Source => added_tables(known, tables)?,
+            ConnectorKind::Sink => require_same_table(known, &tables[0]).map(|()| Vec::new())?,
+        };
+        if !added.is_empty() {
+            self.check_tables(known, has_new_url.then_some(url), &added).await?;
+            let names = Vec::from_iter(added.iter().map(|table| table.sql_name.clone()));
+            changes.push((
+                format!("add the tables {}", names.join(", ")),
+                ManageAction::AddTables(added),
+            ));
+            run.unknown.extend(names);
+        }
+
+        if changes.is_empty() {
+            return self.report_failure(known).await;
+        }
+        let (words, actions): (Vec<_>, Vec<_>) = changes.into_iter().unzip();
+        let alter = |action| Statement::Manage(Manage { action, ..manage.clone() });
+        Ok(Difference::Change {
+            summary: format!("change {} {}: {}", known.kind, known.name, words.join(", ")),
+            statements: actions.into_iter().map(alter).collect(),
+            is_unchecked: false,
+        })
+    }
+
+    async fn report_failure(&self, known: &ManagedConnector) -> Result<Difference> {
+        let status: ConnectorStatus =
+            self.connector(known).get("/status").await?.unwrap_or_default();
+
+        Ok(status.first_in(RunState::Failed).map_or(Difference::None, |failed| {
+            let cause = Vec::from_iter(failed.causes()).join(" ");
+            Difference::Failed(format!("The {} {} has failed: {cause}", known.kind, known.name))
+        }))
+    }
+
+    /// Whether the connector needs ALTER … SET URL. Fails if it could not continue there.
+    async fn has_other_url(
+        &self,
+        run: &DryRun<'_>,
+        known: &ManagedConnector,
+        url: &DatabaseUrl,
+    ) -> Result<bool> {
+        let connector = self.connector(known);
+        let stored: Option<Settings> = connector.get("/config").await?;
+        let stored = stored.ok_or_else(|| Failure::statement(missing_connector(known)))?;
+
+        // An export has the address alone, which says nothing about the credentials.
+        let text = url.expose().trim();
+        if canonical_url(text) == canonical_url(&known.database) || has_url(&stored, text) {
+            return Ok(false);
+        }
+
+        let plan = match known.kind {
+            ConnectorKind::Source => self.check_tables(known, Some(url), &[]).await?,
+            ConnectorKind::Sink => {
+                let input = run.catalog.require(&known.tables[0].sql_name)?;
+                let rows = columns::rows(&run.catalog, input, None)?;
+                connector.plan_sink(Some(url), &input.topic, rows).await?
+            }
+        };
+        if canonical_url(&plan.database) != canonical_url(&known.database) && !plan.can_continue {
+            let ManagedConnector { kind, name, .. } = known;
+            return Err(Failure::statement(format!(
+                "The {kind} {name} cannot continue at {}. {} To begin again there, DROP it first.",
+                plan.database,
+                plan.address_problem.unwrap_or_default()
+            )));
+        }
+        Ok(connection(&plan.config) != connection(&stored))
+    }
+}
+
+/// The tables for ADD TABLES: new ones, those with another column list, and those of an interrupted
+/// statement. A table that is no longer listed stays.
+fn added_tables(source: &ManagedConnector, declared: &[TableMapping]) -> Result<Vec<TableMapping>> {
+    let mut added = match &source.phase {
+        ConnectorPhase::Adding(unfinished) => unfinished.clone(),
+        _ => require_ready(source).map(|()| Vec::new())?,
+    };
+
+    for table in declared {
+        let name = &table.sql_name;
+        let problem = match source.table(name) {
+            Some(known) if !is_declared_as(known, table) => {
+                format!("is {} in the database", known.qualified_table())
+            }
+            Some(known) if known.columns == table.columns => continue,
+            Some(_) if table.columns.is_empty() => "has a column list".to_owned(),
+            _ => {
+                added.retain(|it| it.sql_name != *name);
+                added.push(table.clone());
+                continue;
+            }
+        };
+
+        return Err(Failure::statement(format!(
+            "The table {name} {problem}. Keep that, or first run ALTER SOURCE {} DROP TABLES \
+             ({name}).",
+            source.name
+        )));
+    }
+    Ok(added)
+}
+
+fn require_same_table(sink: &ManagedConnector, declared: &TableMapping) -> Result<()> {
+    require_ready(sink)?;
+
+    let known = &sink.tables[0];
+    let has_input =
+        [&declared.sql_name, &default_sql_name(&declared.sql_name)].contains(&&known.sql_name);
+    if has_input && (&known.schema, &known.table) == (&declared.schema, &declared.table) {
+        return Ok(());
+    }
+    Err(Failure::statement(format!(
+        "The sink {} writes {} into {}. Keep that, or DROP it first.",
+        sink.name,
+        known.sql_name,
+        known.qualified_table()
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_is_recognized_with_its_password() {
+        let settings = Settings::from([
+            ("headwater.database.url".to_owned(), "postgresql://ann@db/shop".to_owned()),
+            ("database.password".to_owned(), "a/b".to_owned()),
+        ]);
+
+        assert!(has_url(&settings, "postgresql://ann:a%2Fb@db/shop"));
+        for other in ["ann:other@db/shop", "ann@db/shop", "bob:a%2Fb@db/shop", "ann:a%2Fb@db/x"] {
+            assert!(!has_url(&settings, &format!("postgresql://{other}")), "{other}");
+        }
+    }
+}
