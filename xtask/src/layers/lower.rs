@@ -127,6 +127,12 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["csv", "schema"],
         others: &["base64", "encoding_rs", "serde", "serde_json", "sha2", "thiserror"],
     },
+    // Strimzi's resources are YAML.
+    Row {
+        folder: "crates/core/definition",
+        ours: &["base"],
+        others: &["serde-saphyr", "thiserror"],
+    },
     // The records of `_schemas` are JSON.
     Row {
         folder: "crates/core/subjects",

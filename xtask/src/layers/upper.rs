@@ -110,6 +110,11 @@ pub(super) const ROWS: &[Row] = &[
         others: &["data-encoding", "futures-util", "ring", "serde", "serde_json", "thiserror"],
     },
     Row {
+        folder: "crates/services/apply",
+        ours: &["base", "definition", "schema", "client", "serdes", "platform", "operations"],
+        others: &["serde", "serde_json", "thiserror"],
+    },
+    Row {
         folder: "crates/services/demo",
         ours: &["client", "listener", "serdes"],
         others: &["serde_json", "thiserror", "tokio"],
@@ -525,6 +530,7 @@ pub(super) const ROWS: &[Row] = &[
             "redrive",
             "connect",
             "operations",
+            "apply",
             "connector-mirror",
             "connector-outbox",
             "connector-table",
@@ -580,6 +586,7 @@ pub(super) const ROWS: &[Row] = &[
             "schema",
             "sql",
             "operations",
+            "definition",
             "connector-mysql",
             "testkit",
         ],

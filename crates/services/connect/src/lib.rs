@@ -68,6 +68,7 @@ mod worker_file;
 use headwater_connector_api::Plugin;
 use headwater_host::{Context, Service};
 
+pub use config::secrets::redact_setting;
 pub use connector_file::NewConnector;
 pub use embedded::{EmbeddedWorker, run_connector, run_connectors};
 pub use features::OPTIONAL_CONNECTORS;

@@ -9,7 +9,7 @@ const HEADINGS: &[(&str, &[&str])] = &[
     ("Control access", &["users", "acls", "why"]),
     (
         "Operate a cluster",
-        &["status", "doctor", "cluster", "backup", "restore", "tiered", "storage"],
+        &["apply", "status", "doctor", "cluster", "backup", "restore", "tiered", "storage"],
     ),
     ("Other", &["tools", "completion"]),
 ];

@@ -2,6 +2,7 @@
 //! is outside this module.
 
 mod acls;
+mod apply;
 mod arguments;
 mod backup;
 mod cluster;
@@ -156,6 +157,9 @@ pub enum Command {
     Services(services::ServicesArguments),
     /// Format and inspect log directories, as kafka-storage does.
     Storage(storage::StorageArguments),
+    /// Make topics, users, schemas, connectors and SQL equal to a directory of files. With --check,
+    /// the exit code is 3 if they differ, and 1 if the files cannot be applied.
+    Apply(Box<apply::ApplyArguments>),
     /// Grow, balance or shrink a cluster, or check whether a node can stop.
     Cluster(cluster::ClusterArguments),
     /// List, describe, create, configure, count, copy, purge or delete topics.
@@ -244,6 +248,7 @@ impl Command {
             Command::Server(arguments) => server::run(arguments),
             Command::Services(arguments) => services::run(arguments),
             Command::Storage(arguments) => storage::run(arguments),
+            Command::Apply(arguments) => apply::run(arguments),
             Command::Cluster(arguments) => cluster::run(arguments),
             Command::Topics(arguments) => topics::run(arguments),
             Command::Produce(arguments) => produce::run(arguments),
@@ -284,6 +289,7 @@ impl Command {
             // Suppress connection warnings for the commands that report unreachable nodes in their
             // own output.
             Command::Cluster(_)
+            | Command::Apply(_)
             | Command::Status(_)
             | Command::Stop(_)
             | Command::Doctor(_)

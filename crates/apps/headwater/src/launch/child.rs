@@ -1,9 +1,10 @@
-//! The services as a child process of the node. They start after the node is ready, and stop before
-//! it.
+//! The services as a child process of the node. They start after the node serves clients, and stop
+//! before it.
 
+use std::io;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use headwater_runtime::sync::oneshot;
 use headwater_tools::jaas_file::uses_gssapi;
@@ -27,19 +28,40 @@ pub fn bind(plan: &Plan, running: &mut Running) -> Result<Bound, Failure> {
     Ok(bound)
 }
 
-/// Starts the child process for the platform services, and returns its supervisor. Afterwards only
-/// the supervisor updates the node's run file, which `headwater list` reads.
-pub fn spawn(
-    bound: Bound,
-    node: &Running,
-    run_file: Option<&Arc<RunFile>>,
-) -> Result<Supervisor, Failure> {
-    let node = node.clone();
-    let run_file = run_file.map_or_else(Weak::new, Arc::downgrade);
-    bound.spawn(command, move |services_pid| {
-        if let Some(Err(error)) =
-            run_file.upgrade().map(|file| file.rewrite(&Running { services_pid, ..node.clone() }))
-        {
+/// What the run file says about a ready node, which `headwater list` reads. The services may start
+/// before the node is ready, and their pid must not make it look ready.
+pub struct Listing {
+    run_file: Weak<RunFile>,
+    /// The node, and whether it is ready.
+    state: Mutex<(Running, bool)>,
+}
+
+impl Listing {
+    pub fn new(node: &Running, run_file: Option<&Arc<RunFile>>) -> Arc<Listing> {
+        let run_file = run_file.map_or_else(Weak::new, Arc::downgrade);
+        Arc::new(Listing { run_file, state: Mutex::new((node.clone(), false)) })
+    }
+
+    /// Records that the node is ready.
+    pub fn publish(&self) -> io::Result<()> {
+        self.update(|(_, is_ready)| *is_ready = true)
+    }
+
+    fn update(&self, change: impl FnOnce(&mut (Running, bool))) -> io::Result<()> {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        change(&mut state);
+
+        let (node, is_ready) = &*state;
+        self.run_file.upgrade().filter(|_| *is_ready).map_or(Ok(()), |file| file.rewrite(node))
+    }
+}
+
+/// Starts the child process for the platform services, and returns its supervisor.
+pub fn spawn(bound: Bound, listing: &Arc<Listing>) -> Result<Supervisor, Failure> {
+    let listing = Arc::clone(listing);
+
+    bound.spawn(command, move |pid| {
+        if let Err(error) = listing.update(|(node, _)| node.services_pid = pid) {
             tracing::warn!(%error, "cannot record the pid of the services for `headwater list`");
         }
     })

@@ -4,6 +4,7 @@ pub mod banner;
 mod child;
 pub mod companion;
 pub mod ephemeral;
+pub mod first_definition;
 pub mod first_topics;
 pub mod hidden_overrides;
 pub mod port_file;
@@ -33,6 +34,7 @@ use crate::storage::directories;
 use crate::terminal::logging;
 use companion::ChildCommand;
 use ephemeral::Ephemeral;
+use first_definition::FirstDefinition;
 use first_topics::FirstTopic;
 use port_file::PortFile;
 
@@ -61,6 +63,8 @@ pub struct Ready<'a> {
     pub ephemeral: Option<&'a Ephemeral>,
     /// Topics to create before the node reports that it is ready.
     pub topics: &'a [FirstTopic],
+    /// A definition to apply before the node reports that it is ready.
+    pub definition: Option<FirstDefinition>,
     /// A command whose exit stops the node.
     pub companion: Option<&'a ChildCommand>,
     /// The properties file for local clients, if they must authenticate.
@@ -187,11 +191,25 @@ async fn serve_until_stopped(
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
 
-    let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
+    let mut services =
+        ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
     ready.before_ready.map_or(Ok(()), |step| step())?;
 
+    let mut signal = pin!(signal);
+    let listing = child::Listing::new(&this, run_file);
+    if let Some(definition) = &ready.definition {
+        // The definition may need the services, which otherwise start after the announcement.
+        *supervisor = services.take().map(|bound| child::spawn(bound, &listing)).transpose()?;
+
+        match select3(definition.apply(runtime, &this), node.failed(), signal.as_mut()).await {
+            Either3::First(outcome) => outcome?,
+            Either3::Second(why) => return Err(Failure(why)),
+            Either3::Third(_) => return Ok(ExitCode::SUCCESS),
+        }
+    }
+
     // Write the node's addresses to its run file. `start --background` waits for this update.
-    if let Some(Err(error)) = run_file.map(|file| file.rewrite(&this)) {
+    if let Err(error) = listing.publish() {
         tracing::warn!(%error, "cannot record the listeners of this node for `headwater list`");
     }
     let _port_file = announce(&this, ready)?;
@@ -201,7 +219,9 @@ async fn serve_until_stopped(
     let metrics = this.metrics.as_deref().unwrap_or("off");
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
 
-    *supervisor = services.map(|bound| child::spawn(bound, &this, run_file)).transpose()?;
+    if let Some(bound) = services {
+        *supervisor = Some(child::spawn(bound, &listing)?);
+    }
 
     let end = async {
         match ready.companion {

@@ -9,6 +9,7 @@ pub mod ownership;
 pub mod platform;
 pub mod registry;
 pub mod servers;
+pub mod service_clients;
 pub mod topic;
 pub mod watch;
 

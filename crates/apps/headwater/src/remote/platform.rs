@@ -33,7 +33,7 @@ pub struct ServicesOption {
 
 /// Rejects a URL that does not start with `https://` or `http://`. The HTTP client would otherwise
 /// default to `http://` and send the user's Kafka password unencrypted.
-fn require_scheme(url: &str) -> Result<String, &'static str> {
+pub(super) fn require_scheme(url: &str) -> Result<String, &'static str> {
     match url.split_once("://") {
         Some(("https" | "http", _)) => Ok(url.to_owned()),
         _ => Err("the URL must begin with https:// or http://"),

@@ -79,6 +79,12 @@ pub fn read_connector_file(_: &Path) -> Result<String, Failure> {
     refusal()
 }
 
+/// Without Connect's rules, any value but a connector's class may be a secret.
+pub fn redact_setting(name: &str, value: &str, _: bool) -> String {
+    let shown = if name == "connector.class" { value } else { "[hidden]" };
+    shown.to_owned()
+}
+
 pub async fn run_demo(
     _: String,
     _: String,

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use headwater_host::{Config, Listeners, Options, StartError};
 
+pub use headwater_connect::redact_setting;
 pub use headwater_host::Supervisor;
 
 pub use super::connect::{read_connector_file, run_connect_worker};

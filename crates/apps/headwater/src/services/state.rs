@@ -4,6 +4,7 @@
 //! without services must protect them too. A test checks that both define the same defaults.
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use headwater_base::acl::AclResourceType::{self, Group, Topic, TransactionalId};
 use headwater_base::config::protection::shared_names;
@@ -113,6 +114,14 @@ impl Owners {
         let tiers =
             ("tiered storage", NameList::parse(headwater_base::config::remote::METADATA_TOPIC));
         Self(ROWS.iter().map(owned).chain([redrive, tiers]).collect())
+    }
+
+    /// As [`Self::find`] for a topic or a group, without building the lists for each name.
+    pub fn find_of_kind(kind: AclResourceType, name: &str) -> Option<String> {
+        static OF_TOPICS: LazyLock<Owners> = LazyLock::new(|| Owners::of(Topic));
+        static OF_GROUPS: LazyLock<Owners> = LazyLock::new(|| Owners::of(Group));
+
+        if kind == Topic { OF_TOPICS.find(name) } else { OF_GROUPS.find(name) }
     }
 
     /// The owner of an internal resource name: a service such as `registry`, or a query such as

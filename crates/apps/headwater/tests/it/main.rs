@@ -6,6 +6,7 @@
 
 mod address_families;
 mod administration;
+mod apply;
 mod cleaner;
 mod cli;
 mod client;

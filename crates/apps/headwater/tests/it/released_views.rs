@@ -128,6 +128,10 @@ fn views_continue_from_the_local_state_of_a_release() {
     let user = user_with(ARCHIVE);
     continue_with_new_input(&user);
     assert!(longest_restore(&user) <= MAX_CATCH_UP_OFFSETS, "the local state was discarded");
+
+    // This release plans the same statements differently, which is no reason to replace the views.
+    let plan = user.ok("apply views.sql --check --server HOST:9092");
+    assert!(plan.contains("The cluster matches the files."), "{plan}");
 }
 
 #[test]

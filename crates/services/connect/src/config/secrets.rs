@@ -118,6 +118,14 @@ pub(crate) fn redact(definition: &ConfigDef, name: &str, value: &str) -> String 
     hide(value, ranges)
 }
 
+/// Redacts a setting for a client of a worker that may not redact. `is_password` is whether the
+/// setting's definition has that type.
+#[must_use]
+pub fn redact_setting(name: &str, value: &str, is_password: bool) -> String {
+    let password = is_password.then(|| headwater_connect_data::Setting::password(name));
+    redact(&password.into_iter().fold(ConfigDef::new(), ConfigDef::define), name, value)
+}
+
 /// Replaces the given ranges of the text, which may overlap, with `[hidden]`.
 fn hide(text: &str, mut ranges: Vec<Range<usize>>) -> String {
     ranges.sort_by_key(|range| range.start);

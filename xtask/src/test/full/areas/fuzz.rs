@@ -20,6 +20,7 @@ pub(super) const PARSERS: Area = Area {
             "segment-manifest",
             "tiered-manifest",
             "journal",
+            "definitions",
         ],
         run: "crates/testing/fuzz/run $part 600",
     },

@@ -7,11 +7,8 @@ mod verify;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
 
-use headwater_platform::connect::{
-    ConnectorStatus, CreateConnector, Listing, RunState, ValidationResult,
-};
+use headwater_platform::connect::{ConnectorStatus, CreateConnector, Listing, RunState};
 use headwater_platform::json::from_object;
 use headwater_platform::provisioning::{OWNER, explain_owner};
 use headwater_serdes::{Error, JsonClient, block_on};
@@ -24,11 +21,6 @@ use crate::remote::ownership::{ForceOption, refusal};
 use crate::remote::servers::ServerOption;
 use crate::services;
 use crate::terminal::{self, OutputFormat};
-
-/// How long `apply` waits for the connector's tasks to run or fail.
-const START_TIMEOUT: Duration = Duration::from_secs(20);
-/// A connector's status is considered stable when it has not changed for this long.
-const STATUS_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Arguments of `connectors`.
 #[derive(Debug, clap::Args)]
@@ -291,14 +283,10 @@ impl Worker {
             .as_str()
             .ok_or_else(|| Failure::about(file.display(), "connector.class is not set."))?;
 
-        let validation = self.call(
-            "PUT",
-            &["connector-plugins", class.trim(), "config", "validate"],
-            "",
-            Some(config),
-        );
-        let validation = validation.map_err(|failure| Failure::about(file.display(), failure))?;
-        let validation: ValidationResult = parse(&validation)?;
+        let worker = headwater_apply::connect::Worker(&self.client);
+        let validation = worker
+            .validate(class, config)
+            .map_err(|error| Failure::about(file.display(), error))?;
         eprint!("{}", text::problems(file, &validation));
         if validation.error_count != 0 {
             return self
@@ -315,49 +303,26 @@ impl Worker {
                 .map(|()| true);
         }
 
-        let existing: Vec<String> = parse(&self.get(&["connectors"], "")?).unwrap_or_default();
+        let existing: Vec<String> = worker.names()?;
         // Settings that keep the owner's token only tune its connector.
         if existing.iter().any(|it| it == name) && config.get(OWNER).is_none() {
             self.require_no_owner(name, force)?;
         }
 
-        let outcome = match existing.iter().any(|it| it == name) {
-            false => self
-                .call("POST", &["connectors"], "", Some(&request))
-                .map(|_| ("created", format!("Created connector {name}.\n"))),
-            true if self.get(&["connectors", name, "config"], "")? == *config => {
-                Ok(("unchanged", format!("Connector {name} is unchanged.\n")))
-            }
-            true => self
-                .call("PUT", &["connectors", name, "config"], "", Some(config))
-                .map(|_| ("updated", format!("Updated connector {name}.\n"))),
+        let (result, sentence) = if !existing.iter().any(|it| it == name) {
+            worker.create(&request)?;
+            ("created", format!("Created connector {name}.\n"))
+        } else if self.get(&["connectors", name, "config"], "")? == *config {
+            ("unchanged", format!("Connector {name} is unchanged.\n"))
+        } else {
+            worker.update(name, config)?;
+            ("updated", format!("Updated connector {name}.\n"))
         };
-        let (result, sentence) = outcome?;
 
         if self.format == OutputFormat::Text {
             terminal::print(&sentence)?;
         }
-        self.wait_until_settled(name);
+        worker.wait_until_settled(&[name]);
         self.show_status(name, Some(result))
-    }
-
-    fn wait_until_settled(&self, name: &str) {
-        let deadline = Instant::now() + START_TIMEOUT;
-        let mut previous = Vec::new();
-        while Instant::now() < deadline {
-            // Ignore errors of the status request, because a Java Connect worker initially has no
-            // status for a new connector.
-            let status = self.get(&["connectors", name, "status"], "").unwrap_or_default();
-            let status: ConnectorStatus = parse(&status).unwrap_or_default();
-            let states: Vec<_> = status.runs().map(|run| run.state).collect();
-            let is_starting = states == [RunState::Running]
-                || states
-                    .iter()
-                    .any(|state| matches!(state, RunState::Unassigned | RunState::Restarting));
-            if std::mem::replace(&mut previous, states.clone()) == states && !is_starting {
-                return;
-            }
-            std::thread::sleep(STATUS_INTERVAL);
-        }
     }
 }

@@ -1,6 +1,7 @@
 //! `headwater server`: runs a node from a properties file or the environment, with Kafka's
 //! defaults.
 
+mod first_start;
 pub(super) mod from_env;
 
 use std::collections::BTreeMap;
@@ -79,13 +80,16 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
 
     let config = settings::check(&texts)?;
     let services = settings::services(&texts)?.beside(&config, Demand::None)?;
+    let mut definition = None;
     if let Some(cluster_id) = &cluster_id {
+        definition = first_start::pending_definition(&config)?;
         first_format::if_new(&config, cluster_id, Levels::DEFAULT, BTreeMap::new())?;
     }
 
     let ready = Ready {
         command: "server",
         services,
+        definition,
         port_file: arguments.port_file.clone(),
         says: cluster_id.is_some().then_some(RUNNING),
         ..Ready::default()

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::data_directory::MOST_NODES;
+use crate::launch::first_definition::ApplyOptions;
 use crate::launch::first_topics::{self, FirstTopic};
 
 /// Arguments of `start`.
@@ -25,7 +26,7 @@ pub struct StartArguments {
     )]
     pub cluster: Option<u16>,
     /// Join the cluster of this broker. With the third node all topics get three replicas.
-    #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["cluster", "ephemeral"])]
+    #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["cluster", "ephemeral", "apply"])]
     pub join: Option<String>,
     /// After joining, move this node's share of replicas and leaders to it, as
     /// `headwater cluster balance --execute` does.
@@ -104,4 +105,6 @@ pub struct Preparations {
     /// produce:1x:drop; can be repeated.
     #[arg(long = "fault", value_name = "API:HOW OFTEN:WHAT")]
     pub faults: Vec<String>,
+    #[command(flatten)]
+    pub definition: ApplyOptions,
 }

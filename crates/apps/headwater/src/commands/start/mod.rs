@@ -30,6 +30,7 @@ use crate::data_directory;
 use crate::failure::Failure;
 use crate::launch::companion::ChildCommand;
 use crate::launch::ephemeral::{self, Ephemeral};
+use crate::launch::first_definition::Marker;
 use crate::launch::port_file::PortFile;
 use crate::launch::{self, PostStartTask, Ready};
 use crate::storage;
@@ -168,6 +169,9 @@ fn run_in(
     }
 
     let is_new_cluster = !data_directory::is_of_node(directory);
+    let first_start = is_new_cluster.then_some(Marker::AllRunning);
+    let definition =
+        arguments.preparations.definition.pending(directory, first_start, arguments.quiet)?;
     prepare_storage(&config, secured.is_some())?;
     if crate::nodes::node_on(directory).ok().flatten().is_none() {
         member.save(directory)?;
@@ -218,6 +222,7 @@ fn run_in(
         must_be_found: arguments.detached_in.is_some(),
         ephemeral,
         topics: &arguments.preparations.topics,
+        definition,
         companion,
         services,
         client_config: secured.map(|secured| secured.client_file()),

@@ -30,6 +30,7 @@ use crate::cluster::VOTERS;
 use crate::failure::Failure;
 use crate::launch::companion::ChildCommand;
 use crate::launch::ephemeral::{self, Ephemeral};
+use crate::launch::first_definition::{FirstDefinition, Marker};
 use crate::launch::port_file::PortFile;
 use crate::launch::{self, Ready};
 use crate::launch::{banner, first_topics};
@@ -113,6 +114,7 @@ struct PreparedCluster {
     /// The configuration of the services that the first node runs, if any.
     plan: Option<Plan>,
     is_new: bool,
+    definition: Option<FirstDefinition>,
     /// The ports of a new cluster's voters, which must stay reserved until the nodes have bound
     /// them.
     _controller_ports: Vec<ReservedPort>,
@@ -180,6 +182,10 @@ fn prepare(
             .try_for_each(|directory| secure::share(&directories[0], directory))?;
     }
 
+    let first_start = is_new.then_some(Marker::AllRunning);
+    let definition =
+        arguments.preparations.definition.pending(root, first_start, arguments.quiet)?;
+
     let ports = if is_new { format(&directories, &mut members, arguments)? } else { Vec::new() };
     if services.is_some() {
         let shared = members[0].services_to_share(&directories[0]);
@@ -187,7 +193,13 @@ fn prepare(
     }
     members.iter().zip(&directories).try_for_each(|(member, directory)| member.save(directory))?;
 
-    Ok(PreparedCluster { directories, plan: services, is_new, _controller_ports: ports })
+    Ok(PreparedCluster {
+        directories,
+        plan: services,
+        is_new,
+        definition,
+        _controller_ports: ports,
+    })
 }
 
 fn format(
@@ -291,6 +303,9 @@ impl Started {
             if let Some(all) = ready {
                 if !cluster.is_new {
                     in_sync::wait(runtime, &all).await;
+                }
+                if let Some(definition) = &cluster.definition {
+                    definition.apply(runtime, &all[0]).await?;
                 }
                 return Ok(all);
             }

@@ -1,0 +1,225 @@
+//! Reads a definition from a directory and those below it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use headwater_definition::{
+    Connector, ConnectorState, Definition, Place, Problem, SchemaSource, Script, Setting,
+};
+use serde::Deserialize;
+
+use crate::{Conventions, Error, Result};
+
+const MAX_FILE_BYTES: u64 = 32 << 20;
+const MAX_FILES: usize = 100_000;
+/// The directory whose `.json` and `.properties` files are connectors.
+const CONNECTORS: &str = "connectors";
+
+/// The body of `POST /connectors`.
+#[derive(Deserialize)]
+struct ConnectorFile {
+    name: String,
+    config: BTreeMap<String, String>,
+    initial_state: Option<String>,
+}
+
+/// Reads all files below `root`, or that one file. The error has the problems of all of them.
+pub fn load(root: &Path, conventions: &Conventions) -> Result<Definition> {
+    let mut files = Vec::new();
+    collect(root, &mut BTreeSet::new(), &mut files)?;
+
+    let mut definition = Definition::default();
+    let mut errors = Vec::new();
+    let mut unread = Vec::new();
+    for file in &files {
+        // A root named `connectors` counts, and its parents do not.
+        let below = file.strip_prefix(root.parent().unwrap_or(root)).unwrap_or(file);
+        let is_connector =
+            file == root || below.iter().any(|part| part.eq_ignore_ascii_case(CONNECTORS));
+
+        match add_file(&mut definition, file, is_connector, conventions) {
+            Ok(true) => {}
+            Ok(false) => unread.push(file),
+            Err(error) => errors.push(error),
+        }
+    }
+
+    let schema_files = read_schemas(&mut definition, &mut errors);
+    errors.extend(definition.subjects_in_order().err().map(Error::from));
+    if !errors.is_empty() {
+        return Err(Error::Refused(Vec::from_iter(errors.iter().map(Error::to_string)).join("\n")));
+    }
+
+    unread.retain(|file| !file.canonicalize().is_ok_and(|it| schema_files.contains(&it)));
+    definition.notes.extend(unread.into_iter().filter_map(|file| note_unread(file)));
+    if definition.is_empty() {
+        let mut problems = definition.notes;
+        problems.push(place_of(root).problem("Nothing is declared here."));
+        return Err(Error::Problems(problems));
+    }
+    Ok(definition)
+}
+
+fn place_of(file: &Path) -> Place {
+    Place::of_file(&file.to_string_lossy())
+}
+
+fn extension(file: &Path) -> String {
+    file.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase()
+}
+
+/// Lists the files in the order of their paths. Hidden entries are skipped, such as `.git` and the
+/// copies in a mounted ConfigMap. Links are followed, and nothing is listed twice.
+fn collect(path: &Path, seen: &mut BTreeSet<PathBuf>, files: &mut Vec<PathBuf>) -> Result<()> {
+    if !seen.insert(path.canonicalize().map_err(Error::of_file(path))?) {
+        return Ok(());
+    }
+    if seen.len() > MAX_FILES {
+        return Err(place_of(path).problem(format!("There are over {MAX_FILES} files.")).into());
+    }
+    if !path.is_dir() {
+        files.push(path.to_owned());
+        return Ok(());
+    }
+
+    let entries = fs::read_dir(path).and_then(Iterator::collect::<std::io::Result<Vec<_>>>);
+    let mut names =
+        Vec::from_iter(entries.map_err(Error::of_file(path))?.iter().map(|it| it.file_name()));
+    names.retain(|name| !name.as_encoded_bytes().starts_with(b"."));
+    names.sort();
+    names.iter().try_for_each(|name| collect(&path.join(name), seen, files))
+}
+
+pub(crate) fn read_text(file: &Path) -> Result<String> {
+    let mut bytes = Vec::new();
+    let read = File::open(file).and_then(|it| it.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
+    if read.map_err(Error::of_file(file))? as u64 > MAX_FILE_BYTES {
+        let message = format!("A file may have at most {} MiB.", MAX_FILE_BYTES >> 20);
+        return Err(place_of(file).problem(message).into());
+    }
+
+    let text = headwater_base::text::decode(&bytes);
+    text.map_err(|error| place_of(file).problem(format!("Cannot read the file: {error}.")).into())
+}
+
+/// Returns false for a file that declares nothing.
+fn add_file(
+    definition: &mut Definition,
+    file: &Path,
+    is_connector: bool,
+    conventions: &Conventions,
+) -> Result<bool> {
+    let place = place_of(file);
+
+    match &*extension(file) {
+        kind @ ("yaml" | "yml" | "sql") => {
+            let text = read_text(file)?;
+
+            if text.trim().is_empty() {
+                definition.notes.push(place.problem("The file is empty."));
+            } else if kind == "sql" {
+                // The service counts lines by their line feeds.
+                let text = if text.contains('\n') { text } else { text.replace('\r', "\n") };
+                definition.scripts.push(Script { place, text });
+            } else {
+                Error::if_any(definition.add_yaml(&place.file, &text))?;
+            }
+        }
+        "json" if let Some(text) = read_manifest(file)? => {
+            Error::if_any(definition.add_yaml(&place.file, &text))?;
+        }
+        "json" | "properties" if is_connector => {
+            let (name, connector) = read_connector(file, conventions)?;
+            definition.add_connector(name, connector)?;
+        }
+        _ => return Ok(false),
+    }
+    Ok(true)
+}
+
+/// The text of a JSON file, if it is a Kubernetes resource.
+fn read_manifest(file: &Path) -> Result<Option<String>> {
+    let text = read_text(file)?;
+    let json: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+    Ok((json["apiVersion"].is_string() && json["kind"].is_string()).then_some(text))
+}
+
+fn read_connector(file: &Path, conventions: &Conventions) -> Result<(String, Connector)> {
+    let place = place_of(file);
+    let text = read_text(file)?;
+    let ConnectorFile { name, config, initial_state } =
+        serde_json::from_str(&(conventions.read_connector)(file)?)
+            .map_err(|_| place.problem("The file is no connector."))?;
+    if !config.contains_key("connector.class") {
+        return Err(place.problem("connector.class is not set.").into());
+    } else if name.is_empty() {
+        return Err(place.problem("The connector's name is empty.").into());
+    } else if let Some(field) = field_beside_config(&text) {
+        let message = format!("The field {field} is unknown here. Settings belong into config.");
+        return Err(place.at(line_of(&text, &field)).problem(message).into());
+    }
+
+    let settings = config.into_iter().map(|(name, value)| {
+        let line = line_of(&text, &name);
+        (name, Setting { value, line })
+    });
+    let is_initial =
+        |name: &str| initial_state.as_ref().is_some_and(|it| it.eq_ignore_ascii_case(name));
+    let state = ConnectorState::ALL.into_iter().find(|(name, _)| is_initial(name));
+    let state = state.map_or(ConnectorState::Running, |(_, state)| state);
+    Ok((name, Connector { place, settings: settings.collect(), state, keeps_state: false }))
+}
+
+/// A field of a connector's JSON that a worker would ignore. Its own responses have the last two.
+fn field_beside_config(text: &str) -> Option<String> {
+    const FIELDS: [&str; 5] = ["name", "config", "initial_state", "tasks", "type"];
+
+    let json: serde_json::Value = serde_json::from_str(text).ok()?;
+    let fields = json.as_object().filter(|_| json["config"].is_object())?;
+    fields.keys().find(|name| !FIELDS.contains(&name.as_str())).cloned()
+}
+
+/// The line on which a connector's file has a setting, or 0 if it is spelled with escapes.
+fn line_of(text: &str, setting: &str) -> usize {
+    let quoted = format!("\"{setting}\"");
+    let has_setting = |line: &str| {
+        let rest = line.trim_start().strip_prefix(setting);
+        line.contains(&quoted) || rest.is_some_and(|rest| rest.starts_with(['=', ':', ' ', '\t']))
+    };
+    text.lines().position(has_setting).map_or(0, |index| index + 1)
+}
+
+/// Replaces each subject's `schemaFile` with its text, and returns those files.
+fn read_schemas(definition: &mut Definition, errors: &mut Vec<Error>) -> BTreeSet<PathBuf> {
+    let mut files = BTreeSet::new();
+
+    for subject in definition.subjects.values_mut() {
+        let Some(SchemaSource::File(relative)) = &subject.schema else { continue };
+        let file = Path::new(&*subject.place.file).with_file_name(relative);
+
+        match read_text(&file) {
+            Ok(text) => subject.schema = Some(SchemaSource::Text(text.replace("\r\n", "\n"))),
+            Err(error) => errors.push(subject.place.problem(error.to_string()).into()),
+        }
+        files.extend(file.canonicalize());
+    }
+    files
+}
+
+/// A note for a file that its author may have expected to be applied.
+fn note_unread(file: &Path) -> Option<Problem> {
+    let name = file.file_name()?.to_string_lossy().to_ascii_lowercase();
+
+    let reason = match &*extension(file) {
+        "json" | "properties" => "it is neither in a directory connectors, nor a schemaFile",
+        "avsc" | "proto" => "no Subject has it as its schemaFile",
+        "ksql" => "its name does not end with .sql",
+        _ if [".yaml.", ".yml.", ".sql."].iter().any(|it| name.contains(it)) => {
+            "its name does not end with .yaml, .yml or .sql"
+        }
+        _ => return None,
+    };
+    Some(place_of(file).problem(format!("Skipped the file, because {reason}.")))
+}

@@ -1,0 +1,225 @@
+//! Reads and writes subjects. The registry compares the schemas, because only it knows which texts
+//! it takes for the same.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_definition::plan::{Action, Change, LiveSubject, Options, Plan, SchemaVerdict};
+use headwater_definition::{Definition, SchemaSource, Subject};
+use headwater_schema::{Schema, SchemaType};
+use headwater_serdes::{JsonClient, Reference};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::cluster::{call, found, require};
+use crate::{Cluster, Error, Result};
+
+const LEVEL: &str = "compatibilityLevel";
+
+/// A schema in a request or a response.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct SchemaBody {
+    pub schema: String,
+    #[serde(default = "avro")]
+    pub schema_type: String,
+    #[serde(default)]
+    pub references: Vec<Reference>,
+}
+
+fn avro() -> String {
+    SchemaType::Avro.as_str().to_owned()
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Version {
+    pub version: i32,
+    #[serde(flatten)]
+    pub body: SchemaBody,
+}
+
+#[derive(Deserialize)]
+struct Compatibility {
+    is_compatible: bool,
+    #[serde(default)]
+    messages: Vec<String>,
+}
+
+/// Whether a subject is that of the keys or the values of one of these topics.
+pub(crate) fn belongs_to(subject: &str, topics: &BTreeSet<String>) -> bool {
+    let topic = subject.strip_suffix("-key").or(subject.strip_suffix("-value"));
+    topic.is_some_and(|topic| topics.contains(topic))
+}
+
+pub(crate) struct Registry<'a>(pub &'a JsonClient);
+
+impl Cluster {
+    pub(crate) fn registry(&self) -> Result<Registry<'_>> {
+        require(self.services.registry.as_ref(), "a schema registry", "--registry").map(Registry)
+    }
+}
+
+impl Registry<'_> {
+    pub fn subjects(&self) -> Result<Vec<String>> {
+        // The prefix stands for the subjects of all contexts.
+        call(self.0, "GET", &["subjects"], "?subjectPrefix=%3A%2A%3A", None)
+    }
+
+    pub fn version(&self, subject: &str, version: &str) -> Result<Option<Version>> {
+        found(call(self.0, "GET", &["subjects", subject, "versions", version], "", None))
+    }
+
+    /// The subject's own level, and whether it has other settings.
+    pub fn level(&self, subject: &str) -> Result<(Option<String>, bool)> {
+        let settings: Option<BTreeMap<String, Value>> =
+            found(call(self.0, "GET", &["config", subject], "", None))?;
+        let mut settings = settings.unwrap_or_default();
+
+        let level = settings.remove(LEVEL).and_then(|it| it.as_str().map(str::to_owned));
+        Ok((level, settings.values().any(|value| !value.is_null())))
+    }
+
+    /// Adds the changes of all subjects but those of the `owned` topics.
+    pub fn plan(
+        &self,
+        definition: &Definition,
+        owned: &BTreeSet<String>,
+        options: &Options,
+        plan: &mut Plan,
+    ) -> Result<()> {
+        // The subjects whose declared schema is not their latest one yet.
+        let mut pending = BTreeSet::new();
+
+        for name in definition.subjects_in_order()? {
+            let subject = &definition.subjects[name];
+            if belongs_to(name, owned) {
+                let message = format!(
+                    "Skipped the subject {name}, which belongs to a source or a view of SQL."
+                );
+                plan.notes.push(subject.place.problem(message));
+                continue;
+            }
+
+            match self.read(name, subject, &pending) {
+                Ok(live) => {
+                    pending.extend((live.verdict != SchemaVerdict::Latest).then_some(name));
+                    plan.compare_subject(name, subject, &live, options);
+                }
+                Err(error) if error.status().is_some() => {
+                    plan.block(&subject.place, format!("The registry refuses {name}: {error}"));
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    fn read(&self, name: &str, subject: &Subject, pending: &BTreeSet<&str>) -> Result<LiveSubject> {
+        let (compatibility, has_other_settings) = self.level(name)?;
+        let latest = self.version(name, "latest")?;
+
+        let verdict = match self.resolve(subject, pending)? {
+            Ok(body) => self.judge(name, &body, latest.as_ref())?,
+            Err(verdict) => verdict,
+        };
+        Ok(LiveSubject {
+            has_versions: latest.is_some(),
+            compatibility,
+            has_other_settings,
+            verdict,
+        })
+    }
+
+    /// The subject's schema with the versions of its references, or else its verdict.
+    fn resolve(
+        &self,
+        subject: &Subject,
+        pending: &BTreeSet<&str>,
+    ) -> Result<std::result::Result<SchemaBody, SchemaVerdict>> {
+        let Some(SchemaSource::Text(schema)) = &subject.schema else {
+            return Ok(Err(SchemaVerdict::Latest));
+        };
+
+        let mut references = Vec::new();
+        for reference in &subject.references {
+            let target = &reference.subject;
+            let wanted = reference.version.map_or("latest".to_owned(), |it| it.to_string());
+            let version = match (self.version(target, &wanted)?, pending.contains(&**target)) {
+                (Some(found), false) => found.version,
+                (Some(found), true) if reference.version.is_some() => found.version,
+                (_, true) => return Ok(Err(SchemaVerdict::Unknown)),
+                (None, false) => {
+                    let reason = format!("the subject {target} has no version '{wanted}'.");
+                    return Ok(Err(SchemaVerdict::Invalid(reason)));
+                }
+            };
+            references.push(Reference {
+                name: reference.name.clone(),
+                subject: target.clone(),
+                version,
+            });
+        }
+        Ok(Ok(SchemaBody {
+            schema: schema.clone(),
+            schema_type: subject.schema_type.clone(),
+            references,
+        }))
+    }
+
+    fn judge(
+        &self,
+        name: &str,
+        body: &SchemaBody,
+        latest: Option<&Version>,
+    ) -> Result<SchemaVerdict> {
+        if latest.is_some_and(|latest| latest.body == *body) {
+            return Ok(SchemaVerdict::Latest);
+        }
+
+        let request = json!(body);
+        if let Some(latest) = latest {
+            match found(call::<Version>(self.0, "POST", &["subjects", name], "", Some(&request))) {
+                Ok(Some(it)) if it.version >= latest.version => return Ok(SchemaVerdict::Latest),
+                Ok(Some(it)) => return Ok(SchemaVerdict::Earlier(it.version)),
+                Err(error) if error.status() != Some(422) => return Err(error),
+                _ => {}
+            }
+        }
+
+        let path = ["compatibility", "subjects", name, "versions"];
+        let reasons = match found(call(self.0, "POST", &path, "?verbose=true", Some(&request)))? {
+            None | Some(Compatibility { is_compatible: true, .. }) => {
+                return Ok(SchemaVerdict::Compatible);
+            }
+            Some(Compatibility { messages, .. }) => messages.join(" "),
+        };
+
+        // The registry reports a schema that it cannot parse as incompatible.
+        let kind = SchemaType::from_name(&body.schema_type).filter(|_| body.references.is_empty());
+        let is_malformed = kind.is_some_and(|kind| Schema::parse(kind, &body.schema, &[]).is_err());
+        Ok(match latest.is_none() || is_malformed {
+            true => SchemaVerdict::Invalid(reasons),
+            false => SchemaVerdict::Incompatible(reasons),
+        })
+    }
+
+    pub fn write(&self, definition: &Definition, change: &Change) -> Result<()> {
+        let name = &*change.name;
+        let send = |method, path: &[&str], body: Option<Value>| {
+            call::<Value>(self.0, method, path, "", body.as_ref()).map(drop)
+        };
+
+        match &change.action {
+            Action::SetCompatibility(Some(level)) => {
+                send("PUT", &["config", name], Some(json!({ "compatibility": level })))
+            }
+            Action::SetCompatibility(None) => {
+                found(send("DELETE", &["config", name], None)).map(drop)
+            }
+            _ => match self.resolve(&definition.subjects[name], &BTreeSet::new())? {
+                Ok(body) => send("POST", &["subjects", name, "versions"], Some(json!(body))),
+                Err(SchemaVerdict::Invalid(reason)) => Err(Error::Refused(reason)),
+                Err(_) => Ok(()),
+            },
+        }
+    }
+}
