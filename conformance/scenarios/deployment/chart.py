@@ -62,6 +62,16 @@ def scaling_keeps_the_pods() -> None:
     must(three.replace("replicas: 3", "replicas: 5") == five, "the pod template depends on the number of replicas")
 
 
+def a_job_applies_the_definition() -> None:
+    must("kind: Job" not in output("template"), "there is a Job without a definition")
+
+    values = ["apply.configMaps={topics,views}", "apply.connectorsConfigMap=sinks", "apply.secrets={billing}", "apply.options={--prune}"]
+    output("lint --strict", *SECURE, *values)
+    text = output("template --show-only templates/apply.yaml", *SECURE, *values)
+    contains(text, "helm.sh/hook: post-install,post-upgrade", "--wait-for-brokers=3", '"--prune"', "--services-url=https://",
+             "/etc/headwater/definition/01-views", "/etc/headwater/definition/connectors", "/etc/headwater/secrets/billing")
+
+
 def main() -> None:
     checks = Checks()
     version = tomllib.loads((CONFORMANCE.parent / "Cargo.toml").read_text())["workspace"]["package"]["version"]
@@ -72,6 +82,7 @@ def main() -> None:
         checks.check("settings keep their values", settings)
         checks.check("auth selects the secured profile, with renamed state", nodes_know_the_names_of_the_state)
         checks.check("a scale-up restarts no pod", scaling_keeps_the_pods)
+        checks.check("a Job applies the definition", a_job_applies_the_definition)
         for message, values in REFUSED.items():
             checks.check(f"refused: {values[-1]}", contains, helm("template", *values).stderr, message)
     print(f"{checks.passed} passed, {checks.failed} failed")

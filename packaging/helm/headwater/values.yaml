@@ -58,6 +58,20 @@ services:
     requests: {cpu: 250m, memory: 512Mi}
   extraEnv: []
 
+# A definition that a Job applies with `headwater apply`, once for each installation and upgrade.
+apply:
+  # The ConfigMaps with its YAML, schema and SQL files. The scripts run in this order.
+  configMaps: []
+  # A further ConfigMap, with .json and .properties files of connectors.
+  connectorsConfigMap: ""
+  # The secrets with the users' passwords. A user without secretKeyRef needs one with its name and the key `password`.
+  secrets: []
+  # Such as --prune. Kubernetes replaces $(NAME) by a variable of `extraEnv`.
+  options: []
+  extraEnv: []
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+
 # `required` never puts two nodes on one machine; `preferred` does so if there are too few machines.
 antiAffinity: required
 # How long a pod that is told to stop waits until its stop would break neither the quorum nor min.insync.replicas.
