@@ -482,6 +482,15 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Named { names: &["mixed"], run: "conformance/scenarios/tiered/run $part" },
     },
     Area {
+        name: "apply",
+        what: "generated definitions, applied to Headwater and to Apache Kafka",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["generated"],
+            run: "conformance/scenarios/apply/run $part 100 100",
+        },
+    },
+    Area {
         name: "operations",
         what: "balancing, a restart, the doctor, backup and restore on four brokers of either \
                kind, under load from librdkafka",

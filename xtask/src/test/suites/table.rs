@@ -481,6 +481,11 @@ pub const SUITES: &[Suite] = &[
         ..DEFAULTS
     },
     Suite {
+        name: "apply",
+        run: "conformance/scenarios/apply/run generated && conformance/scenarios/apply/run database",
+        ..DEFAULTS
+    },
+    Suite {
         name: "errors",
         after: WITH_TESTS,
         crates: Crates::Programs(&[
