@@ -161,6 +161,12 @@ impl TestDriver {
         self.run()
     }
 
+    /// Moves the wall clock back, as on another server after a [restart](TestDriver::restart).
+    #[doc(hidden)]
+    pub fn set_clock_back(&mut self, duration: Duration) {
+        self.now_ms = self.now_ms.saturating_sub(to_ms(duration));
+    }
+
     /// Commits and processes the resulting records repeatedly, until no state store cache has
     /// unflushed updates.
     pub fn commit(&mut self) -> Result<()> {

@@ -97,8 +97,8 @@ impl<K, V> ProcessorContext<'_, '_, K, V> {
         self.cx.task.schedules.add(self.node.id, clock, to_ms(interval).max(1), self.cx.env.now_ms)
     }
 
-    /// Schedules a wall-clock punctuation on which no result depends, so that a drain of the task
-    /// does not wait for its cancellation.
+    /// Schedules a wall-clock punctuation that recurs for ever, so that a drain of the task does not
+    /// wait for its cancellation. If it changes a result, it must [request a commit](Self::request_commit).
     #[doc(hidden)]
     pub fn schedule_maintenance(&mut self, interval: Duration) {
         let schedule = self.schedule(interval, Clock::WallClock);

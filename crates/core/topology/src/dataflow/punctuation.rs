@@ -106,8 +106,12 @@ impl Schedules {
 
     pub fn hasten_deferred_work(&mut self, now_ms: i64) {
         self.queues[Clock::WallClock as usize].rebuild(|entries| {
-            let deferred = entries.iter_mut().filter(|it| !self.maintenance.contains(&it.schedule));
-            deferred.for_each(|entry| entry.due_ms = entry.due_ms.min(now_ms));
+            for entry in entries {
+                entry.due_ms = match self.maintenance.contains(&entry.schedule) {
+                    true => entry.due_ms.max(now_ms + 1),
+                    false => entry.due_ms.min(now_ms),
+                };
+            }
         });
     }
 

@@ -324,7 +324,8 @@ impl Task {
         self.state.schedules.has_deferred_work()
     }
 
-    /// Makes the punctuations of [`Task::has_deferred_work`] due at once.
+    /// Makes the punctuations of [`Task::has_deferred_work`] due at once. The others wait for a later
+    /// time, because they could defer more work for ever.
     #[doc(hidden)]
     pub fn hasten_deferred_work(&mut self, now_ms: i64) {
         self.state.schedules.hasten_deferred_work(now_ms);

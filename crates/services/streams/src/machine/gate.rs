@@ -295,6 +295,18 @@ impl Gate {
             && self.inputs.iter().all(|input| Some(input.next_offset) >= input.required_end)
     }
 
+    /// Opens the way to the stop of the last commit again, because the task changes its output
+    /// without input. An open task commits that output with its target.
+    pub(crate) fn return_to(&mut self, stop: &Stop, now_ms: u64) {
+        if self.mode == Mode::Whole && !self.is_open() {
+            self.target
+                .replace(stop.clone())
+                .into_iter()
+                .for_each(|it| self.stops.waiting.push_front(it));
+            self.open(now_ms);
+        }
+    }
+
     /// Ends the way to the target, whose records the task has processed. It must commit next.
     pub(crate) fn finish(&mut self) -> Stop {
         assert!(self.has_arrived(), "a whole commit has all records of its stop, and no others");
@@ -360,6 +372,20 @@ mod tests {
 
         assert_eq!(reader().run(LIMITS), [7, 11, 13]);
         assert_eq!(reader().run(Limits { backlog_offsets: 0, ..LIMITS }), ends);
+    }
+
+    #[test]
+    fn output_without_input_is_committed_at_the_last_stop_again() {
+        let mut reader = Reader::new(Mode::Whole, [0, 2], &[1]);
+        let stop = reader.gate.stops.waiting[0].clone();
+        assert_eq!(reader.run(LIMITS), [1]);
+
+        // The next target has been chosen, but the task has not left for it.
+        reader.gate.add_cut(SOURCE, 1, Cut { number: 2, ends: [(ID, 3)].into() });
+        reader.gate.plan(LIMITS);
+        reader.gate.return_to(&stop, 0);
+        assert!(reader.gate.forbids_commit());
+        assert_eq!(reader.run(LIMITS), [1, 3]);
     }
 
     #[test]

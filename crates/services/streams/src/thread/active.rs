@@ -496,15 +496,36 @@ impl ActiveTask {
             self.pause_buffered_inputs(instance, consumer)?;
         }
 
+        // Under load each turn can end at a cut, after which nothing may run before the commit.
+        if has_consumed && self.cuts.is_some() {
+            self.punctuate(instance, environment)?;
+        }
         let has_approached_cut = self.approach_cut(instance, environment)?;
 
+        if is_draining {
+            self.task.hasten_deferred_work(environment.now_ms);
+        }
         // Each punctuation needs a commit. If that took longer than the interval of a maintenance
         // punctuation, a drain would never end.
         if is_first_turn || !is_draining || self.task.has_deferred_work() {
-            guarded(self.id, || self.task.punctuate(environment))?;
+            self.punctuate(instance, environment)?;
         }
         self.send_output(instance, output).await?;
-        Ok(has_consumed || has_approached_cut)
+
+        let has_repeated_stop =
+            !self.has_buffered_records() && self.cuts.as_ref().is_some_and(Cuts::has_arrived);
+        Ok(has_consumed || has_approached_cut || has_repeated_stop)
+    }
+
+    /// Runs the due punctuations, unless the task has finished the work for a cut.
+    fn punctuate(&mut self, instance: &Instance, environment: Environment<'_>) -> Result<()> {
+        if !self.cuts.as_ref().is_some_and(Cuts::requests_commit) {
+            guarded(self.id, || self.task.punctuate(environment))?;
+        }
+        if let Some(cuts) = self.cuts.as_mut().filter(|_| self.task.commit_requested()) {
+            cuts.repeat_stop(instance.runtime.now().as_millis());
+        }
+        Ok(())
     }
 
     /// Takes a step towards the commit at a cut whose records are all processed, because that commit

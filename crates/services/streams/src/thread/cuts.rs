@@ -92,6 +92,8 @@ pub(super) struct Cuts {
     output_end: Option<i64>,
     /// The stop whose records are all processed, until it is committed.
     finished: Option<Stop>,
+    /// The stop of the last whole commit.
+    committed: Option<Stop>,
     /// The transaction timeout without which the task does not begin its next target.
     pub(super) wanted_timeout: Option<Duration>,
     /// Whether the task has ever left for a target. Before that it must emit nothing, because the
@@ -136,6 +138,7 @@ impl Cuts {
             output_id: None,
             output_end: None,
             finished: None,
+            committed: None,
             wanted_timeout: None,
             has_begun: false,
             commits_early: cfg!(debug_assertions) && topics.plants_early_commit,
@@ -275,6 +278,13 @@ impl Cuts {
         self.finished = Some(self.gate.finish());
     }
 
+    /// Makes the results of a punctuation one whole commit, whose cut lets other views read them.
+    pub(super) fn repeat_stop(&mut self, now_ms: u64) {
+        if let Some(stop) = self.committed.as_ref().filter(|_| self.finished.is_none()) {
+            self.gate.return_to(stop, now_ms);
+        }
+    }
+
     /// Whether the task should take another turn without waiting for a fetch.
     pub(super) fn has_choice(&self) -> bool {
         self.gate.has_choice()
@@ -358,7 +368,7 @@ impl Cuts {
     }
 
     pub(super) fn complete_commit(&mut self) {
-        self.finished = None;
+        self.committed = self.finished.take().or(self.committed.take());
     }
 }
 
