@@ -22,6 +22,7 @@
 mod address;
 mod catalog;
 mod chunks;
+mod collations;
 mod connector;
 mod coverage;
 mod end_position;

@@ -75,12 +75,18 @@ impl Provisioner for PostgresConnector {
             inspector.choose_names(&tables).await?;
         }
         inspector.check_server().await?;
+        inspector.found.time_zone = Some(inspector.catalog.time_zone().await?);
+        inspector.found.locale = Some(inspector.catalog.locale().await?);
 
         // The statements that give a table its replica identity must precede its publication.
         let existing = Publication::find(&mut inspector.catalog, &inspector.settings).await?;
         let planned = inspector.planned(existing.as_ref(), &tables);
         let mut publishable = Vec::new();
         for (table, index) in tables.into_iter().zip(indexes) {
+            inspector
+                .found
+                .column_orders
+                .push(inspector.catalog.column_orders(table.id.oid).await?);
             let request = columns.get(index).cloned().unwrap_or_default();
             let captured = inspector.choose_columns(table, &request).await?;
             inspector.check_access(table, &captured).await?;

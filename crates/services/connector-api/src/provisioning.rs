@@ -3,6 +3,8 @@
 //! Such a connector has a random token in its setting [`OWNER`]. Everything that it creates in the
 //! database has that token in its name or comment, so nothing is adopted or removed by mistake.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use headwater_connect_data::json::{self, Members, Options};
 use headwater_connect_data::{ConnectError, Properties, Result, Schema};
@@ -145,6 +147,26 @@ pub struct Inspection {
     pub statements: Vec<String>,
     /// Sentences on what the connector leaves out.
     pub notes: Vec<String>,
+    /// The time zone that a session of a source's database has by default.
+    pub time_zone: Option<String>,
+    /// The locale by which that database sorts text; `C` for the order of the bytes.
+    pub locale: Option<String>,
+    /// For each of [`Self::tables`], by name, the columns that have an order of their own.
+    pub column_orders: Vec<BTreeMap<String, ColumnOrder>>,
+}
+
+/// How a database sorts the values of a column.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ColumnOrder {
+    /// The order of a text.
+    Collation {
+        /// A POSIX locale such as `de_DE.UTF-8`, or an ICU locale with hyphens such as `de-DE`.
+        locale: String,
+        /// Whether only texts with the same bytes are equal.
+        is_deterministic: bool,
+    },
+    /// The labels of an enum, in their order.
+    Labels(Vec<String>),
 }
 
 impl Inspection {

@@ -177,6 +177,12 @@ pub struct Plan {
     /// Why it cannot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address_problem: Option<String>,
+    /// The time zone that a session of a source's database has by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    /// The locale by which that database sorts text.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locale: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -188,6 +194,16 @@ pub struct SourceTable {
     pub columns: Vec<Column>,
     /// The fields of the records' keys, in the key's order.
     pub key_fields: Vec<String>,
+    /// By name, the enum columns and those with another collation than the database's.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub column_orders: BTreeMap<String, ColumnOrder>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ColumnOrder {
+    Collation { locale: String, is_deterministic: bool },
+    Labels(Vec<String>),
 }
 
 /// The optional body of `POST /provisioning/connectors/NAME/catch-up`.

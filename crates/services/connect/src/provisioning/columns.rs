@@ -1,9 +1,11 @@
 //! Converts between Connect's schemas and the column types of the provisioning requests.
 
+use std::collections::BTreeMap;
+
 use headwater_connect_data::{Field, Logical, Schema, SchemaBuilder, SchemaType, Value};
 use headwater_connector_api::provisioning::{self as api, COLUMN_NAME};
 use headwater_connector_api::tables::CapturedTable;
-use headwater_host::platform::provisioning::{Column, ColumnType, SourceTable};
+use headwater_host::platform::provisioning::{Column, ColumnOrder, ColumnType, SourceTable};
 
 /// The scale that a sink declares for decimals without one. Only MySQL needs it, and has no larger.
 const OPEN_SCALE: i32 = 30;
@@ -23,7 +25,17 @@ pub(super) fn captured(CapturedTable { blank, .. }: &CapturedTable) -> Vec<api::
     fields(blank.value.value.get("after")).iter().map(column).collect()
 }
 
-pub(super) fn describe(schema: String, name: String, table: &CapturedTable) -> SourceTable {
+pub(super) fn describe(
+    (schema, name): (String, String),
+    table: &CapturedTable,
+    orders: BTreeMap<String, api::ColumnOrder>,
+) -> SourceTable {
+    let order = |order| match order {
+        api::ColumnOrder::Collation { locale, is_deterministic } => {
+            ColumnOrder::Collation { locale, is_deterministic }
+        }
+        api::ColumnOrder::Labels(labels) => ColumnOrder::Labels(labels),
+    };
     let column = |api::Column { name, field, schema, is_key }| Column {
         name,
         field,
@@ -39,6 +51,7 @@ pub(super) fn describe(schema: String, name: String, table: &CapturedTable) -> S
             .iter()
             .map(|it| it.name.to_string())
             .collect(),
+        column_orders: orders.into_iter().map(|(name, it)| (name, order(it))).collect(),
     }
 }
 

@@ -152,12 +152,14 @@ impl<'a> Draft<'a> {
         let columns = request.columns.iter().cloned();
         let columns =
             columns.map(|TableColumns { listed, declared }| ColumnRequest::new(listed, declared));
-        let names = self.inspect(&request.tables, &Vec::from_iter(columns)).await?;
+        let found = self.inspect(&request.tables, &Vec::from_iter(columns)).await?;
         self.check_address().await?;
         let listing = list(self.worker, &self.connector()?).await?;
         require_own_topics(&listing)?;
 
-        for (schema, name) in names {
+        (self.plan.time_zone, self.plan.locale) = (found.time_zone, found.locale);
+        let mut orders = found.column_orders.into_iter();
+        for (schema, name) in found.tables {
             let table = find_table(&listing, &format!("{schema}.{name}"))?;
             let omitted =
                 listing.omissions.iter().filter(|it| it.starts_with(&format!("{}.", table.name)));
@@ -165,7 +167,11 @@ impl<'a> Draft<'a> {
             self.plan.notes.extend(omitted.map(|it| {
                 format!("The column {it} is left out, because its type is not supported.")
             }));
-            self.plan.tables.push(columns::describe(schema, name, table));
+            self.plan.tables.push(columns::describe(
+                (schema, name),
+                table,
+                orders.next().unwrap_or_default(),
+            ));
         }
         Ok(Plan { topic_settings: properties(TOPIC_SETTINGS), ..self.plan })
     }
@@ -213,12 +219,12 @@ impl<'a> Draft<'a> {
         ConnectorConfig::read(&self.worker.config, &all)
     }
 
-    /// Checks the database, and returns its spelling of a source's tables.
+    /// Checks the database, and returns what it has found about a source's tables.
     async fn inspect(
         &mut self,
         tables: &[TableName],
         columns: &[ColumnRequest],
-    ) -> Result<Vec<(String, String)>> {
+    ) -> Result<api::Inspection> {
         let connector = self.connector()?;
         let context = connector.context(&self.worker.config);
         let tables = Vec::from_iter(
@@ -230,7 +236,7 @@ impl<'a> Draft<'a> {
         let outcome = provisioner(&connector)?
             .inspect_columns(connector.properties(), &tables, columns, &context)
             .await;
-        let found = outcome.map_err(|error| scrubbed(&connector, &error))?;
+        let mut found = outcome.map_err(|error| scrubbed(&connector, &error))?;
 
         // These texts have names from the catalog, and no secret. Hiding a name that equals the
         // password would break the statements, and reveal that password.
@@ -243,9 +249,9 @@ impl<'a> Draft<'a> {
             return Err(ConnectError::config(lines.join("\n")));
         }
 
-        self.plan.config.extend(found.settings);
-        self.plan.notes.extend(found.notes);
-        Ok(found.tables)
+        self.plan.config.append(&mut found.settings);
+        self.plan.notes.append(&mut found.notes);
+        Ok(found)
     }
 
     /// Notes in the plan whether an existing connector can continue at its new URL.
