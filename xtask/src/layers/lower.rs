@@ -147,6 +147,8 @@ pub(super) const ROWS: &[Row] = &[
             "base64",
             "bigdecimal",
             "hashbrown",
+            "icu_collator",
+            "icu_locale_core",
             "jiff",
             "libm",
             "md-5",

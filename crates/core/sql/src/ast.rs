@@ -12,7 +12,7 @@ use crate::types::Type;
 pub use managed::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name, default_sql_name,
 };
-pub use view::ViewDefinition;
+pub use view::{CreateFunction, ViewDefinition};
 
 /// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and
 /// including `PostgresSelect`; the others need no planning.
@@ -48,6 +48,11 @@ pub enum Statement {
         if_not_exists: bool,
     },
     DropType {
+        name: Name,
+        if_exists: bool,
+    },
+    CreateFunction(Box<CreateFunction>),
+    DropFunction {
         name: Name,
         if_exists: bool,
     },
@@ -134,6 +139,7 @@ impl Statement {
     pub fn relations(&self) -> Vec<&Name> {
         let (target, query) = match self {
             Statement::PostgresSelect(select) => return select.inputs.iter().collect(),
+            Statement::CreateFunction(function) => return function.inputs.iter().collect(),
             Statement::Create(Create { view: Some(view), name, or_replace, .. }) => {
                 return or_replace.then_some(name).into_iter().chain(&view.inputs).collect();
             }

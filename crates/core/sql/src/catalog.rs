@@ -1,6 +1,7 @@
 //! The streams, tables, types and queries that exist, and the commands that change them.
 
 mod consistency;
+mod functions;
 mod indexes;
 mod managed;
 mod replacement;
@@ -16,6 +17,7 @@ use crate::source::Source;
 use crate::types::Type;
 use crate::warning::Warning;
 pub use consistency::Consistency;
+pub use functions::SqlFunction;
 pub use indexes::{Index, IndexColumn};
 pub use managed::{ConnectorPhase, ManagedConnector};
 pub use replacement::{Replacement, Switch};
@@ -91,17 +93,20 @@ pub enum Change {
     PutConnector(Box<ManagedConnector>, Vec<Source>),
     /// Drops a sink, or a source with its tables.
     DropConnector(String),
+    /// Creates or replaces a function.
+    PutFunction(SqlFunction),
+    DropFunction(String),
 }
 
 impl From<Change> for Command {
     /// Gives a change the lowest version that a server needs for it.
     fn from(change: Change) -> Command {
         let version = match &change {
-            Change::Create { query: Some(query), .. } | Change::Insert(query) => {
-                query.plan.version()
-            }
-            Change::BuildView(_)
-            | Change::SwitchView(..)
+            Change::Create { query: Some(query), .. }
+            | Change::Insert(query)
+            | Change::BuildView(query) => query.plan.version(),
+            Change::PutFunction(_) | Change::DropFunction(_) => 4,
+            Change::SwitchView(..)
             | Change::ReplaceView(..)
             | Change::PutConnector(..)
             | Change::DropConnector(_) => 3,
@@ -141,6 +146,7 @@ pub struct Catalog {
     /// The last sinks that were dropped, oldest first. A new sink can return to their tables.
     dropped_sinks: Arc<Vec<Arc<ManagedConnector>>>,
     indexes: BTreeMap<String, Arc<Index>>,
+    functions: Arc<BTreeMap<String, SqlFunction>>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
     /// reuses the state of an old one.
     pub(crate) started_queries: u64,
@@ -254,6 +260,10 @@ impl Catalog {
                 drop(Arc::make_mut(&mut self.types).insert(name.clone(), ty.clone()))
             }
             Change::DropType(name) => drop(Arc::make_mut(&mut self.types).remove(name)),
+            Change::PutFunction(function) => {
+                Arc::make_mut(&mut self.functions).insert(function.name.clone(), function.clone());
+            }
+            Change::DropFunction(name) => drop(Arc::make_mut(&mut self.functions).remove(name)),
             Change::Terminate(id) => {
                 self.queries.retain(|_, query| !is_chosen(id, query) || query.keeps_view())
             }
@@ -286,6 +296,7 @@ impl Catalog {
         command.query().map_or(Ok(()), |query| self.check_query(query))?;
         self.check_replacements(command)?;
         self.check_connectors(command)?;
+        self.check_functions(&command.change)?;
 
         match &command.change {
             Change::Create { source, replace: false, .. } => {

@@ -24,6 +24,7 @@ mod cast;
 mod catalog;
 mod cautions;
 mod chain;
+mod collation;
 mod error;
 mod expr;
 mod format;
@@ -50,9 +51,10 @@ use std::sync::Arc;
 pub use cast::cast;
 pub use catalog::{
     Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, ManagedConnector,
-    PersistentQuery, Replacement, Switch, TopicState,
+    PersistentQuery, Replacement, SqlFunction, Switch, TopicState,
 };
 pub use chain::Links;
+pub use collation::{Collation, ColumnOrder};
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{
     Format, FormatSpec, JsonStyle, ProtobufNulls, TypeSurvey, WriterSchema, read_json, write_json,
@@ -61,7 +63,8 @@ pub use host::{
     Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics,
 };
 pub use parser::{
-    KEYWORDS, is_complete, may_have_password, parse, split, substitute, without_password,
+    Dialect, KEYWORDS, is_complete, may_have_password, parse, parse_in, split, substitute,
+    without_password,
 };
 pub use plan::index::{IndexScan, KeyRange};
 pub use plan::{PLAN_VERSION, Plan, Tuning};
@@ -77,7 +80,9 @@ pub use runtime::{
     Built, Decoded, IndexKeys, InputDecoder, LeftOut, Next, RangeCutoff, ResultRow, Run,
     TableStore, ViewFailures, WriteLimits,
 };
-pub use source::{Capture, Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
+pub use source::{
+    Capture, Column, ColumnRole, DatabaseRules, KeyWindow, Source, SourceKind, TimestampColumn,
+};
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};
 pub use warning::{Severity, Warning, WarningCode};

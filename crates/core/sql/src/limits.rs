@@ -61,3 +61,7 @@ pub const MAX_INDEX_COLUMNS: usize = 32;
 pub const MAX_GROUPING_SETS: usize = 16;
 /// The maximum number of columns of VALUES in a query. Each column of its plan has the types of all.
 pub const MAX_VALUES_COLUMNS: usize = 100;
+/// The most different rows of the smaller side of a view's join without an equality.
+pub const MAX_UNKEYED_JOIN_ROWS: u64 = 10_000;
+/// The maximum number of parameters of a function, as in PostgreSQL.
+pub const MAX_FUNCTION_PARAMETERS: usize = 100;

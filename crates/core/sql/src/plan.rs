@@ -5,6 +5,7 @@
 //! pseudo columns. Each plan step documents the columns that it outputs. The record key is passed
 //! alongside the row, which also has a copy of the key columns.
 
+pub(crate) mod clock;
 mod compared;
 pub(crate) mod index;
 mod rank;
@@ -28,8 +29,9 @@ pub(crate) use rank::Rank;
 /// release starts writing entries that an earlier release could parse but would misinterpret.
 ///
 /// Version 2 is that of a command with a plan of format 3, and version 3 is for views, sources
-/// and sinks. All other commands still have version 1.
-pub const PLAN_VERSION: u32 = 3;
+/// and sinks. Version 4 is for functions, and for the views that release 0.4.0 cannot run. All other
+/// commands still have version 1.
+pub const PLAN_VERSION: u32 = 4;
 
 /// The plan of a persistent query. `Display` explains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -235,8 +237,8 @@ impl Aggregate {
 impl Plan {
     /// The lowest [`PLAN_VERSION`] that a server needs for this plan.
     pub(crate) fn version(&self) -> u32 {
-        if self.is_view() {
-            3
+        if let Some(view) = self.pipeline.view() {
+            view.version()
         } else if self.options.source_order {
             2
         } else {

@@ -6,6 +6,7 @@ use std::fmt;
 use headwater_topology::Part;
 use serde::{Deserialize, Serialize};
 
+use crate::collation::{Collation, ColumnOrder};
 use crate::error::{Error, Result};
 use crate::format::{Format, FormatSpec};
 use crate::types::{Field, PostgresType, Type};
@@ -55,6 +56,31 @@ pub struct Capture {
     pub declared_offset: i64,
     /// The columns that have a more specific type in a view than in the table's declaration.
     pub postgres_types: BTreeMap<String, PostgresType>,
+    #[serde(default, skip_serializing_if = "DatabaseRules::is_unknown")]
+    pub rules: DatabaseRules,
+}
+
+/// The settings of a database on which the result of a query depends. Release 0.4.0 has recorded none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DatabaseRules {
+    pub time_zone: Option<String>,
+    pub default_collation: Option<Collation>,
+    /// By name, the enum columns and those with another collation than the default.
+    pub column_orders: BTreeMap<String, ColumnOrder>,
+    /// In the input of a running query, the enum columns whose order that query uses.
+    #[serde(skip)]
+    pub(crate) checked_enums: BTreeMap<String, Vec<String>>,
+}
+
+impl DatabaseRules {
+    pub fn new(time_zone: Option<String>, default_collation: Option<Collation>) -> DatabaseRules {
+        DatabaseRules { time_zone, default_collation, ..DatabaseRules::default() }
+    }
+
+    fn is_unknown(&self) -> bool {
+        *self == DatabaseRules::default()
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -229,8 +229,18 @@ fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
 
 /// The keywords with which a definition begins, such as `CREATE MATERIALIZED VIEW`.
 fn tag(tokens: &Tokens<'_>) -> String {
-    const KINDS: [&str; 9] =
-        ["materialized", "view", "source", "sink", "stream", "table", "index", "type", "connector"];
+    const KINDS: [&str; 10] = [
+        "materialized",
+        "view",
+        "source",
+        "sink",
+        "stream",
+        "table",
+        "index",
+        "type",
+        "connector",
+        "function",
+    ];
 
     let mut words = tokens.all.iter().map_while(|(token, _)| match token {
         Token::Word(word) => Some(word.as_str()),

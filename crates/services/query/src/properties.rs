@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use headwater_host::Settings;
 use headwater_host::definition::Definition;
+use headwater_sql::Dialect;
 
 use crate::failure::{Failure, Result};
 use crate::settings::ROWS;
@@ -15,6 +16,7 @@ pub(crate) type Properties = BTreeMap<String, String>;
 
 pub(crate) const STREAMS: &str = "ksql.streams.";
 pub(crate) const ERROR_POLICY: &str = "ksql.errors.policy";
+const DIALECT: &str = "ksql.dialect";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
 /// ksqlDB's flags for features that are always enabled here. They are accepted because existing
 /// scripts set them.
@@ -56,7 +58,7 @@ pub(crate) fn is_ignored(name: &str) -> bool {
 
 fn settable() -> impl Iterator<Item = &'static Definition> {
     let is_settable = |name: &str| {
-        ["streams.", "output.", "persistence.", "errors.", "source."]
+        ["dialect", "streams.", "output.", "persistence.", "errors.", "source."]
             .iter()
             .any(|it| name.starts_with(it))
     };
@@ -119,12 +121,19 @@ pub(crate) fn all(
     })
 }
 
+/// The dialect that the session or the server has chosen for SELECTs.
+pub(crate) fn dialect(settings: &Settings, session: &Properties) -> Option<Dialect> {
+    let chosen = session.get(DIALECT).cloned();
+    Dialect::named(chosen.unwrap_or_else(|| settings.value("dialect").to_string()).trim())
+}
+
 /// The properties to store with a new persistent query. Server-level Streams settings and the error
 /// policy are omitted unless the session overrides them, so that changing them on the server
 /// affects existing queries.
 pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     let mut properties = effective(settings, session);
     let follows_server = |name: &str| name.starts_with(STREAMS) || name == ERROR_POLICY;
+    properties.remove(DIALECT);
     properties.retain(|name, _| !follows_server(name) || session.contains_key(name));
     properties
 }

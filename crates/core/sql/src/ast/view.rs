@@ -1,5 +1,6 @@
 //! The syntax tree of a query in PostgreSQL's grammar.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Direction, JoinKind, Literal, Name};
@@ -18,6 +19,30 @@ pub struct ViewDefinition {
     pub(crate) count_parameters: Vec<usize>,
 }
 
+/// CREATE FUNCTION with LANGUAGE sql.
+#[derive(Clone, Debug, PartialEq)]
+pub struct CreateFunction {
+    pub name: Name,
+    pub or_replace: bool,
+    pub(crate) schema: Option<String>,
+    pub(crate) parameters: Vec<FunctionParameter>,
+    pub(crate) result: CastTarget,
+    /// Whether the result is NULL if an argument is.
+    pub(crate) is_strict: bool,
+    pub(crate) body: Expr,
+    /// The streams, tables and views that the body may refer to.
+    pub(crate) inputs: Vec<Name>,
+    /// The functions of the catalog that it calls.
+    pub(crate) calls: BTreeSet<String>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct FunctionParameter {
+    pub name: Option<String>,
+    pub ty: CastTarget,
+    pub default: Option<Expr>,
+}
+
 /// The value of `$1`, `$2` and so on. It becomes a constant of the syntax tree, and is never
 /// parsed as SQL.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,6 +59,8 @@ pub(crate) struct Query {
     pub order_by: Vec<SortKey>,
     pub limit: Option<u64>,
     pub offset: u64,
+    /// Whether the limit also lets the rows pass that sort like the last one.
+    pub has_ties: bool,
 }
 
 impl Query {
@@ -204,6 +231,12 @@ pub(crate) enum ExprKind {
     Operator(&'static str),
     /// A function, with its name in upper case.
     Call(String),
+    /// A function of CREATE FUNCTION.
+    UserCall {
+        name: String,
+        has_subquery: bool,
+    },
+    Collate(String),
     Aggregate(Box<AggregateCall>),
     /// OVER, whose only argument is the call before it.
     Window(Box<Window>),
@@ -252,7 +285,8 @@ pub(crate) enum SubqueryKind {
 
 impl Expr {
     pub fn has_subquery(&self) -> bool {
-        matches!(self.kind, ExprKind::Subquery(..)) || self.args.iter().any(Expr::has_subquery)
+        matches!(self.kind, ExprKind::Subquery(..) | ExprKind::UserCall { has_subquery: true, .. })
+            || self.args.iter().any(Expr::has_subquery)
     }
 
     /// The operands of the top-level ANDs.

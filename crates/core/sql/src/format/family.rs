@@ -118,3 +118,10 @@ impl Family {
         }
     }
 }
+
+/// The labels of a captured enum in their order, with commas between them.
+pub(super) fn enum_labels(avro: AvroType<'_>) -> Option<String> {
+    avro.text_property("connect.name").filter(|name| name.ends_with(".Enum"))?;
+    let properties = serde_json::from_str::<Json>(&avro.properties()).ok()?;
+    properties["connect.parameters"]["allowed"].as_str().map(str::to_owned)
+}

@@ -2,7 +2,7 @@
 //!
 //! A SELECT without EMIT has PostgreSQL's rules if it reads only views and the tables of sources, or
 //! if only PostgreSQL's grammar accepts it. So no statement that ran before those existed changes
-//! its meaning.
+//! its meaning. A session can instead choose one dialect for all of them.
 
 use sqlparser::keywords::Keyword;
 use sqlparser::tokenizer::{Token, Word};
@@ -15,15 +15,47 @@ use crate::catalog::Catalog;
 use crate::error::{Error, Result};
 use crate::source::Source;
 
-pub(super) fn statement(text: &str, catalog: &Catalog) -> Result<Statement> {
+/// The grammar, functions and rules of a statement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dialect {
+    Ksqldb,
+    Postgres,
+}
+
+impl Dialect {
+    /// The name in a response, and in the property with which a session chooses it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Dialect::Ksqldb => "ksqlDB",
+            Dialect::Postgres => "PostgreSQL",
+        }
+    }
+
+    pub fn named(name: &str) -> Option<Dialect> {
+        [Dialect::Ksqldb, Dialect::Postgres]
+            .into_iter()
+            .find(|it| it.name().eq_ignore_ascii_case(name))
+    }
+}
+
+pub(super) fn statement(
+    text: &str,
+    catalog: &Catalog,
+    mut chosen: Option<Dialect>,
+) -> Result<Statement> {
     let mut has_choice = false;
     let parsed = parse_with(text, catalog, |cursor| {
         has_choice = cursor.is_history_query();
+        // Parentheses choose for one statement, and so override the session.
+        chosen =
+            chosen.filter(|_| *cursor.peek(usize::from(cursor.is("EXPLAIN"))) != Token::LParen);
         cursor.statement()
     });
     let as_postgres = || parse_with(text, catalog, |cursor| cursor.postgres_select(&[]));
 
     match parsed {
+        _ if has_choice && chosen == Some(Dialect::Postgres) => as_postgres(),
+        parsed if chosen.is_some() => parsed,
         Ok(select) if has_choice && has_postgres_inputs(&select, catalog) => as_postgres(),
         // The size of a statement must not decide its meaning.
         Err(first) if has_choice && !is_above_limit(&first) => {

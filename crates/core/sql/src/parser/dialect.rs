@@ -15,6 +15,7 @@ use sqlparser::tokenizer::{Span, Token, TokenWithSpan};
 
 use super::cursor::{Cursor, to_parser_error};
 use super::standard::cast_to;
+use crate::catalog::SqlFunction;
 use crate::error::{Error, Result};
 use crate::limits::MAX_NESTING;
 use crate::types::Type;
@@ -26,6 +27,8 @@ pub(super) const IS_NOT_DISTINCT_FROM: &str = "IS NOT DISTINCT FROM";
 pub(super) struct StreamDialect {
     /// The custom types defined by CREATE TYPE.
     pub types: Arc<BTreeMap<String, Type>>,
+    /// The functions defined by CREATE FUNCTION.
+    pub functions: Arc<BTreeMap<String, SqlFunction>>,
     /// The schema with which each view was created, if the statement can name a view by its schema.
     pub view_schemas: BTreeMap<String, String>,
 }
@@ -70,7 +73,7 @@ pub(super) fn node(form: char, prefix: impl Into<String>, span: Span, args: Vec<
 /// Appends a token, in the form in which `sqlparser` must see it.
 pub(super) fn push_token(tokens: &mut Vec<TokenWithSpan>, mut next: TokenWithSpan) {
     match &mut next.token {
-        // `>>` closes two nested types, and the language has no shift operator.
+        // `>>` closes two nested types, so only the grammar of views joins the two again.
         Token::ShiftRight => {
             next.token = Token::Gt;
             tokens.push(next.clone());

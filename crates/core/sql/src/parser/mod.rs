@@ -31,6 +31,7 @@ use crate::limits::{MAX_NESTING, MAX_OPERATORS, MAX_STATEMENT_BYTES};
 use cursor::Cursor;
 use dialect::StreamDialect;
 
+pub use choice::Dialect;
 pub(crate) use cursor::quoted;
 pub use passwords::{may_have_password, without_password};
 pub(crate) use schemas::schema_of;
@@ -54,7 +55,12 @@ pub const KEYWORDS: &[&str] = &[
 /// Parses one statement, with or without its semicolon. `catalog` resolves the custom types defined
 /// by CREATE TYPE.
 pub fn parse(text: &str, catalog: &Catalog) -> Result<Statement> {
-    choice::statement(text, catalog).map_err(|error| passwords::without_token(error, text))
+    parse_in(None, text, catalog)
+}
+
+/// Like [`parse`], for a session that may have chosen the dialect of its SELECTs.
+pub fn parse_in(dialect: Option<Dialect>, text: &str, catalog: &Catalog) -> Result<Statement> {
+    choice::statement(text, catalog, dialect).map_err(|error| passwords::without_token(error, text))
 }
 
 pub(crate) fn parse_postgres(
@@ -80,16 +86,37 @@ fn parse_with<T>(
             "The statement has {length} bytes; the limit is {MAX_STATEMENT_BYTES}."
         )));
     }
-    let mut dialect = StreamDialect { types: catalog.shared_types(), ..StreamDialect::default() };
+    let mut dialect = StreamDialect {
+        types: catalog.shared_types(),
+        functions: catalog.shared_functions(),
+        ..StreamDialect::default()
+    };
     let tokens = tokenize(&dialect, text)?;
     if schemas::of_named_view(&tokens).is_some() || schemas::is_about_index(&tokens) {
         dialect.view_schemas = schemas::of_views(catalog);
     }
 
-    let mut parser = Parser::new(&dialect)
+    parse_all(&dialect, tokens, parse)
+}
+
+/// Parses a text within a statement, such as the body of a function.
+fn parse_nested<T>(
+    dialect: &StreamDialect,
+    text: &str,
+    parse: impl FnOnce(&mut Cursor<'_, '_>) -> Result<T>,
+) -> Result<T> {
+    parse_all(dialect, tokenize(dialect, text)?, parse)
+}
+
+fn parse_all<T>(
+    dialect: &StreamDialect,
+    tokens: Vec<TokenWithSpan>,
+    parse: impl FnOnce(&mut Cursor<'_, '_>) -> Result<T>,
+) -> Result<T> {
+    let mut parser = Parser::new(dialect)
         .with_recursion_limit(MAX_NESTING + 1)
         .with_tokens_with_locations(tokens);
-    let mut cursor = Cursor { parser: &mut parser, dialect: &dialect };
+    let mut cursor = Cursor { parser: &mut parser, dialect };
     let parsed = parse(&mut cursor)?;
     cursor.take_token(&Token::SemiColon);
     if *cursor.peek(0) != Token::EOF {

@@ -10,6 +10,8 @@ use crate::limits::MAX_STATEMENT_BYTES;
 /// offset, its text, and whether it is a comment or whitespace.
 fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
     let mut offset = 0;
+    // The end of the last piece that is not blank.
+    let mut code_end = 0;
     std::iter::from_fn(move || {
         let start = offset;
         let rest = &text[offset..];
@@ -17,6 +19,9 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
         let until = |from: usize, end: &str| rest[from..].find(end).map(|at| from + at + end.len());
         let (length, is_blank) = match first {
             '\'' | '"' | '`' => (until(1, &rest[..1]), false),
+            '$' if let Some(tag) = dollar_tag(&text[..code_end], rest) => {
+                (until(tag.len(), tag), false)
+            }
             '-' if rest.starts_with("--") => (rest.find(['\n', '\r']).map(|at| at + 1), true),
             // Treat an unterminated `/*` comment as statement text, so that parsing reports the
             // error.
@@ -24,8 +29,20 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
             _ => (Some(first.len_utf8()), first.is_whitespace() || first == '\u{feff}'),
         };
         offset += length.unwrap_or(rest.len());
+        code_end = if is_blank { code_end } else { offset };
         Some((start, &text[start..offset], is_blank))
     })
+}
+
+/// The `$$` or `$body$` with which `rest` begins the body of a function. Elsewhere than after AS, a
+/// dollar sign belongs to a variable.
+fn dollar_tag<'a>(before: &str, rest: &'a str) -> Option<&'a str> {
+    let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let after = rest[1..].trim_start_matches(is_in_word).strip_prefix('$')?;
+    let last_word = before.rsplit(|letter| !is_in_word(letter)).next()?;
+
+    let is_body = last_word.eq_ignore_ascii_case("AS") && !after.starts_with('{');
+    is_body.then(|| &rest[..rest.len() - after.len()])
 }
 
 /// Replaces each `--` comment that ends at a carriage return with spaces, because the tokenizer ends
@@ -128,6 +145,16 @@ mod tests {
                 && !is_complete("a; /* b")
                 && !is_complete("")
         );
+    }
+
+    #[test]
+    fn the_body_of_a_function_is_one_piece() {
+        let function = "CREATE FUNCTION f() RETURNS text AS\n$b$ SELECT '$$;'; $b$ LANGUAGE sql;";
+        assert_eq!(
+            split(&format!("{function} SELECT 1 AS $${{a}};;")),
+            [function, "SELECT 1 AS $${a};"]
+        );
+        assert!(!is_complete("CREATE FUNCTION f() RETURNS int AS $$ SELECT 1;"));
     }
 
     #[test]

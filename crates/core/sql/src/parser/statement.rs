@@ -101,6 +101,10 @@ impl Cursor<'_, '_> {
             return self.create_view(false);
         } else if self.take("OR REPLACE MATERIALIZED VIEW") {
             return self.create_view(true);
+        } else if self.take("FUNCTION") {
+            return self.create_function(false);
+        } else if self.take("OR REPLACE FUNCTION") {
+            return self.create_function(true);
         } else if self.take("INDEX") {
             return self.create_index(false);
         } else if self.take("UNIQUE INDEX") {
@@ -234,6 +238,8 @@ impl Cursor<'_, '_> {
             return self.drop_view();
         } else if self.take("INDEX") {
             return self.drop_index();
+        } else if self.take("FUNCTION") {
+            return self.drop_function();
         } else if let Some(kind) = self.connector_kind() {
             return self.drop_managed(kind);
         }

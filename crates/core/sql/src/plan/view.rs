@@ -1,13 +1,15 @@
 //! The plan of a materialized view: a tree of operators over changes of rows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::clock::Clocked;
 use super::{Pipeline, Plan, Step};
 use crate::ast::{Direction, JoinKind};
-use crate::expr::{Expr, joined};
+use crate::collation::{Collation, ColumnOrder};
+use crate::expr::{Expr, Op, joined, postgres};
 use crate::source::Source;
 use crate::types::Type;
 
@@ -32,6 +34,23 @@ pub(crate) struct View {
     /// The positions of the timestamps without a time zone that the topic has without `Z`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub local_timestamps: Vec<usize>,
+    /// The zone in which its dates and times are computed; `None` for UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    /// The functions of CREATE FUNCTION whose bodies it has.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub functions: BTreeSet<String>,
+    /// Whether its texts have their database's order. In release 0.4.0 they sorted by their bytes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub uses_collations: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub default_collation: Option<Collation>,
+    /// By position, the enum columns and those with another collation than the default.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub column_orders: BTreeMap<usize, ColumnOrder>,
+    /// The captured tables and columns of the enums whose order it uses.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub ordered_enums: BTreeSet<(String, String)>,
 }
 
 /// The digits that the values of a number need.
@@ -55,6 +74,7 @@ pub(crate) enum Operator {
     Window(usize, Window),
     /// Repeats each row for the elements of its first column, an array, which they replace.
     Unnest(usize),
+    Clock(usize, Box<Clocked>),
     /// No rows. Its aggregation is the one row of a SELECT without FROM.
     Empty,
 }
@@ -69,6 +89,9 @@ pub(crate) struct Join {
     pub widths: [usize; 2],
     /// What a joined row must satisfy besides the equality of the keys.
     pub condition: Option<Expr>,
+    /// For a join without a key, the most different rows that its smaller side may have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_rows: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -185,8 +208,23 @@ impl Operator {
             | Operator::Aggregate(input, _)
             | Operator::Top(input, _)
             | Operator::Window(input, _)
+            | Operator::Clock(input, _)
             | Operator::Unnest(input) => std::slice::from_ref(input),
         }
+    }
+
+    /// Whether release 0.4.0 would misread the operator, or lacks one of its functions.
+    fn needs_version_4(&self) -> bool {
+        let is_later =
+            |expr: &Expr| matches!(&expr.op, Op::Postgres(name) if postgres::is_of_version_4(name));
+        let exprs = match self {
+            Operator::Clock(..) | Operator::Join(_, Join { max_rows: Some(_), .. }) => return true,
+            Operator::Join(_, join) => join.condition.as_slice(),
+            Operator::Filter(_, condition) => std::slice::from_ref(condition),
+            Operator::Project(_, columns) => columns,
+            _ => &[],
+        };
+        exprs.iter().any(|expr| expr.find(&is_later).is_some())
     }
 }
 
@@ -232,6 +270,31 @@ impl Plan {
 }
 
 impl View {
+    pub(super) fn version(&self) -> u32 {
+        if self.operators.iter().any(Operator::needs_version_4) { 4 } else { 3 }
+    }
+
+    /// One of its inputs as it is read. The records must still have the order of the enums.
+    pub fn checked_input(&self, input: &Pipeline) -> Pipeline {
+        let mut input = input.with_record_times();
+        let Source { name, capture: Some(capture), .. } = &mut input.source else { return input };
+
+        for (_, column) in self.ordered_enums.iter().filter(|(table, _)| table == name) {
+            if let Some(ColumnOrder::Labels(labels)) = capture.rules.column_orders.get(column) {
+                capture.rules.checked_enums.insert(column.clone(), labels.clone());
+            }
+        }
+        input
+    }
+
+    /// Whether one of its columns can have another order than that of its bytes.
+    pub fn has_language_order(&self) -> bool {
+        let is_bytewise =
+            |order: &ColumnOrder| matches!(order, ColumnOrder::Collation(it) if it.is_bytewise());
+        self.default_collation.as_ref().is_some_and(|collation| !collation.is_bytewise())
+            || !self.column_orders.values().all(is_bytewise)
+    }
+
     /// Whether the rows of the operator `index` reach a later one that satisfies `test`.
     pub fn is_read_by(&self, mut index: usize, test: impl Fn(&Operator) -> bool) -> bool {
         while let Some(reader) = self.operators.iter().position(|it| it.inputs().contains(&index)) {
@@ -264,13 +327,19 @@ impl View {
                     write!(f, "Select ({}) from #{input}", joined(columns, ", "))?;
                 }
                 Operator::Union([left, right]) => write!(f, "Union of #{left} and #{right}")?,
-                Operator::Join([left, right], Join { kind, key_count, condition, .. }) => {
+                Operator::Join(
+                    [left, right],
+                    Join { kind, key_count, condition, max_rows, .. },
+                ) => {
                     match kind {
                         Matching::Pairs(kind) => write!(f, "{kind:?}")?,
                         Matching::Mark => f.write_str("Mark")?,
                     }
                     write!(f, " join of #{left} and #{right} on the first {key_count}")?;
                     condition.iter().try_for_each(|condition| write!(f, " and {condition}"))?;
+                    max_rows
+                        .iter()
+                        .try_for_each(|rows| write!(f, ", for at most {rows} rows on one side"))?;
                 }
                 Operator::Aggregate(input, Aggregate { key_count, calls }) => {
                     write!(f, "Group #{input} by the first {key_count}")?;
@@ -284,6 +353,10 @@ impl View {
                     order.len()
                 )?,
                 Operator::Unnest(input) => write!(f, "Expand the first column of #{input}")?,
+                Operator::Clock(input, clocked) => {
+                    let Clocked { reading, value, .. } = &**clocked;
+                    write!(f, "Add {value} to #{input}, where … follows {reading}")?;
+                }
                 Operator::Empty => f.write_str("No rows")?,
                 Operator::Top(input, Top { key_count, order, offset, limit, .. }) => write!(
                     f,
@@ -294,7 +367,10 @@ impl View {
             }
             writeln!(f)?;
         }
-        Ok(())
+
+        let has_clock = self.operators.iter().any(|it| matches!(it, Operator::Clock(..)));
+        let zone = self.time_zone.as_deref().or(has_clock.then_some("UTC"));
+        zone.map_or(Ok(()), |zone| writeln!(f, "Time zone: {zone}"))
     }
 }
 

@@ -1,6 +1,7 @@
 //! Declares the SQL table for a table that a source captures.
 
 use super::Planner;
+use crate::collation::ColumnOrder;
 use crate::error::{Error, Result};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::{Format, FormatSpec};
@@ -14,6 +15,8 @@ pub struct CapturedColumn {
     pub field: String,
     pub ty: Type,
     pub postgres_type: Option<PostgresType>,
+    /// `None` for a column that is no enum and has no collation of its own.
+    pub order: Option<ColumnOrder>,
     pub is_key: bool,
 }
 
@@ -36,12 +39,13 @@ impl Planner<'_> {
     ) -> Result<Source> {
         let mut format = FormatSpec::new(Format::Avro);
         let mut declared = Vec::new();
-        for CapturedColumn { name, field, ty, postgres_type, is_key } in columns {
+        for CapturedColumn { name, field, ty, postgres_type, order, is_key } in columns {
             let name = sql_name(name, columns);
             if !name.eq_ignore_ascii_case(field) {
                 format.field_names.insert(name.clone(), field.clone());
             }
             capture.postgres_types.extend(postgres_type.map(|it| (name.clone(), it)));
+            capture.rules.column_orders.extend(order.clone().map(|it| (name.clone(), it)));
 
             let role = if *is_key { ColumnRole::Key } else { ColumnRole::Value };
             declared.push(Column { name, ty: ty.clone(), role });

@@ -6,6 +6,7 @@ mod captured;
 mod comma_join;
 mod create;
 mod declaration;
+mod dialect_warnings;
 mod from;
 mod insert;
 mod join;
@@ -194,6 +195,16 @@ impl Planner<'_> {
             Statement::DropType { name, .. } => {
                 self.prepare(Change::DropType(name.text.clone()), "Type dropped")
             }
+            Statement::CreateFunction(create) => self.create_function(create, text),
+            Statement::DropFunction { name, if_exists: true }
+                if self.catalog.function(&name.text).is_none() =>
+            {
+                return Ok(Planned::Nothing(format!("There is no function {}.", name.text)));
+            }
+            Statement::DropFunction { name: Name { text, .. }, .. } => self.prepare(
+                Change::DropFunction(text.clone()),
+                format!("Dropped the function {text}"),
+            ),
             Statement::Terminate(query) => {
                 self.prepare(Change::Terminate(id(query)), "Query terminated")
             }

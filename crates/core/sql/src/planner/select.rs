@@ -11,6 +11,7 @@ use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, WINDOWSTART};
+use crate::parser::Dialect;
 use crate::plan::index::IndexScan;
 use crate::plan::{JoinMethod, Pipeline, Step};
 use crate::source::{Source, SourceKind};
@@ -76,6 +77,10 @@ impl Input {
 }
 
 impl Select {
+    pub fn dialect(&self) -> Dialect {
+        if self.pipeline.view().is_some() { Dialect::Postgres } else { Dialect::Ksqldb }
+    }
+
     /// Returns a copy of this query for use while its columns are only provisionally inferred. The
     /// copy fails with [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) at a record that could
     /// change those columns.
@@ -194,7 +199,7 @@ impl Planner<'_> {
             items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
 
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
-        let sorted_text = sort_keys.iter().filter_map(|it| text_column(&it.expr)).collect();
+        let sorted_text: Vec<_> = sort_keys.iter().filter_map(|it| text_column(&it.expr)).collect();
         let mut pipeline = query::finish(
             flow.pipeline,
             items.into_iter().chain(sort_keys).map(|item| item.expr).collect(),
@@ -207,6 +212,7 @@ impl Planner<'_> {
         // After the subquery of a push query, WHERE does not read the columns of a source.
         let source_filter = filter.filter(|_| mode == Mode::History || !query.has_subquery());
         let inputs = self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref());
+        self.warn_of_dialect(&pipeline, &inputs, !sorted_text.is_empty(), mode == Mode::Push);
         self.warn_of_divided_sums(&pipeline);
         self.warn_of_mixed_offsets(&pipeline, &inputs);
         self.warn_of_text_order(sorted_text, &pipeline, inputs.iter().map(|it| &it.source));

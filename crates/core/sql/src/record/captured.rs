@@ -19,6 +19,8 @@ pub(super) struct CapturedColumns {
     /// The fields' names, with the types that their columns have in a view.
     fields: Vec<Field>,
     wanted: Vec<bool>,
+    /// The positions and labels of the enums whose order the query uses.
+    enums: Vec<(usize, Vec<String>)>,
     pub declared_offset: i64,
     /// For each schema, the positions of the used columns that it has in another type family.
     retyped: Cache<SchemaId, Arc<[usize]>, 1_000>,
@@ -39,7 +41,12 @@ impl CapturedColumns {
             columns.extend(table.fields(Part::Key));
         }
 
+        let labels = columns.iter().map(|column| capture.rules.checked_enums.get(&column.name));
+        let enums =
+            labels.enumerate().filter_map(|(index, it)| Some((index, it?.clone()))).collect();
+
         Some(CapturedColumns {
+            enums,
             fields: columns.into_iter().map(field).collect(),
             wanted: wanted.to_vec(),
             declared_offset: capture.declared_offset,
@@ -53,7 +60,10 @@ impl CapturedColumns {
 
     pub fn retyped(&self, id: SchemaId, layout: &Layout) -> Arc<[usize]> {
         self.retyped.get(&id).unwrap_or_else(|| {
-            let all = layout.retyped_columns(&self.fields).into_iter();
+            let reordered = self.enums.iter().filter_map(|(index, labels)| {
+                layout.reorders(&self.fields[*index].name, labels).then_some(*index)
+            });
+            let all = layout.retyped_columns(&self.fields).into_iter().chain(reordered);
             self.retyped.insert(id, all.filter(|index| self.is_wanted(*index)).collect())
         })
     }

@@ -56,6 +56,9 @@ pub(crate) struct MigrationCheck {
     value_columns: usize,
     /// The positions and names of the value's REAL columns, which are declared as DOUBLE.
     real_columns: Vec<(usize, String)>,
+    /// The enums whose order the query uses: their position among the columns of the value and then
+    /// of the key, their name and their labels.
+    enums: Vec<(usize, String, Vec<String>)>,
 }
 
 impl MigrationCheck {
@@ -65,7 +68,13 @@ impl MigrationCheck {
         let names = table.fields(Part::Value).into_iter().map(|it| it.name).enumerate();
         let is_real = |name: &str| capture.postgres_types.get(name) == Some(&PostgresType::Real);
 
+        let enums = table.row_columns().into_iter().enumerate().filter_map(|(index, column)| {
+            let labels = capture.rules.checked_enums.get(&column.name)?;
+            Some((index, column.name.clone(), labels.clone()))
+        });
+
         Some(MigrationCheck {
+            enums: enums.collect(),
             declared_offset: capture.declared_offset,
             real_columns: names.filter(|(_, name)| is_real(name)).collect(),
             table: table.name.clone(),
@@ -84,11 +93,23 @@ impl MigrationCheck {
         })
     }
 
+    fn new_label(&self, key: &[Value], value: &[Value]) -> Option<Value> {
+        self.enums.iter().find_map(|(index, name, labels)| {
+            let label = value.iter().chain(key).nth(*index)?.as_str()?;
+            let is_new = labels.iter().all(|known| known != label);
+            is_new.then(|| format!("The enum of the column {name} has a new label.").into())
+        })
+    }
+
     pub fn check(&self, offset: i64, key: &[Value], value: Option<&mut Row>) -> Verdict {
         let must_fit = offset >= self.declared_offset && value.is_some();
         let key_note = key.get(self.key_columns);
         let value_note = value.and_then(|row| {
-            if row.len() > self.value_columns { row.pop() } else { self.widened_real(row) }
+            if row.len() > self.value_columns {
+                row.pop()
+            } else {
+                self.widened_real(row).or_else(|| self.new_label(key, row))
+            }
         });
 
         match key_note.or(value_note.as_ref()) {

@@ -226,3 +226,16 @@ $1 & $2 | 8
 make_time(i1, 7, $1)
 make_timestamp(2024, 2, 29, 23, i1, m1)
 to_char(c1, 'HH24:MI:SS.US FMHH12 AM')
+$1 << i2
+$1 >> i2
+date_trunc('day', $1::timestamptz, 'America/New_York')
+date_trunc('hour', t1::timestamptz, 'Asia/Kathmandu')
+date_trunc('quarter', age(t1, d2))
+date_trunc('day', age(t1, d2))
+date_trunc('minute', age(t1, t2))
+greatest(interval '1 month', interval '30 days', age(t1, d2))
+least(interval '30 days', age(t1, d2), interval '1 month')
+greatest('a'::char(3), s1::bpchar, 'a'::char(1))
+m1::real IN (0.05, 19.99, i2)
+m1::real IN (0.05)
+m1::real = ANY (ARRAY[0.05, 19.99])

@@ -156,3 +156,8 @@ SELECT (SELECT s FROM b WHERE b.id = a.k), EXISTS (SELECT FROM c WHERE c.k = a.n
 SELECT to_jsonb(coalesce(m, 0)) = '0' AS zero, count(*) FROM a GROUP BY coalesce(m, 0)
 SELECT t - d AS gap, count(DISTINCT k), array_agg(id ORDER BY id), stddev(n) FROM a GROUP BY GROUPING SETS (t - d, (), ())
 SELECT id, EXISTS (SELECT FROM b WHERE b.k = a.k UNION SELECT FROM c WHERE c.k = a.k), EXISTS (SELECT FROM b WHERE b.k = a.k EXCEPT SELECT FROM c WHERE c.k = a.k) AS alone FROM a
+SELECT (SELECT sum(b.k * a.k) FROM b) FROM a
+SELECT id FROM a WHERE NOT EXISTS (SELECT FROM b WHERE NOT EXISTS (SELECT FROM c WHERE c.k = a.k AND c.n = b.n))
+SELECT a.id, b.id AS other FROM a FULL JOIN b ON a.k = b.k AND a.n < b.n CROSS JOIN c WHERE c.k > a.k OR c.n = b.n
+SELECT a.id, b.id AS other FROM a LEFT JOIN b ON a.k = ANY (ARRAY[b.k, b.n])
+SELECT id, (SELECT count(*) FROM (SELECT FROM b WHERE b.k = a.k ORDER BY n FETCH FIRST ROW WITH TIES) x) AS tied FROM a

@@ -1,8 +1,6 @@
 -- Views over the inputs of tables.sql that are refused, each with a part of the message.
 SELECT (SELECT max(a.k) FROM b) FROM a -- only an enclosing query's columns
 SELECT (SELECT max((SELECT n FROM c WHERE c.id = a.k)) FROM b) FROM a -- only an enclosing query's columns
-SELECT (SELECT sum(b.k * a.k) FROM b) FROM a -- needs an equality
-SELECT id FROM a WHERE NOT EXISTS (SELECT FROM b WHERE NOT EXISTS (SELECT FROM c WHERE c.k = a.k AND c.n = b.n)) -- needs an equality
 SELECT (SELECT count(*) FROM b FULL JOIN c ON b.k = c.k AND c.n = a.n WHERE b.k = a.k) FROM a -- FULL JOIN
 SELECT (SELECT sum(b.n * a.n) FROM b WHERE b.k = a.k) FROM a GROUP BY k -- must be in GROUP BY
 WITH w AS (SELECT n FROM b WHERE b.k = a.k) SELECT (SELECT max(n) FROM w) FROM a -- no relation A
@@ -15,3 +13,4 @@ SELECT to_jsonb(m / 3)::text FROM a -- no fixed scale
 SELECT list ->> 0 FROM (SELECT jsonb_agg(m / 3) AS list FROM a) x -- no fixed scale
 SELECT coalesce(m, 0)::text FROM a GROUP BY coalesce(m, 0) -- no fixed scale
 SELECT to_char(h, 'YYYY') FROM a -- TO_CHAR for (TIME
+SELECT id FROM a ORDER BY k OFFSET 1 FETCH FIRST 2 ROWS WITH TIES -- OFFSET together with WITH TIES

@@ -190,6 +190,15 @@ impl World {
         planner.plan(&parse(text, &self.catalog)?, text)
     }
 
+    pub fn plan_index(&self, text: &str) -> headwater_sql::Index {
+        let Ok(headwater_sql::ast::Statement::CreateIndex(create)) = parse(text, &self.catalog)
+        else {
+            panic!("{text} creates no index")
+        };
+        let World { catalog, host, properties, .. } = self;
+        Planner { catalog, topics: self, host, properties }.plan_index(&create).expect(text)
+    }
+
     pub fn execute(&mut self, text: &str) -> Result<Outcome, Error> {
         match self.plan(text)? {
             Planned::Nothing(message) => Ok(Outcome::Message(message)),

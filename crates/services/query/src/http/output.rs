@@ -166,6 +166,7 @@ impl Output {
     }
 
     async fn write_header(&mut self, header: Header<'_>) {
+        let dialect = header.dialect();
         let Header { query_id, columns, key_columns, is_live, .. } = header;
         (self.columns, self.is_live) = (columns.to_vec(), is_live);
         let (names, types): (Vec<_>, Vec<_>) =
@@ -180,7 +181,7 @@ impl Output {
                     )
                 };
                 let schema = columns.iter().enumerate().map(column).collect::<Vec<_>>().join(", ");
-                self.json(&QueryItem::Header { query_id, schema });
+                self.json(&QueryItem::Header { query_id, schema, dialect });
             }
             Layout::Arrays { .. } => {
                 let warnings = std::mem::take(&mut self.warnings);
@@ -188,6 +189,7 @@ impl Output {
                     column_names: names,
                     column_types: types,
                     query_id,
+                    dialect,
                     warnings,
                 })
             }

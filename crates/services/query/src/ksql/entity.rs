@@ -208,15 +208,17 @@ pub(crate) struct Variable {
 
 #[derive(Serialize)]
 pub(crate) struct FunctionSummary {
-    pub name: &'static str,
+    pub name: String,
     #[serde(rename = "type")]
     pub kind: &'static str,
     pub category: &'static str,
+    /// The dialects that have a function of this name.
+    pub dialects: Vec<&'static str>,
 }
 
 #[derive(Serialize)]
 pub(crate) struct FunctionDescription {
-    pub name: &'static str,
+    pub name: String,
     #[serde(rename = "type")]
     pub kind: &'static str,
     pub author: &'static str,

@@ -38,7 +38,12 @@ pub(crate) enum ErrorBody<'a> {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub(crate) enum QueryItem<'a> {
-    Header { query_id: &'a str, schema: String },
+    Header {
+        query_id: &'a str,
+        schema: String,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        dialect: Option<&'static str>,
+    },
     ErrorMessage(ErrorBody<'a>),
 }
 
@@ -49,6 +54,8 @@ pub(crate) struct StreamHeader<'a> {
     pub column_names: Vec<String>,
     pub column_types: Vec<String>,
     pub query_id: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dialect: Option<&'static str>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

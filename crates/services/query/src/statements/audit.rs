@@ -104,6 +104,11 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
         Statement::Alter { kind, name, .. } => ("ALTER", source(kind, name)),
         Statement::CreateType { name, .. } => ("CREATE", format!("TYPE {}", name.text)),
         Statement::DropType { name, .. } => ("DROP", format!("TYPE {}", name.text)),
+        Statement::CreateFunction(it) => (
+            if it.or_replace { "CREATE OR REPLACE" } else { "CREATE" },
+            format!("FUNCTION {}", it.name.text),
+        ),
+        Statement::DropFunction { name, .. } => ("DROP", format!("FUNCTION {}", name.text)),
         Statement::CreateIndex(create) => {
             let name = create.name.as_ref().map_or(String::new(), |name| format!("{} ", name.text));
             ("CREATE", format!("INDEX {name}ON {}", create.view.text))

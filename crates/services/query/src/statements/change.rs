@@ -40,6 +40,8 @@ pub(super) fn command_id(statement: &Statement) -> String {
         Statement::Alter { kind, name, .. } => format!("{}/{}/alter", of(kind), name.text),
         Statement::CreateType { name, .. } => format!("type/{}/create", name.text),
         Statement::DropType { name, .. } => format!("type/{}/drop", name.text),
+        Statement::CreateFunction(it) => format!("function/{}/create", it.name.text),
+        Statement::DropFunction { name, .. } => format!("function/{}/drop", name.text),
         Statement::Manage(it) => {
             format!("{}/{}/{}", it.kind, it.name.text, it.action.verb().to_lowercase())
         }

@@ -1,12 +1,15 @@
 //! SHOW FUNCTIONS and DESCRIBE FUNCTION.
 
+use headwater_host::AclOperation;
 use headwater_sql::ast::Name;
 use headwater_sql::functions::{Kind, Reference, ksqldb_reference, postgres_reference};
-use headwater_sql::suggestion;
+use headwater_sql::{Catalog, Dialect, SqlFunction, suggestion};
 
 use super::unknown;
+use crate::catalog::State;
 use crate::failure::Result;
 use crate::ksql::entity::{Argument, Entity, FunctionDescription, FunctionSummary, Overload};
+use crate::server::Call;
 
 /// ksqlDB's API has no type for window functions.
 fn function_type(function: &Reference) -> &'static str {
@@ -17,13 +20,54 @@ fn function_type(function: &Reference) -> &'static str {
     }
 }
 
-pub(super) fn list() -> Entity {
-    let all = ksqldb_reference().into_iter().map(|function| FunctionSummary {
-        name: function.names[0],
-        kind: function_type(&function),
-        category: function.family,
-    });
-    Entity::FunctionNames { functions: all.collect() }
+/// Each name once: those of ksqlDB's dialect, the others of PostgreSQL's, and then the users' own.
+pub(super) fn summaries(catalog: &Catalog) -> Vec<FunctionSummary> {
+    let mut all: Vec<FunctionSummary> = Vec::new();
+    let mut add = |name: &str, kind, category, dialect: Dialect| match all
+        .iter_mut()
+        .find(|known| known.name == name)
+    {
+        Some(known) => known.dialects.push(dialect.name()),
+        None => all.push(FunctionSummary {
+            name: name.to_owned(),
+            kind,
+            category,
+            dialects: vec![dialect.name()],
+        }),
+    };
+
+    let references =
+        [(Dialect::Ksqldb, ksqldb_reference()), (Dialect::Postgres, postgres_reference())];
+    for (dialect, functions) in references {
+        for function in functions {
+            for name in &function.names {
+                add(name, function_type(&function), function.family, dialect);
+            }
+        }
+    }
+    catalog.functions().for_each(|it| add(&it.name, "SCALAR", "User-defined", Dialect::Postgres));
+    all
+}
+
+/// Describes a function of CREATE FUNCTION by its statement, if the caller may describe what it reads.
+pub(super) async fn describe_own(
+    call: &Call,
+    state: &State,
+    function: &SqlFunction,
+) -> Result<Entity> {
+    for input in function.inputs.iter().filter_map(|name| state.catalog.source(name)) {
+        call.require(AclOperation::Describe, &input.topic).await?;
+    }
+
+    Ok(Entity::DescribeFunction(FunctionDescription {
+        name: function.name.clone(),
+        kind: "SCALAR",
+        author: "",
+        version: "",
+        path: "catalog",
+        description: function.statement.clone(),
+        functions: Vec::new(),
+    }))
 }
 
 fn with_example(function: &Reference) -> String {
@@ -80,7 +124,7 @@ pub(super) fn describe(name: &Name) -> Result<Entity> {
     };
 
     Ok(Entity::DescribeFunction(FunctionDescription {
-        name: spelling,
+        name: spelling.to_owned(),
         kind: function_type(function),
         author: "Headwater",
         version: "",
@@ -104,7 +148,7 @@ mod tests {
     #[test]
     fn the_functions_of_both_dialects_are_described() {
         let json_agg = described("json_agg").expect("a synonym");
-        assert_eq!((json_agg.name, json_agg.kind), ("JSON_AGG", "AGGREGATE"));
+        assert_eq!((&*json_agg.name, json_agg.kind), ("JSON_AGG", "AGGREGATE"));
         assert_eq!(json_agg.functions[0].description, "JSON_AGG(value T) JSONB");
 
         let log = described("LOG").expect("a function").description;
@@ -112,5 +156,11 @@ mod tests {
         assert!(ksqldb.contains("by default e") && postgres.contains("by default 10"), "{log}");
 
         assert!(described("DATE_BINS").is_none());
+
+        let all = summaries(&Catalog::default());
+        let dialects =
+            |name: &str| all.iter().find(|it| it.name == name).map(|it| it.dialects.join(" "));
+        let expected = ["ksqlDB PostgreSQL", "PostgreSQL", "ksqlDB"].map(|it| Some(it.to_owned()));
+        assert_eq!(["LOG", "DATE_BIN", "LATEST_BY_OFFSET"].map(dialects), expected);
     }
 }

@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
-    KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type,
+    Dialect, KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type,
     processing_log_source, suggestion,
 };
 
@@ -219,7 +219,8 @@ fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummar
 
 fn plan_description(state: &State, query: &PersistentQuery) -> QueryDescription {
     let sink = query.plan.sink.as_ref();
-    let mut execution_plan = query.plan.to_string();
+    let dialect = if query.plan.is_view() { Dialect::Postgres } else { Dialect::Ksqldb };
+    let mut execution_plan = format!("Dialect: {}\n{}", dialect.name(), query.plan);
     if query.plan.is_view() {
         let consistency = state.catalog.consistency(&query.plan);
         execution_plan = format!("{}\n{consistency}\n", execution_plan.trim_end());
@@ -385,7 +386,9 @@ pub(super) async fn show(
                 default_properties: [],
             }
         }
-        Listing::Functions => functions::list(),
+        Listing::Functions => {
+            Entity::FunctionNames { functions: functions::summaries(&state.catalog) }
+        }
         Listing::Types => {
             let described = |ty: &Type| CustomType { schema: ty.into(), type_text: ty.to_string() };
             Entity::TypeList {
@@ -539,7 +542,7 @@ pub(super) async fn explain(
             let description = QueryDescription {
                 statement_text: text.to_owned(),
                 query_type: if select.is_push { "PUSH" } else { "PULL" },
-                execution_plan: select.to_string(),
+                execution_plan: format!("Dialect: {}\n{select}", select.dialect().name()),
                 fields: select.columns.iter().map(FieldInfo::from).collect(),
                 sources: select.inputs.iter().map(|it| it.source.name.clone()).collect(),
                 ..QueryDescription::default()
@@ -598,9 +601,7 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
             .iter()
             .map(|query| spelled(&query.id, false))
             .collect(),
-        functions: headwater_sql::functions::all()
-            .map(|function| function.name.to_owned())
-            .collect(),
+        functions: functions::summaries(&state.catalog).into_iter().map(|it| it.name).collect(),
         keywords: KEYWORDS.iter().map(|keyword| (*keyword).to_owned()).collect(),
     })
 }

@@ -23,7 +23,7 @@ use std::time::Duration;
 use headwater_host::AclOperation;
 use headwater_host::platform::json::error_message;
 use headwater_sql::ast::{Listing, Manage, Name, Statement};
-use headwater_sql::{Planned, Planner, parse, substitute};
+use headwater_sql::{Planned, Planner, parse_in, substitute};
 use serde_json::{Map, Value};
 use tokio::time::Instant;
 
@@ -126,7 +126,8 @@ pub(crate) async fn execute(
     let located = |failure: Failure| failure.located(&text, lines_before);
 
     let state = call.state().await?;
-    let statement = tokio::task::block_in_place(|| parse(&text, &state.catalog))
+    let dialect = properties::dialect(call.server.context.settings(), &session.properties);
+    let statement = tokio::task::block_in_place(|| parse_in(dialect, &text, &state.catalog))
         .map_err(|error| located(error.into()))?;
     match (
         matches!(
@@ -301,7 +302,10 @@ impl Execution<'_> {
             Statement::DescribeAll { kind, extended } => {
                 inspect::describe_all(call, state, *kind, *extended).await?
             }
-            Statement::DescribeFunction(name) => functions::describe(name)?,
+            Statement::DescribeFunction(name) => match state.catalog.function(&name.text) {
+                Some(function) => functions::describe_own(call, state, function).await?,
+                None => functions::describe(name)?,
+            },
             Statement::ExplainQuery(id) => {
                 session.warnings.extend(inspect::query_warnings(call, state, Some(id)).await?);
                 inspect::explain_query(call, state, id).await?

@@ -7,7 +7,7 @@
 use axum::http::StatusCode;
 use headwater_host::{AclOperation, Clients, Resource};
 use headwater_sql::ast::{Create, Statement};
-use headwater_sql::{Change, Column, ColumnRole, Command, Planned, Source, Type};
+use headwater_sql::{Change, Column, ColumnRole, Command, Planned, Source, SqlFunction, Type};
 
 use super::Execution;
 use crate::catalog::State;
@@ -92,6 +92,9 @@ impl Execution<'_> {
             }
             Change::Drop(name) => self.require_owner(name, owner_of_source(name))?,
             Change::DropType(name) => self.require_owner(name, state.owners.types.get(name))?,
+            Change::PutFunction(SqlFunction { name, .. }) | Change::DropFunction(name) => {
+                self.require_owner(name, state.owners.functions.get(name))?
+            }
             _ => {}
         }
         Ok(None)

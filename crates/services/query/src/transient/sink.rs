@@ -22,6 +22,11 @@ impl<'a> Header<'a> {
         Header { query_id, columns, key_columns, is_live: *is_push, select: Some(select) }
     }
 
+    /// The name of the query's dialect; `None` for PRINT.
+    pub(crate) fn dialect(&self) -> Option<&'static str> {
+        self.select.map(|select| select.dialect().name())
+    }
+
     /// The columns with the types that they have in PostgreSQL's dialect.
     pub(crate) fn postgres_columns(&self) -> Vec<Field> {
         self.select.map_or_else(|| self.columns.to_vec(), Select::postgres_columns)

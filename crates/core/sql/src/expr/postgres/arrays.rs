@@ -121,6 +121,11 @@ pub(super) fn from_string(args: &[Value], _: &Type) -> Outcome {
 }
 
 pub(super) fn series(args: &[Value], ty: &Type) -> Outcome {
+    series_by(args, &|time| time::add_interval(&[time.clone(), args[2].clone()], ty))
+}
+
+/// A series in which `next_time` adds the step to a timestamp.
+pub(super) fn series_by(args: &[Value], next_time: &dyn Fn(&Value) -> Outcome) -> Outcome {
     let step = args.get(2).cloned().unwrap_or(Value::Integer(1));
     let direction = step.as_i64().map_or_else(|| Interval::of(&step).length(), i128::from).cmp(&0);
     if direction.is_eq() {
@@ -130,7 +135,7 @@ pub(super) fn series(args: &[Value], ty: &Type) -> Outcome {
     let next = |previous: &Outcome| match previous.as_ref().ok()? {
         Value::Integer(number) => number.checked_add(integer(&step) as i32).map(|it| Ok(it.into())),
         Value::BigInt(number) => number.checked_add(integer(&step)).map(|it| Ok(it.into())),
-        time => Some(time::add_interval(&[time.clone(), step.clone()], ty)),
+        time => Some(next_time(time)),
     };
     let values = std::iter::successors(Some(Ok(args[0].clone())), next);
     bounded(values.take_while(|it| !it.as_ref().is_ok_and(|it| it.cmp(&args[1]) == direction)))

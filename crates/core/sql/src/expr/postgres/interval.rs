@@ -264,3 +264,19 @@ pub(super) fn extract(args: &[Value], ty: &Type) -> Outcome {
     };
     from_decimal(number, ty)
 }
+
+/// DATE_TRUNC of an interval, which rounds each part towards zero.
+pub(super) fn truncate(args: &[Value], _: &Type) -> Outcome {
+    let (unit, interval) = (string(&args[0]), Interval::of(&args[1]));
+    let Interval { months, micros, .. } = interval;
+
+    match temporal::calendar_unit(unit) {
+        Some((0, unit_ms)) if unit_ms * MILLISECOND == DAY => Interval { micros: 0, ..interval },
+        Some((0, unit_ms)) if unit_ms * MILLISECOND < DAY => {
+            Interval { micros: micros - micros % (unit_ms * MILLISECOND), ..interval }
+        }
+        Some((unit @ 1.., _)) => Interval { months: months - months % unit, ..Interval::default() },
+        _ => return Err(unsupported("unit of an interval", unit)),
+    }
+    .to_value()
+}

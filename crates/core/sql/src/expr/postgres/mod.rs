@@ -10,11 +10,13 @@ mod formatting;
 mod interval;
 mod json;
 mod numbers;
+mod order;
 mod powers;
 pub(crate) mod regexp;
 pub(crate) mod statistics;
 mod text;
 mod time;
+mod zoned;
 
 use std::f64::consts::PI;
 
@@ -308,8 +310,47 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("JSONB_STRIP_NULLS", &["jsonb -> jsonb"], json::strip_nulls),
 ];
 
+const SHIFTED: &[&str] = &["int int -> int", "bigint int -> bigint"];
+
+/// The functions that release 0.4.0 lacks, so that a plan with one of them has version 4.
+static OF_VERSION_4: &[Function] = &[
+    strict("<<", SHIFTED, |args, _| numbers::shift(args, i32::wrapping_shl, i64::wrapping_shl)),
+    strict(">>", SHIFTED, |args, _| numbers::shift(args, i32::wrapping_shr, i64::wrapping_shr)),
+    strict("INTERVAL TRUNC", &["text interval -> interval"], interval::truncate),
+    taking_nulls("GREATEST BY KEY", |args, _| order::extreme(args, true)),
+    taking_nulls("LEAST BY KEY", |args, _| order::extreme(args, false)),
+    prepared("SORT KEY", &[], |call| order::prepare_key(call, true)),
+    prepared("COLLATION KEY", &[], |call| order::prepare_key(call, false)),
+    prepared("ENUM KEY", &[], order::prepare_enum_key),
+    strict("TEXT OF KEY", &[], order::text_of_key),
+    strict("CLOCK VALUE", &[], clock_value),
+    strict("IN ZONE", &[], zoned::convert),
+    strict("ADD INTERVAL IN ZONE", &[], zoned::add_interval),
+    strict("DATE_TRUNC IN ZONE", &["text text timestamptz -> timestamptz"], zoned::date_trunc),
+    strict("SERIES IN ZONE", &[], zoned::series),
+    strict("TEXT IN ZONE", &[], zoned::to_text),
+    strict("PARSE IN ZONE", &[], zoned::parse),
+];
+
+pub(crate) fn all() -> impl Iterator<Item = &'static Function> {
+    FUNCTIONS.iter().chain(OF_VERSION_4)
+}
+
 pub(crate) fn find(name: &str) -> Option<&'static Function> {
-    FUNCTIONS.iter().find(|function| function.name == name)
+    all().find(|function| function.name == name)
+}
+
+pub(crate) fn is_of_version_4(name: &str) -> bool {
+    OF_VERSION_4.iter().any(|function| function.name == name)
+}
+
+/// The value in the column of a clock operator, or its error.
+fn clock_value(args: &[Value], _: &Type) -> Outcome {
+    match args[0].as_slice() {
+        Some([value, Value::Null]) => Ok(value.clone()),
+        Some([_, message]) => Err(ValueError::argument(string(message))),
+        _ => unreachable!("the operator writes a value and a message"),
+    }
 }
 
 fn not_null(values: &[Value]) -> impl Iterator<Item = &Value> {

@@ -144,3 +144,16 @@ pub(super) fn bitwise(args: &[Value], operator: fn(i64, i64) -> i64) -> Outcome 
     let bits = operator(integer(&args[0]), integer(&args[1]));
     Ok(if matches!(args[0], Value::Integer(_)) { (bits as i32).into() } else { bits.into() })
 }
+
+/// As in PostgreSQL on x86-64 and ARM, the distance counts modulo the number of bits.
+pub(super) fn shift(
+    args: &[Value],
+    narrow: fn(i32, u32) -> i32,
+    wide: fn(i64, u32) -> i64,
+) -> Outcome {
+    let distance = integer(&args[1]) as u32;
+    Ok(match args[0] {
+        Value::Integer(number) => narrow(number, distance).into(),
+        ref number => wide(integer(number), distance).into(),
+    })
+}

@@ -82,6 +82,19 @@ impl Layout {
         self.members(self.without_null(self.root)).iter().filter_map(retyped).collect()
     }
 
+    /// Whether the field `name` is an enum that has some of `labels` in another order.
+    pub fn reorders(&self, name: &str, labels: &[String]) -> bool {
+        let mut members = self.members(self.without_null(self.root)).iter();
+        let member = members.find(|member| member.name.eq_ignore_ascii_case(name));
+        let written = member.and_then(|it| self.labels[self.without_null(it.node)].as_deref());
+
+        // The schema does not escape a comma, so its list is ambiguous if a label has one.
+        let rank = |label: &str| labels.iter().position(|known| known == label);
+        written
+            .filter(|written| *written != labels.join(","))
+            .is_some_and(|written| !written.split(',').filter_map(rank).is_sorted())
+    }
+
     fn fits(&self, id: usize, declared: &Type) -> bool {
         let id = self.without_null(id);
         let element = match (&self.nodes[id], declared) {

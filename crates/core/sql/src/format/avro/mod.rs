@@ -22,6 +22,8 @@ pub(crate) struct Layout {
     /// For each node, the logical type that its SQL type does not express.
     logical_types: Vec<Option<Logical>>,
     families: Vec<Option<Family>>,
+    /// For each node of a captured enum, its labels with commas between them.
+    labels: Vec<Option<String>>,
     root: usize,
     /// The name and the aliases of the root, without their namespaces.
     root_names: Vec<String>,
@@ -65,6 +67,7 @@ impl Layout {
             nodes: root.all_types().map(node).collect(),
             logical_types: root.all_types().map(logical_type).collect(),
             families: root.all_types().map(Family::of_avro).collect(),
+            labels: root.all_types().map(super::family::enum_labels).collect(),
             root: root.index(),
             root_names: names.map(|name| without_namespace(name).to_owned()).collect(),
         }

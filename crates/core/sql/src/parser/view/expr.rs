@@ -121,6 +121,10 @@ impl ViewParser<'_, '_, '_> {
     /// The operator that comes next. The name of a negated one begins with NOT.
     fn next_operator(&self) -> Result<Option<(&'static str, Precedence)>> {
         Ok(Some(match self.peek(0) {
+            Token::ShiftLeft => ("<<", Precedence::Other),
+            Token::Gt if self.parser.peek_nth_token_ref(1).span == self.span() => {
+                (">>", Precedence::Other)
+            }
             Token::Eq => ("=", Precedence::Comparison),
             Token::Neq => ("<>", Precedence::Comparison),
             Token::Lt => ("<", Precedence::Comparison),
@@ -167,7 +171,8 @@ impl ViewParser<'_, '_, '_> {
     fn infix(&mut self, left: Expr, (name, level): (&'static str, Precedence)) -> Result<Expr> {
         let position = self.position();
         if !self.take(name) {
-            self.advance();
+            // The tokens have `>>` as two signs.
+            (0..=usize::from(name == ">>")).for_each(|_| self.advance());
         }
         let mut is_negated = name.starts_with("NOT ");
         let mut name = name.trim_start_matches("NOT ");
@@ -246,7 +251,7 @@ impl ViewParser<'_, '_, '_> {
 
         let array = self.enclosed(Self::expr)?;
         let (name, operands) = match (comparison.unwrap_or(name), array_elements(&array)) {
-            ("=", Some(elements)) => ("IN", elements),
+            ("=", Some(elements)) => ("= ANY", elements),
             ("=", None) => ("IN ARRAY", vec![array]),
             ("LIKE", Some(elements)) if is_negated == is_all => ("LIKE", elements),
             ("ILIKE", Some(elements)) if is_negated == is_all => ("ILIKE", elements),

@@ -2,12 +2,14 @@
 //! reserved words. Syntax that has no rule here is refused.
 
 mod expr;
+mod function;
 mod grouping;
 mod index;
 mod operand;
 mod parameter;
 mod window;
 
+use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
@@ -45,6 +47,10 @@ struct ViewParser<'c, 'p, 'd> {
     count_parameters: Vec<usize>,
     /// The size of the constants into which parameters have been turned.
     parameter_bytes: usize,
+    /// Whether `$1` is a parameter of the function that is being defined.
+    is_in_function: bool,
+    /// The functions of the catalog that have been called.
+    calls: BTreeSet<String>,
 }
 
 impl<'p, 'd> Deref for ViewParser<'_, 'p, 'd> {
@@ -184,6 +190,8 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             parameters: &[],
             count_parameters: Vec::new(),
             parameter_bytes: 0,
+            is_in_function: false,
+            calls: BTreeSet::new(),
         }
     }
 
@@ -360,8 +368,11 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         }
         if query.limit.is_none() && (self.take("FETCH FIRST") || self.take("FETCH NEXT")) {
             query.limit = if self.word(0).is_some() { Some(1) } else { self.row_count()? };
-            self.refuse_any(&["ROWS WITH TIES", "ROW WITH TIES"])?;
-            self.choose(&[("ROWS ONLY", ()), ("ROW ONLY", ())])?;
+            self.choose(&[("ROWS", ()), ("ROW", ())])?;
+            query.has_ties = self.choose(&[("ONLY", false), ("WITH TIES", true)])?;
+            if query.has_ties && query.order_by.is_empty() {
+                return Err(Error::at(self.position(), "WITH TIES needs ORDER BY."));
+            }
         } else if query.limit.is_none() && self.take("LIMIT") {
             query.limit = self.row_count()?;
         }
@@ -520,5 +531,5 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
 }
 
 fn unsorted(body: Body) -> Query {
-    Query { body, order_by: Vec::new(), limit: None, offset: 0 }
+    Query { body, order_by: Vec::new(), limit: None, offset: 0, has_ties: false }
 }

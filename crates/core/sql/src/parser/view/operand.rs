@@ -52,9 +52,8 @@ impl ViewParser<'_, '_, '_> {
             if self.take_token(&Token::DoubleColon) {
                 expr = self.cast(expr)?;
             } else if self.take("COLLATE") {
-                if self.label()?.text != "C" {
-                    return Err(Error::at(position, "The only collation is \"C\"."));
-                }
+                self.skip_schema()?;
+                expr = node(ExprKind::Collate(self.any_name()?.text), vec![expr], position)?;
             } else if self.take_token(&Token::LBracket) {
                 expr = self.subscript(expr, position)?;
             } else if matches!(self.peek(1), Token::Word(_)) && self.take_token(&Token::Arrow) {
@@ -91,7 +90,7 @@ impl ViewParser<'_, '_, '_> {
         if [self.peek(1), self.peek(3)] == [&Token::Period, &Token::LParen] {
             // A function of another schema is the user's own, whatever its name.
             let is_known = self.word(2).is_some_and(|it| it.eq_ignore_ascii_case("GROUP_CONCAT"));
-            if !is_known && !self.is("PG_CATALOG") {
+            if !is_known && !self.is("PG_CATALOG") && !self.is_qualified_function() {
                 return Err(self.refusal(&format!(
                     "the function {}.{}",
                     self.peek(0),
@@ -102,6 +101,10 @@ impl ViewParser<'_, '_, '_> {
         }
 
         let position = self.position();
+        if let Some(parameter) = self.numbered_parameter() {
+            return node(parameter, Vec::new(), position);
+        }
+
         let kind = match [self.peek(0), self.peek(1)] {
             [Token::Number(..), _] => return self.number_literal(""),
             [Token::SingleQuotedString(_), _] => ExprKind::Literal(Literal::String(self.string()?)),
@@ -265,14 +268,14 @@ impl ViewParser<'_, '_, '_> {
     }
 
     /// Whether the next word names no built-in type. psql shows a view's enums without their schema.
-    fn is_custom_type(&self) -> bool {
+    pub(super) fn is_custom_type(&self) -> bool {
         let supported = TYPES.into_iter().flat_map(|(names, _)| names).copied();
         self.is_identifier()
             && !matches!(self.peek(1), Token::Period | Token::LParen | Token::LBracket)
             && !supported.chain(UNSUPPORTED_TYPES.split(' ')).any(|name| self.is(name))
     }
 
-    fn cast_target(&mut self) -> Result<ExprKind> {
+    pub(super) fn cast_target(&mut self) -> Result<ExprKind> {
         let (target, name) = self.type_name()?;
         let mut target = match (name, &self.type_modifiers()?[..]) {
             (_, []) | ("TIME" | "TIMESTAMP" | "TIMESTAMPTZ", [6]) => target,
@@ -355,7 +358,7 @@ impl ViewParser<'_, '_, '_> {
             known if AGGREGATES.contains(&known) => self.aggregate(name, position),
             _ => {
                 let args = self.enclosed(|it| it.arguments(&name))?;
-                node(ExprKind::Call(name), args, position)
+                node(self.call_kind(name, position), args, position)
             }
         }?;
 

@@ -124,11 +124,13 @@ impl Binder<'_> {
         }
         order.iter().try_for_each(|(key, _)| types::ordered(key.clone()).map(drop))?;
 
+        let required_keys = order.len();
         if is_distinct {
             let sorted = args.iter().filter(|arg| !arg.columns().is_empty());
             order.extend(sorted.map(|arg| (arg.clone(), ASCENDING)));
         }
-        Translation { binder: self, calls, is_distinct, filter, order }.function(&call.name, &args)
+        Translation { binder: self, calls, is_distinct, filter, order, required_keys }
+            .function(&call.name, &args)
     }
 
     /// Groups rows by PostgreSQL's equality. Of a key's equal values, a group shows the least.
@@ -174,6 +176,8 @@ struct Translation<'a, 'b> {
     is_distinct: bool,
     filter: Option<Expr>,
     order: Vec<(Expr, Direction)>,
+    /// How many keys of `order` the query has asked for. DISTINCT adds the others.
+    required_keys: usize,
 }
 
 impl Translation<'_, '_> {
@@ -187,7 +191,13 @@ impl Translation<'_, '_> {
         }
 
         let call = AggregateCall { function, is_distinct: self.is_distinct, ty };
-        Ok(self.binder.aggregate_column(call, args, self.calls))
+        let sorts = call.needs_only_first() || call.reads_all_members();
+        let column = self.binder.aggregate_column(call, args, self.calls);
+
+        let sorted = column.as_column().filter(|_| sorts);
+        let keys = [self.required_keys, self.order.len()];
+        self.binder.orders.sorted_arguments.extend(sorted.map(|id| (id, keys)));
+        Ok(column)
     }
 
     fn function(&mut self, name: &str, args: &[Expr]) -> Result<Expr> {

@@ -1,8 +1,9 @@
 //! The state that the binding of one view shares, and the limits on its size.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{replace, take};
 
+use super::collate::Orders;
 use super::relation::{
     BoundCall, BoundWindowCall, ColumnId, ColumnSet, LEFT, Relation, columns_of, position_of,
 };
@@ -24,8 +25,13 @@ const MAX_EXPRESSION_NODES: usize = 200_000;
 
 pub(super) struct Binder<'a> {
     pub planner: &'a Planner<'a>,
-    /// The time at which a history query is planned; `None` in a view, which cannot read the clock.
+    /// The time at which a history query is planned; `None` in a view, whose clock moves.
     pub now_ms: Option<i64>,
+    /// The time zone of a view; `None` for UTC.
+    pub time_zone: Option<String>,
+    pub orders: Orders,
+    /// The functions of the catalog that have been inlined.
+    pub functions: BTreeSet<String>,
     /// The schema with which the query has named each input.
     pub schemas: BTreeMap<String, String>,
     pub inputs: Vec<Pipeline>,
@@ -184,6 +190,9 @@ impl<'a> Binder<'a> {
         Binder {
             planner,
             now_ms,
+            time_zone: None,
+            orders: Orders::default(),
+            functions: BTreeSet::new(),
             schemas,
             inputs,
             columns,

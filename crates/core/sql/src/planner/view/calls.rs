@@ -46,7 +46,16 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             Ok(case(vec![is_equal, types::null(&value.ty), value]))
         }
         ("GREATEST" | "LEAST", [_, ..]) => {
-            Ok(call(name, types::common_type(&args)?, each(types::unify(args)?, types::ordered)?))
+            let ty = types::common_type(&args)?;
+            let values = each(types::unify(args)?, types::ordered)?;
+            if ![CHAR, INTERVAL].contains(&ty) {
+                return Ok(call(name, ty, values));
+            }
+
+            // Equal values of these types can differ, and the first one wins.
+            let pairs =
+                values.into_iter().map(|value| Ok([types::sort_key(value.clone())?, value]));
+            Ok(call(&format!("{name} BY KEY"), ty, pairs.collect::<Result<Vec<_>>>()?.concat()))
         }
         ("CONCAT", [_, ..]) | ("CONCAT_WS", [Expr { ty: Type::String, .. }, _, ..]) => {
             Ok(call(name, Type::String, each(args, printed)?))
@@ -71,6 +80,16 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("TO_CHAR", [time @ Expr { ty: Type::Time, .. }, format]) if has_no_date(format) => {
             let timestamp = operator("+", vec![cast(text("epoch"), &Type::Date)?, time.clone()])?;
             function(name, vec![timestamp, format.clone()])
+        }
+        ("DATE_TRUNC", [_, Expr { ty: INTERVAL, .. }]) => {
+            with_valid_pattern(overload("INTERVAL TRUNC", args)?)
+        }
+        ("DATE_TRUNC", [unit, time, zone])
+            if time.ty == Type::Date || is_timestamp(&time.ty) || is_untyped(time) =>
+        {
+            let args = vec![zone.clone(), unit.clone(), cast(time.clone(), &TIMESTAMPTZ)?];
+            let call = overload("DATE_TRUNC IN ZONE", args)?;
+            if constant_text(zone).is_some() { with_valid_pattern(call) } else { Ok(call) }
         }
         ("DATE_TRUNC" | "TO_CHAR", _) => with_valid_pattern(overload(name, args)?),
         ("TO_TIMESTAMP", [_]) => overload("FROM EPOCH", args),

@@ -44,6 +44,13 @@ fn take_applicable(conditions: &mut Vec<Expr>, [a, b]: [&Relation; 2]) -> Vec<Ex
     conditions.extract_if(.., |it| reads_only(it, &columns)).collect()
 }
 
+/// `value IN (a, b)` as `value = ANY (ARRAY[a, b])`.
+fn as_membership(condition: &Expr) -> Option<Expr> {
+    let (value, list) = args_of("IN", condition)?.split_first()?;
+    let args = vec![value.clone(), types::array(list.to_vec())];
+    (!value.ty.is_nested()).then(|| types::call("IN ARRAY", condition.ty.clone(), args))
+}
+
 /// Whether a condition holds for all rows of a partition or for none.
 fn is_of_partition(condition: &Expr, partition: &[Expr]) -> bool {
     partition.contains(condition)
@@ -181,6 +188,7 @@ impl Binder<'_> {
                 self.parameterize(&mut top.input, early.collect(), values)?;
             }
             Relation::Read { .. } | Relation::Empty => unreachable!("these use no columns"),
+            Relation::Clock(..) => unreachable!("the clock's operators are added later"),
         }
 
         conditions.into_iter().for_each(|condition| relation.filter(condition));
@@ -254,7 +262,9 @@ impl Binder<'_> {
         }
 
         let columns = join.sides.each_ref().map(Relation::columns);
-        let found = join.conditions.iter().find_map(|it| membership(it, columns.each_ref()));
+        let lists = Vec::from_iter(join.conditions.iter().filter_map(as_membership));
+        let found =
+            join.conditions.iter().chain(&lists).find_map(|it| membership(it, columns.each_ref()));
         let extended = (0..2).find(|side| !join.kind.preserves(*side));
         let Some(([value, array], extended)) = found.zip(extended) else { return Ok(()) };
         let array_side = usize::from(reads_only(array, &columns[1]));

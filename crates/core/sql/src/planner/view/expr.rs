@@ -1,9 +1,9 @@
 //! Binds expressions: it resolves their names, and collects what must be computed before them.
 
 use super::binder::{Binder, Context, Prerequisites};
-use super::calls;
 use super::operators::operator;
 use super::types::{self, case, cast, unsupported};
+use super::{calls, clock, collate};
 use crate::ast::Direction;
 use crate::ast::view::{self as ast, CastTarget, ExprKind, SortKey};
 use crate::error::{Error, Result};
@@ -162,6 +162,10 @@ impl Binder<'_> {
                 let args = self.arguments(name, &expr.args, cx, needs)?;
                 self.call(name, args, needs)
             }
+            ExprKind::UserCall { name, .. } => {
+                let args = self.exprs(&expr.args, cx, needs)?;
+                self.user_call(name, args, cx, needs)
+            }
             kind => {
                 let args = self.exprs(&expr.args, cx, needs)?;
                 self.operation(kind, args, cx)
@@ -181,7 +185,8 @@ impl Binder<'_> {
             ExprKind::Row => Ok(types::structure(args)),
             ExprKind::Column { relation, name } => resolve(cx, relation.as_deref(), name),
             ExprKind::Field(name) => field(args.remove(0), name),
-            ExprKind::Operator("IN") if args[0].op == Op::Struct => self.any("=", args),
+            ExprKind::Collate(name) => collate::collated(args.remove(0), name),
+            ExprKind::Operator("IN" | "= ANY") if args[0].op == Op::Struct => self.any("=", args),
             ExprKind::Operator(name @ ("LIKE" | "ILIKE")) if args.len() > 2 => self.any(name, args),
             ExprKind::Operator(name) => operator(name, args),
             ExprKind::WholeRow(alias) => Err(cx.scope.unknown(None, alias)),
@@ -215,9 +220,9 @@ impl Binder<'_> {
         }
 
         match (name, &args[..]) {
-            ("CURRENT_DATE", []) => self.clock(name, &Type::Date),
-            ("LOCALTIME", []) => self.clock(name, &Type::Time),
-            ("LOCALTIMESTAMP", []) => self.clock(name, &LOCAL_TIMESTAMP),
+            ("CURRENT_DATE", []) => self.clock(&Type::Date),
+            ("LOCALTIME", []) => self.clock(&Type::Time),
+            ("LOCALTIMESTAMP", []) => self.clock(&LOCAL_TIMESTAMP),
             (
                 "NOW"
                 | "CURRENT_TIMESTAMP"
@@ -225,11 +230,8 @@ impl Binder<'_> {
                 | "TRANSACTION_TIMESTAMP"
                 | "CLOCK_TIMESTAMP",
                 [],
-            ) => self.clock(name, &TIMESTAMPTZ),
-            ("AGE", [time]) => calls::function(
-                name,
-                vec![self.clock("AGE with one argument", &Type::Date)?, time.clone()],
-            ),
+            ) => self.clock(&TIMESTAMPTZ),
+            ("AGE", [time]) => calls::function(name, vec![self.clock(&Type::Date)?, time.clone()]),
             ("GROUPING", _) if (1..i32::BITS as usize).contains(&args.len()) => {
                 let id = self.new_column(name, &Type::Integer);
                 needs.groupings.push((id, args));
@@ -239,13 +241,8 @@ impl Binder<'_> {
         }
     }
 
-    fn clock(&self, name: &str, ty: &Type) -> Result<Expr> {
-        let now_ms = self.now_ms.ok_or_else(|| {
-            Error::new(format!(
-                "A materialized view changes only with its inputs, so it cannot use {name}. Group \
-                 by the day or hour, and compare with the clock in the SELECT that reads the view."
-            ))
-        })?;
+    fn clock(&self, ty: &Type) -> Result<Expr> {
+        let Some(now_ms) = self.now_ms else { return cast(clock::now(), ty) };
 
         let now = Value::Timestamp(now_ms).display(&Type::Timestamp).to_string();
         cast(cast(types::text(&now), &TIMESTAMPTZ)?, ty)

@@ -13,6 +13,7 @@ use crate::ast::{JoinKind, Name};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::plan::view::Matching;
+use crate::types::Type;
 
 /// The rows of a SELECT before it groups them.
 pub(super) struct Rows {
@@ -153,7 +154,11 @@ impl Binder<'_> {
 
         // As in PostgreSQL, a SELECT that only filters a sorted subquery returns it in its order.
         let is_sorted = !query.order_by.is_empty();
-        if self.is_history() && is_sorted && query.limit.is_none() && outer.is_none() {
+        if self.is_history()
+            && is_sorted
+            && (query.limit.is_none() || query.has_ties)
+            && outer.is_none()
+        {
             relation = Relation::Top(Box::new(Top {
                 input: relation,
                 partition: Vec::new(),
@@ -252,6 +257,14 @@ impl Binder<'_> {
         let mut added = Vec::new();
         for expr in exprs.iter_mut().filter(|it| it.as_column().is_none_or(|id| !own.contains(&id)))
         {
+            // No column can hold `now() - created`, but the enclosing query may only compare it.
+            if self.changes_continuously(expr) {
+                let is_present = self.new_column("TRUE", &Type::Boolean);
+                added.push((is_present, types::boolean(true)));
+                *expr = types::case(vec![self.column(is_present), expr.clone()]);
+                continue;
+            }
+
             let computed = typed(expr.clone());
             let id = self.new_column(&computed.to_string(), &computed.ty);
             *expr = self.column(id);

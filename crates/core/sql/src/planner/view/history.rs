@@ -49,10 +49,11 @@ fn returned((expr, column): (Expr, &Field)) -> Expr {
 
 impl Planner<'_> {
     pub(in crate::planner) fn postgres_select(&self, query: &Query) -> Result<Select> {
-        // The output stage sorts and limits, so that the query can end early.
+        // The output stage sorts and limits, so that the query can end early. It knows no ties.
+        let unlimited = Query { limit: None, offset: 0, ..query.clone() };
+        let (bound, query) = if query.has_ties { (query, &unlimited) } else { (&unlimited, query) };
         let mut binder = Binder::new(self, Some(self.host.now_ms()));
-        let Bound { relation, names, exprs, order, .. } =
-            binder.statement(&Query { limit: None, offset: 0, ..query.clone() })?;
+        let Bound { relation, names, exprs, order, .. } = binder.statement(bound)?;
         // The rows arrive in the order of FROM, so only the query's own order needs a sort.
         let (sort_keys, order): (Vec<_>, Vec<_>) =
             order.into_iter().take(query.order_by.len()).unzip();
@@ -61,6 +62,7 @@ impl Planner<'_> {
         let column_types = exprs.iter().map(|expr| expr.ty.clone()).collect();
         let (columns, exprs) = stored_columns(&names, exprs)?;
         let exprs = exprs.into_iter().zip(&columns).map(returned).chain(sort_keys).collect();
+        let ordered_enums = std::mem::take(&mut binder.orders.ordered_enums);
         let (pipelines, operators) = binder.lower(&relation, exprs)?;
         let first_rows = query.limit.map(|limit| {
             let keys = (columns.len()..).map(|index| Expr::column(index, "", Type::Null));
@@ -76,8 +78,13 @@ impl Planner<'_> {
             || (Source::undeclared("VALUES", "", Vec::new()), Vec::new()),
             |first| (first.source, first.used),
         );
-        let view =
-            View { other_inputs: pipelines.collect(), operators, column_types, ..View::default() };
+        let view = View {
+            other_inputs: pipelines.collect(),
+            operators,
+            column_types,
+            ordered_enums,
+            ..View::default()
+        };
 
         Ok(Select {
             columns,

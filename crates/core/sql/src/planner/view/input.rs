@@ -8,12 +8,14 @@ use super::types::{cast, unsupported};
 use crate::ast::view::{Alias, InputName};
 use crate::ast::{self, Name};
 use crate::error::{Error, Result};
+use crate::expr::postgres::TIMESTAMPTZ;
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
 use crate::parser::schema_of;
 use crate::plan::Pipeline;
 use crate::planner::Planner;
 use crate::planner::query::Mode;
 use crate::source::{ColumnRole, Source};
+use crate::types::Type;
 
 impl Binder<'_> {
     pub fn input(&mut self, name: &InputName, alias: &Alias) -> Result<(Relation, Scope)> {
@@ -23,8 +25,13 @@ impl Binder<'_> {
 
         let writer = self.planner.catalog.materializer(&source.name).filter(|_| source.is_view);
         let upstream = writer.and_then(|query| query.plan.pipeline.view());
-        let types = upstream
+        let mut types = upstream
             .map_or_else(|| self.planner.zoned_types(&source), |it| it.column_types.clone());
+        // In another zone than UTC, the kind of every timestamp matters. A declared one is an instant.
+        for ty in types.iter_mut().filter(|ty| self.time_zone.is_some() && **ty == Type::Timestamp)
+        {
+            *ty = TIMESTAMPTZ;
+        }
 
         // Timestamps, texts and decimals with all their places keep their values. The other types
         // are converted back.
@@ -36,6 +43,9 @@ impl Binder<'_> {
             columns.push(self.new_column(&label, read_type(ty, &column.ty, source.is_view)));
             values.push(cast(self.column(columns[index]), ty)?);
         }
+
+        let read = Vec::from_iter(columns.iter().map(|id| self.column(*id)));
+        self.orders.add_input(&source, upstream, &read);
 
         let (mut shown, mut hidden, mut key) = (Vec::new(), Vec::new(), ColumnSet::new());
         for column in &source.columns {

@@ -61,8 +61,9 @@ impl Binder<'_> {
                 return self.join_on([left, right], kind, Vec::new(), on, &cx);
             }
             FromItem::Lateral(query, alias)
-                if let Query { body: Body::Values(rows), limit: None, offset: 0, order_by } =
-                    &**query
+                if let Query {
+                    body: Body::Values(rows), limit: None, offset: 0, order_by, ..
+                } = &**query
                     && order_by.is_empty()
                     && (kind == JoinKind::Inner || on.is_none()) =>
             {

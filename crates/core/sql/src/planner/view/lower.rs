@@ -2,12 +2,14 @@
 //! positions, and passes on only the columns that a later operator needs.
 
 use super::binder::Binder;
+use super::clock::READING;
 use super::relation::{self, ColumnId, ColumnSet, Relation, columns_of, position_of};
 use super::types::{self, all_of, unsupported};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
-use crate::limits::{MAX_ROW_NUMBER, MAX_VIEW_OPERATORS};
+use crate::limits::{MAX_ROW_NUMBER, MAX_UNKEYED_JOIN_ROWS, MAX_VIEW_OPERATORS};
 use crate::plan::Pipeline;
+use crate::plan::clock::Clocked;
 use crate::plan::view::{Aggregate, Join, Operator, Top, Window};
 use crate::types::Type;
 
@@ -44,6 +46,11 @@ impl Binder<'_> {
 fn positioned(expr: &Expr, layout: &[ColumnId]) -> Result<Expr> {
     expr.moved(|id| layout.iter().position(|it| *it == id))
         .ok_or_else(|| unsupported(format_args!("{expr} in this part of a query")))
+}
+
+/// Whether a relation has as few groups as those with which EXISTS and NOT IN test a subquery.
+fn has_only_boolean_keys(relation: &Relation) -> bool {
+    matches!(relation, Relation::Aggregate(it) if it.keys.iter().all(|(_, key)| key.ty == Type::Boolean))
 }
 
 impl Lowering<'_> {
@@ -109,8 +116,29 @@ impl Lowering<'_> {
             Relation::Aggregate(aggregate) => self.aggregate(aggregate, needed),
             Relation::Top(top) => self.top(top, needed),
             Relation::Unnest(input, id, array) => self.unnest(input, *id, array, needed),
+            Relation::Clock(input, id, _) if !needed.contains(id) => self.lower(input, needed),
+            Relation::Clock(input, id, clocked) => self.clock(input, *id, clocked, needed),
             Relation::Empty => Ok((self.add(Operator::Empty)?, Vec::new())),
         }
+    }
+
+    fn clock(
+        &mut self,
+        input: &Relation,
+        id: ColumnId,
+        clocked: &Clocked,
+        needed: &ColumnSet,
+    ) -> Result<Lowered> {
+        let used = columns_of([&clocked.value].into_iter().chain(clocked.crossing.expr()));
+        let passed = &(needed | &used) & &input.columns();
+        let input = self.project(input, Vec::new(), &passed)?;
+
+        let with_reading = Vec::from_iter(passed.iter().copied().chain([READING]));
+        let mut clocked = Box::new(clocked.clone());
+        for expr in [&mut clocked.value].into_iter().chain(clocked.crossing.expr_mut()) {
+            *expr = positioned(expr, &with_reading)?;
+        }
+        Ok((self.add(Operator::Clock(input, clocked))?, passed.into_iter().chain([id]).collect()))
     }
 
     fn unnest(
@@ -144,13 +172,9 @@ impl Lowering<'_> {
     fn join(&mut self, join: &relation::Join, needed: &ColumnSet) -> Result<Lowered> {
         let ([left_keys, right_keys], others) = join.split_conditions();
         let key_count = left_keys.len();
-        let is_cheap = || self.is_history || join.sides.iter().any(Relation::is_small);
-        if key_count == 0 && join.mark.is_none() && !is_cheap() {
-            return Err(Error::new(
-                "A join or correlated subquery of a materialized view needs an equality between \
-                 its two sides, unless one side has at most one row.",
-            ));
-        }
+        let is_bounded = |side: &Relation| side.is_small() || has_only_boolean_keys(side);
+        let is_unbounded = key_count == 0 && !self.is_history && !join.sides.iter().any(is_bounded);
+        let max_rows = is_unbounded.then_some(MAX_UNKEYED_JOIN_ROWS);
 
         let needed = needed | &columns_of(&others);
         let [left, right] = join.sides.each_ref().map(|side| &needed & &side.columns());
@@ -167,7 +191,7 @@ impl Lowering<'_> {
             layout.push(mark);
         }
 
-        let join = Join { kind: join.kind, key_count, widths, condition };
+        let join = Join { kind: join.kind, key_count, widths, condition, max_rows };
         Ok((self.add(Operator::Join(inputs, join))?, layout))
     }
 

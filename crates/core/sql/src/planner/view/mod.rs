@@ -7,10 +7,14 @@
 mod aggregates;
 mod binder;
 mod calls;
+mod clock;
+mod collate;
 mod decorrelate;
+mod derivation;
 mod describe;
 mod expr;
 mod from;
+mod functions;
 mod history;
 mod index;
 mod index_scan;
@@ -19,20 +23,25 @@ mod json_numbers;
 mod lateral;
 mod lookup;
 mod lower;
+mod monotonic;
 mod operators;
 mod output;
 mod overloads;
 mod precision;
+mod rare_values;
 mod relation;
 mod scope;
 mod select;
 mod selection;
 mod sets;
 mod subquery;
+mod time_zone;
 mod traversal;
 mod types;
 mod windows;
 mod zones;
+
+use std::mem::take;
 
 use headwater_topology::Part;
 
@@ -44,6 +53,7 @@ use crate::ast::view::ViewDefinition;
 use crate::ast::{Create, Properties, Statement};
 use crate::catalog::Change;
 use crate::error::{Error, Result};
+use crate::expr::Expr;
 use crate::expr::postgres::LOCAL_TIMESTAMP;
 use crate::format::{Format, FormatSpec, derive_schema};
 use crate::host::TopicInfo;
@@ -59,26 +69,40 @@ use precision::Columns;
 const KEY_COLUMN: &str = "ROWID";
 
 const INCOMPLETE_INPUT: &str = "ALLOW_INCOMPLETE_INPUT";
-const PROPERTIES: [&str; 5] =
-    ["KAFKA_TOPIC", "PARTITIONS", "REPLICAS", "VALUE_FORMAT", INCOMPLETE_INPUT];
+const TIME_ZONE: &str = "TIME_ZONE";
+const PROPERTIES: [&str; 6] =
+    ["KAFKA_TOPIC", "PARTITIONS", "REPLICAS", "VALUE_FORMAT", INCOMPLETE_INPUT, TIME_ZONE];
 
-/// Splits the WITH clause into the properties of the topic and the value of [`INCOMPLETE_INPUT`].
-fn split_properties(properties: &Properties) -> Result<(Properties, bool)> {
+/// The properties that are not those of the view's topic.
+#[derive(Default)]
+struct OwnProperties {
+    allows_incomplete_input: bool,
+    names_time_zone: bool,
+    /// `None` for UTC.
+    time_zone: Option<String>,
+}
+
+/// Splits the WITH clause into the properties of the topic and the others.
+fn split_properties(properties: &Properties) -> Result<(Properties, OwnProperties)> {
     let mut of_topic = Vec::new();
-    let mut allows_incomplete_input = false;
+    let mut own = OwnProperties::default();
     for (name, value) in properties {
         if !PROPERTIES.contains(&name.text.as_str()) {
             let message = format!("A materialized view takes only {}.", PROPERTIES.join(", "));
             return Err(Error::at(name.position, message));
         } else if name.text == INCOMPLETE_INPUT {
-            allows_incomplete_input = value.text().to_lowercase().parse().map_err(|_| {
+            own.allows_incomplete_input = value.text().to_lowercase().parse().map_err(|_| {
                 Error::at(name.position, format!("{INCOMPLETE_INPUT} must be TRUE or FALSE."))
             })?;
+        } else if name.text == TIME_ZONE {
+            own.names_time_zone = true;
+            own.time_zone =
+                time_zone::checked(&value.text()).map_err(|error| error.or_at(name.position))?;
         } else {
             of_topic.push((name.clone(), value.clone()));
         }
     }
-    Ok((of_topic, allows_incomplete_input))
+    Ok((of_topic, own))
 }
 
 /// The positions of the columns that are written without a time zone. Release 0.4.0 has appended
@@ -93,6 +117,17 @@ fn local_timestamps(names: &[String], types: &[Type], earlier: Option<&Plan>) ->
     (0..names.len()).filter(|at| types[*at] == LOCAL_TIMESTAMP && !had_zone(&names[*at])).collect()
 }
 
+/// Casts a whole number back to BIGINT if the replaced view has it as that. The SUM of a column
+/// becomes a decimal when a migration widens that column from INTEGER to BIGINT.
+fn keep_bigints(names: &[String], exprs: Vec<Expr>, earlier: Option<&Plan>) -> Result<Vec<Expr>> {
+    let keep =
+        |(name, expr): (&String, Expr)| match earlier.and_then(|it| it.view_column_type(name)) {
+            Some(ty @ Type::BigInt) if expr.ty == types::fixed(0) => types::cast(expr, ty),
+            _ => Ok(expr),
+        };
+    names.iter().zip(exprs).map(keep).collect()
+}
+
 impl Planner<'_> {
     /// `earlier` is the plan of the view that this one replaces.
     pub(super) fn create_view(
@@ -103,11 +138,10 @@ impl Planner<'_> {
         earlier: Option<&Plan>,
     ) -> Result<Prepared> {
         let name = &create.name.text;
-        let (properties, allows_incomplete_input) = split_properties(&create.properties)?;
+        let (properties, own) = split_properties(&create.properties)?;
         let with = WithClause::new(&properties)?;
 
-        let (pipeline, columns) =
-            self.view_pipeline(definition, allows_incomplete_input, earlier)?;
+        let (pipeline, columns) = self.view_pipeline(definition, own, earlier)?;
         let sink = self.view_table(name, columns, &pipeline.source, with, text)?;
         let schemas = Vec::from_iter(self.sink_schema(&sink.as_written(), Part::Value, with)?);
 
@@ -128,13 +162,19 @@ impl Planner<'_> {
     fn view_pipeline(
         &self,
         definition: &ViewDefinition,
-        allows_incomplete_input: bool,
+        OwnProperties { allows_incomplete_input, names_time_zone, time_zone }: OwnProperties,
         earlier: Option<&Plan>,
     ) -> Result<(Pipeline, Vec<Field>)> {
+        let earlier_view = earlier.and_then(|plan| plan.pipeline.view());
+        let uses_collations = earlier_view.is_none_or(|view| view.uses_collations);
         let mut binder = Binder::new(self, None);
-        let Bound { relation, mut names, exprs, .. } = binder.statement(&definition.query)?;
+        binder.time_zone.clone_from(&time_zone);
+        binder.orders.keeps_byte_order = !uses_collations;
+
+        let Bound { mut relation, mut names, exprs, .. } = binder.statement(&definition.query)?;
         from::rename(&mut names, &definition.columns)?;
         let exprs: Vec<_> = exprs.into_iter().map(types::typed).collect();
+        let exprs = keep_bigints(&names, exprs, earlier)?;
         let column_types = Vec::from_iter(exprs.iter().map(|expr| expr.ty.clone()));
         let local_timestamps = local_timestamps(&names, &column_types, earlier);
 
@@ -151,6 +191,10 @@ impl Planner<'_> {
         let earlier_table = earlier.and_then(|plan| plan.sink.as_ref());
         let narrowed_columns = binder.narrow_decimals(&relation, columns, earlier_table);
 
+        binder.apply_time_zone(&mut relation, &mut exprs, names_time_zone)?;
+        binder.follow_clock(&mut relation, exprs.iter_mut().collect())?;
+
+        let (orders, functions) = (take(&mut binder.orders), take(&mut binder.functions));
         let (mut inputs, operators) = binder.lower(&relation, exprs)?;
         if inputs.is_empty() {
             return Err(Error::new("A materialized view must read a stream, a table or a view."));
@@ -165,6 +209,12 @@ impl Planner<'_> {
             allows_incomplete_input,
             narrowed_columns,
             local_timestamps,
+            time_zone,
+            functions,
+            uses_collations,
+            default_collation: orders.default_collation,
+            column_orders: orders.of_result,
+            ordered_enums: orders.ordered_enums,
         };
         Ok((Pipeline { steps: vec![Step::View(Box::new(view))], ..first }, fields))
     }

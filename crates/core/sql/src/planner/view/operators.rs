@@ -2,6 +2,7 @@
 
 use super::calls::{at_time_zone, function, json_text};
 use super::overloads::{no_overload, overload};
+use super::rare_values::{address_comparison, real_list};
 use super::types::{
     self, args_of, boolean, call, cast, comparable, constant_text, is_untyped, numeric, predicate,
     scale, to_decimal, unsupported,
@@ -67,7 +68,7 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
             )
         }
         ("<@", [part, whole]) => operator("@>", vec![whole.clone(), part.clone()])?,
-        ("->" | "#>" | "@>" | "?" | "&&" | "&" | "|", _) => overload(name, args)?,
+        ("->" | "#>" | "@>" | "?" | "&&" | "&" | "|" | "<<" | ">>", _) => overload(name, args)?,
         ("->>" | "#>>", _) => json_text(overload(&name[..2], args)?),
         ("[]", [array, index]) if is_number(&index.ty) => {
             overload("ARRAY ELEMENT", vec![array.clone(), cast(index.clone(), &Type::Integer)?])?
@@ -83,14 +84,27 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("-", [Expr { ty: INTERVAL, .. }]) => overload("NEGATE INTERVAL", args)?,
         ("-", [_]) => overload("UNARY MINUS", args)?,
         ("+" | "-" | "*" | "/" | "%", _) => arithmetic(name, args)?,
-        ("<" | "<=" | ">" | ">=", _) if args.iter().any(|it| args_of("AS ENUM", it).is_some()) => {
+        ("<" | "<=" | ">" | ">=", _)
+            if args.iter().any(|it| args_of("AS ENUM", it).is_some())
+                && args.iter().all(|it| it.ty != ENUM) =>
+        {
             return Err(unsupported("the order of an enum"));
         }
         ("<" | "<=" | ">" | ">=", _) => {
             call(name, Type::Boolean, comparable(each(args, types::ordered)?)?)
         }
-        _ => call(name, Type::Boolean, comparable(args)?),
+        ("IN", _) => comparison(name, real_list(args)?)?,
+        ("= ANY", _) => comparison("IN", args)?,
+        _ => comparison(name, args)?,
     })
+}
+
+/// An operator that tests for equality.
+fn comparison(name: &str, args: Vec<Expr>) -> Result<Expr> {
+    match address_comparison(name, &args)? {
+        Some(test) => Ok(test),
+        None => Ok(call(name, Type::Boolean, comparable(args)?)),
+    }
 }
 
 fn concatenation(args: Vec<Expr>) -> Result<Expr> {

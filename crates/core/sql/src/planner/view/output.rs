@@ -1,6 +1,7 @@
 //! The select list of a view's query, and the clauses that can refer to it by name or position.
 
 use super::binder::{Binder, Context, Prerequisites};
+use super::collate::collated;
 use super::types::{cast, fixed, numeric, unsupported};
 use crate::ast::Literal;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryKind};
@@ -22,8 +23,11 @@ fn default_name(expr: &ast::Expr) -> &str {
 fn inherited_name(expr: &ast::Expr) -> Option<&str> {
     match &expr.kind {
         ExprKind::Column { name, .. } | ExprKind::Field(name) | ExprKind::Call(name) => Some(name),
+        ExprKind::UserCall { name, .. } => Some(name),
         ExprKind::Aggregate(call) => Some(&call.name),
-        ExprKind::Window(_) | ExprKind::Operator("[]" | "[:]") => inherited_name(&expr.args[0]),
+        ExprKind::Window(_) | ExprKind::Collate(_) | ExprKind::Operator("[]" | "[:]") => {
+            inherited_name(&expr.args[0])
+        }
         ExprKind::Operator("AT TIME ZONE") => Some("TIMEZONE"),
         ExprKind::Subquery(SubqueryKind::Array, _) => Some("ARRAY"),
         ExprKind::Subquery(SubqueryKind::Exists, _) => Some("EXISTS"),
@@ -63,6 +67,9 @@ pub(super) fn selected(key: &ast::Expr, names: &[String], exprs: &[Expr]) -> Res
                 return Err(Error::at(key.position, format!("SELECT has several columns {name}.")));
             }
             Ok(first.cloned())
+        }
+        ExprKind::Collate(name) if matches!(key.args[0].kind, ExprKind::Column { .. }) => {
+            selected(&key.args[0], names, exprs)?.map(|value| collated(value, name)).transpose()
         }
         _ => Ok(None),
     }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use super::types::{args_of, group_key};
 use crate::ast::{Direction, JoinKind, Literal};
 use crate::expr::{Expr, Op};
+use crate::plan::clock::Clocked;
 use crate::plan::view::{AggregateCall, AggregateFunction, Matching, WindowCall, WindowFunction};
 
 pub(super) type ColumnId = usize;
@@ -38,6 +39,8 @@ pub(super) enum Relation {
     /// Repeats each row for the elements of an array, which are a new column. Their
     /// [positions](position_of) are another.
     Unnest(Box<Relation>, ColumnId, Expr),
+    /// Adds a column that follows the clock. It is the last operator that planning inserts.
+    Clock(Box<Relation>, ColumnId, Box<Clocked>),
     Empty,
 }
 
@@ -180,6 +183,7 @@ impl Relation {
             Relation::Unnest(input, id, _) => {
                 input.columns().into_iter().chain([*id, position_of(*id)]).collect()
             }
+            Relation::Clock(input, id, _) => input.columns().into_iter().chain([*id]).collect(),
             Relation::Empty => ColumnSet::new(),
         }
     }
@@ -243,7 +247,9 @@ impl Relation {
     pub fn unique_keys(&self) -> Vec<ColumnSet> {
         let mut keys = match self {
             Relation::Read { primary_key, .. } => Vec::from_iter(primary_key.clone()),
-            Relation::Filter(input, _) | Relation::Extend(input, _) => input.unique_keys(),
+            Relation::Filter(input, _)
+            | Relation::Extend(input, _)
+            | Relation::Clock(input, ..) => input.unique_keys(),
             Relation::Union(..) | Relation::Unnest(..) | Relation::Empty => Vec::new(),
             Relation::Join(join) => join.unique_keys(),
             Relation::Aggregate(aggregate) => aggregate.unique_keys(),

@@ -9,10 +9,11 @@ use super::binder::{
     with_empty_group,
 };
 use super::calls::to_jsonb;
+use super::collate::without_collation;
 use super::from::Rows;
 use super::json_numbers;
 use super::output::selected;
-use super::relation::{Aggregate, ColumnId, ColumnSet, Relation, Top, columns_of};
+use super::relation::{Aggregate, ColumnId, ColumnSet, INNER, Relation, Top, columns_of};
 use super::scope::Scope;
 use super::sets::NamedRows;
 use super::subquery::partition;
@@ -91,7 +92,8 @@ impl Binder<'_> {
     pub fn statement(&mut self, query: &Query) -> Result<Bound> {
         let mut bound = self.query(query, None)?;
         self.decorrelate(&mut bound.relation)?;
-        json_numbers::check(&bound.relation, &bound.exprs).map(|()| bound)
+        json_numbers::check(&bound.relation, &bound.exprs)?;
+        self.collate(&mut bound).map(|()| bound)
     }
 
     /// Binds a query. `outer` is the query whose expression contains it.
@@ -207,11 +209,7 @@ impl Binder<'_> {
 
         // GROUP BY prefers a column of FROM to a selected one, and the other clauses the opposite.
         for key in &select.group_by.keys {
-            let is_of_from = matches!(
-                &key.kind,
-                ExprKind::Column { name, .. } if !matches!(cx.scope.find(None, name), Ok(None))
-            );
-            let found = if is_of_from { None } else { selected(key, &names, &exprs)? };
+            let found = if is_of_from(key, cx) { None } else { selected(key, &names, &exprs)? };
             clauses.group_by.push(match found {
                 Some(expr) => self.counted(expr)?,
                 None => self.row_expr(key, cx, "GROUP BY")?,
@@ -219,6 +217,10 @@ impl Binder<'_> {
         }
 
         let mut bind = |key: &ast::Expr| match selected(key, &names, &exprs)? {
+            // With COLLATE, a name is part of an expression, and so first that of a column of FROM.
+            Some(_) if !key.args.is_empty() && is_of_from(key, cx) => {
+                self.expr(key, cx, &mut clauses.needs)
+            }
             Some(expr) => self.counted(expr),
             None => self.expr(key, cx, &mut clauses.needs),
         };
@@ -306,7 +308,7 @@ impl Binder<'_> {
         query: &Query,
     ) -> Result<Bound> {
         if clauses.is_distinct {
-            if clauses.order.iter().any(|(key, _)| !clauses.exprs.contains(key)) {
+            if clauses.order.iter().any(|(key, _)| !is_among(key, &clauses.exprs)) {
                 return Err(Error::new("With DISTINCT, ORDER BY can use only selected columns."));
             }
             let keys = self.keys([&clauses.partition[..], &clauses.exprs].concat(), &relation);
@@ -316,7 +318,7 @@ impl Binder<'_> {
 
         if !clauses.distinct_on.is_empty() {
             let (partition, order) = (take(&mut clauses.distinct_on), clauses.order.clone());
-            if order.iter().take(partition.len()).any(|(key, _)| !partition.contains(key)) {
+            if order.iter().take(partition.len()).any(|(key, _)| !is_among(key, &partition)) {
                 return Err(Error::new("ORDER BY must begin with the expressions of DISTINCT ON."));
             }
             for (key, _) in order.iter().skip(partition.len()) {
@@ -335,6 +337,15 @@ impl Binder<'_> {
             }
         }
 
+        let (mut limit, mut is_limited) = (limit, is_limited);
+        if let Some(count @ 1..) = limit.filter(|_| query.has_ties) {
+            if offset > 0 && !self.is_history() {
+                return Err(unsupported("OFFSET together with WITH TIES in a materialized view"));
+            }
+            relation = self.with_ties(relation, &mut clauses, count.saturating_add(offset))?;
+            (limit, is_limited) = (None, offset > 0);
+        }
+
         if is_limited {
             let order = clauses.order.clone();
             let top = Top { limit, offset, ..clauses.top(relation, Vec::new(), order) };
@@ -344,6 +355,36 @@ impl Binder<'_> {
         let Clauses { names, exprs, order, correlation, .. } = clauses;
         Ok(Bound { relation, names, exprs, order, correlation, lacks_empty_group: false })
     }
+
+    /// Keeps the rows that sort like one of the first `count`.
+    fn with_ties(&mut self, rows: Relation, clauses: &mut Clauses, count: u64) -> Result<Relation> {
+        self.count_relations(rows.read_count())?;
+        let order = clauses.order.clone();
+        let top = Top { limit: Some(count), ..clauses.top(rows.clone(), Vec::new(), order) };
+
+        let (mut keys, mut conditions) = (Vec::new(), Vec::new());
+        for key in top.partition.iter().chain(top.order.iter().map(|(key, _)| key)) {
+            let id = self.new_column(&key.to_string(), &key.ty);
+            conditions.push(types::null_safe_equality(key.clone(), self.column(id)));
+            keys.push((id, key.clone()));
+        }
+
+        let first = Relation::Top(Box::new(top)).aggregate(keys, Vec::new());
+        Ok(Relation::join([rows, first], INNER, conditions, None))
+    }
+}
+
+/// Whether a key is the name of a column of FROM, which COLLATE may follow.
+fn is_of_from(key: &ast::Expr, cx: &Context<'_>) -> bool {
+    match &key.kind {
+        ExprKind::Column { name, .. } => !matches!(cx.scope.find(None, name), Ok(None)),
+        ExprKind::Collate(_) => is_of_from(&key.args[0], cx),
+        _ => false,
+    }
+}
+
+fn is_among(key: &Expr, exprs: &[Expr]) -> bool {
+    exprs.iter().any(|expr| without_collation(expr) == without_collation(key))
 }
 
 /// Undoes [`types::convert_branches`] for the keys of GROUP BY, because a group has no branch.

@@ -2,8 +2,9 @@
 
 use super::aggregates::tie_breaker;
 use super::binder::{Binder, Bound, Context, Prerequisites, SubqueryJoin, substitute};
+use super::collate;
 use super::operators::operator;
-use super::relation::{BoundCall, INNER, LEFT, Relation, columns_of, equated, membership};
+use super::relation::{BoundCall, INNER, LEFT, Relation, columns_of, equated};
 use super::types::{self, boolean, is_null, typed, unsupported};
 use crate::ast::view::{self as ast, ExprKind, Query, SubqueryKind};
 use crate::error::{Error, Result};
@@ -53,7 +54,7 @@ impl Binder<'_> {
             (SubqueryKind::Scalar, _) => Ok(self.scalar(bound, needs)),
             (SubqueryKind::Array, _) => self.array(bound, needs),
             (SubqueryKind::Exists, _) | (_, None) => {
-                self.mark(bound.relation, bound.correlation, needs)
+                Ok(self.mark(bound.relation, bound.correlation, needs))
             }
             (_, Some(Expr { op: Op::Struct, .. })) => {
                 Err(unsupported("IN of a row and a subquery, except as a condition of WHERE"))
@@ -125,7 +126,7 @@ impl Binder<'_> {
         for (value, column) in values.into_iter().zip(&bound.exprs) {
             conditions.push(operator("=", vec![value, typed(column.clone())])?);
         }
-        self.mark(bound.relation.clone(), conditions, needs)
+        Ok(self.mark(bound.relation.clone(), conditions, needs))
     }
 
     /// An inequality holds for any row of a subquery if it does for the least or the greatest.
@@ -141,7 +142,8 @@ impl Binder<'_> {
         let tests = [AggregateFunction::Min, AggregateFunction::Max].map(|function| {
             let call = AggregateCall { function, is_distinct: false, ty: column.ty.clone() };
             let extreme = self.aggregate_column(call, vec![column.clone()], &mut calls);
-            operator(comparison, vec![value.clone(), extreme])
+            self.orders.sorted_arguments.extend(extreme.as_column().map(|id| (id, [1, 1])));
+            operator(comparison, vec![value.clone(), collate::as_extreme(extreme)])
         });
 
         let mut correlation = bound.correlation.clone();
@@ -185,27 +187,14 @@ impl Binder<'_> {
         mut relation: Relation,
         mut conditions: Vec<Expr>,
         needs: &mut Prerequisites,
-    ) -> Result<Expr> {
-        let inner = relation.columns();
-        let outer = &columns_of(&conditions) - &inner;
-        let sides = [&outer, &inner];
-        let is_key = |it: &Expr| equated(it, sides).or(membership(it, sides)).is_some();
-
-        if outer.is_empty() {
+    ) -> Expr {
+        if columns_of(&conditions).is_subset(&relation.columns()) {
             // Otherwise each change of the subquery would visit every outer row.
             conditions.drain(..).for_each(|condition| relation.filter(condition));
             let keys = self.keys([boolean(true)], &relation);
             relation = relation.aggregate(keys, Vec::new());
-        } else if !self.is_history()
-            && !conditions.iter().any(is_key)
-            && !relation.is_small()
-            && relation.outer_columns().is_empty()
-        {
-            return Err(unsupported(
-                "a correlated subquery without an equality with the outer query",
-            ));
         }
-        Ok(self.mark_join(relation, conditions, needs))
+        self.mark_join(relation, conditions, needs)
     }
 
     fn mark_join(
@@ -260,6 +249,7 @@ impl Binder<'_> {
             args.push(types::sort_key(key)?);
             directions.push(direction);
         }
+        let key_count = directions.len();
         args.push(if directions.is_empty() { element } else { tie_breaker(&element) });
         directions.push(ASCENDING);
 
@@ -267,6 +257,7 @@ impl Binder<'_> {
         let call = AggregateCall { function, is_distinct: false, ty: ty.clone() };
         let mut calls = Vec::new();
         let array = self.aggregate_column(call, args, &mut calls);
+        self.orders.sorted_arguments.extend(array.as_column().map(|id| (id, [key_count; 2])));
         let groups = self.for_each_outer_row(bound.relation, &mut bound.correlation, calls);
         needs.subqueries.push(single_row_join(groups, bound.correlation));
         types::coalesce(vec![array, Expr::new(Op::Array, ty, Vec::new())])

@@ -9,6 +9,7 @@ impl Relation {
             Relation::Read { .. } | Relation::Empty => Vec::new(),
             Relation::Filter(input, _)
             | Relation::Extend(input, _)
+            | Relation::Clock(input, ..)
             | Relation::Unnest(input, ..) => vec![input],
             Relation::Union(branches, _) => branches.iter().map(|it| &it.0).collect(),
             Relation::Join(join) => join.sides.iter().collect(),
@@ -22,6 +23,7 @@ impl Relation {
             Relation::Read { .. } | Relation::Empty => Vec::new(),
             Relation::Filter(input, _)
             | Relation::Extend(input, _)
+            | Relation::Clock(input, ..)
             | Relation::Unnest(input, ..) => vec![input],
             Relation::Union(branches, _) => branches.iter_mut().map(|it| &mut it.0).collect(),
             Relation::Join(join) => join.sides.iter_mut().collect(),
@@ -34,7 +36,7 @@ impl Relation {
     pub fn exprs(&self) -> Vec<(Option<ColumnId>, &Expr)> {
         let mut exprs = Vec::new();
         match self {
-            Relation::Read { .. } | Relation::Empty => {}
+            Relation::Read { .. } | Relation::Clock(..) | Relation::Empty => {}
             Relation::Filter(_, conditions) => exprs.extend(conditions.iter().map(|it| (None, it))),
             Relation::Extend(_, added) => exprs.extend(added.iter().map(|it| (Some(it.0), &it.1))),
             Relation::Unnest(_, id, array) => exprs.push((Some(*id), array)),
@@ -61,28 +63,32 @@ impl Relation {
         exprs
     }
 
-    /// Replaces every expression of the tree.
-    pub fn rewrite(&mut self, replacement: &dyn Fn(&Expr) -> Expr) {
-        let replace = |expr: &mut Expr| *expr = replacement(expr);
+    /// The expressions of the topmost operator.
+    pub fn exprs_mut(&mut self) -> Vec<&mut Expr> {
         match self {
-            Relation::Read { .. } | Relation::Empty => {}
-            Relation::Filter(_, conditions) => conditions.iter_mut().for_each(replace),
-            Relation::Extend(_, added) => added.iter_mut().for_each(|(_, expr)| replace(expr)),
-            Relation::Unnest(_, _, array) => replace(array),
+            Relation::Read { .. } | Relation::Clock(..) | Relation::Empty => Vec::new(),
+            Relation::Filter(_, conditions) => conditions.iter_mut().collect(),
+            Relation::Extend(_, added) => added.iter_mut().map(|(_, expr)| expr).collect(),
+            Relation::Unnest(_, _, array) => vec![array],
             Relation::Union(branches, _) => {
-                branches.iter_mut().flat_map(|(_, exprs)| exprs).for_each(replace);
+                branches.iter_mut().flat_map(|(_, exprs)| exprs).collect()
             }
-            Relation::Join(join) => join.conditions.iter_mut().for_each(replace),
+            Relation::Join(join) => join.conditions.iter_mut().collect(),
             Relation::Aggregate(aggregate) => {
-                aggregate.keys.iter_mut().for_each(|(_, key)| replace(key));
-                aggregate.calls.iter_mut().flat_map(|call| &mut call.args).for_each(replace);
+                let args = aggregate.calls.iter_mut().flat_map(|call| &mut call.args);
+                aggregate.keys.iter_mut().map(|(_, key)| key).chain(args).collect()
             }
             Relation::Top(top) => {
-                top.partition.iter_mut().for_each(replace);
-                top.order.iter_mut().for_each(|(key, _)| replace(key));
-                top.calls.iter_mut().flat_map(|call| &mut call.args).for_each(replace);
+                let args = top.calls.iter_mut().flat_map(|call| &mut call.args);
+                let order = top.order.iter_mut().map(|(key, _)| key);
+                top.partition.iter_mut().chain(order).chain(args).collect()
             }
         }
+    }
+
+    /// Replaces every expression of the tree.
+    pub fn rewrite(&mut self, replacement: &dyn Fn(&Expr) -> Expr) {
+        self.exprs_mut().into_iter().for_each(|expr| *expr = replacement(expr));
         self.inputs_mut().into_iter().for_each(|input| input.rewrite(replacement));
     }
 

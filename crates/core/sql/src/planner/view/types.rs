@@ -351,14 +351,19 @@ pub(super) fn operand_type(values: &[Expr]) -> Result<Type> {
     }
 }
 
-/// Refuses a value whose order here would not be PostgreSQL's.
+pub(super) fn unknown_order(value: &Expr) -> Error {
+    Error::new(format!(
+        "Only the database knows the order of the {} value {value}. Use CASE, or append ::text for \
+         the order of its text.",
+        value.ty
+    ))
+}
+
+/// Refuses a value whose order here would not be PostgreSQL's. Whether that of an enum is known shows
+/// when the collations are applied.
 pub(super) fn ordered(value: Expr) -> Result<Expr> {
-    if [CITEXT, ENUM, MYSQL_ENUM, OPAQUE].contains(&value.ty) {
-        return Err(Error::new(format!(
-            "Only the database knows the order of the {} value {value}. Use CASE, or append ::text for \
-             the order of its text.",
-            value.ty
-        )));
+    if [CITEXT, MYSQL_ENUM, OPAQUE].contains(&value.ty) {
+        return Err(unknown_order(&value));
     } else if value.ty.is_nested() || value.ty == JSONB {
         return Err(unsupported(format_args!("comparing {}", value.ty)));
     }

@@ -113,6 +113,7 @@ impl State {
             Operator::Filter(_, condition) => State::Filter(compile(condition)?),
             Operator::Project(_, columns) => State::Project(Program::all(columns, shared.host)?),
             Operator::Unnest(_) => State::Unnest,
+            Operator::Clock(..) => unreachable!("the time of a SELECT is a constant"),
             Operator::Join(_, plan) => {
                 let condition = plan.condition.as_ref().map(compile).transpose()?;
                 State::Join(Box::new((plan.clone(), condition)), BTreeMap::new())
@@ -253,7 +254,7 @@ fn open(
     shared: &mut Shared<'_>,
 ) -> Result<Option<TopicInput>> {
     let Operator::Read(input) = view.operators[index] else { return Ok(None) };
-    let pipeline = select.pipeline.all().nth(input).expect("the input exists").with_record_times();
+    let pipeline = view.checked_input(select.pipeline.all().nth(input).expect("the input exists"));
     let formats = TopicFormat::with_microseconds(&pipeline, shared.host)?;
     let filter =
         Operator::filter_of(&view.operators, index).map(|it| Program::new(it, shared.host));

@@ -25,7 +25,7 @@ pub const ROWS: [&str; 3] = [
     r#"{"id":2,"z":"2024-01-01T00:00:00Z","u":"a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11","a":"10.0.0.1"}"#,
 ];
 
-const QUERIES: [&str; 12] = [
+const QUERIES: [&str; 13] = [
     "SELECT u::text FROM t WHERE u = 'A0EEBC999C0B4EF8BB6D6BB9BD380A11' AND a = '10.0.0.1'",
     "SELECT r, i, j, c, r * r AS square, r::numeric AS exact FROM t GROUP BY id",
     "SELECT max(i), sum(i), min(c), string_agg(c, ',' ORDER BY id) FROM t WHERE i > '1 hour'",
@@ -38,6 +38,8 @@ const QUERIES: [&str; 12] = [
     "SELECT lower(y), count(*), count(DISTINCT y) AS once FROM t, unnest(ARRAY[x, 'ANN']) y GROUP BY y",
     "SELECT y::text, count(*) OVER (PARTITION BY y) FROM t, unnest(ARRAY[x, 'ANN']) y",
     "SELECT count(*) FROM (SELECT i + '15 hours' FROM t UNION SELECT '1 day') x",
+    "SELECT a = '10.0.0.1/32' AS host, a <> '10.0.0.1/24' AS net, a IN ('::1', '10.0.0.1/32') AS listed, \
+     r IN (9.8, 0.15) AS found FROM t",
 ];
 
 pub fn with_captured_table() -> World {
@@ -49,7 +51,12 @@ fn with_types(types: &[(&str, PostgresType)]) -> World {
                     z TIMESTAMP)";
     let mut world = world([declared], 1);
     let postgres_types = types.iter().map(|&(name, ty)| (name.to_owned(), ty)).collect();
-    let capture = Some(Capture { source: "SHOP".to_owned(), declared_offset: 0, postgres_types });
+    let capture = Some(Capture {
+        source: "SHOP".to_owned(),
+        declared_offset: 0,
+        postgres_types,
+        rules: Default::default(),
+    });
     let table = Source { capture, ..world.catalog.source("T").expect("the table").clone() };
 
     let change = Change::Create { source: table.into(), query: None, replace: true };

@@ -124,3 +124,14 @@ fn the_stored_digits_and_local_timestamps_are_read() {
     let row = world.topics["NARROWED"].records.last().and_then(|record| record.value.clone());
     assert_eq!(row.expect("a row"), br#"{"TOTAL":1.25,"AT":"2024-01-31T00:00:00.000000"}"#);
 }
+
+#[test]
+fn a_replacement_keeps_a_sum_a_bigint_after_its_column_has_become_one() {
+    let mut world = super::view::world(["t (id INT PRIMARY KEY, n INT)"], 1);
+    world.execute("CREATE MATERIALIZED VIEW v AS SELECT sum(n) AS total FROM t").unwrap();
+
+    let statement =
+        "CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT sum(n::bigint) AS total FROM t";
+    let next = super::view::View::of_statement(&world, statement).unwrap();
+    assert_eq!(next.columns[0].ty, headwater_sql::Type::BigInt);
+}

@@ -89,6 +89,12 @@ fn every_function_and_operator_equals_postgresql() {
 
     // PostgreSQL has no counterpart of these. `views.txt` shows them.
     untested.retain(|name| !["AS RESULT", "AS ENUM"].contains(name));
+    // `clock` and `collations` compare these.
+    let is_for_order = |name: &str| {
+        name.ends_with(" KEY") && !name.ends_with("BY KEY") && !name.starts_with("JSONB")
+    };
+    untested
+        .retain(|name| !is_for_order(name) && !name.ends_with("IN ZONE") && *name != "CLOCK VALUE");
     let mut refused = Vec::new();
     for template in super::lines(include_str!("../../../testdata/views/expressions.sql")) {
         let mut computed = 0;

@@ -34,13 +34,17 @@ const SUMMARIZING: [&str; 10] = [
 ];
 
 /// Parts of the listed queries that ask for more than linear work, also as history queries.
-const SUPERLINEAR: [&str; 10] = [
+const SUPERLINEAR: [&str; 13] = [
     // The rows are joined by a column with two values, and each pair is then tested.
     "b.b = a.b AND b.t <= a.t",
     "e.b = b.b AND e.t <= a.t",
     "FILTER (WHERE e.t > a.t)",
     "ORDER BY abs(b.m - a.m)",
     "ON a.b = b.b AND EXISTS",
+    // A join has no equality, so each pair of rows is tested.
+    "(SELECT sum(b.k * a.k) FROM b)",
+    "c.k = a.k AND c.n = b.n))",
+    "CROSS JOIN c WHERE c.k > a.k",
     // Each row has a series or a list that grows with the table.
     "generate_series(k, 1, -1) AS g",
     "generate_series(k, 1, -1) WITH",

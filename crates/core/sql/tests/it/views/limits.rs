@@ -180,6 +180,20 @@ fn a_stored_view_keeps_its_topics_and_their_formats() {
         include_str!("../../../testdata/views/stored-window-command.json"),
         "stored-window-records.txt",
     );
+    replay_stored(
+        include_str!("../../../testdata/views/stored-clock-command.json"),
+        "stored-clock-records.txt",
+    );
+}
+
+#[test]
+fn a_stored_function_and_stored_collations_are_read_and_written() {
+    let mut catalog = headwater_sql::Catalog::default();
+    for line in include_str!("../../../testdata/views/stored-function-and-rules.jsonl").lines() {
+        let command: headwater_sql::Command = serde_json::from_str(line).expect(line);
+        catalog.apply(&command).expect(line);
+        assert_eq!(serde_json::to_string(&command).expect("JSON"), line);
+    }
 }
 
 fn replay_stored(command: &str, recording: &str) {
@@ -213,4 +227,27 @@ fn a_history_query_spills_a_table_and_bounds_the_rest() {
     assert_eq!(count.unwrap(), [r#"{"COUNT":1000}"#]);
     let error = select("SELECT lag(s) OVER (ORDER BY id) FROM a LIMIT 1").unwrap_err();
     assert!(error.message.contains("more than its 200000 bytes"), "{error}");
+}
+
+#[test]
+fn a_join_without_an_equality_stops_when_both_sides_are_large() {
+    let world = world(["l (id INT PRIMARY KEY)", "r (id INT PRIMARY KEY)"], 1);
+    let json =
+        View::create(&world, "SELECT count(*) AS n FROM l JOIN r ON l.id < r.id").unwrap().json;
+    let mut view = View::load(&world, json.replace(r#""max_rows":10000"#, r#""max_rows":3"#));
+
+    // One side can have any size, and a deleted row no longer counts.
+    (0..10).for_each(|id| view.send("l", id, Some("{}")));
+    (1..4).for_each(|id| view.send("r", id, Some("{}")));
+    view.send("r", 1, None);
+    view.send("r", 4, Some("{}"));
+    view.driver.restart().unwrap();
+    assert_eq!(view.read().0, [r#"{"N":9}"#]);
+
+    let error = view.driver.send_raw("r", super::view::record(5, Some("{}"))).unwrap_err();
+    assert!(error.to_string().contains("have more than 3 rows"), "{error}");
+
+    let listed =
+        View::create(&world, "SELECT r.id FROM l JOIN r ON l.id IN (r.id, -r.id)").unwrap();
+    assert!(!listed.json.contains("max_rows"), "a list gives the join a key");
 }

@@ -1,6 +1,8 @@
 //! Tests of materialized views, most of which compare them with PostgreSQL.
 
 mod captured;
+mod clock;
+mod collations;
 mod column_types;
 mod expressions;
 mod functions;
@@ -12,6 +14,7 @@ mod lookups;
 mod oracle;
 mod queries;
 mod tpch;
+mod user_functions;
 mod view;
 
 /// The lines of a file in `testdata/views`, without comments.

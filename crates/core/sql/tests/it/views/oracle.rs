@@ -156,6 +156,14 @@ impl Oracle {
         ));
     }
 
+    /// Applies a change of the generator, whose input `e` is a stream.
+    pub fn change(&mut self, input: &str, id: usize, row: Option<&str>) {
+        if input != "e" {
+            self.execute(&format!("DELETE FROM {input} WHERE id = {id}"));
+        }
+        row.iter().for_each(|row| self.insert(input, &row.replace("////", r"\\xffffff")));
+    }
+
     /// Notes that a query must have these columns and rows after the statements so far.
     pub fn expect(
         &mut self,

@@ -6,6 +6,7 @@ use headwater_testkit::{Random, seeds};
 use super::oracle::{FAILED, Oracle, database, sorted};
 use super::view::{View, record, select, world};
 use super::{generator, lines};
+use crate::world::World;
 
 pub const TABLES: &str = include_str!("../../../testdata/views/tables.sql");
 pub const LISTED: &str = include_str!("../../../testdata/views/queries.sql");
@@ -15,21 +16,30 @@ pub fn listed_plans() -> impl Iterator<Item = String> {
     lines(LISTED).filter_map(move |query| Some(View::create(&world, query).ok()?.json))
 }
 
-fn oracle() -> Oracle {
+pub fn oracle() -> Oracle {
     let mut oracle = Oracle::default();
     lines(TABLES).for_each(|table| oracle.create_table(table));
     oracle
 }
 
 /// Only the first seeds are recorded.
-fn rounds(recorded: u64) -> std::ops::Range<u64> {
+pub fn rounds(recorded: u64) -> std::ops::Range<u64> {
     database().map_or(0..recorded, |_| seeds(recorded))
 }
 
 /// Compares a view before any change, and after each of several rounds of changes. A restart
 /// restores its state from the changelogs. A history query must give the same rows.
 fn compare(oracle: &mut Oracle, group: &str, query: &str, random: &mut Random) {
-    let mut world = world(lines(TABLES), *random.pick(&[1, 3]));
+    compare_in(world(lines(TABLES), *random.pick(&[1, 3])), oracle, group, query, random);
+}
+
+pub fn compare_in(
+    mut world: World,
+    oracle: &mut Oracle,
+    group: &str,
+    query: &str,
+    random: &mut Random,
+) {
     // Another random number would change the recorded rounds.
     let create = if query.len().is_multiple_of(2) { View::create } else { View::with_rare_commits };
     let mut view = create(&world, query).unwrap_or_else(|error| panic!("{query}: {error}"));
@@ -40,10 +50,7 @@ fn compare(oracle: &mut Oracle, group: &str, query: &str, random: &mut Random) {
             let (input, id, row) = generator::change(random);
             view.send(input, id, row.as_deref());
             world.produce(input, record(id, row.as_deref())).expect("no query runs");
-            if input != "e" {
-                oracle.execute(&format!("DELETE FROM {input} WHERE id = {id}"));
-            }
-            row.iter().for_each(|row| oracle.insert(input, &row.replace("////", r"\\xffffff")));
+            oracle.change(input, id, row.as_deref());
         }
         if random.one_in(4) {
             view.driver.restart().expect("the changelogs are valid");

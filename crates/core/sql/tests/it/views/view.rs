@@ -46,9 +46,15 @@ impl View {
     }
 
     fn create_with(world: &World, query: &str, driver: NewDriver) -> Result<View, Error> {
-        let Planned::Command(prepared) =
-            world.plan(&format!("CREATE MATERIALIZED VIEW v AS {query}"))?
-        else {
+        View::plan(world, &format!("CREATE MATERIALIZED VIEW v AS {query}"), driver)
+    }
+
+    pub fn of_statement(world: &World, statement: &str) -> Result<View, Error> {
+        View::plan(world, statement, TestDriver::new)
+    }
+
+    fn plan(world: &World, statement: &str, driver: NewDriver) -> Result<View, Error> {
+        let Planned::Command(prepared) = world.plan(statement)? else {
             panic!("CREATE is a command")
         };
         let json = serde_json::to_string(&prepared.command).expect("a command is JSON");
@@ -95,6 +101,11 @@ impl View {
             self.driver.commit().expect("a commit succeeds");
             self.driver.advance_clock(Duration::from_secs(2)).expect("punctuations succeed");
         }
+        self.read_committed()
+    }
+
+    /// Like [`View::read`], but no time passes.
+    pub fn read_committed(&mut self) -> (Vec<String>, i64) {
         self.driver.commit().expect("a commit succeeds");
         assert_eq!(self.driver.take_unusable(), []);
 

@@ -81,6 +81,7 @@ pub(crate) struct ConnectorOwner {
 pub(crate) struct Owners {
     pub sources: BTreeMap<String, Ownership>,
     pub types: BTreeMap<String, String>,
+    pub functions: BTreeMap<String, String>,
     /// By query id. The user's name is in the query's `Origin`.
     pub queries: BTreeMap<String, Owner>,
     pub connectors: BTreeMap<String, ConnectorOwner>,
@@ -175,6 +176,8 @@ impl Owners {
             }
             Change::CreateType(name, _) => drop(self.types.insert(name.clone(), user)),
             Change::DropType(name) => drop(self.types.remove(name)),
+            Change::PutFunction(it) => _ = self.functions.entry(it.name.clone()).or_insert(user),
+            Change::DropFunction(name) => drop(self.functions.remove(name)),
             _ => {}
         }
     }

@@ -4,8 +4,8 @@ use headwater_host::platform::provisioning::{self, ColumnType, Rows, SourceTable
 use headwater_sql::ast::{TableMapping, database_name};
 use headwater_sql::limits::MAX_PRECISION;
 use headwater_sql::{
-    CapturedColumn, Catalog, Column, ColumnRole, Field, Format, PersistentQuery, PostgresType,
-    Source, Type,
+    CapturedColumn, Catalog, Collation, Column, ColumnOrder, ColumnRole, DatabaseRules, Field,
+    Format, PersistentQuery, PostgresType, Source, Type,
 };
 
 use crate::failure::{Failure, Result};
@@ -25,9 +25,24 @@ pub(super) fn captured(table: &SourceTable) -> Vec<CapturedColumn> {
         field: column.field.clone(),
         ty: sql_type(&column.column_type),
         postgres_type: postgres_type(&column.column_type),
+        order: table.column_orders.get(&column.name).cloned().map(column_order),
         is_key: table.key_fields.contains(&column.field),
     };
     table.columns.iter().map(column).collect()
+}
+
+pub(super) fn rules(plan: &provisioning::Plan) -> DatabaseRules {
+    let collation = |locale| Collation { locale, is_deterministic: true, is_default: true };
+    DatabaseRules::new(plan.time_zone.clone(), plan.locale.clone().map(collation))
+}
+
+fn column_order(order: provisioning::ColumnOrder) -> ColumnOrder {
+    match order {
+        provisioning::ColumnOrder::Collation { locale, is_deterministic } => {
+            ColumnOrder::Collation(Collation { locale, is_deterministic, is_default: false })
+        }
+        provisioning::ColumnOrder::Labels(labels) => ColumnOrder::Labels(labels),
+    }
 }
 
 fn postgres_type(ty: &ColumnType) -> Option<PostgresType> {

@@ -382,6 +382,7 @@ impl Execution<'_> {
                 source: source.name.clone(),
                 declared_offset,
                 postgres_types: BTreeMap::new(),
+                rules: columns::rules(plan),
             };
             let table = planner.captured_table(
                 sql_name,

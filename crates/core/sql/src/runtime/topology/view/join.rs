@@ -9,6 +9,8 @@
 
 use std::collections::BTreeMap;
 
+use headwater_topology::Error;
+
 use super::changes::{Context, Outcome, Output, add_count, overflow, sum};
 use super::deferred::Deferred;
 use super::multiset::{Bucket, Member, Scan, Store};
@@ -26,6 +28,9 @@ const MAX_REPEATED_FAN_OUT_BYTES: usize = MAX_FAN_OUT_BYTES;
 /// The number of updates that one key can defer. Their fan-out is estimated before the rows that the
 /// other side gets until the commit.
 const MAX_DEFERRED_UPDATES: usize = 16;
+
+/// The store key of the number of different rows of each side, in a join with [`Join::max_rows`].
+const SIZES_KEY: [u8; 1] = [2];
 
 /// Applies the changes of the left side (0) or the right side (1).
 pub(super) struct JoinSide {
@@ -155,17 +160,38 @@ impl JoinSide {
         }
 
         let is_preserved = kind.preserves(self.side);
+        let mut added_rows = 0;
         for Member { row, count, matches } in changes {
             if can_match {
                 let mut bucket = Bucket::of(cx, self.store, &prefix(self.side, key), &row)?;
-                bucket.add(&row, count)?.matches = if is_preserved { matches } else { 0 };
+                let member = bucket.add(&row, count)?;
+                member.matches = if is_preserved { matches } else { 0 };
+                added_rows += i64::from(member.count != 0) - i64::from(member.count != count);
                 bucket.write(cx, self.store)?;
             }
             if let Some(row) = unpaired(&self.plan, self.side, &row, matches > 0) {
                 out.add(cx, Ok(row), count)?;
             }
         }
-        Ok(())
+        self.check_size(cx, added_rows)
+    }
+
+    /// Stops a join without a key whose sides are both large, because each change of one visits all
+    /// rows of the other.
+    fn check_size(&self, cx: &mut Context<'_, '_>, added_rows: i64) -> Outcome {
+        let Some(max_rows) = self.plan.max_rows.filter(|_| added_rows != 0) else { return Ok(()) };
+        let stored = self.store.get(cx, &SIZES_KEY.into())?.unwrap_or_default();
+        let mut sizes = [0, 1].map(|side| stored.get(side).and_then(Value::as_i64).unwrap_or(0));
+        sizes[self.side] += added_rows;
+
+        if sizes.iter().all(|rows| rows.unsigned_abs() > max_rows) {
+            return Err(Error::Processor(format!(
+                "Both sides of a join without an equality have more than {max_rows} rows. Add an \
+                 equality between them, or filter or aggregate one side. For OR, combine one join \
+                 for each equality with UNION."
+            )));
+        }
+        self.store.put(cx, &SIZES_KEY.into(), sizes.map(Value::from).into())
     }
 
     /// How much more fan-out can be deferred for a key that would then have `updates` updates.

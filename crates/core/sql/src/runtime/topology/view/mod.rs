@@ -6,7 +6,9 @@
 
 mod aggregate;
 mod changes;
+mod clock;
 mod combiner;
+mod crossing;
 mod deferred;
 mod failures;
 mod join;
@@ -29,7 +31,9 @@ use crate::runtime::source::TopicFormat;
 use crate::source::SourceKind;
 use aggregate::Grouping;
 use changes::{Changes, ChangesFormat};
+use clock::ClockedRows;
 use combiner::Combiner;
+use crossing::ClockColumn;
 use failures::FailureLog;
 use join::JoinSide;
 use multiset::Store;
@@ -45,11 +49,18 @@ impl Builder {
         // Timestamps have no effect on a view's rows, so none is a reason to skip a record.
         self.stores_timestamps = false;
 
-        let inputs = pipeline.all().enumerate().map(|(index, input)| self.view_input(input, index));
+        let inputs = pipeline
+            .all()
+            .enumerate()
+            .map(|(index, input)| self.view_input(&view.checked_input(input), index));
         let inputs = inputs.collect::<Result<Vec<_>>>()?;
+        let has_clock = view.operators.iter().any(|it| matches!(it, Operator::Clock(..)));
+        let clock =
+            (has_clock && !self.is_partitioned()).then(|| self.view_store(self.options("clock")));
+
         let mut flows = Vec::new();
         while flows.len() < view.operators.len() {
-            flows.push(self.view_operator(view, &inputs, &flows)?);
+            flows.push(self.view_operator(view, &inputs, &flows, clock)?);
         }
         let result = flows.last().expect("a view has an operator");
 
@@ -65,14 +76,13 @@ impl Builder {
     }
 
     fn view_input(&mut self, input: &Pipeline, index: usize) -> Result<Flow> {
-        let input = input.with_record_times();
-        let mut formats = TopicFormat::with_microseconds(&input, &self.host)?;
+        let mut formats = TopicFormat::with_microseconds(input, &self.host)?;
         TopicFormat::note_changed_types(&mut formats, &input.source);
         for format in &mut formats {
             format.reader.notes_migrations = input.source.capture.is_some();
         }
 
-        let mut rows = self.read(&input, formats)?;
+        let mut rows = self.read(input, formats)?;
         if input.source.kind == SourceKind::Stream {
             return Ok(self.run(&rows.flow, None, InputReader(None)));
         }
@@ -88,8 +98,15 @@ impl Builder {
         Ok(self.run(&updates, Some(store), InputReader(Some(store))))
     }
 
-    /// Adds the next operator. `flows` has the results of the earlier ones.
-    fn view_operator(&mut self, view: &View, inputs: &[Flow], flows: &[Flow]) -> Result<Flow> {
+    /// Adds the next operator. `flows` has the results of the earlier ones, and `clock` is the store of
+    /// the time if the view has one task.
+    fn view_operator(
+        &mut self,
+        view: &View,
+        inputs: &[Flow],
+        flows: &[Flow],
+        clock: Option<Store>,
+    ) -> Result<Flow> {
         let name = |kind: &str| format!("{kind}-{}", flows.len());
         // With several partitions, a repartition topic precedes each join.
         let precedes_fan_out = view.is_read_by(flows.len(), |later| match later {
@@ -109,6 +126,14 @@ impl Builder {
             }
             Operator::Empty => self.graph.transform(&inputs[0], false, |_, _| Ok(())),
             Operator::Unnest(input) => self.run(&flows[*input], None, Runner::new(Unnest)),
+            Operator::Clock(input, plan) => {
+                // A retraction reaches the task of its row, so no exchange is needed.
+                let store = self.view_store(self.options(&name("clock")).without_cache());
+                let column = ClockColumn::new(plan, &self.host)?;
+                let rows = ClockedRows::new(column, [store, clock.unwrap_or(store)], &self.host);
+                let stores = Vec::from_iter([store].into_iter().chain(clock).map(|it| it.id()));
+                self.graph.process(&flows[*input], false, &stores, move || rows.clone())
+            }
             Operator::Window(input, plan) => {
                 let name = name("window");
                 let grouped =

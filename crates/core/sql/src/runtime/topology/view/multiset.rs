@@ -31,7 +31,7 @@ pub(super) struct Member {
 
 /// One store entry.
 pub(super) struct Bucket {
-    key: Vec<u8>,
+    pub key: Vec<u8>,
     pub members: Vec<Member>,
 }
 
@@ -122,7 +122,7 @@ pub(super) fn add<K, V>(
     Ok(i64::from(total > 0) - i64::from(total > count))
 }
 
-fn last_key(prefix: &[u8]) -> Vec<u8> {
+pub(super) fn last_key(prefix: &[u8]) -> Vec<u8> {
     [prefix, &[u8::MAX; DIGEST_BYTES + 1]].concat()
 }
 
@@ -149,6 +149,11 @@ impl Scan {
             page_entries: expected.clamp(1, PAGE_ENTRIES),
             page: Vec::new().into_iter(),
         }
+    }
+
+    /// A scan of the keys from `from` to `to`.
+    pub fn between(store: Store, from: Vec<u8>, to: Vec<u8>) -> Scan {
+        Scan { from: (from <= to).then_some(from), to, ..Scan::new(store, &[], PAGE_ENTRIES) }
     }
 
     /// A scan that takes its first entries from the store's cache.

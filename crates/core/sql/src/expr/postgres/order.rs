@@ -1,0 +1,71 @@
+//! The keys by which collated texts and enums sort.
+//!
+//! A sort key ends with a zero and the text. So the bytes decide between texts that a collation
+//! takes for equal, as in PostgreSQL, and MIN can find its text again.
+
+use std::collections::BTreeMap;
+
+use super::{CHAR, constant_text, string};
+use crate::builtins::Bound;
+use crate::collation::Keys;
+use crate::error::ValueError;
+use crate::expr::Expr;
+use crate::types::Type;
+use crate::value::{Outcome, Value};
+
+fn constant(call: &Expr, index: usize) -> &str {
+    constant_text(&call.args[index]).expect("the planner passes a constant")
+}
+
+fn with_text(mut key: Vec<u8>, text: &str) -> Value {
+    key.push(0);
+    key.extend(text.bytes());
+    Value::Bytes(key.into())
+}
+
+/// The arguments are the text, the locale, and the fingerprint of that locale's keys.
+pub(super) fn prepare_key(call: &Expr, has_text: bool) -> Result<Bound, ValueError> {
+    let locale = constant(call, 1);
+    let keys = Keys::new(locale).filter(|keys| keys.fingerprint() == constant(call, 2));
+    let keys = keys.ok_or_else(|| {
+        ValueError::argument(format!(
+            "This build has other sort keys for the collation {locale} than the view has stored. \
+             Run CREATE OR REPLACE MATERIALIZED VIEW with the same query."
+        ))
+    })?;
+
+    let is_padded = call.args[0].ty == CHAR;
+    Ok(Box::new(move |args| {
+        let text = string(&args[0]);
+        let key = keys.of(if is_padded { text.trim_end_matches(' ') } else { text });
+        Ok(if has_text { with_text(key, text) } else { Value::Bytes(key.into()) })
+    }))
+}
+
+/// The arguments are the label, and a JSON array of all labels.
+pub(super) fn prepare_enum_key(call: &Expr) -> Result<Bound, ValueError> {
+    let labels: Vec<String> = serde_json::from_str(constant(call, 1))
+        .map_err(|_| ValueError::malformed("It is no list of labels."))?;
+    let ranks: BTreeMap<String, usize> = labels.into_iter().zip(0..).collect();
+
+    Ok(Box::new(move |args| {
+        let label = string(&args[0]);
+        let rank = ranks.get(label).ok_or_else(|| {
+            ValueError::argument(format!("The enum did not have the label '{label}'."))
+        })?;
+        Ok(with_text(format!("{rank:06}").into(), label))
+    }))
+}
+
+pub(super) fn text_of_key(args: &[Value], _: &Type) -> Outcome {
+    let key = args[0].as_bytes().expect("the planner passes a sort key");
+    let end = key.iter().position(|byte| *byte == 0).expect("a sort key has a zero");
+    Ok((&*String::from_utf8_lossy(&key[end + 1..])).into())
+}
+
+/// GREATEST or LEAST of pairs of a key and a value. Of equal keys the first one wins.
+pub(super) fn extreme(args: &[Value], is_greatest: bool) -> Outcome {
+    let pairs = args.chunks(2).filter(|pair| !pair[1].is_null());
+    let first = pairs.min_by(|a, b| if is_greatest { b[0].cmp(&a[0]) } else { a[0].cmp(&b[0]) });
+    Ok(first.map(|pair| pair[1].clone()).into())
+}

@@ -1,0 +1,84 @@
+//! The functions of a TIMESTAMPTZ whose result depends on a time zone, which is their first argument.
+
+use super::interval::Interval;
+use super::time::{self, DAY, HOUR, MILLISECOND, MINUTE, SECOND};
+use super::{LOCAL_TIMESTAMP, TIMESTAMPTZ, arrays, cast, integer, string};
+use crate::temporal;
+use crate::types::Type;
+use crate::value::{Outcome, Value};
+
+fn to_local(zone: &Value, instant: &Value) -> Outcome {
+    convert(&[zone.clone(), instant.clone()], &LOCAL_TIMESTAMP)
+}
+
+fn to_instant(zone: &Value, local: &Value) -> Outcome {
+    convert(&[zone.clone(), local.clone()], &TIMESTAMPTZ)
+}
+
+/// A cast between the two kinds of timestamps. Unlike AT TIME ZONE, it keeps an infinite one.
+pub(super) fn convert(args: &[Value], ty: &Type) -> Outcome {
+    match args[1] {
+        Value::Timestamp(i64::MIN | i64::MAX) => Ok(args[1].clone()),
+        _ => time::at_time_zone(args, ty),
+    }
+}
+
+/// Months and days keep the local time of day, and the rest is elapsed time.
+pub(super) fn add_interval(args: &[Value], ty: &Type) -> Outcome {
+    let (zone, Interval { months, days, micros }) = (&args[0], Interval::of(&args[2]));
+    let none = Interval::default();
+
+    let mut instant = args[1].clone();
+    for part in [Interval { months, ..none }, Interval { days, ..none }] {
+        if part.length() != 0 {
+            let moved = time::add_interval(&[to_local(zone, &instant)?, part.to_value()?], ty)?;
+            instant = to_instant(zone, &moved)?;
+        }
+    }
+    time::add_interval(&[instant, Interval { micros, ..none }.to_value()?], ty)
+}
+
+/// A unit below a day keeps the offset, which tells the two passes of a repeated hour apart.
+pub(super) fn date_trunc(args: &[Value], ty: &Type) -> Outcome {
+    let [zone, unit, instant] = args else { unreachable!("it has three arguments") };
+    let local = to_local(zone, instant)?;
+    let truncated = time::date_trunc(&[unit.clone(), local.clone()], ty)?;
+
+    match temporal::calendar_unit(string(unit)) {
+        Some((0, unit_ms)) if unit_ms * MILLISECOND < DAY => {
+            Ok(Value::Timestamp(integer(instant) - (integer(&local) - integer(&truncated))))
+        }
+        _ => to_instant(zone, &truncated),
+    }
+}
+
+pub(super) fn series(args: &[Value], _: &Type) -> Outcome {
+    let (zone, step) = (&args[0], &args[3]);
+    let next =
+        |time: &Value| add_interval(&[zone.clone(), time.clone(), step.clone()], &TIMESTAMPTZ);
+    arrays::series_by(&args[1..], &next)
+}
+
+pub(super) fn to_text(args: &[Value], _: &Type) -> Outcome {
+    let local = to_local(&args[0], &args[1])?;
+    let text = time::to_text(&local, &LOCAL_TIMESTAMP)?;
+
+    let offset = integer(&local) - integer(&args[1]);
+    let (sign, size) = (if offset < 0 { '-' } else { '+' }, offset.abs());
+    let offset = match [size / HOUR, size % HOUR / MINUTE, size % MINUTE / SECOND] {
+        [hours, 0, 0] => format!("{hours:02}"),
+        [hours, minutes, 0] => format!("{hours:02}:{minutes:02}"),
+        [hours, minutes, seconds] => format!("{hours:02}:{minutes:02}:{seconds:02}"),
+    };
+    Ok(format!("{text}{sign}{offset}").into())
+}
+
+/// A text without an offset is a local time.
+pub(super) fn parse(args: &[Value], ty: &Type) -> Outcome {
+    let parsed = cast::convert(&args[1], &Type::String, ty)?;
+    let text = string(&args[1]).trim_ascii();
+    let (_, time) = text.split_once(['T', ' ']).unwrap_or_default();
+
+    let is_instant = text == "epoch" || time.contains(['Z', 'U', '+', '-']);
+    if is_instant { Ok(parsed) } else { to_instant(&args[0], &parsed) }
+}

@@ -1,0 +1,424 @@
+//! Makes a bound query compare and sort texts and enums as their database does (decision 161).
+//!
+//! The operators know only the order of bytes. So wherever another order applies, a value is
+//! replaced by a key whose bytes have that order.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::replace;
+
+use super::binder::{Binder, Bound};
+use super::derivation::{Derived, Labels, Strength, Text};
+use super::relation::{Aggregate, BoundCall, ColumnId, Join, Relation, Top};
+use super::types::{self, call, constant_text, text, unsupported};
+use crate::collation::{Collation, ColumnOrder, Keys};
+use crate::error::{Error, Result};
+use crate::expr::postgres::{CHAR, ENUM};
+use crate::expr::{Expr, Op};
+use crate::plan::view::{AggregateCall, AggregateFunction, View, WindowFunction};
+use crate::source::Source;
+use crate::types::Type;
+
+/// The functions that look for equal texts, and do so by their bytes.
+const SEARCHES: [&str; 16] = [
+    "LIKE",
+    "STRPOS",
+    "STARTS_WITH",
+    "REPLACE",
+    "SPLIT_PART",
+    "REGEXP_LIKE",
+    "REGEXP_MATCH",
+    "REGEXP_MATCHES",
+    "REGEXP_REPLACE",
+    "REGEXP_SPLIT_TO_ARRAY",
+    "STRING_TO_ARRAY",
+    "ARRAY_POSITION",
+    "ARRAY_REMOVE",
+    "ARRAY CONTAINS",
+    "IN ARRAY",
+    "&&",
+];
+
+/// What the binding of one query knows about orders.
+#[derive(Default)]
+pub(super) struct Orders {
+    /// Whether the query replaces a view that sorts every text by its bytes.
+    pub keeps_byte_order: bool,
+    /// The collation of constants, which is that of the first input's database that has one.
+    pub default_collation: Option<Collation>,
+    /// For the column of each aggregate function that sorts, how many of its sort arguments must
+    /// have their database's order, and how many have it if that is known.
+    pub sorted_arguments: BTreeMap<ColumnId, [usize; 2]>,
+    /// The tables and columns of the enums whose order the query uses.
+    pub ordered_enums: BTreeSet<(String, String)>,
+    /// The orders of the result's columns, by position.
+    pub of_result: BTreeMap<usize, ColumnOrder>,
+    columns: BTreeMap<ColumnId, Derived>,
+    unknown_locales: BTreeSet<String>,
+}
+
+/// Whether a key is to be equal for the texts that a nondeterministic collation takes for equal.
+#[derive(Clone, Copy, PartialEq)]
+enum Key {
+    Comparable,
+    /// The key has its value, which "TEXT OF KEY" returns.
+    Reversible,
+}
+
+fn nondeterministic(what: impl std::fmt::Display) -> Error {
+    unsupported(format_args!("{what} under a nondeterministic collation. Add COLLATE \"C\""))
+}
+
+/// `value COLLATE name`, as a call that [`Binder::collate`] removes.
+pub(super) fn collated(value: Expr, name: &str) -> Result<Expr> {
+    if !name.eq_ignore_ascii_case("default") && Collation::named(name).is_none() {
+        return Err(unsupported(format_args!(
+            "the collation \"{name}\". Name a predefined one, such as \"C\" or \"de-DE-x-icu\""
+        )));
+    }
+
+    let value = types::typed(value);
+    let is_text = matches!(value.ty, Type::String | CHAR);
+    Ok(if is_text { call("COLLATE", value.ty.clone(), vec![value, text(name)]) } else { value })
+}
+
+/// Marks the least or greatest text of a subquery, so that it is compared under its own collation.
+pub(super) fn as_extreme(value: Expr) -> Expr {
+    let is_text = matches!(value.ty, Type::String | CHAR);
+    if is_text { call("COLLATE", value.ty.clone(), vec![value]) } else { value }
+}
+
+pub(super) fn without_collation(value: &Expr) -> &Expr {
+    types::args_of("COLLATE", value).map_or(value, |args| &args[0])
+}
+
+impl Orders {
+    /// Notes the order of an input's columns. `view` is its plan, if it is a view.
+    pub fn add_input(&mut self, source: &Source, view: Option<&View>, columns: &[Expr]) {
+        let rules = source.capture.as_ref().map(|capture| &capture.rules);
+        let default = rules.and_then(|it| it.default_collation.as_ref());
+        let default = default.or(view.and_then(|it| it.default_collation.as_ref()));
+        let default = default.filter(|_| !self.keeps_byte_order);
+        self.default_collation = self.default_collation.take().or(default.cloned());
+
+        for (index, (stored, column)) in source.row_columns().iter().zip(columns).enumerate() {
+            let order = rules.and_then(|it| it.column_orders.get(&stored.name));
+            let mut collation = default.cloned().unwrap_or_else(Collation::bytes);
+            let mut labels = Labels::default();
+            match order.or(view.and_then(|it| it.column_orders.get(&index))) {
+                Some(ColumnOrder::Collation(own))
+                    if own.is_deterministic && self.keeps_byte_order => {}
+                Some(ColumnOrder::Collation(own)) => collation = own.clone(),
+                Some(ColumnOrder::Labels(own)) => labels.in_order.clone_from(own),
+                None => {}
+            }
+            labels.origins.extend(rules.map(|_| (source.name.clone(), stored.name.clone())));
+
+            let derived = Derived { text: Some(Text::of_column(collation)), labels: Some(labels) };
+            self.columns.extend(column.as_column().map(|id| (id, derived.within(&column.ty))));
+        }
+    }
+
+    fn constant_collation(&self) -> Collation {
+        self.default_collation.clone().unwrap_or_else(Collation::bytes)
+    }
+
+    /// The key of a value; `None` if the value sorts correctly itself.
+    fn key(&mut self, value: &Expr, derived: &Derived, kind: Key) -> Result<Option<Expr>> {
+        if value.ty == ENUM {
+            let labels = derived.labels.as_ref().filter(|it| !it.in_order.is_empty());
+            let labels = labels.ok_or_else(|| types::unknown_order(value))?;
+            self.ordered_enums.extend(labels.origins.iter().cloned());
+
+            let list = serde_json::to_string(&labels.in_order).expect("labels are JSON");
+            return Ok(Some(call("ENUM KEY", Type::Bytes, vec![value.clone(), text(&list)])));
+        } else if !matches!(value.ty, Type::String | CHAR) {
+            return Ok(None);
+        } else if derived.text == Some(Text::Conflict) {
+            return Err(Error::new(format!(
+                "{value} has several collations. Choose one with COLLATE."
+            )));
+        }
+
+        let collation = derived.collation().cloned().unwrap_or_else(|| self.constant_collation());
+        let Collation { locale, is_deterministic, .. } = &collation;
+        let keys = match Keys::new(locale) {
+            _ if collation.is_bytewise() => return Ok(None),
+            Some(keys) => keys,
+            None if *is_deterministic => {
+                self.unknown_locales.insert(locale.clone());
+                return Ok(None);
+            }
+            None => return Err(unsupported(format_args!("the collation {locale} of {value}"))),
+        };
+
+        let has_text = *is_deterministic || kind == Key::Reversible;
+        let args = vec![value.clone(), text(locale), text(&keys.fingerprint())];
+        Ok(Some(call(if has_text { "SORT KEY" } else { "COLLATION KEY" }, Type::Bytes, args)))
+    }
+
+    fn compared(&mut self, value: &Expr, derived: &Derived) -> Result<Expr> {
+        Ok(self.key(value, derived, Key::Comparable)?.unwrap_or_else(|| value.clone()))
+    }
+
+    /// The value by which equal ones are found.
+    fn equated(&mut self, value: &Expr, derived: &Derived) -> Result<Expr> {
+        match derived.is_nondeterministic() {
+            true if value.ty.is_nested() => {
+                Err(nondeterministic(format_args!("comparing {value}")))
+            }
+            true => self.compared(value, derived),
+            false => Ok(value.clone()),
+        }
+    }
+
+    /// Rewrites the comparisons in an expression, and returns the order of its result.
+    fn resolve(&mut self, expr: &mut Expr) -> Result<Derived> {
+        if let Some(id) = expr.as_column() {
+            return Ok(self.columns.get(&id).cloned().unwrap_or_default());
+        }
+
+        let operands = self.resolve_all(expr.args.iter_mut())?;
+        let derived = Derived::merged(&operands);
+        let Op::Postgres(name) = expr.op.clone() else { return Ok(derived.within(&expr.ty)) };
+
+        match name.as_str() {
+            "COLLATE" => {
+                let text = match expr.args.get(1).and_then(constant_text) {
+                    Some(name) => {
+                        let collation =
+                            Collation::named(name).unwrap_or_else(|| self.constant_collation());
+                        Some(Text::Collated(Strength::Explicit, collation))
+                    }
+                    None if derived.text == Some(Text::Conflict) => derived.text,
+                    None => Some(Text::Extreme(
+                        derived.collation().cloned().unwrap_or(self.constant_collation()),
+                    )),
+                };
+                *expr = expr.args.swap_remove(0);
+                return Ok(Derived { text, labels: derived.labels }.within(&expr.ty));
+            }
+            "<" | "<=" | ">" | ">=" => {
+                for arg in &mut expr.args {
+                    *arg = self.compared(arg, &derived)?;
+                }
+            }
+            "=" | "<>" | "IN" | "IS DISTINCT FROM" => {
+                let is_ambiguous = derived.text == Some(Text::Conflict);
+                if is_ambiguous && operands.iter().any(Derived::is_nondeterministic) {
+                    return Err(nondeterministic("a comparison with another collation"));
+                }
+                for arg in &mut expr.args {
+                    *arg = self.equated(arg, &derived)?;
+                }
+            }
+            "GREATEST" | "LEAST"
+                if self.key(&expr.args[0], &derived, Key::Comparable)?.is_some() =>
+            {
+                let pairs =
+                    expr.args.iter().map(|arg| Ok([self.compared(arg, &derived)?, arg.clone()]));
+                let pairs = pairs.collect::<Result<Vec<_>>>()?.concat();
+                *expr = call(&format!("{name} BY KEY"), expr.ty.clone(), pairs);
+            }
+            "GREATEST BY KEY" | "LEAST BY KEY" => {
+                for key in expr.args.iter_mut().step_by(2) {
+                    *key = self.compared(key, &derived)?;
+                }
+            }
+            name if SEARCHES.contains(&name) && derived.is_nondeterministic() => {
+                return Err(nondeterministic(expr));
+            }
+            _ => {}
+        }
+        Ok(derived.within(&expr.ty))
+    }
+
+    fn resolve_all<'a>(
+        &mut self,
+        exprs: impl IntoIterator<Item = &'a mut Expr>,
+    ) -> Result<Vec<Derived>> {
+        exprs.into_iter().map(|expr| self.resolve(expr)).collect()
+    }
+
+    fn resolve_sort_key(&mut self, key: &mut Expr) -> Result<()> {
+        let derived = self.resolve(key)?;
+        self.compared(key, &derived).map(|compared| *key = compared)
+    }
+
+    fn define(&mut self, id: ColumnId, expr: &mut Expr) -> Result<Derived> {
+        let derived = self.resolve(expr)?;
+        self.columns.insert(id, derived.clone().into_column());
+        Ok(derived)
+    }
+
+    /// An equality must not mix collations if a side has been grouped by its own one for the join.
+    fn resolve_join(&mut self, join: &mut Join) -> Result<()> {
+        let (keys, _) = join.split_conditions();
+        for (left, right) in keys[0].iter().zip(&keys[1]) {
+            let operands = self.resolve_all([&mut left.clone(), &mut right.clone()])?;
+            let columns = left.columns().into_iter().chain(right.columns());
+            let mut orders = columns.filter_map(|id| self.columns.get(&id));
+
+            if orders.any(Derived::is_nondeterministic)
+                && join.sides.iter().any(groups_rows)
+                && !(operands.iter().all(Derived::is_nondeterministic)
+                    && operands[0].collation() == operands[1].collation())
+            {
+                return Err(unsupported(
+                    "a join of grouped rows on texts with different collations",
+                ));
+            }
+        }
+        self.resolve_all(&mut join.conditions).map(drop)
+    }
+}
+
+fn groups_rows(relation: &Relation) -> bool {
+    matches!(relation, Relation::Aggregate(_) | Relation::Top(_))
+        || relation.inputs().into_iter().any(groups_rows)
+}
+
+impl Binder<'_> {
+    /// Applies the orders to the outermost query, after its subqueries have become joins.
+    pub fn collate(&mut self, bound: &mut Bound) -> Result<()> {
+        self.collate_relation(&mut bound.relation)?;
+
+        let default = ColumnOrder::Collation(self.orders.constant_collation());
+        for (index, expr) in bound.exprs.iter_mut().enumerate() {
+            let order = self.orders.resolve(expr)?.recorded().filter(|order| *order != default);
+            self.orders.of_result.extend(order.map(|order| (index, order)));
+        }
+        if self.is_history() {
+            bound.order.iter_mut().try_for_each(|(key, _)| self.orders.resolve_sort_key(key))?;
+        }
+
+        for locale in &self.orders.unknown_locales {
+            self.planner.host.warn(format!(
+                "The collation {locale} is unknown, so its texts sort by their bytes. For the order \
+                 of a language, add COLLATE with a name such as \"en-US-x-icu\"."
+            ));
+        }
+        Ok(())
+    }
+
+    fn collate_relation(&mut self, relation: &mut Relation) -> Result<()> {
+        relation.inputs_mut().into_iter().try_for_each(|input| self.collate_relation(input))?;
+
+        // These columns turn the keys that functions return into texts again.
+        let mut texts = Vec::new();
+        let orders = &mut self.orders;
+        match relation {
+            Relation::Extend(_, added) => {
+                added.iter_mut().try_for_each(|(id, expr)| orders.define(*id, expr).map(drop))?;
+            }
+            Relation::Unnest(_, id, array) => _ = orders.define(*id, array)?,
+            Relation::Union(branches, ids) => {
+                let [(_, left), (_, right)] = &mut **branches;
+                for ((id, left), right) in ids.iter().zip(left).zip(right) {
+                    let derived = Derived::merged(&orders.resolve_all([left, right])?);
+                    orders.columns.insert(*id, derived.into_column());
+                }
+            }
+            Relation::Join(join) => orders.resolve_join(join)?,
+            Relation::Aggregate(aggregate) => self.collate_aggregate(aggregate, &mut texts)?,
+            Relation::Top(top) => self.collate_top(top, &mut texts)?,
+            _ => _ = orders.resolve_all(relation.exprs_mut())?,
+        }
+
+        if !texts.is_empty() {
+            *relation = Relation::Extend(Box::new(replace(relation, Relation::Empty)), texts);
+        }
+        Ok(())
+    }
+
+    fn collate_aggregate(
+        &mut self,
+        Aggregate { keys, calls, .. }: &mut Aggregate,
+        texts: &mut Vec<(ColumnId, Expr)>,
+    ) -> Result<()> {
+        for BoundCall { id, call, args } in calls.iter_mut() {
+            texts.extend(self.collate_call(id, call, args)?);
+        }
+
+        for (id, value) in keys {
+            let derived = self.orders.define(*id, value)?;
+            let key = self.orders.equated(value, &derived)?;
+            // As for CITEXT, a group shows the least of its equal texts.
+            if key != *value {
+                let function = AggregateFunction::Min;
+                let call = AggregateCall { function, is_distinct: false, ty: value.ty.clone() };
+                calls.push(BoundCall { id: *id, call, args: vec![value.clone()] });
+                (*id, *value) = (self.new_column(&value.to_string(), &key.ty), key);
+            }
+        }
+        Ok(())
+    }
+
+    fn collate_top(&mut self, top: &mut Top, texts: &mut Vec<(ColumnId, Expr)>) -> Result<()> {
+        for (key, _) in &mut top.order {
+            // DISTINCT ON sorts by its own keys first, which are equal in a partition.
+            match top.partition.contains(key) {
+                true => self.orders.resolve(key).and_then(|derived| {
+                    self.orders.equated(key, &derived).map(|equated| *key = equated)
+                })?,
+                false => self.orders.resolve_sort_key(key)?,
+            }
+        }
+        for key in &mut top.partition {
+            let derived = self.orders.resolve(key)?;
+            *key = self.orders.equated(key, &derived)?;
+        }
+
+        for bound in &mut top.calls {
+            if let WindowFunction::Aggregate(call) = &mut bound.call.function {
+                texts.extend(self.collate_call(&mut bound.id, call, &mut bound.args)?);
+            } else {
+                let derived = Derived::merged(&self.orders.resolve_all(&mut bound.args)?);
+                let derived = derived.within(&self.columns[bound.id].ty).into_column();
+                self.orders.columns.insert(bound.id, derived);
+            }
+        }
+        Ok(())
+    }
+
+    /// Rewrites one aggregate function. If it now returns a key, it gets a new column, and the
+    /// result is the expression for its earlier one.
+    fn collate_call(
+        &mut self,
+        id: &mut ColumnId,
+        function: &mut AggregateCall,
+        args: &mut [Expr],
+    ) -> Result<Option<(ColumnId, Expr)>> {
+        use AggregateFunction::{ArrayAgg, Count, Mode, StringAgg};
+
+        let orders = &mut self.orders;
+        let derived = orders.resolve_all(args.iter_mut())?;
+        let values = &derived[..derived.len().min(2)];
+        orders.columns.insert(*id, Derived::merged(values).within(&function.ty).into_column());
+
+        let finds_equal = function.is_distinct || matches!(function.function, Mode(_));
+        if finds_equal && function.function == Count {
+            args[0] = orders.equated(&args[0], &derived[0])?;
+        } else if finds_equal && values.iter().any(Derived::is_nondeterministic) {
+            return Err(nondeterministic(&*function));
+        }
+
+        let Some(&[required, all]) = orders.sorted_arguments.get(id) else { return Ok(None) };
+        if matches!(function.function, StringAgg(_) | ArrayAgg(_)) {
+            for index in 0..all {
+                match orders.compared(&args[2 + index], &derived[2 + index]) {
+                    Err(_) if index >= required => {}
+                    key => args[2 + index] = key?,
+                }
+            }
+            return Ok(None);
+        }
+
+        let Some(key) = orders.key(&args[0], &derived[0], Key::Reversible)? else {
+            return Ok(None);
+        };
+        args[0] = key;
+        let ty = replace(&mut function.ty, Type::Bytes);
+        let key_id = self.new_column(&self.column(*id).to_string(), &Type::Bytes);
+        Ok(Some((replace(id, key_id), call("TEXT OF KEY", ty, vec![self.column(key_id)]))))
+    }
+}

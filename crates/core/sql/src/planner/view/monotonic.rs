@@ -1,0 +1,117 @@
+//! Classifies how an expression changes with the clock: in steps, or only in one direction.
+
+use super::clock::{is_now, reads_clock, reads_only_clock};
+use super::types::{args_of, call, constant_text, integer, text};
+use crate::expr::postgres::{is_number, is_timestamp};
+use crate::expr::{Expr, Op};
+use crate::temporal::calendar_unit;
+use crate::types::Type;
+
+const HOUR_MS: i64 = 3_600_000;
+
+/// Whether an expression changes about once an hour at most, while its columns stay the same.
+pub(super) fn is_stepped(expr: &Expr) -> bool {
+    let constant = |index: usize| constant_text(&expr.args[index]).unwrap_or_default();
+    let is_long =
+        |unit| calendar_unit(unit).is_some_and(|(months, ms)| months > 0 || ms >= HOUR_MS);
+
+    let hides_time = match &expr.op {
+        _ if is_now(expr) => return false,
+        _ if matches!(expr.ty, Type::Date | Type::Boolean) => true,
+        Op::Postgres(name) => match name.as_str() {
+            "DATE_TRUNC" => is_long(constant(0)),
+            "DATE_TRUNC IN ZONE" => is_long(constant(1)),
+            "EXTRACT" => !["epoch", "minute", "second"].iter().any(|it| constant(0).ends_with(it)),
+            "TO_CHAR" => {
+                let format = constant(1).to_uppercase();
+                !["MI", "SS", "MS", "US", "FF"].iter().any(|it| format.contains(it))
+            }
+            _ => false,
+        },
+        _ => false,
+    };
+    hides_time || expr.args.iter().all(is_stepped)
+}
+
+/// An expression of a row and of one reading of the clock, which only grows or only shrinks with
+/// that reading.
+pub(super) struct Moving<'a> {
+    /// A timestamp or a date.
+    pub reading: &'a Expr,
+    /// A reading for which the expression is small, and so does not overflow.
+    pub anchor: Expr,
+}
+
+impl Moving<'_> {
+    pub fn find(expr: &Expr) -> Option<Moving<'_>> {
+        if is_instant(&expr.ty) && reads_only_clock(expr) {
+            let anchor = call("CAST", expr.ty.clone(), vec![text("epoch")]);
+            return Some(Moving { reading: expr, anchor });
+        }
+
+        let Op::Postgres(name) = &expr.op else { return None };
+        let mut timed = expr.args.iter().enumerate().filter(|(_, arg)| reads_clock(arg));
+        let (Some((at, arg)), None) = (timed.next(), timed.next()) else { return None };
+
+        let field = || constant_text(&expr.args[0]).unwrap_or_default();
+        let is_difference = args_of("TIME BETWEEN", arg).is_some();
+        let is_monotonic = match (name.as_str(), at) {
+            ("TIME BETWEEN" | "DAYS BETWEEN", _) => return Moving::difference(&expr.args, at),
+            // An age can shrink at the end of a long month, but its years cannot.
+            ("EXTRACT", 1)
+                if let Some(times) = args_of("AGE", arg).filter(|_| field() == "year") =>
+            {
+                let at = times.iter().position(reads_clock)?;
+                return Moving::difference(times, at);
+            }
+            ("EXTRACT", 1) if is_difference => ["epoch", "day"].contains(&field()),
+            ("EXTRACT", 1) => is_instant(&arg.ty) && field() == "epoch",
+            ("INTERVAL PART", 0) => is_difference && expr.args[1] == integer(0),
+            ("CAST", 0) => {
+                is_number(&arg.ty) && is_number(&expr.ty)
+                    || is_instant(&arg.ty) && is_instant(&expr.ty)
+            }
+            ("ADD INTERVAL", 0) => is_instant(&arg.ty) && has_no_months(&expr.args[1]),
+            ("+" | "-" | "*", _)
+            | ("/" | "ADD DAYS" | "UNARY MINUS" | "CEIL" | "FLOOR" | "ROUND" | "TRUNC", 0) => true,
+            _ => false,
+        };
+        Moving::find(arg).filter(|_| is_monotonic)
+    }
+
+    /// The difference of two times, of which that at the index `at` has the clock.
+    fn difference(times: &[Expr], at: usize) -> Option<Moving<'_>> {
+        let (timed, other) = (&times[at], &times[1 - at]);
+        let moving =
+            Moving::find(timed).filter(|_| is_instant(&timed.ty) && !reads_clock(other))?;
+        let anchor = if moving.reading == timed { other.clone() } else { moving.anchor };
+        Some(Moving { anchor, ..moving })
+    }
+}
+
+fn is_instant(ty: &Type) -> bool {
+    is_timestamp(ty) || *ty == Type::Date
+}
+
+/// Whether an interval is known to have no months. Adding one goes back at the end of a long month.
+fn has_no_months(interval: &Expr) -> bool {
+    let has_short_unit = |text: &str| {
+        let unit = text.trim().trim_start_matches(|it: char| !it.is_alphabetic());
+        calendar_unit(unit).is_some_and(|(months, _)| months == 0)
+    };
+
+    let Op::Postgres(name) = &interval.op else { return false };
+    match (name.as_str(), &interval.args[..]) {
+        ("NEGATE INTERVAL" | "MULTIPLY INTERVAL" | "DIVIDE INTERVAL", [inner, ..]) => {
+            has_no_months(inner)
+        }
+        ("MAKE_INTERVAL", [years, months, ..]) => *years == integer(0) && *months == integer(0),
+        // This is `(n || ' days')::interval`.
+        ("CAST", [joined]) if let Some([count, unit]) = args_of("||", joined) => {
+            args_of("CAST", count).is_some_and(|args| is_number(&args[0].ty))
+                && constant_text(unit).is_some_and(has_short_unit)
+        }
+        ("CAST", [constant]) => constant_text(constant).is_some_and(has_short_unit),
+        _ => false,
+    }
+}

@@ -1,0 +1,206 @@
+//! Compares the order of collated texts and of enums with PostgreSQL's.
+
+use headwater_sql::{
+    Capture, Change, Collation, ColumnOrder, Command, DatabaseRules, PostgresType, Source,
+};
+
+use super::oracle::{Oracle, sorted};
+use super::view::{View, record, select, world};
+use crate::world::World;
+
+const LABELS: [&str; 3] = ["low", "mid, or so", "high"];
+const NAMES: [&str; 9] = ["alice", "Bob", "Émile", "Zoe", "bob", "Åke", "a b", "ab", "ALICE"];
+
+/// `s` is English, `v` Swedish, `c` an English CHAR(6), `x` without regard to case, and `e` an enum.
+const QUERIES: [&str; 21] = [
+    "SELECT s FROM t ORDER BY s LIMIT 4",
+    "SELECT v FROM t ORDER BY v DESC LIMIT 2",
+    r#"SELECT s FROM t ORDER BY s COLLATE "C" LIMIT 4"#,
+    r#"SELECT min(s) AS s, max(v) AS v, max(c) AS c, max(s COLLATE "sv-x-icu") AS swedish, max(upper(s)) AS big FROM t"#,
+    "SELECT id, s < 'M' AS early, v BETWEEN 'Z' AND 'Ö' AS late, c >= 'bob' AS padded, (s, id) > ('bob', 1) AS later FROM t",
+    "SELECT id, greatest(s, 'b') AS most, least(c, 'Bob') AS least FROM t",
+    "SELECT string_agg(s, ',' ORDER BY s DESC) AS listed, array_agg(DISTINCT v) AS once FROM t",
+    "SELECT mode() WITHIN GROUP (ORDER BY s) AS usual, percentile_disc(0.5) WITHIN GROUP (ORDER BY v) AS middle FROM t",
+    "SELECT s, rank() OVER (ORDER BY s) AS place, min(s) OVER (PARTITION BY e) AS first FROM t",
+    "SELECT DISTINCT ON (e) e::text, s FROM t ORDER BY e, s",
+    "SELECT id FROM t WHERE s > ALL (SELECT s FROM t WHERE id < 3)",
+    "SELECT ARRAY(SELECT name FROM (SELECT s || '!' AS name FROM t UNION SELECT 'Zed') u ORDER BY name) AS names FROM t WHERE id = 0",
+    "SELECT id FROM t WHERE e > 'low' AND e <= 'mid, or so'",
+    "SELECT min(e)::text AS least, max(e)::text AS most, string_agg(e::text, '/' ORDER BY e DESC) AS listed FROM t",
+    "SELECT id, greatest(e, 'mid, or so')::text AS raised FROM t ORDER BY e DESC, id LIMIT 4",
+    "SELECT id FROM t ORDER BY e FETCH FIRST 1 ROW WITH TIES",
+    "SELECT id, x = 'BOB' AS equal, x IN ('zoe', 'Alice') AS listed, x >= 'BOB' AS later FROM t",
+    "SELECT a.id, b.id AS other FROM t a JOIN t b ON a.x = b.x",
+    "SELECT lower(x) AS name, count(*), (SELECT count(DISTINCT x) FROM t) AS total FROM t GROUP BY x",
+    "SELECT id, rank() OVER (ORDER BY x) AS place, count(*) OVER (PARTITION BY x) AS equals FROM t",
+    "SELECT id, (SELECT count(*) FROM t b WHERE b.x = a.x) AS equals FROM t a",
+];
+
+fn collation(locale: &str, is_deterministic: bool, is_default: bool) -> Collation {
+    Collation { locale: locale.to_owned(), is_deterministic, is_default }
+}
+
+fn row(id: usize) -> String {
+    let (name, label) = (NAMES[id], LABELS[id % LABELS.len()]);
+    format!(r#"{{"id":{id},"s":"{name}","v":"{name}","c":"{name:6}","x":"{name}","e":"{label}"}}"#)
+}
+
+fn declare(world: &mut World, rules: DatabaseRules) {
+    let types = [("C", PostgresType::Char), ("E", PostgresType::Enum)];
+    let postgres_types = types.map(|(name, ty)| (name.to_owned(), ty)).into();
+    let capture = Capture { source: "SHOP".to_owned(), declared_offset: 0, postgres_types, rules };
+    let table = world.catalog.source("T").expect("the table").clone();
+
+    let source = Source { capture: Some(capture), ..table }.into();
+    let change = Change::Create { source, query: None, replace: true };
+    world.catalog.apply(&Command::from(change)).expect("the columns are the same");
+}
+
+fn rules(default_locale: &str) -> DatabaseRules {
+    let default = collation(default_locale, true, true);
+    let mut rules = DatabaseRules::new(Some("Europe/Berlin".to_owned()), Some(default));
+    rules.column_orders.extend([
+        ("V".to_owned(), ColumnOrder::Collation(collation("sv", true, false))),
+        ("X".to_owned(), ColumnOrder::Collation(collation("und-u-ks-level2", false, false))),
+        ("E".to_owned(), ColumnOrder::Labels(LABELS.map(str::to_owned).into())),
+    ]);
+    rules
+}
+
+fn with_rules(rules: DatabaseRules) -> World {
+    let mut world = world(["t (id INT PRIMARY KEY, s TEXT, v TEXT, c TEXT, x TEXT, e TEXT)"], 1);
+    declare(&mut world, rules);
+    world
+}
+
+fn filled(mut world: World) -> World {
+    (0..NAMES.len())
+        .for_each(|id| world.produce("t", record(id, Some(&row(id)))).expect("a valid row"));
+    world
+}
+
+fn first_names(world: &World, query: &str) -> String {
+    select(world, query, usize::MAX)
+        .expect(query)
+        .concat()
+        .replace(r#"{"S":""#, "")
+        .replace("\"}", " ")
+}
+
+#[test]
+fn texts_and_enums_sort_as_in_postgresql() {
+    let world = filled(with_rules(rules("en-US")));
+    let mut oracle = Oracle::default();
+    oracle.execute("CREATE TYPE pg_temp.level AS ENUM ('low', 'mid, or so', 'high')");
+    oracle.execute(
+        "CREATE COLLATION pg_temp.any_case (provider = icu, locale = 'und-u-ks-level2', \
+         deterministic = false)",
+    );
+    oracle.create_table(
+        r#"t (id INT PRIMARY KEY, s TEXT COLLATE "en-US-x-icu", v TEXT COLLATE "sv-x-icu",
+           c CHAR(6) COLLATE "en-US-x-icu", x TEXT COLLATE pg_temp.any_case, e level)"#,
+    );
+    (0..NAMES.len()).for_each(|id| oracle.insert("t", &row(id)));
+
+    for (query, number) in QUERIES.into_iter().zip(1..) {
+        let mut view = View::create(&world, query).unwrap_or_else(|it| panic!("{query}: {it}"));
+        view.send("t", 0, Some(r#"{"id":0,"s":"zzz","v":"a","c":"zzz","x":"zzz","e":"high"}"#));
+        (0..NAMES.len()).rev().for_each(|id| view.send("t", id, Some(&row(id))));
+        let (rows, _) = view.read();
+        oracle.expect(&format!("query {number}"), query, &["true".into()], &view.columns, &rows);
+
+        let selected = select(&world, &format!("({query})"), usize::MAX).expect(query);
+        let [selected, rows] =
+            [selected, rows].map(|it| sorted(it.iter().map(String::as_str), &view.columns));
+        assert_eq!(selected, rows, "{query}");
+    }
+    oracle.check("collations.digests");
+    assert_eq!(*world.registry.notices.lock().unwrap(), [""; 0]);
+}
+
+#[test]
+fn the_readers_of_a_view_and_its_constants_have_the_order_of_the_database() {
+    let mut world = with_rules(rules("en-US"));
+    world.execute("CREATE MATERIALIZED VIEW w AS SELECT id, s, v, e FROM t").unwrap();
+    let index = world.plan_index("CREATE INDEX ON w (s)");
+    world.catalog.create_index(index).unwrap();
+    let world = filled(world);
+
+    assert_eq!(first_names(&world, "SELECT s FROM w ORDER BY s LIMIT 3"), "a b ab Åke ");
+    assert_eq!(first_names(&world, "SELECT s FROM w ORDER BY v DESC LIMIT 2"), "Åke Zoe ");
+    assert_eq!(first_names(&world, "SELECT s FROM w ORDER BY e DESC, id LIMIT 1"), "Émile ");
+    assert_eq!(first_names(&world, "SELECT least('a', 'B') AS s FROM w LIMIT 1"), "a ");
+
+    // The index has the order of the bytes, so it serves only an equality.
+    let uses_index = |clause: &str| {
+        let planned = world.plan(&format!("SELECT s FROM w {clause}")).unwrap();
+        matches!(planned, headwater_sql::Planned::Select(it) if it.inputs[0].index.is_some())
+    };
+    assert!(uses_index("WHERE s = 'Bob'") && uses_index(r#"WHERE s COLLATE "C" > 'M'"#));
+    assert!(!uses_index("WHERE s > 'M'") && !uses_index("ORDER BY s LIMIT 2"));
+}
+
+#[test]
+fn a_view_of_release_0_4_0_keeps_the_order_of_bytes_when_it_is_replaced() {
+    let statement = "MATERIALIZED VIEW v AS SELECT min(s) AS s FROM t";
+    for (is_released, least) in [(true, "ALICE"), (false, "a b")] {
+        let mut world = with_rules(DatabaseRules::default());
+        let json = View::of_statement(&world, &format!("CREATE {statement}")).unwrap().json;
+        let flag = if is_released { r#","uses_collations":true"# } else { "nothing" };
+        world.apply(&json.replace(flag, "")).unwrap();
+        world.topics.entry("V".to_owned()).or_default();
+        declare(&mut world, rules("en-US"));
+
+        let mut next =
+            View::of_statement(&world, &format!("CREATE OR REPLACE {statement}")).unwrap();
+        (0..NAMES.len()).for_each(|id| next.send("t", id, Some(&row(id))));
+        assert_eq!(next.read().0, [format!(r#"{{"S":"{least}"}}"#)]);
+    }
+}
+
+#[test]
+fn other_sort_keys_and_a_new_label_stop_a_view() {
+    let world = with_rules(rules("en-US"));
+    let json = View::create(&world, "SELECT min(s) FROM t").unwrap().json;
+    assert!(json.starts_with(r#"{"version":4"#));
+    let with_other_keys = json.replace(r#"{"String":"en-US"}"#, r#"{"String":"sv-SE"}"#);
+    let command: Command = serde_json::from_str(&with_other_keys).unwrap();
+    let built =
+        command.query().unwrap().plan.build("app", &world.host, headwater_sql::WriteLimits::NONE);
+    assert!(built.is_err_and(|error| error.message.contains("other sort keys")));
+
+    for (query, stops) in
+        [("SELECT max(e) FROM t", true), ("SELECT e FROM t WHERE e <> 'low'", false)]
+    {
+        let mut view = View::create(&world, query).unwrap();
+        let sent = view.driver.send_raw("t", record(1, Some(&row(0).replace("low", "urgent"))));
+        let outcome = format!("{sent:?} {:?}", view.driver.take_unusable());
+        assert_eq!(outcome.contains("new label"), stops, "{outcome}");
+    }
+}
+
+#[test]
+fn what_cannot_have_the_result_of_the_database_is_refused_or_warns() {
+    let world = with_rules(rules("English_United States.1252"));
+    for (query, reason) in [
+        ("SELECT id FROM t WHERE x LIKE 'a%'", "nondeterministic"),
+        ("SELECT string_agg(DISTINCT x, ',') FROM t", "nondeterministic"),
+        ("SELECT id FROM t WHERE x = v", "nondeterministic"),
+        ("SELECT (SELECT count(*) FROM t b WHERE b.s = a.x) FROM t a", "different collations"),
+        ("SELECT min(v || x) FROM t", "several collations"),
+        (r#"SELECT id FROM t WHERE s COLLATE "C" < ANY (SELECT v FROM t)"#, "several collations"),
+        ("SELECT min(s COLLATE ci) FROM t", "the collation \"CI\""),
+    ] {
+        let error = View::create(&world, query).err().expect(query);
+        assert!(error.message.contains(reason), "{query}: {error}");
+    }
+
+    let notices = |statement: &str| {
+        world.plan(&format!("CREATE MATERIALIZED VIEW v {statement}")).expect(statement);
+        std::mem::take(&mut *world.registry.notices.lock().unwrap()).concat()
+    };
+    assert!(notices("AS SELECT min(s) FROM t").contains("sort by their bytes"));
+    assert!(notices("AS SELECT current_date FROM t").contains("TIME_ZONE = 'Europe/Berlin'"));
+    assert_eq!(notices("WITH (time_zone='UTC') AS SELECT current_date FROM t"), "");
+    assert_eq!(notices("AS SELECT s FROM t WHERE to_timestamp(id) > now()"), "");
+}
