@@ -100,6 +100,12 @@ pub(super) const ROWS: &[Row] = &[
     },
     // The default partitioner of librdkafka is CRC-32.
     Row { folder: "crates/core/keys", ours: &["records"], others: &["crc-fast"] },
+    // The partition transform `bucket` is Murmur3.
+    Row {
+        folder: "crates/core/iceberg",
+        ours: &["java"],
+        others: &["murmur3", "serde", "serde_json", "thiserror"],
+    },
     // Expressions are CEL; `matches` is a regular expression.
     Row {
         folder: "crates/core/filter",

@@ -44,6 +44,10 @@ pub static CONNECTORS: &[Plugin] = &[
     #[cfg(feature = "aws")]
     Plugin::Source(&headwater_connector_s3::S3Source),
 
+    // The sink connector for Apache Iceberg tables.
+    #[cfg(feature = "iceberg")]
+    Plugin::Sink(&headwater_connector_iceberg::IcebergSink),
+
     // The HTTP sink and source connectors.
     Plugin::Sink(&headwater_connector_http::HttpSink),
     Plugin::Source(&headwater_connector_http::HttpSource),

@@ -1,7 +1,7 @@
 //! Lists the optional connectors, which are compiled in only if their Cargo feature is enabled.
 
 /// Each cargo feature of the binary with its connector classes.
-pub const OPTIONAL_CONNECTORS: [(&str, &[&str]); 2] = [
+pub const OPTIONAL_CONNECTORS: [(&str, &[&str]); 3] = [
     (
         "aws",
         &[
@@ -18,6 +18,7 @@ pub const OPTIONAL_CONNECTORS: [(&str, &[&str]); 2] = [
             "com.mongodb.kafka.connect.MongoSinkConnector",
         ],
     ),
+    ("iceberg", &["org.apache.iceberg.connect.IcebergSinkConnector"]),
 ];
 
 /// Maps the name of a connector class that its vendor has renamed to the name of the built-in

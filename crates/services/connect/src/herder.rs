@@ -148,7 +148,7 @@ impl Herder {
         state: RunState,
     ) {
         tracing::info!(task = %id, "starting a task");
-        let context = Context::new(&id.connector, id.task, self.worker.config.files.clone());
+        let context = self.worker.config.context(&id.connector, id.task);
         let status = self.worker.local.insert(Subject::Task(id.clone()), context, state);
         status.tasks_version.get_or_init(|| connector.tasks_version);
         let command = watch::Sender::new(command);

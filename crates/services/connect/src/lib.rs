@@ -13,6 +13,7 @@
 //! | `task/` | a running source or sink: offsets, transactions, errors |
 //! | `gap_repair/` | repairs the gaps that need a comparison, and checks for suspected ones; `consumers.rs` finds a topic's consumers |
 //! | `pipeline.rs`, `converters.rs` | a task's transforms and converters; `losses.rs` turns what they report into gauges, warnings and gaps |
+//! | `iceberg.rs` | the topic of the Iceberg catalog, which `rest/iceberg.rs` serves |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
 //!
@@ -44,6 +45,7 @@ mod features;
 mod gap_repair;
 mod group;
 mod herder;
+mod iceberg;
 mod instance;
 mod java;
 mod leader;
@@ -80,6 +82,7 @@ pub static CONNECT: Service = Service {
     usual_port: Some(8083),
     url_variable: Some("KAFKA_CONNECT_URL"),
     settings: settings::ROWS,
+    root_paths: &["/iceberg"],
     ..Service::new("connect", "/connect", |context| start(context, &[]))
 };
 
@@ -90,5 +93,6 @@ pub fn start(context: Context, connectors: &'static [Plugin]) -> axum::Router {
             method == "POST" && path.starts_with("/provisioning/") && path.ends_with("/catch-up");
         is_catch_up || path.starts_with("/connector-plugins/")
     });
-    rest::router(instance::Instance::start(context, settings::Mode::Service, connectors))
+    let instance = instance::Instance::start(context, settings::Mode::Service, connectors);
+    rest::router(instance.clone()).merge(rest::iceberg::router(instance))
 }

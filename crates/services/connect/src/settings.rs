@@ -2,16 +2,18 @@
 //! `worker_file` has Kafka's.
 
 use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Properties};
-use headwater_connector_api::{FileAccess, Plugin};
+use headwater_connector_api::{Context, FileAccess, Plugin};
 use headwater_host::Settings;
 use headwater_host::definition::{
     Check, Definition, NULL, boolean, int, is, list, long, short, text,
 };
 
 use crate::features;
+use crate::iceberg::CatalogStore;
 use crate::local_registry::LocalRegistry;
 
 /// The version that plugins report.
@@ -98,6 +100,8 @@ pub(crate) struct WorkerConfig {
     pub registry: Option<LocalRegistry>,
     /// Whether the settings of all the services' Kafka clients include one of the partitioner.
     pub has_client_partitioner: bool,
+    /// Set when the worker opens.
+    pub catalog: OnceLock<Arc<CatalogStore>>,
 }
 
 pub(crate) fn sets_partitioner(client: &Properties) -> bool {
@@ -125,7 +129,26 @@ impl WorkerConfig {
             },
             (true, _) => FileAccess::Unrestricted,
         };
-        Self { mode, settings, plugins, files, registry: None, has_client_partitioner: false }
+        let catalog = OnceLock::new();
+        Self {
+            mode,
+            settings,
+            plugins,
+            files,
+            registry: None,
+            has_client_partitioner: false,
+            catalog,
+        }
+    }
+
+    pub(crate) fn context(&self, connector: &str, task: u32) -> Context {
+        let catalog = self.catalog.get().map(|store| Arc::clone(store) as _);
+        Context::new(connector, task, self.files.clone()).with_catalog(catalog)
+    }
+
+    /// The topic of the Iceberg catalog.
+    pub(crate) fn catalog_topic(&self) -> String {
+        format!("{}-iceberg", self.text("config.storage.topic"))
     }
 
     /// A text setting; empty if it is not set.

@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
+use crate::iceberg::CatalogStore;
 use crate::settings::{Mode, WorkerConfig};
 use crate::status::{LiveStatus, LocalStatuses};
 use crate::store::configs::{ConfigStore, Request};
@@ -110,6 +111,11 @@ impl Worker {
             store::topic(&base, &config, kind, config.text(&format!("{kind}.storage.topic")))
         };
         let admin = base.admin().client_id("headwater-connect").build().map_err(connect_error)?;
+
+        config.catalog.get_or_init(|| {
+            let topic = store::topic(&base, &config, "config", &config.catalog_topic());
+            Arc::new(CatalogStore::new(topic, admin.clone(), config.text("group.id")))
+        });
 
         let offsets = Arc::new(match config.mode {
             Mode::Standalone => {

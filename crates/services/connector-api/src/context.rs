@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
 
+use crate::catalog::Catalog;
 use crate::files::FileAccess;
 use crate::gaps::{self, Gap, GapLedger, GapState, GapSubject, RepairOutcome, StoredGap};
 use crate::sink_record::SinkRecord;
@@ -50,6 +51,7 @@ pub struct Context {
     min_retry_delay: Arc<Mutex<Duration>>,
     gaps: GapLedger,
     expects_added_tables: Arc<AtomicBool>,
+    catalog: Option<Arc<dyn Catalog>>,
 }
 
 impl Context {
@@ -67,7 +69,20 @@ impl Context {
             min_retry_delay: Arc::default(),
             gaps: GapLedger::default(),
             expects_added_tables: Arc::default(),
+            catalog: None,
         }
+    }
+
+    /// Attaches the worker's catalog; for the worker and for tests.
+    #[must_use]
+    pub fn with_catalog(self, catalog: Option<Arc<dyn Catalog>>) -> Self {
+        Self { catalog, ..self }
+    }
+
+    /// The worker's catalog of Iceberg tables; `None` while the worker is not running.
+    #[must_use]
+    pub fn catalog(&self) -> Option<Arc<dyn Catalog>> {
+        self.catalog.clone()
     }
 
     /// The connector's name.

@@ -22,6 +22,7 @@
 
 #![warn(missing_docs)]
 
+pub mod catalog;
 mod clock;
 mod connector;
 mod context;

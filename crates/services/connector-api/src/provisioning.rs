@@ -18,6 +18,8 @@ pub const TABLE_COLUMNS: &str = "headwater.table.columns";
 pub const FOLLOWS_MIGRATIONS: &str = "headwater.table.follows.migrations";
 /// The sink's setting that says whether a text key is JSON.
 pub const JSON_KEYS: &str = "headwater.table.json.keys";
+/// The sink's setting that says that each record is a new row, whatever its key is.
+pub const APPENDS: &str = "headwater.table.appends";
 /// The parameter of a field's schema in which a change event has the name of the column.
 pub const COLUMN_NAME: &str = "__debezium.source.column.name";
 
@@ -29,6 +31,12 @@ pub trait Provisioner: Sync {
 
     /// The names of the settings for the URL and for the password.
     fn connection_settings(&self) -> [&'static str; 2];
+
+    /// Whether the connector writes the tables of a data lake. It then also accepts streams, whose
+    /// records it [appends](APPENDS), and gets the precision of each declared decimal.
+    fn writes_lake_tables(&self) -> bool {
+        false
+    }
 
     /// The connector's other settings, as far as they do not depend on the database's state.
     fn settings(&self, owner: &str) -> Properties;

@@ -48,6 +48,15 @@ pub trait SinkTask: Send {
     /// after a rebalance, and when the partition's offsets move backwards.
     fn set_topic(&mut self, _topic: TopicInfo) {}
 
+    /// Whether the worker calls `set_topic_origins`, which costs a DescribeConfigs request.
+    fn needs_topic_origins(&self) -> bool {
+        false
+    }
+
+    /// Follows `set_topic` with the topic's setting `headwater.copy.origin`, which has the ids and
+    /// end offsets of the topics from which it was restored or mirrored.
+    fn set_topic_origins(&mut self, _topic: &str, _origins: String) {}
+
     /// Writes or buffers records, which are in order within each partition. A record that can never
     /// be written is reported through the `PutContext` and skipped; all others must be written or
     /// [deferred](PutContext::defer).

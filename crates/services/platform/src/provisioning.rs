@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 pub const OWNER: &str = "headwater.owner";
 /// The connector setting with the id of the only Kafka cluster in which the connector runs.
 pub const OWNER_CLUSTER: &str = "headwater.owner.cluster";
+/// The connector setting that changes with each adoption of an Iceberg sink.
+pub const ADOPTION: &str = "iceberg.adoption";
 /// The connector setting with the topic of a source's cuts.
 pub const CUT_TOPIC: &str = "headwater.cut.topic";
 /// The connector setting with which SQL pauses a sink while a DENY applies to its owner.
@@ -96,6 +98,8 @@ pub enum Rows {
     Captured { connector: String, table: TableName },
     /// Rows with these columns. A missing field is NULL, and other fields are ignored.
     Declared { columns: Vec<Column>, key_format: Format, value_format: Format },
+    /// The records of a stream, each of which is a new row with these columns.
+    Events { columns: Vec<Column>, key_format: Format, value_format: Format },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

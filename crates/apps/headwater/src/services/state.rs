@@ -25,7 +25,7 @@ pub(super) struct Row {
 pub(super) const ROWS: &[Row] = &[
     Row { setting: SCHEMAS_TOPIC, default: Some("_schemas"), names: &[(Topic, "{}"), (TransactionalId, "headwater-registry-{}")] },
     Row { setting: "headwater.registry.schema.registry.group.id", default: Some("schema-registry"), names: &[(Group, "{}")] },
-    Row { setting: "headwater.connect.config.storage.topic", default: Some("_headwater-connect-configs"), names: &[(Topic, "{}"), (Topic, "{}-java")] },
+    Row { setting: "headwater.connect.config.storage.topic", default: Some("_headwater-connect-configs"), names: &[(Topic, "{}"), (Topic, "{}-java"), (Topic, "{}-iceberg")] },
     Row { setting: "headwater.connect.status.storage.topic", default: Some("_headwater-connect-status"), names: &[(Topic, "{}"), (Topic, "{}-java")] },
     Row { setting: "headwater.connect.offset.storage.topic", default: Some("_headwater-connect-offsets"), names: &[(Topic, "{}")] },
     Row { setting: "headwater.connect.group.id", default: Some("headwater-connect"), names: &[

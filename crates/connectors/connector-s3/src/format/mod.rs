@@ -9,12 +9,10 @@ mod json;
 mod parquet;
 
 use bytes::Bytes;
-use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value, choices};
+use headwater_connect_data::{Result, Schema, SchemaAndValue, Value, choices};
+pub(crate) use headwater_file_formats::Codec;
+use headwater_file_formats::{MAX_DECOMPRESSED_BYTES, damaged, unreadable, unwritable};
 use serde::{Deserialize, Serialize};
-
-/// The maximum decompressed size of a file or of one of its blocks. It is larger than the S3 sink's
-/// largest buffer.
-const MAX_DECOMPRESSED_BYTES: u64 = 2 << 30;
 
 choices! {
     #[derive(Serialize, Deserialize)]
@@ -36,15 +34,6 @@ pub(crate) enum Part {
 
 impl Part {
     pub const ALL: [Self; 3] = [Self::Value, Self::Key, Self::Headers];
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Codec {
-    None,
-    /// Deflate compression. JSON Lines and Parquet files use it in the gzip format.
-    Deflate(flate2::Compression),
-    Snappy,
-    Zstd,
 }
 
 /// A format with the settings for writing it.
@@ -117,16 +106,4 @@ pub(crate) fn decoder(
         Format::Avro => avro::read(file),
         Format::Parquet => parquet::read(part, schema, file),
     }
-}
-
-fn damaged(error: impl std::fmt::Display) -> ConnectError {
-    ConnectError::data(format!("The file is damaged: {error}"))
-}
-
-fn unreadable(error: impl std::error::Error + Send + Sync + 'static) -> ConnectError {
-    damaged(&error).with_source(error)
-}
-
-fn unwritable(error: impl std::error::Error + Send + Sync + 'static) -> ConnectError {
-    ConnectError::fatal(format!("Cannot encode a file: {error}")).with_source(error)
 }

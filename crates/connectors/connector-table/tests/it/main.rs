@@ -9,7 +9,7 @@ mod settings_page;
 
 #[test]
 fn a_build_has_a_class_exactly_if_it_has_its_feature() {
-    let enabled = [cfg!(feature = "aws"), cfg!(feature = "mongodb")];
+    let enabled = [cfg!(feature = "aws"), cfg!(feature = "mongodb"), cfg!(feature = "iceberg")];
     for ((_, classes), is_enabled) in
         headwater_connect::OPTIONAL_CONNECTORS.into_iter().zip(enabled)
     {

@@ -65,7 +65,7 @@ impl ConnectorConfig {
     }
 
     pub(crate) fn context(&self, worker: &WorkerConfig) -> Context {
-        Context::new(self.name(), 0, worker.files.clone())
+        worker.context(self.name(), 0)
     }
 
     /// The connector's settings overlaid with a stored task configuration.

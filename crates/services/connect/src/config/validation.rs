@@ -176,7 +176,7 @@ impl Validation {
     }
 
     fn context(&self, worker: &WorkerConfig) -> Context {
-        Context::new(self.resolved.get("name").map_or("", String::as_str), 0, worker.files.clone())
+        worker.context(self.resolved.get("name").map_or("", String::as_str), 0)
     }
 
     fn add(&mut self, problems: Vec<Problem>) {

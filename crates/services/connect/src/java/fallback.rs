@@ -4,6 +4,8 @@
 use headwater_connect_data::{Properties, Setting, Support};
 
 use super::foreign_settings;
+use headwater_connector_api::Plugin;
+
 use crate::config::selection::selects;
 use crate::config::validation::Validation;
 use crate::config::variables;
@@ -114,6 +116,20 @@ const URL: &str = "connection.url";
 /// A substitute for the JDBC URL of a database without a native driver, so that the other settings
 /// can be validated. It is never connected to.
 const SUBSTITUTE_URL: &str = "jdbc:postgresql://database.invalid/unused";
+
+/// Whether Apache's Iceberg sink is installed. It ran the connectors of its class before that class
+/// was built in, and has catalogs and stores that the native one lacks.
+pub(super) fn prefers_installed_plugin(worker: &WorkerConfig, plugin: Plugin) -> bool {
+    if !plugin.connector().class().starts_with("org.apache.iceberg.") || !super::is_enabled(worker)
+    {
+        return false;
+    }
+
+    let directories = worker.settings.list("plugin.path");
+    let entries = directories.iter().flat_map(std::fs::read_dir).flatten().flatten();
+    let mut paths = entries.map(|entry| entry.path().to_string_lossy().to_lowercase());
+    paths.any(|path| path.contains("iceberg"))
+}
 
 /// Whether a setting has a value that the native connector does not support: a JDBC URL for one of
 /// the [`DATABASES`], or an unsupported value of one of the [`CHOICES`] settings.

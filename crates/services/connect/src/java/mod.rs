@@ -101,7 +101,9 @@ pub(crate) fn foreign_class<'a>(
 ) -> Option<&'a str> {
     let value = |name: &str| config.get(name).map(|it| it.trim());
     let class = value("connector.class").filter(|_| !selects(config, "native"))?;
-    let Some(plugin) = worker.plugin(class).ok().filter(|_| !selects(config, "java")) else {
+    let is_native =
+        |it: &Plugin| !selects(config, "java") && !fallback::prefers_installed_plugin(worker, *it);
+    let Some(plugin) = worker.plugin(class).ok().filter(is_native) else {
         return Some(class);
     };
     let converters = Part::ALL.into_iter().filter_map(|part| {

@@ -7,6 +7,7 @@ use headwater_host::platform::provisioning::{Column, ColumnType, SourceTable};
 
 /// The scale that a sink declares for decimals without one. Only MySQL needs it, and has no larger.
 const OPEN_SCALE: i32 = 30;
+const PRECISION: &str = "connect.decimal.precision";
 const OPAQUE_TYPES: [&str; 5] = ["CIDR", "HSTORE", "INET", "LTREE", "TSVECTOR"];
 
 fn fields(value: Option<&Value>) -> &[Field] {
@@ -42,15 +43,15 @@ pub(super) fn describe(schema: String, name: String, table: &CapturedTable) -> S
     }
 }
 
-pub(super) fn declared(column: &Column) -> api::Column {
+/// `has_precision` says whether the schemas of decimals get their precision.
+pub(super) fn declared(column: &Column, has_precision: bool) -> api::Column {
     let Column { name, field, column_type, is_key } = column.clone();
-    api::Column { name, field, schema: schema(&column_type), is_key }
+    api::Column { name, field, schema: schema(&column_type, has_precision), is_key }
 }
 
 fn column_type(schema: &Schema) -> ColumnType {
     if let Some(Logical::Decimal { scale }) = schema.logical() {
-        let precision =
-            schema.parameter("connect.decimal.precision").and_then(|it| it.parse().ok());
+        let precision = schema.parameter(PRECISION).and_then(|it| it.parse().ok());
         return ColumnType::Decimal { precision, scale: Some(scale) };
     }
 
@@ -96,12 +97,16 @@ fn column_type(schema: &Schema) -> ColumnType {
     }
 }
 
-fn schema(column_type: &ColumnType) -> Schema {
+fn schema(column_type: &ColumnType, has_precision: bool) -> Schema {
+    let schema = |it| schema(it, has_precision);
     let builder = match column_type {
         ColumnType::Boolean => SchemaBuilder::new(SchemaType::Boolean),
         ColumnType::Integer => SchemaBuilder::new(SchemaType::Int32),
         ColumnType::Bigint => SchemaBuilder::new(SchemaType::Int64),
         ColumnType::Real | ColumnType::Double => SchemaBuilder::new(SchemaType::Float64),
+        ColumnType::Decimal { precision: Some(precision), scale: Some(scale) } if has_precision => {
+            SchemaBuilder::decimal(*scale).parameter(PRECISION, precision.to_string())
+        }
         ColumnType::Decimal { scale, .. } => SchemaBuilder::decimal(scale.unwrap_or(OPEN_SCALE)),
         ColumnType::String
         | ColumnType::Char

@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{
-    self as api, ColumnRequest, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, Provisioner, TABLE_COLUMNS,
-    properties,
+    self as api, APPENDS, ColumnRequest, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, Provisioner,
+    TABLE_COLUMNS, properties,
 };
 use headwater_connector_api::tables::{CapturedTable, Listing};
 use headwater_connector_api::{Fields, Plugin, SourceOffsets};
@@ -186,9 +186,21 @@ impl<'a> Draft<'a> {
                     (columns, _) => api::Column::format_list(&columns?)?,
                 }
             }
-            Rows::Declared { columns, key_format, value_format } => {
+            Rows::Declared { columns, key_format, value_format }
+            | Rows::Events { columns, key_format, value_format } => {
+                let is_lake = self.writes_lake_tables();
+                if matches!(request.rows, Rows::Events { .. }) {
+                    if !is_lake {
+                        return Err(ConnectError::config(
+                            "Only a sink into Iceberg reads a stream.",
+                        ));
+                    }
+                    self.set(&[(APPENDS, "true")]);
+                }
+
                 self.set(&converters(columns, *key_format, *value_format)?);
-                api::Column::format_list(&Vec::from_iter(columns.iter().map(columns::declared)))?
+                let columns = columns.iter().map(|it| columns::declared(it, is_lake));
+                api::Column::format_list(&Vec::from_iter(columns))?
             }
         };
 
@@ -202,6 +214,12 @@ impl<'a> Draft<'a> {
         self.inspect(std::slice::from_ref(&request.table), &[]).await?;
         self.check_address().await?;
         Ok(self.plan)
+    }
+
+    fn writes_lake_tables(&self) -> bool {
+        let class = [&self.plan.config, &self.unchanged].map(|it| it.get("connector.class"));
+        let plugin = class.into_iter().flatten().find_map(|it| self.worker.config.plugin(it).ok());
+        plugin.and_then(|it| it.connector().provisioner()).is_some_and(|it| it.writes_lake_tables())
     }
 
     fn set(&mut self, settings: &[(&str, &str)]) {
@@ -319,6 +337,10 @@ fn find_provisioner(
 
     all.iter().copied().find(|(_, it)| it.schemes().contains(&scheme)).ok_or_else(|| {
         let schemes = Vec::from_iter(all.iter().flat_map(|(_, it)| it.schemes()).copied());
+        let is_iceberg = direction == Direction::Sink && scheme.starts_with("iceberg");
+        if is_iceberg && let Err(error) = worker.config.plugin("IcebergSink") {
+            return error;
+        }
         ConnectError::config(match schemes.is_empty() {
             true => "This build has no connector for databases.".to_owned(),
             false => format!("The URL must have one of these schemes: {}.", schemes.join(", ")),
@@ -373,6 +395,7 @@ fn converters(
 ) -> Result<[(&'static str, &'static str); 3]> {
     let key_types = Vec::from_iter(columns.iter().filter(|it| it.is_key).map(|it| &it.column_type));
     let key_converter = match (key, &key_types[..]) {
+        (_, []) => "ByteArrayConverter",
         (Format::Avro, _) => AVRO,
         (Format::Json, _) => TEXT,
         (Format::RowId | Format::Kafka, [ColumnType::String]) => TEXT,

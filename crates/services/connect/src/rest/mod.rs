@@ -6,6 +6,7 @@ mod catch_up;
 mod connectors;
 mod disclosure;
 mod gaps;
+pub(crate) mod iceberg;
 mod java;
 mod offsets;
 mod plugins;

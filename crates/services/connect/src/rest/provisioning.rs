@@ -12,7 +12,7 @@ use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::GapSubject;
 use headwater_connector_api::gaps::kinds::{COERCED_VALUES, ROUNDED_VALUES};
-use headwater_connector_api::provisioning::TABLE_COLUMNS;
+use headwater_connector_api::provisioning::{APPENDS, TABLE_COLUMNS};
 use headwater_host::HttpError;
 use headwater_host::audit::Effect;
 use headwater_host::platform::connect::OUTPUT_TOPICS;
@@ -106,6 +106,13 @@ pub(super) async fn rewrite(instance: State, Path(name): Path<String>) -> Result
     let (_, stored) = find(&instance, &name, connector_not_found).await?;
     if !stored.config.contains_key(TABLE_COLUMNS) {
         return Err(bad_request(format!("Connector {name} owns no table.")));
+    }
+    if stored.config.contains_key(APPENDS) {
+        return Err(bad_request(format!(
+            "The table of a stream is not written again, because it can have rows that the topic no \
+             longer has. To accept a gap, run ALTER SINK {name} ACKNOWLEDGE GAP. To start again, run \
+             DROP SINK {name} DELETE TABLE, and create the sink again."
+        )));
     }
 
     let worker = instance.for_writing().await?;

@@ -27,6 +27,8 @@ pub(super) async fn collect(instance: Arc<Instance>) -> ServiceReport {
         groups: owned(&instance, "group.id").into(),
         ..ServiceReport::default()
     };
+    let owner = SubjectKind::Service.named(SERVICE);
+    report.topics.push(Owned::exact(&instance.config.catalog_topic(), &owner));
     match instance.for_reading().await {
         Ok(None) => {}
         Ok(Some(worker)) => {

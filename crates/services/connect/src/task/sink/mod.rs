@@ -394,6 +394,12 @@ impl Running<'_, '_> {
                     id,
                     partitions: topic.partitions.len() as i32,
                 });
+                if self.sink.needs_topic_origins() {
+                    let admin = self.attempt.topic_admin()?;
+                    let origins = recreated_topics::origins_of(&admin, first.topic).await;
+                    let origins = origins.map_err(connect_error)?.to_string();
+                    self.sink.set_topic_origins(first.topic, origins);
+                }
             }
             if self.sink.keeps_transactions() {
                 self.transaction.note_records(first.place());

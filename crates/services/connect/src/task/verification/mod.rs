@@ -190,6 +190,7 @@ impl Job {
 
 fn unsupported() -> ConnectError {
     ConnectError::config(
-        "Only change capture from PostgreSQL, MySQL and MariaDB, and the JDBC sink, can be verified.",
+        "Only change capture from PostgreSQL, MySQL and MariaDB, and the JDBC and Iceberg sinks, \
+         can be verified.",
     )
 }

@@ -137,8 +137,8 @@ pub(super) fn rows(
             "A sink cannot read {name}, because {what}. Create the sink from a materialized view."
         ))
     };
-    if !input.keeps_rows() {
-        return Err(refusal("it is a stream or has windows"));
+    if input.window.is_some() {
+        return Err(refusal("it has windows"));
     } else if input.value_format.unwrapped
         || input.columns.iter().any(|it| !matches!(it.role, ColumnRole::Key | ColumnRole::Value))
     {
@@ -175,9 +175,27 @@ pub(super) fn rows(
     let latest = next.and_then(|query| query.plan.sink.as_ref()).unwrap_or(input);
     let mut columns = Vec::from_iter(latest.columns.iter().map(column));
     columns.sort_by_key(|column| column.is_key && input.is_view);
-    Ok(Rows::Declared {
-        columns,
-        key_format: format(input.key_format.format)?,
-        value_format: format(input.value_format.format)?,
+    let has_key = columns.iter().any(|column| column.is_key);
+    let key_format = format(if has_key { input.key_format.format } else { Format::Kafka })?;
+    let value_format = format(input.value_format.format)?;
+    Ok(match input.keeps_rows() {
+        true => Rows::Declared { columns, key_format, value_format },
+        false => Rows::Events { columns, key_format, value_format },
     })
+}
+
+fn is_iceberg(url: &str) -> bool {
+    url.trim_start().get(.."iceberg".len()).is_some_and(|it| it.eq_ignore_ascii_case("iceberg"))
+}
+
+/// A database's table needs a key for each row.
+pub(super) fn require_rows(input: &Source, url: &str) -> Result<()> {
+    if input.keeps_rows() || is_iceberg(url) {
+        return Ok(());
+    }
+    Err(Failure::statement(format!(
+        "A sink cannot read {}, because it is a stream or has windows. Create the sink from a \
+         materialized view.",
+        input.name
+    )))
 }

@@ -11,7 +11,7 @@ mod sink;
 mod source;
 mod status;
 
-use headwater_host::platform::provisioning::{CUT_TOPIC, OWNER_CLUSTER, OWNER_DENIED};
+use headwater_host::platform::provisioning::{ADOPTION, CUT_TOPIC, OWNER_CLUSTER, OWNER_DENIED};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement};
 use headwater_sql::{Change, Command, ConnectorPhase, Host as _, ManagedConnector, Source};
@@ -375,7 +375,11 @@ impl Execution<'_> {
         let cluster_id = self.cluster_id().await?;
         let connector = self.connector(managed);
         connector.require_own().await?;
-        connector.patch(&[(OWNER_CLUSTER.to_owned(), cluster_id.clone())].into()).await?;
+        let mut settings = Settings::from([(OWNER_CLUSTER.to_owned(), cluster_id.clone())]);
+        if connector.settings().await?.contains_key("iceberg.url") {
+            settings.insert(ADOPTION.to_owned(), format!("{:016x}", random()));
+        }
+        connector.patch(&settings).await?;
 
         let adopted = ManagedConnector { cluster_id, ..managed.clone() };
         self.store(&managed.name, Some(managed), put(&adopted, Vec::new())).await?;

@@ -31,6 +31,7 @@ impl Execution<'_> {
         })?;
         self.authorize_topics(sink.kind, vec![input]).await?;
         self.require_unambiguous(state, input).await?;
+        columns::require_rows(input, url.expose())?;
         let rows = columns::rows(&state.catalog, input, None)?;
 
         if let Some(writer) = state.catalog.materializer(&input.name)

@@ -1,0 +1,238 @@
+//! Encodes rows as a Parquet file, and collects its metrics.
+
+use std::sync::Arc;
+
+use headwater_connect_data::{ConnectError, Result};
+use headwater_file_formats::columns::{Column, Levels, compression, write_row_group};
+use headwater_file_formats::{Codec, unwritable};
+use headwater_iceberg::datum::Datum;
+use headwater_iceberg::manifest::DataFile;
+use headwater_iceberg::metrics::Range;
+use headwater_iceberg::schema::{Field, Type, decimal_length};
+use parquet::basic::{LogicalType, Repetition, TimeUnit, Type as Physical};
+use parquet::errors::ParquetError;
+use parquet::file::properties::{EnabledStatistics, WriterProperties};
+use parquet::file::writer::SerializedFileWriter;
+use parquet::schema::types::{Type as Node, TypePtr};
+
+/// The most digits of a decimal that is stored as INT32, and as INT64.
+const INT_DIGITS: u32 = 9;
+const LONG_DIGITS: u32 = 18;
+/// The uncompressed size at which a row group ends.
+const ROW_GROUP_BYTES: usize = 32 << 20;
+/// A column stops using its dictionary at this size. Building a larger one seldom repays its time.
+const DICTIONARY_BYTES: usize = 128 << 10;
+/// The size of the row group is checked after this many rows.
+const ROWS_PER_CHECK: i64 = 16;
+
+pub(crate) struct FileWriter {
+    fields: Vec<Field>,
+    file: SerializedFileWriter<Vec<u8>>,
+    columns: Vec<Column>,
+    ranges: Vec<Range>,
+    row_group_bytes: usize,
+    rows: i64,
+}
+
+impl FileWriter {
+    pub(crate) fn new(fields: &[Field], codec: Codec, target_bytes: usize) -> Result<Self> {
+        let nodes = fields.iter().map(node).collect::<Result<_, _>>().map_err(unwritable)?;
+        let message = Node::group_type_builder("table").with_fields(nodes).build();
+        let properties = WriterProperties::builder()
+            .set_compression(compression(codec))
+            .set_statistics_enabled(EnabledStatistics::Chunk)
+            .set_dictionary_page_size_limit(DICTIONARY_BYTES)
+            .build();
+        let message = Arc::new(message.map_err(unwritable)?);
+        let file = SerializedFileWriter::new(Vec::new(), message, Arc::new(properties));
+
+        let leaves = fields.iter().map(leaf_count).sum();
+        Ok(Self {
+            fields: fields.to_vec(),
+            file: file.map_err(unwritable)?,
+            columns: std::iter::repeat_with(Column::default).take(leaves).collect(),
+            ranges: vec![Range::default(); fields.len()],
+            row_group_bytes: ROW_GROUP_BYTES.min(target_bytes),
+            rows: 0,
+        })
+    }
+
+    pub(crate) fn push(&mut self, row: &[Datum]) -> Result<()> {
+        let mut first = 0;
+        for ((field, value), range) in self.fields.iter().zip(row).zip(&mut self.ranges) {
+            first += split(&mut self.columns[first..], field, value, Levels::default())?;
+            if field.ty.is_primitive() {
+                range.add(value);
+            }
+        }
+
+        self.rows += 1;
+        if self.rows % ROWS_PER_CHECK == 0 && self.buffered_bytes() >= self.row_group_bytes {
+            self.end_row_group()?;
+        }
+        Ok(())
+    }
+
+    /// The size of the row groups that have ended.
+    pub(crate) fn written_bytes(&self) -> usize {
+        self.file.bytes_written()
+    }
+
+    fn buffered_bytes(&self) -> usize {
+        self.columns.iter().map(Column::buffered_bytes).sum()
+    }
+
+    fn end_row_group(&mut self) -> Result<()> {
+        write_row_group(&mut self.file, self.columns.iter_mut().map(std::mem::take))
+            .map_err(unwritable)
+    }
+
+    /// Returns the file's bytes, and completes its description. `has_exact_bounds` keeps long texts.
+    pub(crate) fn finish(mut self, file: &mut DataFile, has_exact_bounds: bool) -> Result<Vec<u8>> {
+        if self.buffered_bytes() > 0 {
+            self.end_row_group()?;
+        }
+
+        for (field, range) in self.fields.iter().zip(&self.ranges) {
+            if field.ty.is_primitive() {
+                file.metrics.add(field, range, has_exact_bounds);
+            }
+        }
+        for group in self.file.flushed_row_groups() {
+            file.split_offsets.push(group.column(0).byte_range().0.cast_signed());
+            for column in group.columns() {
+                let id = column.column_descr().self_type().get_basic_info().id();
+                *file.metrics.column_sizes.entry(id).or_default() += column.compressed_size();
+            }
+        }
+
+        let bytes = self.file.into_inner().map_err(unwritable)?;
+        (file.record_count, file.size) = (self.rows, bytes.len() as i64);
+        "PARQUET".clone_into(&mut file.format);
+        Ok(bytes)
+    }
+}
+
+fn leaf_count(field: &Field) -> usize {
+    if field.ty.is_primitive() { 1 } else { field.ty.children().iter().map(leaf_count).sum() }
+}
+
+fn node(Field { id, name, is_required, ty, .. }: &Field) -> Result<TypePtr, ParquetError> {
+    let repetition = if *is_required { Repetition::REQUIRED } else { Repetition::OPTIONAL };
+    let children = || ty.children().iter().map(node).collect::<Result<Vec<_>, _>>();
+    let group = |logical, fields| {
+        let builder = Node::group_type_builder(name).with_repetition(repetition).with_id(Some(*id));
+        builder.with_logical_type(logical).with_fields(fields).build().map(Arc::new)
+    };
+    let repeated = |name| {
+        let builder = Node::group_type_builder(name).with_repetition(Repetition::REPEATED);
+        builder.with_fields(children()?).build().map(|node| vec![Arc::new(node)])
+    };
+    let leaf = |physical, logical| {
+        let builder = Node::primitive_type_builder(name, physical).with_repetition(repetition);
+        builder.with_id(Some(*id)).with_logical_type(logical)
+    };
+    let fixed = |length: usize, logical| {
+        leaf(Physical::FIXED_LEN_BYTE_ARRAY, logical).with_length(length as i32)
+    };
+
+    let builder = match *ty {
+        Type::Struct(_) => return group(None, children()?),
+        Type::List(_) => return group(Some(LogicalType::List), repeated("list")?),
+        Type::Map(_) => return group(Some(LogicalType::Map), repeated("key_value")?),
+        Type::Boolean => leaf(Physical::BOOLEAN, None),
+        Type::Int => leaf(Physical::INT32, None),
+        Type::Long => leaf(Physical::INT64, None),
+        Type::Float => leaf(Physical::FLOAT, None),
+        Type::Double => leaf(Physical::DOUBLE, None),
+        Type::Date => leaf(Physical::INT32, Some(LogicalType::Date)),
+        Type::Time => leaf(Physical::INT64, Some(LogicalType::time(false, TimeUnit::MICROS))),
+        Type::Timestamp | Type::TimestampTz => {
+            let logical = LogicalType::timestamp(*ty == Type::TimestampTz, TimeUnit::MICROS);
+            leaf(Physical::INT64, Some(logical))
+        }
+        Type::String => leaf(Physical::BYTE_ARRAY, Some(LogicalType::String)),
+        Type::Binary => leaf(Physical::BYTE_ARRAY, None),
+        Type::Uuid => fixed(16, Some(LogicalType::Uuid)),
+        Type::Fixed(length) => fixed(length, None),
+        Type::Decimal { precision, scale } => {
+            let logical = Some(LogicalType::decimal(scale as i32, precision as i32));
+            let builder = match precision {
+                _ if precision <= INT_DIGITS => leaf(Physical::INT32, logical),
+                _ if precision <= LONG_DIGITS => leaf(Physical::INT64, logical),
+                _ => fixed(decimal_length(precision), logical),
+            };
+            builder.with_precision(precision as i32).with_scale(scale as i32)
+        }
+    };
+    builder.build().map(Arc::new)
+}
+
+/// Writes a value into the leaf columns of its field, which are at the start of `columns`. Returns
+/// the number of those columns.
+fn split(
+    columns: &mut [Column],
+    field: &Field,
+    value: &Datum,
+    mut levels: Levels,
+) -> Result<usize> {
+    if value.is_null() && field.is_required {
+        return Err(ConnectError::fatal(format!(
+            "The required column {} has no value.",
+            field.name
+        )));
+    }
+    levels.definition += i16::from(!field.is_required && !value.is_null());
+
+    let children = field.ty.children();
+    let mut count = 0;
+    match value {
+        Datum::Nested(values) if matches!(field.ty, Type::Struct(_)) => {
+            for (child, value) in children.iter().zip(values) {
+                count += split(&mut columns[count..], child, value, levels)?;
+            }
+        }
+        Datum::Nested(values) if !values.is_empty() => {
+            for (index, item) in values.chunks(children.len()).enumerate() {
+                count = 0;
+                for (child, value) in children.iter().zip(item) {
+                    count += split(&mut columns[count..], child, value, levels.of_item(index))?;
+                }
+            }
+        }
+        Datum::Null | Datum::Nested(_) => {
+            count = leaf_count(field);
+            columns[..count].iter_mut().for_each(|column| column.push_levels(levels));
+        }
+        scalar => {
+            count = 1;
+            columns[0].push_levels(levels);
+            push_scalar(&mut columns[0], &field.ty, scalar)?;
+        }
+    }
+    Ok(count)
+}
+
+fn push_scalar(column: &mut Column, ty: &Type, value: &Datum) -> Result<()> {
+    let data = &mut column.data;
+    match (value, ty) {
+        (Datum::Boolean(flag), _) => data.push((*flag).into()),
+        (Datum::Integer(number), Type::Int | Type::Date) => {
+            data.extend((*number as i32).to_le_bytes())
+        }
+        (Datum::Integer(number), _) => data.extend(number.to_le_bytes()),
+        (Datum::Real(number), Type::Float) => data.extend((*number as f32).to_le_bytes()),
+        (Datum::Real(number), _) => data.extend(number.to_le_bytes()),
+        (Datum::Decimal(bytes), &Type::Decimal { precision, .. }) => {
+            match i128::from_be_bytes(*bytes) {
+                number if precision <= INT_DIGITS => data.extend((number as i32).to_le_bytes()),
+                number if precision <= LONG_DIGITS => data.extend((number as i64).to_le_bytes()),
+                _ => column.push_bytes(&bytes[16 - decimal_length(precision)..])?,
+            }
+        }
+        (Datum::Text(text), _) => column.push_bytes(text.as_bytes())?,
+        (Datum::Bytes(bytes), _) => column.push_bytes(bytes)?,
+        _ => unreachable!("a value is converted to the type of its column"),
+    }
+    Ok(())
+}

@@ -1,0 +1,387 @@
+//! Turns a record into an operation on a table's rows. Fields match columns by name.
+
+mod declared;
+mod routing;
+mod types;
+mod values;
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use headwater_change_events::{UnavailableValue, column_names};
+use headwater_connect_data::{
+    self as connect, ConnectError, Record, Result, SchemaCache, Struct, Value, change_event,
+};
+use headwater_connector_api::SinkRecord;
+use headwater_iceberg::datum::{Datum, Row};
+use headwater_iceberg::evolution::Rules;
+use headwater_iceberg::schema::{Field, Schema};
+
+use crate::catalog::Catalog;
+use crate::settings::Config;
+pub(crate) use routing::{Route, route};
+pub(crate) use types::{RECORD_COLUMNS, decimal_refusal, declared_fields};
+use values::Input;
+
+const UNAVAILABLE: &str = "__debezium_unavailable_value";
+
+pub(crate) enum Operation {
+    None,
+    /// A row, and those of its columns for which the record has only a marker.
+    Write(Row, Vec<usize>),
+    /// A row that has at least the key's columns.
+    Delete(Row),
+    Truncate,
+}
+
+/// The columns that the records of one schema need.
+pub(crate) struct Shape {
+    fields: Vec<Field>,
+    /// The names of the key's columns.
+    pub key: Vec<String>,
+}
+
+enum Event<'a> {
+    None,
+    Write(&'a Value),
+    /// It has the row before the change, if the record is a change event.
+    Delete(Option<&'a Value>),
+    Truncate,
+}
+
+pub(crate) struct Mapper {
+    catalog: Arc<Catalog>,
+    table: String,
+    id_columns: Vec<String>,
+    /// The sorted indexes of the key's columns in the last record.
+    pub key: Vec<usize>,
+    /// The column of each field that a source has renamed for Avro.
+    names: HashMap<String, String>,
+    /// For a record's schema, the index of each field's column.
+    positions: SchemaCache<Arc<[Option<usize>]>>,
+    /// The same for the declared columns, and for the record columns.
+    declared_positions: Vec<Option<usize>>,
+    record_positions: Option<[Option<usize>; 4]>,
+    unavailable: UnavailableValue,
+}
+
+impl Mapper {
+    pub(crate) fn new(catalog: &Arc<Catalog>, table: &str) -> Self {
+        let declared = catalog.settings.declared.iter().flatten();
+        Self {
+            catalog: Arc::clone(catalog),
+            table: table.to_owned(),
+            id_columns: catalog.settings.id_columns(table),
+            key: Vec::new(),
+            names: declared.map(|column| (column.field.clone(), column.name.clone())).collect(),
+            positions: SchemaCache::default(),
+            declared_positions: Vec::new(),
+            record_positions: None,
+            unavailable: UnavailableValue::new(UNAVAILABLE.into()),
+        }
+    }
+
+    fn config(&self) -> &Config {
+        &self.catalog.settings.config
+    }
+
+    /// Whether CREATE SINK has fixed the columns, so that the records' schemas do not matter.
+    fn is_declared(&self) -> bool {
+        self.catalog.settings.declared.is_some() && !self.config().follows_migrations
+    }
+
+    /// Call it when the table's columns have changed.
+    pub(crate) fn forget_columns(&mut self) {
+        self.positions = SchemaCache::default();
+        self.declared_positions.clear();
+        self.record_positions = None;
+    }
+
+    fn event<'a>(&self, record: &'a Record) -> Result<Event<'a>> {
+        let upserts = self.config().upserts;
+        let Some(envelope) = change_event::envelope(record).filter(|_| upserts) else {
+            return Ok(match &record.value.value {
+                Value::Null if upserts => Event::Delete(None),
+                Value::Null => Event::None,
+                value => Event::Write(value),
+            });
+        };
+
+        let image = |name| envelope.get(name).filter(|row| !row.is_null());
+        match (envelope.get("op").and_then(Value::as_str), image("after")) {
+            (Some("d"), _) => Ok(Event::Delete(image("before"))),
+            (Some("t"), _) => Ok(Event::Truncate),
+            (_, Some(row)) => Ok(Event::Write(row)),
+            _ => Err(ConnectError::data("The change event has no row in its field after.")),
+        }
+    }
+
+    fn column_name<'a>(&'a self, field: &'a str) -> &'a str {
+        self.names.get(field).map_or(field, String::as_str)
+    }
+
+    fn position(&self, schema: &Schema, name: &str) -> Option<usize> {
+        Rules { ignores_case: self.config().ignores_case, ..Rules::default() }
+            .position(&schema.fields, name)
+    }
+
+    /// The columns that a record needs, unless an earlier record had the same schema.
+    pub(crate) fn new_shape(&mut self, record: &Record) -> Result<Option<Shape>> {
+        let Event::Write(Value::Struct(row)) = self.event(record)? else { return Ok(None) };
+        let schema = row.schema();
+        if self.is_declared() || self.positions.get(schema).is_some() {
+            return Ok(None);
+        }
+
+        if self.config().follows_migrations {
+            let names = schema.fields().iter().filter_map(|field| {
+                Some((field.name.to_string(), column_names::of_field(schema, field)?.to_owned()))
+            });
+            self.names.extend(names);
+        }
+
+        let field = |it: &connect::Field| types::field(self.column_name(&it.name), &it.schema);
+        let mut fields = Vec::from_iter(schema.fields().iter().map(field));
+        let uses_record_key = self.config().upserts && self.id_columns.is_empty();
+        let key = record.key.value.as_struct().filter(|_| uses_record_key);
+        let key = Vec::from_iter(key.into_iter().flat_map(|it| it.schema().fields()).map(field));
+
+        let names = key.iter().map(|field| field.name.clone()).collect();
+        for field in key {
+            if !fields.iter().any(|known| known.name.eq_ignore_ascii_case(&field.name)) {
+                fields.push(field);
+            }
+        }
+        Ok(Some(Shape {
+            fields: types::complete(fields, self.config().has_record_columns)?,
+            key: names,
+        }))
+    }
+
+    /// A topic's first records can have earlier types than the table had at CREATE SINK. So a
+    /// column that they have dropped returns with its declared type.
+    pub(crate) fn with_declared_types(&self, shape: &Shape, schema: &Schema) -> Result<Vec<Field>> {
+        let Some(columns) = &self.catalog.settings.declared else {
+            return Ok(shape.fields.clone());
+        };
+        let declared = declared_fields(columns, false)?;
+
+        let fields = shape.fields.iter().map(|field| {
+            let found = declared.iter().find(|it| it.name == field.name);
+            found.filter(|_| self.position(schema, &field.name).is_none()).unwrap_or(field)
+        });
+        Ok(fields.cloned().collect())
+    }
+
+    /// `None` if the record has no row.
+    pub(crate) fn columns_of_new_table(&mut self, record: &Record) -> Result<Option<Vec<Field>>> {
+        match (self.new_shape(record)?, self.event(record)?) {
+            (Some(shape), _) => Ok(Some(shape.fields)),
+            (None, Event::Write(_)) => Err(ConnectError::data(format!(
+                "The table {} cannot be created from a record without a schema. Create it first, \
+                 use a converter with schemas, or declare a stream and use CREATE SINK.",
+                self.table
+            ))),
+            (None, _) => Ok(None),
+        }
+    }
+
+    pub(crate) fn warn_of_missing_column(&self, name: &str) {
+        self.catalog.context.warn(format!(
+            "The table {} lacks the field {name:.100}, or a part of it, so those values are not \
+             stored. Add the column, or set iceberg.tables.evolve-schema-enabled for records with \
+             schemas.",
+            self.table
+        ));
+    }
+
+    /// Reads a record, and sets [`Self::key`].
+    pub(crate) fn read(&mut self, record: &SinkRecord, schema: &Schema) -> Result<Operation> {
+        let mut row = vec![Datum::Null; schema.fields.len()];
+        let mut unchanged = Vec::new();
+        let is_delete = match self.event(&record.record)? {
+            Event::None => return Ok(Operation::None),
+            Event::Truncate => return Ok(Operation::Truncate),
+            _ if self.is_declared() => !self.fill_declared(&record.record, schema, &mut row)?,
+            Event::Write(value) => {
+                self.fill_key(&record.record, None, schema, &mut row)?;
+                let is_change = self.config().follows_migrations
+                    || change_event::is_change_event(&record.record);
+                let markers = (is_change && self.config().upserts).then_some(&mut unchanged);
+                self.fill(value, schema, &mut row, markers)?;
+                false
+            }
+            Event::Delete(before) => {
+                self.fill_key(&record.record, Some(before), schema, &mut row)?;
+                true
+            }
+        };
+
+        if self.config().upserts && self.key.iter().all(|index| row[*index].is_null()) {
+            // No row has a value for a key whose columns a migration has dropped, or has just added.
+            if is_delete && self.config().follows_migrations && self.key.is_empty() {
+                return Ok(Operation::None);
+            }
+            return Err(ConnectError::data(format!(
+                "The record has no key that the columns of {} can hold. Upsert mode needs a struct \
+                 as the key, or iceberg.tables.default-id-columns.",
+                self.table
+            )));
+        }
+        if is_delete {
+            return Ok(if self.config().upserts {
+                Operation::Delete(row)
+            } else {
+                Operation::None
+            });
+        }
+
+        self.fill_record_columns(record, schema, &mut row)?;
+        let mut columns = schema.fields.iter().zip(&row).enumerate();
+        match columns
+            .find(|(at, (it, value))| it.is_required && value.is_null() && !unchanged.contains(at))
+        {
+            Some((_, (field, _))) => Err(self.misfit(field)),
+            None => Ok(Operation::Write(row, unchanged)),
+        }
+    }
+
+    /// `deleted` is `Some` for a delete, with the earlier row if the record has it.
+    fn fill_key(
+        &mut self,
+        record: &Record,
+        deleted: Option<Option<&Value>>,
+        schema: &Schema,
+        row: &mut Row,
+    ) -> Result<()> {
+        if !self.config().upserts {
+            return Ok(());
+        }
+
+        let key = &record.key.value;
+        let positions: Option<Vec<usize>> = match (&self.id_columns[..], key) {
+            ([], Value::Struct(key)) => self.positions_of(key, schema).iter().copied().collect(),
+            ([], Value::Map(entries)) => {
+                entries.iter().map(|(name, _)| self.position(schema, name.as_str()?)).collect()
+            }
+            (names, _) => names.iter().map(|name| self.position(schema, name)).collect(),
+        };
+        self.key = positions.unwrap_or_default();
+        self.key.sort_unstable();
+
+        match (deleted, key, &self.key[..]) {
+            (_, _, []) => Ok(()),
+            (None, ..) if !self.id_columns.is_empty() => Ok(()),
+            (Some(Some(before)), ..) if !self.id_columns.is_empty() => {
+                self.fill(before, schema, row, None)
+            }
+            (_, Value::Struct(_) | Value::Map(_), _) => self.fill(key, schema, row, None),
+            (_, _, &[only]) => {
+                self.set(Input::Value(key, record.key.schema.as_ref()), schema, row, only)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn positions_of(&mut self, fields: &Struct, schema: &Schema) -> Arc<[Option<usize>]> {
+        if let Some(positions) = self.positions.get(fields.schema()) {
+            return Arc::clone(positions);
+        }
+
+        let position = |it: &connect::Field| self.position(schema, self.column_name(&it.name));
+        let positions: Arc<[_]> = fields.schema().fields().iter().map(position).collect();
+        self.positions.insert(fields.schema(), Arc::clone(&positions));
+        positions
+    }
+
+    /// Sets the columns of a struct, a map or a JSON text. `markers` collects unavailable values.
+    fn fill(
+        &mut self,
+        value: &Value,
+        schema: &Schema,
+        row: &mut Row,
+        mut markers: Option<&mut Vec<usize>>,
+    ) -> Result<()> {
+        if let Value::Struct(fields) = value {
+            let positions = self.positions_of(fields, schema);
+            for ((field, value), position) in fields.iter().zip(&*positions) {
+                match (*position, &mut markers) {
+                    (None, _) => {}
+                    (Some(at), Some(markers)) if self.unavailable.matches(value) => {
+                        markers.push(at)
+                    }
+                    (Some(at), _) => {
+                        self.set(Input::Value(value, Some(&field.schema)), schema, row, at)?
+                    }
+                }
+            }
+            return Ok(());
+        }
+
+        let input = value.as_str().map_or(Input::Value(value, None), Input::Json);
+        for (name, input) in input.members().ok_or_else(not_a_row)? {
+            match (self.position(schema, &name), input) {
+                (Some(at), _) => self.set(input, schema, row, at)?,
+                (None, Input::Json("null") | Input::Value(Value::Null, _)) => {}
+                (None, _) => self.warn_of_missing_column(&name),
+            }
+        }
+        Ok(())
+    }
+
+    fn set(&self, input: Input<'_>, schema: &Schema, row: &mut Row, index: usize) -> Result<()> {
+        let field = &schema.fields[index];
+        row[index] =
+            input.convert(field, self.config().uses_defaults).ok_or_else(|| self.misfit(field))?;
+        Ok(())
+    }
+
+    fn fill_record_columns(
+        &mut self,
+        record: &SinkRecord,
+        schema: &Schema,
+        row: &mut Row,
+    ) -> Result<()> {
+        if !self.config().has_record_columns {
+            return Ok(());
+        }
+
+        let positions = self
+            .record_positions
+            .unwrap_or_else(|| RECORD_COLUMNS.map(|(name, _)| self.position(schema, name)));
+        self.record_positions = Some(positions);
+        let values = [
+            Value::String(Arc::clone(&record.partition.topic)),
+            Value::Int32(record.partition.index),
+            Value::Int64(record.offset),
+            record.record.timestamp_ms.map_or(Value::Null, Value::Timestamp),
+        ];
+        for (value, position) in values.iter().zip(positions) {
+            position.map_or(Ok(()), |at| self.set(Input::Value(value, None), schema, row, at))?;
+        }
+        Ok(())
+    }
+
+    /// The message does not have the value, which can be personal data.
+    fn misfit(&self, Field { name, ty, is_required, .. }: &Field) -> ConnectError {
+        let required = if *is_required { "required " } else { "" };
+        let remedy = match self.catalog.settings.declared {
+            Some(_) => {
+                "Drop the sink with DELETE TABLE, and create it again from a view that casts the \
+                 column to a type that holds the value, such as TEXT."
+            }
+            None => {
+                "Change the column or the value's type, or set errors.tolerance to skip the record."
+            }
+        };
+        ConnectError::data(format!(
+            "A value does not fit the column {name} of {}, which has the {required}type {ty}, and the \
+             sink does not round it. {remedy}",
+            self.table
+        ))
+    }
+}
+
+fn not_a_row() -> ConnectError {
+    ConnectError::data("The record's value must be a struct, a map or a JSON object.")
+}

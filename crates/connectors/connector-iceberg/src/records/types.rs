@@ -1,0 +1,131 @@
+//! Chooses the Iceberg type for a Connect schema.
+
+use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType};
+use headwater_connector_api::provisioning::Column;
+use headwater_iceberg::schema::{Field, MAX_PRECISION, Type};
+
+/// The digits that a decimal keeps before the point if its type has more than 38 in all.
+const MIN_WHOLE_DIGITS: u32 = 18;
+const MAX_SCALE: u32 = MAX_PRECISION - MIN_WHOLE_DIGITS;
+const VARIABLE_DECIMAL: &str = "data.VariableScaleDecimal";
+
+/// The columns that say which record a row is, in the order of their values.
+pub(crate) const RECORD_COLUMNS: [(&str, Type); 4] = [
+    ("_topic", Type::String),
+    ("_partition", Type::Int),
+    ("_offset", Type::Long),
+    ("_timestamp", Type::TimestampTz),
+];
+
+/// The name of one of Debezium's logical types, without its package.
+pub(super) fn debezium_name(schema: &Schema) -> &str {
+    schema.name().and_then(|name| name.strip_prefix("io.debezium.")).unwrap_or_default()
+}
+
+/// The digits of a decimal schema before and after the point. Those before are unknown if the
+/// schema has no precision, and a decimal with a variable scale has any number after it.
+fn decimal_digits(schema: &Schema) -> Option<(Option<u32>, u32)> {
+    let Some(Logical::Decimal { scale }) = schema.logical() else {
+        return (debezium_name(schema) == VARIABLE_DECIMAL).then_some((None, u32::MAX));
+    };
+    let precision =
+        schema.parameter("connect.decimal.precision").and_then(|it| it.parse::<i32>().ok());
+    let whole = precision.map(|precision| precision.saturating_sub(scale).max(0).unsigned_abs());
+    Some((whole, scale.max(0).unsigned_abs()))
+}
+
+/// The decimal type that has all the digits; `None` if that would exceed 38.
+fn exact_decimal((whole, scale): (Option<u32>, u32)) -> Option<Type> {
+    let precision = whole?.checked_add(scale).filter(|it| *it <= MAX_PRECISION)?;
+    Some(Type::Decimal { precision: precision.max(1), scale })
+}
+
+pub(super) fn field(name: &str, schema: &Schema) -> Field {
+    Field { is_required: !schema.is_optional(), ..Field::new(name, type_of(schema)) }
+}
+
+fn type_of(schema: &Schema) -> Type {
+    if let Some(digits @ (_, scale)) = decimal_digits(schema) {
+        let scale =
+            if digits.0.is_none() && scale <= MAX_PRECISION { scale } else { scale.min(MAX_SCALE) };
+        return exact_decimal(digits).unwrap_or(Type::Decimal { precision: MAX_PRECISION, scale });
+    }
+
+    let inner = |schema: Option<&Schema>| schema.map_or(Type::String, type_of);
+    match (schema.logical(), debezium_name(schema), schema.schema_type()) {
+        (Some(Logical::Date), ..) | (_, "time.Date" | "time.IsoDate", _) => Type::Date,
+        (Some(Logical::Time), ..)
+        | (_, "time.Time" | "time.MicroTime" | "time.NanoTime" | "time.IsoTime", _) => Type::Time,
+        (Some(Logical::Timestamp), ..) | (_, "time.ZonedTimestamp", _) => Type::TimestampTz,
+        (
+            _,
+            "time.Timestamp" | "time.MicroTimestamp" | "time.NanoTimestamp" | "time.IsoTimestamp",
+            _,
+        ) => Type::Timestamp,
+        (_, "data.Uuid", _) => Type::Uuid,
+        (.., SchemaType::Boolean) => Type::Boolean,
+        (.., SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32) => Type::Int,
+        (.., SchemaType::Int64) => Type::Long,
+        (.., SchemaType::Float32) => Type::Float,
+        (.., SchemaType::Float64) => Type::Double,
+        (.., SchemaType::String) => Type::String,
+        (.., SchemaType::Bytes) => Type::Binary,
+        (.., SchemaType::Array) => Type::list(inner(schema.value_schema())),
+        (.., SchemaType::Map) => {
+            Type::map(inner(schema.key_schema()), inner(schema.value_schema()))
+        }
+        // Parquet has no struct without fields, so it is stored as JSON.
+        (.., SchemaType::Struct) if schema.fields().is_empty() => Type::String,
+        (.., SchemaType::Struct) => {
+            Type::Struct(schema.fields().iter().map(|it| field(&it.name, &it.schema)).collect())
+        }
+    }
+}
+
+/// Adds the record columns, and refuses names that a reader could not tell apart.
+pub(super) fn complete(mut fields: Vec<Field>, has_record_columns: bool) -> Result<Vec<Field>> {
+    let added = RECORD_COLUMNS.into_iter().filter(|_| has_record_columns);
+    fields.extend(added.map(|(name, ty)| Field::new(name, ty)));
+
+    let mut names = std::collections::HashSet::new();
+    match fields.iter().find(|field| !names.insert(field.name.to_lowercase())) {
+        Some(field) => Err(ConnectError::data(format!(
+            "Two columns would have the name {}, apart from its case. Rename one of them.",
+            field.name
+        ))),
+        None if fields.is_empty() => Err(ConnectError::data("The record has no fields.")),
+        None => Ok(fields),
+    }
+}
+
+/// The fields of the columns that CREATE SINK has declared.
+pub(crate) fn declared_fields(columns: &[Column], has_record_columns: bool) -> Result<Vec<Field>> {
+    let fields = columns.iter().map(|column| Field::new(&column.name, type_of(&column.schema)));
+    complete(fields.collect(), has_record_columns)
+}
+
+/// Why CREATE SINK refuses a column, if it has a decimal that neither fits 38 digits nor leaves 18
+/// of them before the point.
+pub(crate) fn decimal_refusal(Column { name, schema, .. }: &Column) -> Option<String> {
+    fn is_too_wide(schema: &Schema) -> bool {
+        match decimal_digits(schema) {
+            Some(digits) => exact_decimal(digits).is_none() && digits.1 > MAX_SCALE,
+            None => {
+                let inner = schema.fields().iter().map(|field| &field.schema);
+                inner.chain(schema.value_schema()).any(is_too_wide)
+            }
+        }
+    }
+
+    let is_plain =
+        name.bytes().all(|it| it.is_ascii_lowercase() || it.is_ascii_digit() || it == b'_');
+    let quoted = if is_plain { name.clone() } else { format!("\"{}\"", name.replace('"', "\"\"")) };
+    let suffix = if schema.schema_type() == SchemaType::Array { "[]" } else { "" };
+    is_too_wide(schema).then(|| {
+        format!(
+            "The column {name} has decimals with more than {MAX_SCALE} digits after the point, and \
+             Iceberg stores {MAX_PRECISION} in all. Create the sink from a view that rounds it: \
+             CAST({quoted} AS NUMERIC({MAX_PRECISION}, {MAX_SCALE}){suffix}) AS {quoted}"
+        )
+    })
+}

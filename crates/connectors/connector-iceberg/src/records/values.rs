@@ -1,0 +1,308 @@
+//! Converts a record's values to the types of their columns, exactly or not at all.
+
+use std::borrow::Cow;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use headwater_connect_data::bigdecimal::ToPrimitive as _;
+use headwater_connect_data::json::{self, Members, Options};
+use headwater_connect_data::{BigDecimal, Schema, Value, decimal_from_bytes};
+use headwater_iceberg::datum::Datum;
+use headwater_iceberg::schema::{Field, Type};
+use jiff::civil::{DateTime, Time};
+use jiff::fmt::temporal::Pieces;
+use serde_json::value::RawValue;
+
+use super::types::debezium_name;
+
+const MICROSECOND: i128 = 1000;
+const MILLISECOND: i128 = 1_000_000;
+const DAY: i128 = 86_400_000 * MILLISECOND;
+const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
+/// A longer text is not parsed as a number, which would take quadratic time.
+const MAX_NUMBER_BYTES: usize = 20_000;
+
+/// A part of a record. JSON stays text until its type is known, so that no number is rounded.
+#[derive(Clone, Copy)]
+pub(super) enum Input<'a> {
+    Value(&'a Value, Option<&'a Schema>),
+    Json(&'a str),
+}
+
+pub(super) type Member<'a> = (Cow<'a, str>, Input<'a>);
+
+/// Finds a member by its exact name, or else ignoring case.
+pub(super) fn member<'a>(members: &[Member<'a>], wanted: &str) -> Option<Input<'a>> {
+    let exact = members.iter().find(|(name, _)| name == wanted);
+    let similar = || members.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+    exact.or_else(similar).map(|(_, input)| *input)
+}
+
+impl<'a> Input<'a> {
+    /// The fields of a struct, or the entries of a map or of a JSON object.
+    pub(super) fn members(self) -> Option<Vec<Member<'a>>> {
+        match self {
+            Self::Json(text) => {
+                let members = Members::parse(text).ok()??;
+                Some(
+                    members
+                        .iter()
+                        .map(|(name, it)| (name.to_owned().into(), Self::Json(it)))
+                        .collect(),
+                )
+            }
+            Self::Value(Value::Struct(fields), _) => {
+                let fields = fields.iter();
+                Some(
+                    fields
+                        .map(|(it, value)| {
+                            ((*it.name).into(), Self::Value(value, Some(&it.schema)))
+                        })
+                        .collect(),
+                )
+            }
+            Self::Value(Value::Map(entries), schema) => {
+                let schema = schema.and_then(Schema::value_schema);
+                entries
+                    .iter()
+                    .map(|(key, it)| Some((key.as_str()?.into(), Self::Value(it, schema))))
+                    .collect()
+            }
+            Self::Value(..) => None,
+        }
+    }
+
+    fn items(self) -> Option<Vec<Self>> {
+        match self {
+            Self::Json(text) => {
+                let items: Vec<&RawValue> = serde_json::from_str(text).ok()?;
+                Some(items.into_iter().map(|item| Self::Json(item.get())).collect())
+            }
+            Self::Value(Value::Array(items), schema) => {
+                let schema = schema.and_then(Schema::value_schema);
+                Some(items.iter().map(|item| Self::Value(item, schema)).collect())
+            }
+            Self::Value(..) => None,
+        }
+    }
+
+    /// The same value in the type of `field`; `None` if that cannot hold it.
+    pub(super) fn convert(self, field: &Field, uses_defaults: bool) -> Option<Datum> {
+        let input = match self {
+            Self::Value(value, Some(schema)) if uses_defaults => {
+                Self::Value(value.or_default(schema), Some(schema))
+            }
+            other => other,
+        };
+
+        let nested: Option<Box<[Datum]>> = match (input, &field.ty) {
+            (Self::Json("null") | Self::Value(Value::Null, _), _) => {
+                return (!field.is_required).then_some(Datum::Null);
+            }
+            (_, Type::List(element)) => {
+                input.items()?.into_iter().map(|it| it.convert(element, uses_defaults)).collect()
+            }
+            (Self::Value(Value::Map(entries), schema), Type::Map(entry)) => {
+                let schemas =
+                    [schema.and_then(Schema::key_schema), schema.and_then(Schema::value_schema)];
+                let parts = entries.iter().flat_map(|(key, value)| [(key, 0), (value, 1)]);
+                parts
+                    .map(|(it, at)| Self::Value(it, schemas[at]).convert(&entry[at], uses_defaults))
+                    .collect()
+            }
+            (_, Type::Map(entry)) => {
+                let parts = input.members()?.into_iter().flat_map(|(key, value)| {
+                    [
+                        scalar(&(*key).into(), None, &entry[0].ty),
+                        value.convert(&entry[1], uses_defaults),
+                    ]
+                });
+                parts.collect()
+            }
+            (_, Type::Struct(fields)) => {
+                let members = input.members()?;
+                let value = |it: &Field| {
+                    member(&members, &it.name)
+                        .unwrap_or(Self::Json("null"))
+                        .convert(it, uses_defaults)
+                };
+                fields.iter().map(value).collect()
+            }
+            (Self::Json(text), ty) if text.starts_with('"') => {
+                return scalar(&serde_json::from_str::<String>(text).ok()?.into(), None, ty);
+            }
+            (Self::Json(text), ty) => return parse(text, None, ty),
+            (Self::Value(value, schema), ty) => return scalar(value, schema, ty),
+        };
+        nested.map(Datum::Nested)
+    }
+}
+
+fn scalar(value: &Value, schema: Option<&Schema>, ty: &Type) -> Option<Datum> {
+    match (value, ty) {
+        (Value::String(text), Type::String) => Some(Datum::Text(text.clone())),
+        (Value::String(text), _) => parse(text, schema, ty),
+        (Value::Boolean(flag), Type::Boolean) => Some(Datum::Boolean(*flag)),
+        (Value::Float32(number), Type::Float | Type::Double) => Some(Datum::Real((*number).into())),
+        (Value::Float64(number), Type::Double) => Some(Datum::Real(*number)),
+        (Value::Float64(number), Type::Float) => {
+            // Without a schema, 0.1 is read as a double although it was written as a float.
+            let float = *number as f32;
+            let is_same = number.is_nan()
+                || f64::from(float) == *number
+                || float.to_string() == number.to_string();
+            is_same.then_some(Datum::Real(float.into()))
+        }
+        (Value::Bytes(bytes), Type::Binary | Type::Fixed(_) | Type::Uuid) => sized(bytes, ty),
+        (Value::Decimal(number), Type::Decimal { .. }) => decimal(number, ty),
+        (_, Type::Date | Type::Time | Type::Timestamp | Type::TimestampTz) => {
+            let nanos = value.epoch_ms().map(|ms| i128::from(ms) * MILLISECOND);
+            time(nanos.or_else(|| Some(i128::from(value.as_i64()?) * unit(schema, ty)))?, ty)
+        }
+        (_, Type::Int | Type::Long) if value.as_i64().is_some() => integer(value.as_i64()?, ty),
+        (_, Type::Binary | Type::Fixed(_) | Type::Uuid) => None,
+        _ => parse(&text(value, schema)?, None, ty),
+    }
+}
+
+/// A value as a number or as JSON, for a column of another type.
+fn text(value: &Value, schema: Option<&Schema>) -> Option<String> {
+    let is_variable_decimal =
+        schema.is_some_and(|it| debezium_name(it) == "data.VariableScaleDecimal");
+    Some(match (value, value.get("value"), value.get("scale")) {
+        (Value::Decimal(number), ..) => number.to_plain_string(),
+        (Value::Float32(number), ..) => number.to_string(),
+        (Value::Float64(number), ..) => number.to_string(),
+        (_, Some(Value::Bytes(bytes)), Some(Value::Int32(scale))) if is_variable_decimal => {
+            decimal_from_bytes(bytes, *scale).to_string()
+        }
+        // The number of a date or a time, and the Base64 of bytes, would be another value.
+        (Value::Date(_) | Value::Time(_) | Value::Timestamp(_) | Value::Bytes(_), ..) => {
+            return None;
+        }
+        _ if value.as_i64().is_some()
+            && schema.is_some_and(|it| debezium_name(it).starts_with("time.")) =>
+        {
+            return None;
+        }
+        _ => {
+            let options = Options { replace_null_with_default: false, numeric_decimals: true };
+            let mut out = Vec::new();
+            json::write(&mut out, schema, value, options).ok()?;
+            String::from_utf8(out).ok()?
+        }
+    })
+}
+
+fn parse(text: &str, schema: Option<&Schema>, ty: &Type) -> Option<Datum> {
+    let number = || text.parse::<BigDecimal>().ok();
+    match ty {
+        Type::String => Some(Datum::Text(text.into())),
+        Type::Binary | Type::Fixed(_) => sized(&STANDARD.decode(text).ok()?, ty),
+        _ if text.len() > MAX_NUMBER_BYTES => None,
+        Type::Boolean => text.parse().ok().map(Datum::Boolean),
+        Type::Int | Type::Long => {
+            let whole = || unscaled(&number()?, 19, 0)?.try_into().ok();
+            integer(text.parse().ok().or_else(whole)?, ty)
+        }
+        Type::Float | Type::Double => {
+            let real = if *ty == Type::Float {
+                text.parse::<f32>().ok()?.into()
+            } else {
+                text.parse::<f64>().ok()?
+            };
+            let has_overflowed =
+                real.is_infinite() && text.contains(|it: char| it.is_ascii_digit());
+            (!has_overflowed).then_some(Datum::Real(real))
+        }
+        Type::Decimal { .. } => decimal(&number()?, ty),
+        Type::Uuid => {
+            let digits =
+                Some(text.replace('-', "")).filter(|it| it.len() == 32 && !it.starts_with('+'))?;
+            Some(Datum::Bytes(u128::from_str_radix(&digits, 16).ok()?.to_be_bytes().into()))
+        }
+        // These are the values that DuckDB shows as infinite.
+        Type::Timestamp | Type::TimestampTz if text == "infinity" => Some(Datum::Integer(i64::MAX)),
+        Type::Timestamp | Type::TimestampTz if text == "-infinity" => {
+            Some(Datum::Integer(-i64::MAX))
+        }
+        Type::Date | Type::Time | Type::Timestamp | Type::TimestampTz => {
+            match text.parse::<i64>() {
+                Ok(count) => time(i128::from(count) * unit(schema, ty), ty),
+                Err(_) => time(parse_time(text, ty)?, ty),
+            }
+        }
+        Type::Struct(_) | Type::List(_) | Type::Map(_) => None,
+    }
+}
+
+fn integer(number: i64, ty: &Type) -> Option<Datum> {
+    (*ty == Type::Long || i32::try_from(number).is_ok()).then_some(Datum::Integer(number))
+}
+
+fn sized(bytes: &[u8], ty: &Type) -> Option<Datum> {
+    let length = match ty {
+        Type::Fixed(length) => *length,
+        Type::Uuid => 16,
+        _ => bytes.len(),
+    };
+    (bytes.len() == length).then(|| Datum::Bytes(bytes.into()))
+}
+
+fn decimal(number: &BigDecimal, ty: &Type) -> Option<Datum> {
+    let Type::Decimal { precision, scale } = *ty else { return None };
+    unscaled(number, precision, scale).map(Datum::decimal)
+}
+
+/// The digits of `number` at this scale; `None` if it would be rounded or has too many.
+fn unscaled(number: &BigDecimal, precision: u32, scale: u32) -> Option<i128> {
+    let rescale = |number: &BigDecimal| {
+        let (digits, own_scale) = number.as_bigint_and_scale();
+        let zeros = u32::try_from(i64::from(scale).checked_sub(own_scale)?).ok()?;
+        digits.to_i128()?.checked_mul(10_i128.checked_pow(zeros)?)
+    };
+    let digits = rescale(number).or_else(|| rescale(&number.normalized()))?;
+    (digits.unsigned_abs() < 10_u128.pow(precision)).then_some(digits)
+}
+
+/// The nanoseconds that one unit of an integer stands for.
+fn unit(schema: Option<&Schema>, ty: &Type) -> i128 {
+    match schema.map_or("", debezium_name) {
+        "time.Date" => DAY,
+        "time.Time" | "time.Timestamp" => MILLISECOND,
+        "time.MicroTime" | "time.MicroTimestamp" => MICROSECOND,
+        "time.NanoTime" | "time.NanoTimestamp" => 1,
+        _ if *ty == Type::Date => DAY,
+        _ => MILLISECOND,
+    }
+}
+
+fn time(nanos: i128, ty: &Type) -> Option<Datum> {
+    let (unit, range) = match ty {
+        Type::Date => (DAY, i32::MIN.into()..=i32::MAX.into()),
+        Type::Time => (MICROSECOND, 0..=DAY / MICROSECOND - 1),
+        _ => (MICROSECOND, i64::MIN.into()..=i64::MAX.into()),
+    };
+    (nanos % unit == 0 && range.contains(&(nanos / unit)))
+        .then(|| Datum::Integer((nanos / unit) as i64))
+}
+
+/// Parses ISO 8601. A timestamp without an offset is in UTC.
+fn parse_time(text: &str, ty: &Type) -> Option<i128> {
+    if *ty == Type::Time {
+        let local = text.strip_suffix('Z').unwrap_or(text);
+        let time: Time = local.parse().ok().filter(|_| !local.contains(['+', '-']))?;
+        return Some(time.duration_since(Time::midnight()).as_nanos());
+    }
+
+    // The parser wants six digits in a year that has a sign.
+    let text = match text.strip_prefix('-').and_then(|it| it.split_once('-')) {
+        Some((year, rest)) => format!("-{year:0>6}-{rest}").into(),
+        None if !text.contains(':') => Cow::from(text.trim_end_matches('Z')),
+        None => text.into(),
+    };
+    let pieces = Pieces::parse(text.as_bytes()).ok()?;
+    let local = pieces.date().to_datetime(pieces.time().unwrap_or(Time::midnight()));
+    let offset_seconds = pieces.to_numeric_offset().map_or(0, |offset| offset.seconds());
+    Some(local.duration_since(EPOCH).as_nanos() - i128::from(offset_seconds) * 1000 * MILLISECOND)
+}

@@ -1,0 +1,306 @@
+//! The sink's settings. Those that Apache's sink also has keep their names and defaults, except the
+//! commit interval.
+
+use std::time::Duration;
+
+use headwater_connect_data::{Properties, Secret, choices, java, settings};
+use headwater_connector_api::catalog::ADOPTION;
+use headwater_connector_api::provisioning::{
+    APPENDS, Column, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, TABLE_COLUMNS,
+};
+use headwater_connector_api::{Context, Problem};
+use headwater_http_client::{Tls, TlsConfig, check_url};
+use regex::Regex;
+
+use crate::storage::check_location;
+use crate::url::{self, PASSWORD, URL};
+
+pub(crate) const TABLES: &str = "iceberg.tables";
+pub(crate) const ISOLATION_LEVEL: &str = "consumer.override.isolation.level";
+pub(crate) const CATALOG_PREFIX: &str = "iceberg.catalog.";
+pub(crate) const RECORD_COLUMNS: &str = "iceberg.tables.record-columns-enabled";
+const TYPE: &str = "iceberg.catalog.type";
+const URI: &str = "iceberg.catalog.uri";
+const WAREHOUSE: &str = "iceberg.catalog.warehouse";
+const ROUTE_FIELD: &str = "iceberg.tables.route-field";
+const REST_CLASS: &str = "org.apache.iceberg.rest.RESTCatalog";
+
+choices! {
+    pub(crate) enum CatalogType {
+        Rest = "rest",
+        Headwater = "headwater",
+    }
+}
+
+choices! {
+    pub(crate) enum WriteMode {
+        MergeOnRead = "merge-on-read",
+        CopyOnWrite = "copy-on-write",
+    }
+}
+
+choices! {
+    pub(crate) enum Maintained {
+        Owned = "owned",
+        All = "all",
+        None = "none",
+    }
+}
+
+choices! {
+    pub(crate) enum SigningName {
+        ExecuteApi = "execute-api",
+        Glue = "glue",
+        S3Tables = "s3tables",
+    }
+}
+
+settings! {
+    pub(crate) struct CatalogConfig {
+        .group("Catalog");
+        /// The kind of catalog. With headwater, the worker is the catalog.
+        kind: CatalogType = string(TYPE).default("rest").high();
+        .only("iceberg.catalog.catalog-impl", REST_CLASS, "only REST catalogs are built in");
+        /// The URL of the REST catalog.
+        uri: Option<String> = string(URI).checked_by(check_url).high();
+        /// The REST catalog's warehouse. For the type headwater, a directory or an s3:// URL.
+        warehouse: Option<String> = string(WAREHOUSE).high();
+        /// The prefix of the REST catalog's routes, unless the catalog sets one.
+        prefix: Option<String> = string("iceberg.catalog.prefix").low();
+        /// The bearer token for the REST catalog.
+        token: Option<Secret> = password("iceberg.catalog.token");
+        /// The OAuth client of the REST catalog, as ID:SECRET.
+        credential: Option<Secret> = password("iceberg.catalog.credential");
+        /// The OAuth token endpoint; by default that of the REST catalog.
+        token_uri: Option<String> =
+            string("iceberg.catalog.oauth2-server-uri").checked_by(check_url).low();
+        /// The scope of the OAuth token.
+        scope: String = string("iceberg.catalog.scope").default("catalog").low();
+        /// A header of each request to the REST catalog.
+        headers: Properties = password("iceberg.catalog.header.*").low();
+        /// Whether requests to the REST catalog are signed with the worker's AWS credentials.
+        signs_requests: bool = boolean("iceberg.catalog.rest.sigv4-enabled").default(false).low();
+        /// The AWS service for which requests are signed.
+        signing_name: SigningName =
+            string("iceberg.catalog.rest.signing-name").default("execute-api").low();
+        /// The AWS region for which requests are signed.
+        signing_region: Option<String> = string("iceberg.catalog.rest.signing-region").low();
+        .group("Storage");
+        /// The AWS region of the bucket; by default the worker's.
+        region: Option<String> = string("iceberg.catalog.client.region");
+        /// The S3 endpoint, if it is not AWS's public one for the region.
+        endpoint: Option<String> = string("iceberg.catalog.s3.endpoint").checked_by(check_url);
+        /// Whether the bucket's name is in the path of a request; by default only with an endpoint.
+        path_style: Option<String> =
+            string("iceberg.catalog.s3.path-style-access").one_of(&["true", "false"]).low();
+        /// The access key. Without it, the catalog's or else the worker's credentials are used.
+        key_id: Option<String> = string("iceberg.catalog.s3.access-key-id");
+        /// The secret of the access key.
+        secret_key: Option<Secret> = password("iceberg.catalog.s3.secret-access-key");
+        /// The token of a temporary access key.
+        session_token: Option<Secret> = password("iceberg.catalog.s3.session-token").low();
+        .refuse(&["iceberg.catalog.s3.sse.*"], "set the bucket's default encryption instead");
+        .refuse(
+            &["iceberg.catalog.client.assume-role.*", "iceberg.catalog.client.credentials-provider"],
+            "give the worker the role instead"
+        );
+        .ignore(&["iceberg.catalog", "iceberg.catalog.io-impl", "iceberg.hadoop*"]);
+        tls: TlsConfig = TlsConfig::declaration().prefixed(CATALOG_PREFIX);
+    }
+}
+
+settings! {
+    pub(crate) struct Config {
+        .group("Tables");
+        /// The tables, each as NAMESPACE.NAME.
+        tables: Vec<String> = list(TABLES).high();
+        /// The field whose value selects a record's tables.
+        route_field: Option<String> = string(ROUTE_FIELD);
+        /// Whether the value of the route field is the name of the table.
+        is_dynamic: bool = boolean("iceberg.tables.dynamic-enabled").default(false);
+        /// Whether a missing table is created from the schema of its first record.
+        creates_tables: bool = boolean("iceberg.tables.auto-create-enabled").default(false);
+        /// A property of new tables.
+        table_properties: Properties = string("iceberg.tables.auto-create-props.*").low();
+        /// The partitioning of new tables, such as day(created), bucket(id, 16).
+        partition_by: String = string("iceberg.tables.default-partition-by");
+        /// Whether columns are added and widened to follow the schemas of the records.
+        evolves: bool = boolean("iceberg.tables.evolve-schema-enabled").default(false);
+        /// Whether fields match columns whatever the case of their names is.
+        ignores_case: bool = boolean("iceberg.tables.schema-case-insensitive").default(false).low();
+        /// Whether a null is replaced with the default value of its field.
+        uses_defaults: bool = boolean("iceberg.tables.replace-null-with-default").default(true).low();
+        /// Whether the sink adds the columns _topic, _partition, _offset and _timestamp.
+        has_record_columns: bool = boolean(RECORD_COLUMNS).default(false);
+        /// Whether a record replaces the row with its key, and a tombstone deletes that row.
+        upserts: bool = boolean("iceberg.tables.upsert-mode-enabled").default(false);
+        /// The key's columns in upsert mode; by default the fields of the record's key.
+        id_columns: Vec<String> = list("iceberg.tables.default-id-columns");
+        /// Whether replaced rows are listed in position delete files, or their files are rewritten.
+        write_mode: WriteMode = string("iceberg.tables.write-mode").default("merge-on-read");
+        /// For one table, NAME.id-columns, NAME.partition-by or NAME.route-regex.
+        of_tables: Properties = string("iceberg.table.*").low();
+        .only("iceberg.tables.default-commit-branch", "main", "the sink commits to main");
+        .refuse(&["iceberg.tables.cdc-field"], "upsert mode reads Debezium's events and tombstones");
+        .refuse(&["iceberg.tables.write-props.*"], "set the properties of the table instead");
+        .ignore(&["iceberg.tables.schema-force-optional"]);
+        .group("Commits");
+        /// The least time between two commits, unless the buffer is full.
+        commit_interval: Duration =
+            long("iceberg.control.commit.interval-ms").default(60_000).at_least(0);
+        .ignore(&["iceberg.control.*", "iceberg.coordinator.*", "iceberg.kafka.*"]);
+        /// The memory for buffered rows, in bytes.
+        buffer_bytes: usize = long("iceberg.buffer-bytes").default(128 << 20).at_least(1).low();
+        /// The memory for the keys of data files in upsert mode. A row takes 16 bytes.
+        key_cache_bytes: usize = long("iceberg.key-cache-bytes").default(256 << 20).at_least(0).low();
+        /// The tables whose files the sink merges and whose snapshots it expires. It owns those that
+        /// it has created.
+        maintained: Maintained = string("iceberg.maintenance").default("owned");
+        /// The age at which the sink deletes a file of its own that no snapshot reaches. It commits
+        /// no file after a third of this time.
+        orphan_age: Duration =
+            long("iceberg.maintenance.orphan-age-ms").default(259_200_000).at_least(3000).low();
+        /// A new text makes a restored or copied connector take over its tables.
+        adoption: Option<String> = string(ADOPTION).low();
+        catalog: CatalogConfig = CatalogConfig::declaration();
+        .group("Sink of SQL");
+        /// The URL of CREATE SINK, which stands for the settings of the catalog.
+        _url: Option<String> = string(URL).low();
+        /// The password of that URL.
+        _password: Option<Secret> = password(PASSWORD).low();
+        owner: Option<String> = external(OWNER);
+        topics: Vec<String> = external("topics");
+        /// The columns of the table, as JSON. CREATE SINK sets this.
+        columns: Option<String> = string(TABLE_COLUMNS).low();
+        /// Whether the table also loses the columns that the records no longer have.
+        follows_migrations: bool = boolean(FOLLOWS_MIGRATIONS).default(false).low();
+        /// Whether a text key is JSON with the table's key columns. A text value always is.
+        has_json_keys: bool = boolean(JSON_KEYS).default(false).low();
+        /// Whether the input is a stream, each of whose records is a new row.
+        appends: bool = boolean(APPENDS).default(false).low();
+    }
+}
+
+pub(crate) struct Settings {
+    pub config: Config,
+    /// The name under which tables hold the sink's offsets and its claim.
+    pub writer: String,
+    pub tables: Vec<String>,
+    /// For each of `tables`, the values of the route field that select it.
+    pub routes: Vec<Option<Regex>>,
+    /// The columns that CREATE SINK has declared.
+    pub declared: Option<Vec<Column>>,
+    /// The settings `iceberg.catalog.ssl.*`, under the names that an AWS client reads.
+    pub aws_tls: Properties,
+}
+
+impl Settings {
+    pub(crate) fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
+        let properties = url::expand(properties)?;
+        let mut config = Config::declaration().parse(&properties)?;
+        let level = properties.get(ISOLATION_LEVEL);
+        if level.is_some_and(|it| !it.trim().eq_ignore_ascii_case("read_committed")) {
+            return Err(refusal(ISOLATION_LEVEL, "must be read_committed"));
+        }
+
+        let declared = config.columns.as_deref().map(Column::parse_list).transpose();
+        let declared = declared.map_err(|error| Problem::error(TABLE_COLUMNS, error.message()))?;
+        if declared.is_some() {
+            config.upserts = !config.appends;
+            config.has_record_columns = config.appends;
+        }
+        check_catalog(&config.catalog, context)?;
+        check_routing(&config)?;
+
+        let route = |table: &String| {
+            let setting = format!("{table}.route-regex");
+            let regex = config.of_tables.get(&setting).map(|it| java::full_match_regex(it.trim()));
+            regex.transpose().map_err(|it| refusal(&format!("iceberg.table.{setting}"), it))
+        };
+        let tls = properties.iter().filter_map(|(name, value)| {
+            Some((format!("aws.ssl.{}", name.strip_prefix("iceberg.catalog.ssl.")?), value.clone()))
+        });
+        let settings = Self {
+            writer: match &config.owner {
+                Some(token) => token.clone(),
+                None => format!("connector-{}", context.connector_name()),
+            },
+            tables: config.tables.clone(),
+            routes: config.tables.iter().map(route).collect::<Result<_, _>>()?,
+            declared,
+            aws_tls: tls.collect(),
+            config,
+        };
+
+        for table in &settings.tables {
+            settings.check_name(table).map_err(|it| Problem::error(TABLES, it.message))?;
+        }
+        Ok(settings)
+    }
+
+    /// In the worker's catalog, a table's name is also its directory.
+    pub(crate) fn check_name(&self, table: &str) -> Result<(), Problem> {
+        let parts = Vec::from_iter(table.split('.'));
+        let is_plain = |it: &&str| it.chars().all(|it| it.is_alphanumeric() || "_-".contains(it));
+        let rule = match self.config.catalog.kind {
+            _ if parts.len() < 2 || parts.contains(&"") => "it must have the form NAMESPACE.NAME",
+            CatalogType::Headwater if parts.len() > 2 || !parts.iter().all(is_plain) => {
+                "its namespace and its name can have only letters, digits, _ and -"
+            }
+            _ if table.len() > 255 => "it has more than 255 bytes",
+            _ => return Ok(()),
+        };
+        Err(Problem::error(TABLES, format!("{table:.255} cannot be the name of a table: {rule}.")))
+    }
+
+    pub(crate) fn partition_by(&self, table: &str) -> &str {
+        let own = self.config.of_tables.get(&format!("{table}.partition-by"));
+        own.unwrap_or(&self.config.partition_by)
+    }
+
+    pub(crate) fn id_columns(&self, table: &str) -> Vec<String> {
+        match self.config.of_tables.get(&format!("{table}.id-columns")) {
+            Some(list) => list.split(',').map(|name| name.trim().to_owned()).collect(),
+            None => self.config.id_columns.clone(),
+        }
+    }
+}
+
+fn refusal(setting: &str, rule: impl std::fmt::Display) -> Problem {
+    Problem::error(setting, format!("Check {setting}: it {rule}."))
+}
+
+fn check_catalog(catalog: &CatalogConfig, context: &Context) -> Result<(), Problem> {
+    Tls::load(&catalog.tls, context)?;
+    match (catalog.kind, &catalog.uri, &catalog.warehouse) {
+        (CatalogType::Rest, None, _) => Err(refusal(URI, "is needed for a REST catalog")),
+        (CatalogType::Rest, ..) => Ok(()),
+        (CatalogType::Headwater, _, None) => Err(refusal(WAREHOUSE, "must name a directory")),
+        (CatalogType::Headwater, _, Some(warehouse)) => match check_location(warehouse, context) {
+            Ok(_) => Ok(()),
+            Err(error) => Err(Problem::error(WAREHOUSE, error.message())),
+        },
+    }
+}
+
+fn check_routing(config: &Config) -> Result<(), Problem> {
+    let is_known = |name: &&String| {
+        [".id-columns", ".partition-by", ".route-regex"].iter().any(|end| name.ends_with(end))
+            || name.ends_with(".commit-branch") && config.of_tables[*name].trim() == "main"
+    };
+    if let Some(name) = config.of_tables.keys().find(|name| !is_known(name)) {
+        return Err(refusal(&format!("iceberg.table.{name}"), "is not supported"));
+    }
+
+    let is_routed = config.route_field.is_some();
+    match (config.is_dynamic, config.tables.is_empty()) {
+        (false, true) => Err(refusal(TABLES, "must name a table")),
+        (true, false) => Err(refusal(TABLES, "must be empty if tables are dynamic")),
+        (true, true) if !is_routed => Err(refusal(ROUTE_FIELD, "is needed for dynamic tables")),
+        _ if is_routed && config.upserts => Err(refusal(
+            ROUTE_FIELD,
+            "cannot be used in upsert mode, because a delete has no fields",
+        )),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,107 @@
+//! Translates the URL of CREATE SINK into settings. The worker has already taken its password out.
+
+use headwater_connect_data::{Properties, SettingType};
+use headwater_connector_api::Problem;
+use percent_encoding::percent_decode_str;
+
+use crate::settings::{CATALOG_PREFIX, CatalogConfig};
+
+pub(crate) const URL: &str = "iceberg.url";
+pub(crate) const PASSWORD: &str = "iceberg.password";
+
+/// The parameters that are not those of the catalog, with their settings.
+const PARAMETERS: [(&str, &str); 7] = [
+    ("partition-by", "iceberg.tables.default-partition-by"),
+    ("write-mode", "iceberg.tables.write-mode"),
+    ("commit-interval-ms", "iceberg.control.commit.interval-ms"),
+    ("maintenance", "iceberg.maintenance"),
+    ("orphan-age-ms", "iceberg.maintenance.orphan-age-ms"),
+    ("buffer-bytes", "iceberg.buffer-bytes"),
+    ("key-cache-bytes", "iceberg.key-cache-bytes"),
+];
+
+/// The settings with those that the URL stands for.
+pub(crate) fn expand(properties: &Properties) -> Result<Properties, Problem> {
+    let mut all = properties.clone();
+    let Some(url) = properties.get(URL).map(|url| url.trim()).filter(|url| !url.is_empty()) else {
+        return Ok(all);
+    };
+    let (address, query) = url.split_once('?').unwrap_or((url, ""));
+    let (kind, address) = match address.split_at_checked("iceberg:".len()) {
+        Some((scheme, rest)) if scheme.eq_ignore_ascii_case("iceberg:") => ("headwater", rest),
+        Some((scheme, rest)) if scheme.eq_ignore_ascii_case("iceberg+") => ("rest", rest),
+        _ => {
+            return Err(Problem::error(URL, "The URL must begin with iceberg: or iceberg+https:."));
+        }
+    };
+
+    let (user, address) = split_user(address);
+    let password = properties.get(PASSWORD).cloned();
+    let mut set = |name: &str, value: Option<String>| {
+        all.extend(value.map(|value| (format!("{CATALOG_PREFIX}{name}"), value)));
+    };
+    set("type", Some(kind.to_owned()));
+    match (kind, user) {
+        ("headwater", user) => {
+            set("warehouse", Some(address));
+            set("s3.access-key-id", user);
+            set("s3.secret-access-key", password);
+        }
+        (_, user) => {
+            set("uri", Some(address));
+            match user {
+                Some(user) => {
+                    set("credential", Some(format!("{user}:{}", password.unwrap_or_default())))
+                }
+                None => set("token", password),
+            }
+        }
+    }
+
+    for parameter in query.split('&').filter(|it| !it.is_empty()) {
+        let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
+        all.insert(setting_of(name)?, decode(value));
+    }
+    Ok(all)
+}
+
+/// The user, unless it is empty, and the address without it.
+fn split_user(address: &str) -> (Option<String>, String) {
+    let Some((scheme, rest)) = address.split_once("://") else { return (None, address.to_owned()) };
+    match rest[..rest.find('/').unwrap_or(rest.len())].rfind('@') {
+        Some(at) => {
+            ((at > 0).then(|| decode(&rest[..at])), format!("{scheme}://{}", &rest[at + 1..]))
+        }
+        None => (None, address.to_owned()),
+    }
+}
+
+fn setting_of(parameter: &str) -> Result<String, Problem> {
+    let lower = parameter.to_ascii_lowercase();
+    if let Some((_, setting)) = PARAMETERS.iter().find(|(name, _)| *name == lower) {
+        return Ok((*setting).to_owned());
+    }
+    if let Some(property) = parameter.strip_prefix("table.") {
+        return Ok(format!("iceberg.tables.auto-create-props.{property}"));
+    }
+
+    // A secret in the URL would be stored and shown like any other text.
+    let setting = format!("{CATALOG_PREFIX}{lower}");
+    let message = match CatalogConfig::declaration().config_def().setting(&setting) {
+        Some(found) if found.setting_type != SettingType::Password => return Ok(setting),
+        Some(_) => format!(
+            "The URL cannot have the parameter {parameter}. Write credentials as USER:PASSWORD@ \
+             before the host or the bucket."
+        ),
+        None => format!(
+            "The URL has the unknown parameter {parameter:.40}. Use {}, table.PROPERTY, or a \
+             setting of the catalog such as warehouse, s3.endpoint or client.region.",
+            PARAMETERS.map(|(name, _)| name).join(", ")
+        ),
+    };
+    Err(Problem::error(URL, message))
+}
+
+fn decode(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}

@@ -1,0 +1,279 @@
+//! Gives the worker the rows that a sink's records should have produced, and those of its tables.
+//!
+//! An appended row is identified by its record columns. Rows whose records have expired are not
+//! compared.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+
+use headwater_connect_data::{ConnectError, ErrorKind, Result, Value};
+use headwater_connector_api::tables::{Effect, SinkTables, TableRow, unavailable_value};
+use headwater_connector_api::{SinkRecord, async_trait};
+use headwater_iceberg::change::Change;
+use headwater_iceberg::datum::Datum;
+use headwater_iceberg::schema::Type;
+use tokio::sync::mpsc::Sender;
+
+use crate::catalog::Catalog;
+use crate::records::{Mapper, Operation, RECORD_COLUMNS, Route, route};
+use crate::settings;
+use crate::table::{Deletes, LiveRows, Table};
+
+/// The catalogs of this process's verifications. A verification runs beside its connector's task.
+static RUNNING: Mutex<Vec<Weak<Catalog>>> = Mutex::new(Vec::new());
+
+fn running() -> MutexGuard<'static, Vec<Weak<Catalog>>> {
+    let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
+    running.retain(|catalog| catalog.strong_count() > 0);
+    running
+}
+
+/// A verification waits for the sink's offsets, so the task then ignores its commit interval.
+pub(crate) fn is_being_verified(connector: &str) -> bool {
+    running().iter().filter_map(Weak::upgrade).any(|it| it.context.connector_name() == connector)
+}
+
+pub(crate) struct Tables {
+    catalog: Arc<Catalog>,
+    targets: BTreeMap<String, Target>,
+}
+
+struct Target {
+    table: Table,
+    name: Arc<str>,
+    column_names: Vec<Arc<str>>,
+    mapper: Mapper,
+    /// The columns by which rows are compared, and those of the newest record's key.
+    key: Vec<usize>,
+    newest_key: Vec<usize>,
+    /// For appended rows, the first offset that each topic and partition still has.
+    first_offsets: HashMap<(Arc<str>, i64), i64>,
+}
+
+impl Tables {
+    pub(crate) fn new(catalog: Arc<Catalog>) -> Result<Self> {
+        let config = &catalog.settings.config;
+        if !config.upserts && !config.has_record_columns {
+            return Err(needs_record_columns());
+        }
+
+        running().push(Arc::downgrade(&catalog));
+        Ok(Self { catalog, targets: BTreeMap::new() })
+    }
+
+    async fn effect(&mut self, record: &SinkRecord) -> Result<Effect> {
+        let settings = &self.catalog.settings;
+        let name = match route(settings, &record.record)? {
+            Route::Named(name) => name,
+            route => {
+                let mut tables = settings
+                    .tables
+                    .iter()
+                    .zip(&settings.routes)
+                    .filter(|(_, it)| route.selects(it.as_ref()));
+                match (tables.next(), tables.next()) {
+                    (None, _) => return Ok(Effect::None),
+                    (Some((name, _)), None) => name.clone(),
+                    _ => {
+                        return Err(ConnectError::config(
+                            "A sink that writes one record to several tables cannot be verified.",
+                        ));
+                    }
+                }
+            }
+        };
+
+        if !self.targets.contains_key(&name) {
+            settings.check_name(&name).map_err(|problem| ConnectError::data(problem.message))?;
+            let Some(table) = Table::load(&self.catalog, &name).await? else {
+                return Ok(if record.record.is_tombstone() {
+                    Effect::None
+                } else {
+                    Effect::Invalid
+                });
+            };
+            self.targets.insert(name.clone(), Target::new(table)?);
+        }
+        self.targets.get_mut(&name).expect("it was just inserted").effect(record)
+    }
+}
+
+fn needs_record_columns() -> ConnectError {
+    ConnectError::config(format!(
+        "Appended rows can be verified only if they have the columns of {}.",
+        settings::RECORD_COLUMNS
+    ))
+}
+
+impl Target {
+    fn new(table: Table) -> Result<Self> {
+        let fields = &table.metadata().schema().fields;
+        let position = |(name, _): &(&str, Type)| fields.iter().position(|it| it.name == *name);
+        let key: Option<Vec<_>> = match table.catalog.settings.config.upserts {
+            true => Some(Vec::new()),
+            false => RECORD_COLUMNS[..3].iter().map(position).collect(),
+        };
+
+        let key = key.ok_or_else(needs_record_columns)?;
+        Ok(Self {
+            name: table.name.as_str().into(),
+            column_names: fields.iter().map(|field| field.name.as_str().into()).collect(),
+            mapper: Mapper::new(&table.catalog, &table.name),
+            newest_key: key.clone(),
+            key,
+            first_offsets: HashMap::new(),
+            table,
+        })
+    }
+
+    fn effect(&mut self, record: &SinkRecord) -> Result<Effect> {
+        self.mapper.new_shape(&record.record)?;
+        let operation = self.mapper.read(record, self.table.metadata().schema())?;
+        let upserts = self.table.catalog.settings.config.upserts;
+        if !upserts {
+            let partition = (Arc::clone(&record.partition.topic), record.partition.index.into());
+            self.first_offsets.entry(partition).or_insert(record.offset);
+        } else if matches!(operation, Operation::Write(..) | Operation::Delete(_)) {
+            self.newest_key.clone_from(&self.mapper.key);
+            if self.key.is_empty() {
+                self.key.clone_from(&self.mapper.key);
+            }
+        }
+
+        Ok(match operation {
+            Operation::None => Effect::None,
+            Operation::Truncate => Effect::Truncate(Arc::clone(&self.name)),
+            Operation::Write(row, unchanged) => Effect::Write(self.table_row(&row, &unchanged)),
+            Operation::Delete(row) if self.key == self.mapper.key => {
+                Effect::Delete(self.table_row(&row, &[]))
+            }
+            // The delete has a former key, which does not say which row it means.
+            Operation::Delete(_) => Effect::Invalid,
+        })
+    }
+
+    fn table_row(&self, row: &[Datum], unchanged: &[usize]) -> TableRow {
+        let fields = &self.table.metadata().schema().fields;
+        let key = self.key.iter().map(|at| {
+            format!(
+                "{}:{}",
+                serde_json::Value::from(&*fields[*at].name),
+                show(&row[*at], &fields[*at].ty)
+            )
+        });
+
+        let value = |(index, datum): (usize, &Datum)| match datum {
+            _ if unchanged.contains(&index) => unavailable_value(),
+            Datum::Null => Value::Null,
+            datum => {
+                let mut bytes = Vec::new();
+                datum.write_identity(&mut bytes);
+                Value::Bytes(bytes)
+            }
+        };
+        TableRow {
+            table: Arc::clone(&self.name),
+            key: format!("{{{}}}", Vec::from_iter(key).join(",")),
+            columns: self
+                .column_names
+                .iter()
+                .cloned()
+                .zip(row.iter().enumerate().map(value))
+                .collect(),
+        }
+    }
+
+    fn is_compared(&self, row: &[Datum]) -> bool {
+        if self.table.catalog.settings.config.upserts {
+            return true;
+        }
+        match [0, 1, 2].map(|index| &row[self.key[index]]) {
+            [Datum::Text(topic), Datum::Integer(partition), Datum::Integer(offset)] => self
+                .first_offsets
+                .get(&(Arc::clone(topic), *partition))
+                .is_some_and(|first| offset >= first),
+            _ => false,
+        }
+    }
+
+    async fn scan(&mut self, sender: &Sender<Vec<TableRow>>) -> Result<()> {
+        let changed = || {
+            ConnectError::retriable(format!(
+                "The columns of {} have changed. Try again.",
+                self.name
+            ))
+        };
+        let latest = Table::load(&self.table.catalog, &self.name).await?;
+        let table = latest
+            .filter(|it| it.metadata().schema() == self.table.metadata().schema())
+            .ok_or_else(changed)?;
+
+        let fields = &table.metadata().schema().fields;
+        for manifest in table.manifests().await?.iter() {
+            let files =
+                if manifest.has_deletes { continue } else { table.live_files(manifest).await? };
+            let deletes = Deletes::of(&table, &Change::default(), &files).await?;
+            for live in &files {
+                let [_, deleted] = deletes.positions(&table, &live.file).await?;
+                let mut rows = LiveRows::open(&table, &live.file, fields, deleted).await?;
+                while let Some(batch) = rows.next().await? {
+                    let compared = batch.iter().filter(|row| self.is_compared(row));
+                    let batch = compared.map(|row| self.table_row(row, &[])).collect();
+                    if sender.send(batch).await.is_err() {
+                        return Ok(());
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A key's value as JSON. Different values give different texts.
+fn show(value: &Datum, ty: &Type) -> serde_json::Value {
+    match (value, ty) {
+        (Datum::Null, _) => serde_json::Value::Null,
+        (Datum::Boolean(flag), _) => (*flag).into(),
+        (Datum::Integer(number), _) => (*number).into(),
+        (Datum::Real(number), _) => number.to_string().into(),
+        (Datum::Decimal(bytes), _) => {
+            let scale = if let Type::Decimal { scale, .. } = ty { *scale as i32 } else { 0 };
+            headwater_connect_data::decimal_from_bytes(bytes, scale).to_plain_string().into()
+        }
+        (Datum::Text(text), _) => (**text).into(),
+        (Datum::Bytes(bytes), _) => {
+            String::from_iter(bytes.iter().map(|it| format!("{it:02x}"))).into()
+        }
+        (Datum::Nested(items), _) => items
+            .iter()
+            .zip(ty.children().iter().cycle())
+            .map(|(item, field)| show(item, &field.ty))
+            .collect(),
+    }
+}
+
+#[async_trait]
+impl SinkTables for Tables {
+    async fn effects(&mut self, records: &[SinkRecord]) -> Result<Vec<Effect>> {
+        let mut effects = Vec::with_capacity(records.len());
+        for record in records {
+            effects.push(match self.effect(record).await {
+                Err(error) if error.kind() == ErrorKind::Data => Effect::Invalid,
+                effect => effect?,
+            });
+        }
+        Ok(effects)
+    }
+
+    async fn scan(&mut self, rows: Sender<Vec<TableRow>>) -> Result<()> {
+        for target in self.targets.values_mut() {
+            target.scan(&rows).await?;
+        }
+        Ok(())
+    }
+
+    fn adopt_newest_keys(&mut self) -> bool {
+        let changed = self.targets.values_mut().filter(|target| target.key != target.newest_key);
+        changed.map(|target| target.key.clone_from(&target.newest_key)).count() > 0
+    }
+}

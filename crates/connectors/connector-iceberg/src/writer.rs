@@ -1,0 +1,265 @@
+//! The batch of one table: its buffered rows, the files that it has written, and its commit.
+
+use std::time::Instant;
+
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::SinkRecord;
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
+use headwater_iceberg::change::Change;
+use headwater_iceberg::commit::{Batch, Verdict};
+use headwater_iceberg::datum::{Datum, Row};
+use headwater_iceberg::evolution::{Rules, evolve};
+use headwater_iceberg::schema::Schema;
+
+use crate::key_index::KeyIndex;
+use crate::maintenance::Maintenance;
+use crate::records::{Mapper, Operation, Shape};
+use crate::table::{Table, changed_meanwhile};
+use crate::upsert::Upserts;
+
+/// How often a commit is repeated after a conflict before the task starts again.
+const MAX_ATTEMPTS: usize = 10;
+
+pub(crate) struct TableWriter {
+    pub table: Table,
+    pub batch: Batch,
+    /// The schema of the buffered rows. It is committed with them.
+    schema: Schema,
+    last_column_id: i32,
+    mapper: Mapper,
+    appended: Vec<Row>,
+    upserts: Upserts,
+    pub buffered_bytes: usize,
+    /// The files of the rows that no longer fitted into the buffer, or that had an earlier schema.
+    staged: Change,
+    pub staged_since: Option<Instant>,
+    index: KeyIndex,
+    maintenance: Maintenance,
+}
+
+impl TableWriter {
+    pub(crate) fn new(table: Table) -> Result<Self> {
+        let settings = &table.catalog.settings;
+        Ok(Self {
+            batch: Batch::begin(table.metadata(), table.writer())
+                .map_err(|it| table.explain(it))?,
+            schema: table.metadata().schema().clone(),
+            last_column_id: table.metadata().last_column_id,
+            mapper: Mapper::new(&table.catalog, &table.name),
+            appended: Vec::new(),
+            upserts: Upserts::default(),
+            buffered_bytes: 0,
+            staged: Change::default(),
+            staged_since: None,
+            index: KeyIndex::new(settings.config.key_cache_bytes / settings.tables.len().max(1)),
+            maintenance: Maintenance::new(&table),
+            table,
+        })
+    }
+
+    /// Buffers a record. A data error means that the record does not fit the table.
+    pub(crate) async fn add(&mut self, record: &SinkRecord) -> Result<()> {
+        if let Some(shape) = self.mapper.new_shape(&record.record)? {
+            Box::pin(self.follow(&shape)).await?;
+        }
+
+        let (row, unchanged, is_delete) = match self.mapper.read(record, &self.schema)? {
+            Operation::None => return Ok(()),
+            Operation::Truncate => {
+                self.truncate();
+                return Ok(());
+            }
+            Operation::Write(row, unchanged) => (row, unchanged, false),
+            Operation::Delete(row) => (row, Vec::new(), true),
+        };
+        if !self.table.catalog.settings.config.upserts {
+            self.buffered_bytes += size_of::<Row>() + row.iter().map(Datum::weight).sum::<usize>();
+            self.appended.push(row);
+            return Ok(());
+        }
+
+        if self.upserts.key != self.mapper.key {
+            Box::pin(self.stage()).await?;
+            self.upserts.key.clone_from(&self.mapper.key);
+        }
+        self.buffered_bytes += self.upserts.add(row, unchanged, is_delete);
+        Ok(())
+    }
+
+    /// Changes the schema for the records of another shape.
+    async fn follow(&mut self, shape: &Shape) -> Result<()> {
+        let config = &self.table.catalog.settings.config;
+        let (name, follows_migrations) = (&self.table.name, config.follows_migrations);
+        let rules = Rules {
+            ignores_case: config.ignores_case,
+            drops_columns: follows_migrations,
+            partition_sources: &self.table.metadata().partition_sources(),
+        };
+
+        let mut last_column_id = self.last_column_id;
+        let wanted = self.mapper.with_declared_types(shape, &self.schema)?;
+        let evolved = evolve(&self.schema, &wanted, rules, &mut last_column_id);
+        if evolved == self.schema {
+            return Ok(());
+        }
+        if !(config.evolves || follows_migrations) {
+            let new = evolved.fields.iter().filter(|field| {
+                let alone = Schema { fields: vec![(*field).clone()], ..Schema::default() };
+                alone.last_id() > self.last_column_id
+            });
+            new.for_each(|field| self.mapper.warn_of_missing_column(&field.name));
+            return Ok(());
+        }
+
+        // No earlier row has a value in a new key column. A source then writes all rows again.
+        let has_new_key =
+            shape.key.iter().any(|it| rules.position(&self.schema.fields, it).is_none());
+        let has_rows =
+            self.table.metadata().current_snapshot_id.is_some() || !self.batch.is_empty();
+        match (has_new_key && has_rows, follows_migrations) {
+            (false, _) => self.stage().await?,
+            (true, true) => self.truncate(),
+            (true, false) => {
+                return Err(ConnectError::fatal(format!(
+                    "The records' key has a column that the rows of {name} lack, so they could not \
+                     be replaced. Set iceberg.tables.default-id-columns, or use another table."
+                )));
+            }
+        }
+
+        (self.schema, self.last_column_id) = (evolved, last_column_id);
+        self.mapper.forget_columns();
+        Ok(())
+    }
+
+    fn truncate(&mut self) {
+        self.clear_buffer();
+        self.staged = Change::truncation();
+    }
+
+    fn clear_buffer(&mut self) {
+        self.appended = Vec::new();
+        self.upserts.clear();
+        self.buffered_bytes = 0;
+    }
+
+    /// Writes the buffered rows to files that a later commit adds.
+    pub(crate) async fn stage(&mut self) -> Result<()> {
+        if self.buffered_bytes == 0 {
+            return Ok(());
+        }
+
+        self.table.refresh().await?;
+        if self.batch.judge(self.table.metadata()).map_err(|it| self.table.explain(it))?
+            != Verdict::Commit
+        {
+            return Err(changed_meanwhile(&self.table.name));
+        }
+
+        self.staged_since.get_or_insert_with(Instant::now);
+        let staged = std::mem::take(&mut self.staged);
+        self.staged = self.write_buffer(staged).await?;
+        self.clear_buffer();
+        Ok(())
+    }
+
+    async fn write_buffer(&mut self, mut change: Change) -> Result<Change> {
+        if self.upserts.is_empty() {
+            self.table
+                .write_rows(&self.schema, Vec::from_iter(&self.appended), &mut change)
+                .await?;
+        } else {
+            self.batch.note_search(self.table.metadata());
+            self.upserts.apply((&self.table, &self.schema), &mut self.index, &mut change).await?;
+        }
+
+        if std::mem::take(&mut self.upserts.lacks_values) {
+            self.table.catalog.context.report_gap(partial_row(&self.table.name));
+        }
+        Ok(change)
+    }
+
+    pub(crate) async fn commit(&mut self) -> Result<()> {
+        if self.batch.is_empty() {
+            return Ok(());
+        }
+
+        let began = self.staged_since.unwrap_or_else(Instant::now);
+        let max_age = self.table.catalog.settings.config.orphan_age / 3;
+        let mut written = None;
+        for _ in 0..MAX_ATTEMPTS {
+            self.table.refresh().await?;
+            match self.batch.judge(self.table.metadata()).map_err(|it| self.table.explain(it))? {
+                Verdict::Commit => {}
+                Verdict::Committed => {
+                    self.begin_next_batch();
+                    return Ok(());
+                }
+                // The keys of staged rows are no longer in memory.
+                Verdict::SearchAgain if self.staged_since.is_none() => written = None,
+                Verdict::SearchAgain | Verdict::Discard => break,
+            }
+
+            let change = match written.take() {
+                Some(change) => change,
+                None => self.write_buffer(self.staged.clone()).await?,
+            };
+            if began.elapsed() > max_age {
+                return Err(ConnectError::retriable(format!(
+                    "A batch for {} took more than a third of iceberg.maintenance.orphan-age-ms.",
+                    self.table.name
+                )));
+            }
+            if self.table.commit(&change, &self.batch, (&self.schema, self.last_column_id)).await? {
+                self.begin_next_batch();
+                return Ok(());
+            }
+            written = Some(change);
+        }
+        Err(changed_meanwhile(&self.table.name))
+    }
+
+    fn begin_next_batch(&mut self) {
+        self.batch.advance();
+        self.discard();
+        self.maintenance.note_commit();
+        self.table.catalog.context.add_to_gauge("commits", 1);
+    }
+
+    /// Forgets the records that are not committed.
+    pub(crate) fn discard(&mut self) {
+        self.clear_buffer();
+        (self.staged, self.staged_since) = (Change::default(), None);
+        self.batch.rewind();
+        self.take_schema();
+    }
+
+    /// Continues with the table's schema as it was last loaded.
+    fn take_schema(&mut self) {
+        let metadata = self.table.metadata();
+        if self.schema.fields != metadata.schema().fields {
+            self.mapper.forget_columns();
+        }
+        (self.schema, self.last_column_id) = (metadata.schema().clone(), metadata.last_column_id);
+        self.batch.take_schema_of(metadata);
+    }
+
+    /// A compaction would move the rows whose positions a staged file deletes.
+    pub(crate) fn needs_maintenance(&self) -> bool {
+        self.staged_since.is_none() && self.maintenance.is_due()
+    }
+
+    pub(crate) async fn maintain(&mut self) -> Result<()> {
+        self.maintenance.step(&mut self.table).await
+    }
+}
+
+fn partial_row(table: &str) -> Gap {
+    let cause = format!(
+        "A row was inserted into {table} from a record that has only a marker for an unavailable \
+         value, so the row lacks that value."
+    );
+    Gap::new(GapSubject::Table(table.to_owned()), kinds::UNAVAILABLE_VALUE, cause)
+        .at(format_args!("time {} µs", headwater_connector_api::now_us()))
+        .with_remedy("Run headwater connectors verify --repair for the source.")
+}

@@ -1,0 +1,4 @@
+mod format;
+mod manifests;
+mod rules;
+mod simulation;
