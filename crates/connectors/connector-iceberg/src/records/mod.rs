@@ -14,8 +14,8 @@ use headwater_connect_data::{
 };
 use headwater_connector_api::SinkRecord;
 use headwater_iceberg::datum::{Datum, Row};
-use headwater_iceberg::evolution::Rules;
-use headwater_iceberg::schema::{Field, Schema};
+use headwater_iceberg::evolution::{Rules, holds};
+use headwater_iceberg::schema::{Field, Schema, Type};
 
 use crate::catalog::Catalog;
 use crate::settings::Config;
@@ -159,7 +159,7 @@ impl Mapper {
     }
 
     /// A topic's first records can have earlier types than the table had at CREATE SINK. So a
-    /// column that they have dropped returns with its declared type.
+    /// column that they have dropped returns with its declared type, if that holds their values.
     pub(crate) fn with_declared_types(&self, shape: &Shape, schema: &Schema) -> Result<Vec<Field>> {
         let Some(columns) = &self.catalog.settings.declared else {
             return Ok(shape.fields.clone());
@@ -167,7 +167,8 @@ impl Mapper {
         let declared = declared_fields(columns, false)?;
 
         let fields = shape.fields.iter().map(|field| {
-            let found = declared.iter().find(|it| it.name == field.name);
+            let is_wider = |it: &&Field| it.ty == Type::String || holds(&it.ty, &field.ty);
+            let found = declared.iter().find(|it| it.name == field.name).filter(is_wider);
             found.filter(|_| self.position(schema, &field.name).is_none()).unwrap_or(field)
         });
         Ok(fields.cloned().collect())

@@ -5,12 +5,14 @@ use std::borrow::Cow;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use headwater_connect_data::bigdecimal::ToPrimitive as _;
-use headwater_connect_data::json::{self, Members, Options};
+use headwater_connect_data::json::{self, Options};
 use headwater_connect_data::{BigDecimal, Schema, Value, decimal_from_bytes};
 use headwater_iceberg::datum::Datum;
 use headwater_iceberg::schema::{Field, Type};
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::temporal::Pieces;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer as _};
 use serde_json::value::RawValue;
 
 use super::types::debezium_name;
@@ -21,6 +23,7 @@ const DAY: i128 = 86_400_000 * MILLISECOND;
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// A longer text is not parsed as a number, which would take quadratic time.
 const MAX_NUMBER_BYTES: usize = 20_000;
+const USUAL_MEMBERS: usize = 16;
 
 /// A part of a record. JSON stays text until its type is known, so that no number is rounded.
 #[derive(Clone, Copy)]
@@ -31,10 +34,32 @@ pub(super) enum Input<'a> {
 
 pub(super) type Member<'a> = (Cow<'a, str>, Input<'a>);
 
-/// Finds a member by its exact name, or else ignoring case.
+/// Splits a JSON object into its members. It runs for each record, and so copies no text.
+struct JsonObject;
+
+impl<'a> Visitor<'a> for JsonObject {
+    type Value = Vec<Member<'a>>;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        #[derive(Deserialize)]
+        struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
+
+        let mut members = Vec::with_capacity(USUAL_MEMBERS);
+        while let Some((Name(name), value)) = map.next_entry::<Name<'a>, &RawValue>()? {
+            members.push((name, Input::Json(value.get())));
+        }
+        Ok(members)
+    }
+}
+
+/// Finds the last member with exactly this name, or else ignoring case.
 pub(super) fn member<'a>(members: &[Member<'a>], wanted: &str) -> Option<Input<'a>> {
-    let exact = members.iter().find(|(name, _)| name == wanted);
-    let similar = || members.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+    let exact = members.iter().rfind(|(name, _)| name == wanted);
+    let similar = || members.iter().rfind(|(name, _)| name.eq_ignore_ascii_case(wanted));
     exact.or_else(similar).map(|(_, input)| *input)
 }
 
@@ -43,13 +68,8 @@ impl<'a> Input<'a> {
     pub(super) fn members(self) -> Option<Vec<Member<'a>>> {
         match self {
             Self::Json(text) => {
-                let members = Members::parse(text).ok()??;
-                Some(
-                    members
-                        .iter()
-                        .map(|(name, it)| (name.to_owned().into(), Self::Json(it)))
-                        .collect(),
-                )
+                let mut parser = serde_json::Deserializer::from_str(text);
+                parser.deserialize_map(JsonObject).ok().filter(|_| parser.end().is_ok())
             }
             Self::Value(Value::Struct(fields), _) => {
                 let fields = fields.iter();
@@ -129,7 +149,10 @@ impl<'a> Input<'a> {
                 fields.iter().map(value).collect()
             }
             (Self::Json(text), ty) if text.starts_with('"') => {
-                return scalar(&serde_json::from_str::<String>(text).ok()?.into(), None, ty);
+                return match text[1..].strip_suffix('"').filter(|it| !it.contains('\\')) {
+                    Some(unescaped) => parse(unescaped, None, ty),
+                    None => parse(&serde_json::from_str::<String>(text).ok()?, None, ty),
+                };
             }
             (Self::Json(text), ty) => return parse(text, None, ty),
             (Self::Value(value, schema), ty) => return scalar(value, schema, ty),

@@ -49,9 +49,9 @@ async fn two_owners_leave_the_last_row_of_each_key() {
         let lake = Lake::new(&[
             UPSERTS,
             ("iceberg.tables.write-mode", ["merge-on-read", "copy-on-write"][seed as usize % 2]),
-            ("iceberg.buffer-bytes", random.pick(&["1", "1000000"])),
-            ("iceberg.key-cache-bytes", random.pick(&["0", "200", "1000000"])),
-            ("iceberg.tables.default-partition-by", random.pick(&["", "region"])),
+            ("iceberg.buffer-bytes", random.pick::<&str>(&["1", "1000000"])),
+            ("iceberg.key-cache-bytes", random.pick::<&str>(&["0", "200", "1000000"])),
+            ("iceberg.tables.default-partition-by", random.pick::<&str>(&["", "region"])),
             ("iceberg.tables.auto-create-props.history.expire.max-snapshot-age-ms", "0"),
             ("iceberg.tables.auto-create-props.commit.manifest.min-count-to-merge", "3"),
         ]);

@@ -10,7 +10,8 @@ pub fn may_have_password(text: &str) -> bool {
     let has_user_info = text.split_once(':').is_some_and(|(_, rest)| rest.contains('@'));
 
     has_any(&["source", "sink", "postgres", "mysql", "mariadb"])
-        && (has_user_info || has_any(&["password=", "key=", "token=", "credential="]))
+        && (has_user_info || has_any(&["password="]))
+        || has_any(&["'iceberg"]) && has_any(&["key=", "token=", "credential="])
         || has_any(&["define"]) && has_any(&["pass", "pw", "secret"])
 }
 
