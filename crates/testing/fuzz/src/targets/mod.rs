@@ -3,6 +3,7 @@
 mod backup_manifest;
 mod batches;
 mod csv;
+mod iceberg;
 mod journal;
 mod mysql_ddl;
 mod requests;
@@ -34,6 +35,7 @@ pub const TARGETS: &[Target] = &[
     segment_manifest::TARGET,
     tiered_manifest::TARGET,
     journal::TARGET,
+    iceberg::TARGET,
 ];
 
 /// Joins a text and binary data into one input, with a NUL byte between them.

@@ -19,6 +19,7 @@ pub(super) const PARSERS: Area = Area {
             "backup-manifest",
             "segment-manifest",
             "tiered-manifest",
+            "iceberg",
             "journal",
         ],
         run: "crates/testing/fuzz/run $part 600",
