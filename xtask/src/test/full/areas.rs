@@ -382,6 +382,15 @@ pub(super) const AREAS: &[Area] = &[
                   polling retained hidden damage kills restore",
         },
     },
+    Area {
+        name: "iceberg",
+        what: "the Iceberg sink in S3, after a restore, with ACLs, and with Java's catalog and Spark",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["s3", "streams", "restore", "secured", "java"],
+            run: "KILLS=20 conformance/services/iceberg/run $part",
+        },
+    },
     streams::SQL_PIPELINES,
     streams::SQL_PIPELINES_ON_NODES,
     streams::LIBRARY,

@@ -274,6 +274,12 @@ pub const SUITES: &[Suite] = &[
         ..HEAVY_SERVER
     },
     Suite {
+        name: "iceberg",
+        crates: Crates::Programs(&["crates/connectors/connector-iceberg"]),
+        run: "conformance/services/iceberg/run directory streams",
+        ..HEAVY_SERVER
+    },
+    Suite {
         name: "instructions",
         crates: Crates::Programs(&["crates/testing/sim"]),
         when: When::Usually,
