@@ -11,6 +11,7 @@ pub fn may_have_password(text: &str) -> bool {
 
     has_any(&["source", "sink", "postgres", "mysql", "mariadb"])
         && (has_user_info || has_any(&["password="]))
+        || has_any(&["'iceberg"]) && has_any(&["key=", "token=", "credential="])
         || has_any(&["define"]) && has_any(&["pass", "pw", "secret"])
 }
 

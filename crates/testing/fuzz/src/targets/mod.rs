@@ -4,6 +4,7 @@ mod backup_manifest;
 mod batches;
 mod csv;
 mod definitions;
+mod iceberg;
 mod journal;
 mod mysql_ddl;
 mod requests;
@@ -36,6 +37,7 @@ pub const TARGETS: &[Target] = &[
     tiered_manifest::TARGET,
     journal::TARGET,
     definitions::TARGET,
+    iceberg::TARGET,
 ];
 
 /// Joins a text and binary data into one input, with a NUL byte between them.
