@@ -8,8 +8,8 @@ use futures_util::future::join_all;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
-    Consistency, Dialect, KEYWORDS, NewTopic, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind,
-    Type, processing_log_source, suggestion,
+    Consistency, Dialect, KEYWORDS, NewTopic, PROCESSING_LOG, PersistentQuery, Planned, Source,
+    SourceKind, Type, processing_log_source, suggestion,
 };
 
 use super::names::visible_statement;

@@ -85,6 +85,29 @@ fn an_export_creates_the_same_objects_in_a_new_cluster() {
 }
 
 #[test]
+fn functions_and_views_of_the_clock_are_compared_and_exported() {
+    let functions = "\
+CREATE FUNCTION twice(n bigint) RETURNS bigint LANGUAGE sql RETURN 2 * n;
+CREATE FUNCTION best() RETURNS bigint LANGUAGE sql AS $$ SELECT twice(max(total)) FROM totals $$;
+CREATE MATERIALIZED VIEW a_top AS SELECT best() AS best;
+CREATE MATERIALIZED VIEW recent AS SELECT item FROM sales WHERE to_timestamp(amount) > now();
+";
+    let site = site_with(&format!("{SCRIPT}{functions}"));
+    site.expect("apply p", 0, &["create function TWICE", "create function BEST"]);
+    site.write("p/1.sql", format!("{SCRIPT}{}", functions.replace("RETURN 2 * n", "RETURN 2*n")));
+    site.expect("apply p", 0, &[MATCHES]);
+
+    site.write("p/1.sql", format!("{SCRIPT}{}", functions.replace("2 * n", "3 * n")));
+    site.expect("apply p", 1, &["The function TWICE is used by", "Nothing was changed."]);
+
+    site.export("export");
+    let other = Site::start("--services");
+    other.ok(&format!("apply {}", site.0.path("export").display()));
+    other.export("export");
+    assert_eq!(other.read("export/statements.sql"), site.read("export/statements.sql"));
+}
+
+#[test]
 fn a_statement_that_cannot_be_repeated_is_refused_with_its_line() {
     let site = site_with(SCRIPT);
 

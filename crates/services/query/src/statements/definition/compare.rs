@@ -1,8 +1,8 @@
 //! Compares one statement with the catalog, and applies it to the copy of a dry run.
 
 use headwater_host::AclOperation;
-use headwater_sql::ast::{Create, CreateIndex, Name, Properties, Query, Statement};
-use headwater_sql::{Index, PersistentQuery, Planned, Planner, Source, Type};
+use headwater_sql::ast::{Create, CreateFunction, CreateIndex, Name, Properties, Query, Statement};
+use headwater_sql::{Index, PersistentQuery, Planned, Planner, Source, Type, parse};
 
 use super::{Difference, DryRun, is_fixed};
 use crate::failure::{Failure, Result};
@@ -53,6 +53,7 @@ impl Execution<'_> {
             }
             Statement::CreateType { name, ty, .. } => self.compare_type(run, name, ty).await,
             Statement::CreateIndex(create) => self.compare_index(run, create).await,
+            Statement::CreateFunction(create) => self.compare_function(run, create).await,
             Statement::Manage(manage) if manage.action.verb() == "CREATE" => {
                 run.declare("connector", &manage.name.text)?;
                 Box::pin(self.compare_managed(run, manage)).await
@@ -99,10 +100,13 @@ impl Execution<'_> {
     }
 
     fn reads_unknown(&self, run: &DryRun<'_>) -> bool {
-        self.statement
-            .relations()
-            .iter()
-            .any(|name| run.unknown.iter().any(|unknown| unknown.eq_ignore_ascii_case(&name.text)))
+        let is_unknown =
+            |name: &&Name| run.unknown.iter().any(|it| it.eq_ignore_ascii_case(&name.text));
+
+        // The parser knows only the functions of the catalog, so a call is found by its name.
+        let text = self.text.to_uppercase();
+        self.statement.relations().iter().any(is_unknown)
+            || run.unknown_functions.iter().any(|name| text.contains(&name.to_uppercase()))
     }
 
     /// Without the property, a query's result would depend on the time of its creation.
@@ -297,6 +301,35 @@ impl Execution<'_> {
                 Ok(Difference::change(format!("create type {name}"), self.statement.clone(), false))
             }
         }
+    }
+
+    async fn compare_function(
+        &self,
+        run: &mut DryRun<'_>,
+        create: &CreateFunction,
+    ) -> Result<Difference> {
+        let name = &create.name.text;
+        run.declare("function", name)?;
+
+        let old = run.catalog.function(name).map(|old| parse(&old.statement, &run.catalog));
+        let with_replace = |function: &CreateFunction, or_replace| {
+            let mut function = Box::new(function.clone());
+            function.or_replace = or_replace;
+            Statement::CreateFunction(function)
+        };
+        let statement = with_replace(create, old.is_some());
+        if matches!(&old, Some(Ok(Statement::CreateFunction(old))) if with_replace(old, true) == statement)
+        {
+            return Ok(Difference::None);
+        }
+
+        let is_unchecked = self.reads_unknown(run);
+        match is_unchecked {
+            true => drop(run.unknown_functions.insert(name.clone())),
+            false => self.rehearse(run, &statement).await?,
+        }
+        let verb = if old.is_some() { "replace" } else { "create" };
+        Ok(Difference::change(format!("{verb} function {name}"), statement, is_unchecked))
     }
 
     async fn compare_index(

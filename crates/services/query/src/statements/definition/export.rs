@@ -7,7 +7,7 @@ use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, Create, Literal, TableMapping};
 use headwater_sql::{
     Catalog, Column, ColumnRole, Index, IndexColumn, KEYWORDS, ManagedConnector, PersistentQuery,
-    Source, SourceKind, is_altered,
+    Source, SourceKind, SqlFunction, is_altered,
 };
 
 use super::{existing_state, is_fixed};
@@ -71,7 +71,14 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
         false => hidden += sources.len() + sinks.len(),
     }
 
-    for source in in_order(&catalog) {
+    let mut functions = Vec::from_iter(catalog.functions());
+    let is_hidden =
+        |input: &String| catalog.source(input).is_some_and(|it| !visible.contains(&it.topic));
+    hidden += functions.extract_if(.., |function| function.inputs.iter().any(is_hidden)).count();
+
+    let ordered = in_order(&catalog);
+    for (index, source) in ordered.iter().enumerate() {
+        script.add_functions(&mut functions, &ordered[index..]);
         if visible.contains(&source.topic)
             && !visible_statement(call, &state, source).await?.is_empty()
         {
@@ -80,6 +87,8 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
             hidden += 1;
         }
     }
+
+    script.add_functions(&mut functions, &[]);
 
     for query in catalog.queries().filter(|query| query.owner.is_none()) {
         let mut used = query.plan.sources().into_iter().chain(&query.plan.sink);
@@ -126,6 +135,19 @@ struct Script<'a> {
 }
 
 impl Script<'_> {
+    /// Adds the `waiting` functions that read none of the `later` relations, each after those that
+    /// it calls.
+    fn add_functions(&mut self, waiting: &mut Vec<&SqlFunction>, later: &[&Source]) {
+        let is_ready = |function: &SqlFunction, waiting: &[&SqlFunction]| {
+            later.iter().all(|source| !function.inputs.contains(&source.name))
+                && waiting.iter().all(|other| !function.calls.contains(&other.name))
+        };
+
+        while let Some(index) = waiting.iter().position(|function| is_ready(function, waiting)) {
+            self.statements.push(terminated(&waiting.remove(index).statement));
+        }
+    }
+
     fn add_source(&mut self, source: &Source) {
         let stored = self.catalog.stored_statement(source);
         let has_select = stored.as_ref().is_some_and(|it| it.query.is_some());

@@ -60,6 +60,8 @@ pub(super) struct DryRun<'a> {
     subjects: BTreeSet<String>,
     /// The streams, tables and views whose columns are known only after a write.
     pub unknown: BTreeSet<String>,
+    /// The functions that read such a relation.
+    unknown_functions: BTreeSet<String>,
     /// What the statements so far have declared, such as `TYPE POINT`.
     declared: BTreeSet<String>,
 }
@@ -75,6 +77,7 @@ impl<'a> DryRun<'a> {
             topics: PlannedTopics::new(call),
             subjects: BTreeSet::new(),
             unknown: BTreeSet::new(),
+            unknown_functions: BTreeSet::new(),
             declared: BTreeSet::new(),
         })
     }

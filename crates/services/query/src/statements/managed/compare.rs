@@ -25,8 +25,11 @@ fn is_declared_as(known: &TableMapping, declared: &TableMapping) -> bool {
 
 /// The settings with a connector's URL and password.
 fn connection(settings: &Settings) -> [Option<&String>; 2] {
-    [["headwater.database.url", "connection.url"], ["database.password", "connection.password"]]
-        .map(|names| names.iter().find_map(|name| settings.get(*name)))
+    [
+        ["headwater.database.url", "connection.url", "iceberg.url"],
+        ["database.password", "connection.password", "iceberg.password"],
+    ]
+    .map(|names| names.iter().find_map(|name| settings.get(*name)))
 }
 
 /// Whether the settings show that they were made from this URL. Connect also knows other spellings.
@@ -94,6 +97,7 @@ impl Execution<'_> {
                 let catalog = &run.catalog;
                 let input =
                     catalog.require(&names[0]).or_else(|it| catalog.source(&names[1]).ok_or(it))?;
+                columns::require_rows(input, url.expose())?;
                 let rows = columns::rows(catalog, input, None)?;
                 draft.tables =
                     vec![TableMapping { sql_name: input.name.clone(), ..tables[0].clone() }];
