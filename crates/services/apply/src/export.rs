@@ -128,7 +128,7 @@ async fn add_topics(cluster: &Cluster, exported: &mut Exported) -> Result<BTreeS
                 exported.add("topics.yaml", &render::topic(&name, &topic));
             }
             TopicState::Refused(reason) => exported.notes.push(reason),
-            TopicState::Absent | TopicState::Owned => {}
+            TopicState::Absent | TopicState::Owned { .. } => {}
         }
     }
     Ok(owned)
@@ -141,8 +141,9 @@ async fn add_users(cluster: &Cluster, exported: &mut Exported) -> Result<()> {
         let user = users.entry(format!("User:{name}")).or_default();
         if mechanisms.contains(&MECHANISM) {
             user.authentication = Authentication::Scram(None);
-        } else {
-            exported.notes.push(format!("{name} has only a SCRAM-SHA-256 credential."));
+        }
+        if mechanisms.iter().any(|mechanism| *mechanism != MECHANISM) {
+            exported.notes.push(format!("The SCRAM-SHA-256 credential of {name}."));
         }
     }
     for acl in cluster.acls().await?.into_iter().flatten() {
@@ -211,6 +212,15 @@ fn add_subjects(
                 latest.get(&it.subject).is_none_or(|latest| latest.version != *version)
             }),
         });
+
+        for Reference { subject, version, .. } in references.clone() {
+            exported.notes.extend(version.map(|version| {
+                format!(
+                    "Version {version} of {subject}, to which {name} refers. In a new registry that \
+                     number is another schema, so restore a backup there first."
+                )
+            }));
+        }
 
         let extension = match &*body.schema_type {
             "AVRO" => "avsc",

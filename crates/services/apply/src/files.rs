@@ -142,8 +142,16 @@ fn add_file(
 /// The text of a JSON file, if it is a Kubernetes resource.
 fn read_manifest(file: &Path) -> Result<Option<String>> {
     let text = read_text(file)?;
-    let json: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
-    Ok((json["apiVersion"].is_string() && json["kind"].is_string()).then_some(text))
+    let json: serde_json::Value = match serde_json::from_str(&text) {
+        Err(error) if text.contains("\"apiVersion\"") => {
+            let message = format!("The file is not valid JSON: {error}.");
+            return Err(place_of(file).at(error.line()).problem(message).into());
+        }
+        outcome => outcome.unwrap_or_default(),
+    };
+
+    let first = json.get(0).unwrap_or(&json);
+    Ok((first["apiVersion"].is_string() && first["kind"].is_string()).then_some(text))
 }
 
 fn read_connector(file: &Path, conventions: &Conventions) -> Result<(String, Connector)> {

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use headwater_base::backoff::Delays;
+use headwater_base::config::delete_protection;
 use headwater_client::admin::{AclResourceType, ResourceType};
 use headwater_definition::plan::{
     Action, Change, LiveTopics, LiveUsers, Options, Plan, TopicState,
@@ -123,7 +124,14 @@ impl Run<'_> {
         let mut topics =
             LiveTopics { states: cluster.read_topics(&names).await?, defaults: Vec::new() };
         for name in owned.into_iter().flatten() {
-            topics.states.entry(name.clone()).and_modify(|state| *state = TopicState::Owned);
+            topics.states.entry(name.clone()).and_modify(|state| {
+                let value = match state {
+                    TopicState::Present(topic) => topic.values.get(delete_protection::SETTING),
+                    _ => None,
+                };
+                let is_protected = delete_protection::is_enabled(value.map(String::as_str));
+                *state = TopicState::Owned { is_protected };
+            });
         }
         let mut users = cluster.read_users(definition).await?;
 
@@ -231,10 +239,14 @@ impl Run<'_> {
             );
         }
 
+        let sets_passwords = changes.iter().any(|change| change.action == Action::SetPassword);
+        let existing = if sets_passwords { cluster.mechanisms().await? } else { BTreeMap::new() };
+
         for change in &changes {
             match &change.action {
                 Action::SetPassword if !self.only_checks || self.secrets.is_some() => {
-                    let error = self.password_file(change).and_then(|file| file.check()).err();
+                    let exists = existing.contains_key(user_name(&change.name));
+                    let error = self.password_file(change).and_then(|it| it.check(exists)).err();
                     plan.blockers
                         .extend(error.map(|error| change.place.problem(error.to_string())));
                 }

@@ -49,8 +49,15 @@ impl PasswordFile {
     }
 
     /// Checks the file without writing it.
-    pub fn check(&self) -> Result<()> {
-        if self.is_generated && !self.path.exists() { Ok(()) } else { self.read().map(drop) }
+    pub fn check(&self, user_exists: bool) -> Result<()> {
+        match self.is_generated && !self.path.exists() {
+            true if user_exists => Err(Error::Refused(format!(
+                "{} is missing, and a generated password would lock out the existing user.",
+                self.path.display()
+            ))),
+            true => Ok(()),
+            false => self.read().map(drop),
+        }
     }
 
     /// A new password is on disk before it is returned, so that no user gets one that is lost.

@@ -127,10 +127,27 @@ impl Cluster {
         Ok(operations == i32::MIN || operations & (1 << AclOperation::Alter.code()) != 0)
     }
 
+    /// A user who also has a SCRAM-SHA-256 credential gets the password for both mechanisms, because
+    /// the old one would otherwise stay valid.
     pub(crate) async fn set_passwords(&self, passwords: &[(&Change, String)]) -> Result<()> {
+        let (present, other) = (self.mechanisms().await?, SaslMechanism::ScramSha256);
+        let mut with_other = passwords.to_vec();
+        with_other.retain(|(change, _)| {
+            present.get(user_name(&change.name)).is_some_and(|it| it.contains(&other))
+        });
+
+        self.upsert_passwords(other, &with_other).await?;
+        self.upsert_passwords(MECHANISM, passwords).await
+    }
+
+    async fn upsert_passwords(
+        &self,
+        mechanism: SaslMechanism,
+        passwords: &[(&Change, String)],
+    ) -> Result<()> {
         for batch in passwords.chunks(CHANGES_PER_REQUEST) {
             let upsert = |(change, password): &(&Change, String)| {
-                ScramAlteration::upsert(user_name(&change.name), MECHANISM, password)
+                ScramAlteration::upsert(user_name(&change.name), mechanism, password)
             };
             let outcomes =
                 self.admin.alter_user_scram_credentials(batch.iter().map(upsert).collect());

@@ -78,6 +78,27 @@ impl Resource<'_> {
         self.metadata.get("annotations")?.get(name)
     }
 
+    /// Refuses a misplaced or misspelled annotation of ours. Without it, ACLs would be given to
+    /// another principal.
+    fn check_own_keys(&self, is_user: bool) -> Result<()> {
+        for field in ["annotations", "labels"] {
+            for entry in self.metadata.optional(field, Node::entries)?.unwrap_or_default() {
+                let name = entry.name.to_ascii_lowercase();
+                let is_ours = name.starts_with("headwater/")
+                    || name.starts_with("headwater") && name.ends_with("principal");
+                if is_ours && !(is_user && field == "annotations" && entry.name == user::PRINCIPAL)
+                {
+                    return Err(entry.invalid(format!(
+                        "{} is unknown here. A KafkaUser can have the annotation {}.",
+                        entry.name,
+                        user::PRINCIPAL
+                    )));
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// The annotation with which Strimzi's operators leave the resource alone, if it has one.
     fn exemption(&self) -> Result<Option<&'static str>> {
         for (name, value) in
@@ -141,6 +162,7 @@ impl Definition {
             spec: document.get("spec").unwrap_or(&no_spec),
         };
 
+        resource.check_own_keys(kind == Kind::User)?;
         if let Some(annotation) = resource.exemption()? {
             let message =
                 format!("Skipped the {kind_name} {} because of {annotation}.", resource.name);
@@ -207,6 +229,14 @@ fn kind_of(document: &Node) -> Result<Option<Kind>> {
 
     match KINDS.iter().find(|(_, known, _)| known.eq_ignore_ascii_case(name.trim())) {
         Some((kind, _, versions)) if versions.contains(&api) => Ok(Some(*kind)),
+        // Other tools have kinds with these names too, in their own API groups.
+        Some((Kind::Subject | Kind::Group, ..))
+            if group.contains('.')
+                && !group.contains("headwater")
+                && !group.contains("strimzi") =>
+        {
+            Ok(None)
+        }
         Some((_, name, versions)) => Err(version
             .invalid(format!("The apiVersion of a {name} must be {}, not '{api}'.", versions[0]))),
         None if group == "headwater"

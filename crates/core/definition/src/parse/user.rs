@@ -138,7 +138,10 @@ fn acls(authorization: &Node, principal: &str) -> Result<BTreeMap<AclBinding, us
         let host = rule.optional("host", Node::name_text)?.unwrap_or_else(|| WILDCARD.to_owned());
         let permission_type = rule.optional("type", |it| it.choice(PERMISSIONS))?;
 
-        // `operation` is the older field.
+        // `operation` is the older field, which Strimzi refuses beside the newer one.
+        if let Some(older) = rule.get("operation").filter(|_| rule.get("operations").is_some()) {
+            return Err(older.invalid("Give either operation or operations."));
+        }
         let listed = rule.optional("operations", Node::items)?.unwrap_or_default();
         let operations = Vec::from_iter(listed.iter().chain(rule.get("operation")));
         if operations.is_empty() {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::config::topic;
+use headwater_base::config::{delete_protection, topic};
 
 use super::settings::{Comparison, Edits, Overrides};
 use super::{Action, Options, Plan, loss};
@@ -37,8 +37,10 @@ pub struct LiveTopic {
 pub enum TopicState {
     Absent,
     Present(LiveTopic),
-    /// A source or a view owns the topic, so it is left alone.
-    Owned,
+    /// A source or a view owns the topic, so only its deletion protection is compared.
+    Owned {
+        is_protected: bool,
+    },
     /// The topic may not be declared or cannot be read, for this reason.
     Refused(String),
 }
@@ -85,11 +87,32 @@ impl Plan {
                     self.compare_sizes(name, topic, present, options);
                     self.compare_topic_settings((name, topic), present, &live.defaults, options);
                 }
-                TopicState::Owned => self.notes.push(topic.place.problem(format!(
-                    "Skipped the topic {name}, which belongs to a source or a view of SQL."
-                ))),
+                TopicState::Owned { is_protected } => {
+                    self.compare_owned(name, topic, *is_protected)
+                }
                 TopicState::Refused(reason) => self.block(&topic.place, reason.clone()),
             }
+        }
+    }
+
+    fn compare_owned(&mut self, name: &str, topic: &Topic, is_protected: bool) {
+        const SETTING: &str = delete_protection::SETTING;
+
+        let declared = topic.settings.get(SETTING).map(|setting| &setting.value);
+        if let Some(value) =
+            declared.filter(|it| delete_protection::is_enabled(Some(it)) != is_protected)
+        {
+            let edits = Edits::from([(SETTING.to_owned(), Some(value.clone()))]);
+            let summary = format!("change topic {name}: set {SETTING}={value}");
+            self.add(&topic.place, name, summary, Action::AlterTopic(edits));
+        }
+
+        let has_sizes = topic.partitions.is_some() || topic.replicas.is_some();
+        if has_sizes || declared.is_none() || topic.settings.len() > 1 {
+            self.notes.push(topic.place.problem(format!(
+                "Skipped the topic {name}, which belongs to a source or a view of SQL. Only \
+                 {SETTING} applies to it."
+            )));
         }
     }
 

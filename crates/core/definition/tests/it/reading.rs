@@ -117,6 +117,14 @@ fn a_mistake_is_an_error_with_its_line() {
     };
 
     for (text, expected) in [
+        (
+            acl("{resource: {type: cluster}, operation: All, operations: [Describe]}"),
+            "a.yaml:4: Give either operation or operations",
+        ),
+        (
+            resource("KafkaUser", "u, annotations: {headwater/principle: 'Group:a'}", "{}"),
+            "a.yaml:3: headwater/principle is unknown",
+        ),
         (topic("{partitons: 3}"), "a.yaml:4: The field partitons is unknown"),
         (topic("{partitions: 010}"), "a.yaml:4: partitions must be a positive integer"),
         (topic("{partitions: }"), "a.yaml:4: partitions has no value"),

@@ -122,6 +122,10 @@ pub(crate) fn redact(definition: &ConfigDef, name: &str, value: &str) -> String 
 /// setting's definition has that type.
 #[must_use]
 pub fn redact_setting(name: &str, value: &str, is_password: bool) -> String {
+    // The client may have no definition of the setting, so it also hides those with such names.
+    const ENDINGS: [&str; 4] = [".token", "apikey", "passphrase", ".credentials"];
+    let is_password = is_password || ENDINGS.iter().any(|it| name.to_lowercase().ends_with(it));
+
     let password = is_password.then(|| headwater_connect_data::Setting::password(name));
     redact(&password.into_iter().fold(ConfigDef::new(), ConfigDef::define), name, value)
 }

@@ -39,32 +39,9 @@ pub(crate) async fn check_creation(
     let Some(query) = prepared.command.query().filter(|it| it.plan.is_view()) else {
         return Ok(());
     };
-    let admin = call.server.context.clients().admin()?;
-
     for input in query.plan.sources() {
         check_input(&call.server, state, input).await?;
-    }
-
-    for input in query.plan.sources().into_iter().filter(|_| query.plan.needs_complete_input()) {
-        if ranges(&admin, &input.topic).await?.iter().any(|range| range.start > 0) {
-            return Err(Failure::statement(format!(
-                "The topic {} has lost its first records, so the view could lack rows of {}. To \
-                 accept that, create the view WITH (ALLOW_INCOMPLETE_INPUT = TRUE).",
-                input.topic, input.name
-            )));
-        }
-
-        if input.kind == SourceKind::Stream
-            && TopicSettings::read(&call.server, &input.topic)
-                .await?
-                .is_some_and(|it| it.has_policy("compact"))
-        {
-            return Err(Failure::statement(format!(
-                "Compaction removes records of the stream {}. Declare it as a table, or create \
-                 the view WITH (ALLOW_INCOMPLETE_INPUT = TRUE).",
-                input.name
-            )));
-        }
+        require_complete(&call.server, query, input).await?;
     }
 
     check_servers(call, state, host).await?;
@@ -77,6 +54,63 @@ pub(crate) async fn check_creation(
         }
         _ => Ok(()),
     }
+}
+
+/// The checks of [`check_creation`] that write nothing, for the topics that exist already.
+pub(crate) async fn check_planned(server: &Server, prepared: &Prepared) -> Result<()> {
+    let Some(query) = prepared.command.query().filter(|it| it.plan.is_view()) else {
+        return Ok(());
+    };
+    let admin = server.context.clients().admin()?;
+    let exists = async |topic: &str| admin.describe_topic(topic).await.is_ok();
+
+    for input in query.plan.sources() {
+        if exists(&input.topic).await {
+            require_complete(server, query, input).await?;
+        }
+    }
+    match query.plan.sink.as_ref().filter(|_| query.replacement.is_none()) {
+        Some(sink) if exists(&sink.topic).await => require_unused(server, &sink.topic).await,
+        _ => Ok(()),
+    }
+}
+
+async fn require_complete(server: &Server, query: &PersistentQuery, input: &Source) -> Result<()> {
+    if !query.plan.needs_complete_input() {
+        return Ok(());
+    }
+
+    let admin = server.context.clients().admin()?;
+    if ranges(&admin, &input.topic).await?.iter().any(|range| range.start > 0) {
+        return Err(Failure::statement(format!(
+            "The topic {} has lost its first records, so the view could lack rows of {}. To \
+                 accept that, create the view WITH (ALLOW_INCOMPLETE_INPUT = TRUE).",
+            input.topic, input.name
+        )));
+    }
+
+    if input.kind == SourceKind::Stream
+        && TopicSettings::read(server, &input.topic)
+            .await?
+            .is_some_and(|it| it.has_policy("compact"))
+    {
+        return Err(Failure::statement(format!(
+            "Compaction removes records of the stream {}. Declare it as a table, or create \
+                 the view WITH (ALLOW_INCOMPLETE_INPUT = TRUE).",
+            input.name
+        )));
+    }
+    Ok(())
+}
+
+async fn require_unused(server: &Server, topic: &str) -> Result<()> {
+    if ranges(&server.context.clients().admin()?, topic).await?.iter().any(|it| it.end > 0) {
+        return Err(Failure::statement(format!(
+            "The topic {topic} already has records, which would become rows of the view. Set \
+             another KAFKA_TOPIC, or run: headwater topics delete {topic}"
+        )));
+    }
+    Ok(())
 }
 
 /// Compacts the topic of a view that is being replaced, if another tool has changed or recreated it.
@@ -120,12 +154,7 @@ async fn check_input(server: &Server, state: &State, input: &Source) -> Result<(
 /// Accepts a topic that has never had a record, and compacts it if necessary.
 async fn use_existing_topic(call: &Call, topic: &str) -> Result<()> {
     let server = &call.server;
-    if ranges(&server.context.clients().admin()?, topic).await?.iter().any(|it| it.end > 0) {
-        return Err(Failure::statement(format!(
-            "The topic {topic} already has records, which would become rows of the view. Set \
-             another KAFKA_TOPIC, or run: headwater topics delete {topic}"
-        )));
-    }
+    require_unused(server, topic).await?;
 
     let settings = TopicSettings::read(server, topic).await?;
     let is_compacted = settings.as_ref().is_some_and(|it| it.get("cleanup.policy") == "compact");

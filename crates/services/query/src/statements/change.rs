@@ -23,6 +23,7 @@ use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::{self, cleanup, replacement};
 use crate::server::{Call, path_segment};
+use crate::topics::topic_settings::require_deletable;
 use crate::topics::{new_topics, offsets, table_topics};
 
 /// How long a statement waits for the other servers to stop a query.
@@ -93,6 +94,9 @@ impl Execution<'_> {
             after.apply(&prepared.command)?;
             let may_hide = self.authorize_name(&state, &prepared.command).await?;
             self.authorize(&state, &after, &prepared).await?;
+            if let Some(topic) = &prepared.delete_topic {
+                require_deletable(&self.call.server, topic).await?;
+            }
             if let Some(text) = self.call.server.denials.check_resume(&state, &prepared.command)? {
                 self.host.warn(text);
             }

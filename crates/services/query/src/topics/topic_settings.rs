@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use headwater_base::config::delete_protection;
 use headwater_client::ErrorCode;
 
-use crate::failure::Result;
+use crate::failure::{Failure, Result};
 use crate::server::Server;
 
 #[derive(Default)]
@@ -53,5 +54,14 @@ impl TopicSettings {
 
     fn limit(&self, name: &str) -> Option<i64> {
         self.get(name).parse().ok().filter(|limit| *limit >= 0 && self.has_policy("delete"))
+    }
+}
+
+/// Refuses a statement that would delete a protected topic, before it drops what owns the topic.
+pub(crate) async fn require_deletable(server: &Server, topic: &str) -> Result<()> {
+    let settings = TopicSettings::read(server, topic).await?.unwrap_or_default();
+    match delete_protection::is_enabled(Some(settings.get(delete_protection::SETTING))) {
+        true => Err(Failure::statement(delete_protection::refusal(topic))),
+        false => Ok(()),
     }
 }

@@ -108,6 +108,28 @@ CREATE MATERIALIZED VIEW recent AS SELECT item FROM sales WHERE to_timestamp(amo
 }
 
 #[test]
+fn the_topic_of_a_view_can_be_protected_and_a_doomed_view_stops_the_plan() {
+    let site = site_with(SCRIPT);
+    site.ok("apply p");
+    site.write("p/u.yaml", topic("COPY", "{config: {headwater.delete.protection: true}}"));
+    site.expect("apply p", 0, &["change topic COPY", "Applied 1 change."]);
+    site.await_output("kafka-configs --describe --topic COPY", "protection=true");
+
+    let (code, output) = site.run("sql", "DROP MATERIALIZED VIEW copy DELETE TOPIC;");
+    assert!(code == 1 && output.contains("is protected against deletion"), "{output}");
+    site.expect("apply p --check", 0, &[MATCHES]);
+
+    site.feed("produce sales", "{}\n");
+    site.ok("topics purge sales --yes");
+    site.write("p/2.sql", "CREATE MATERIALIZED VIEW items AS SELECT item FROM sales;");
+    site.expect("apply p", 1, &["has lost its first records", "Nothing was changed."]);
+
+    site.write("p/2.sql", "");
+    site.write("p/v.json", "{\n\"apiVersion\": \"kafka.strimzi.io/v1\",}");
+    site.expect("apply p --check", 1, &["p/v.json:2: error: The file is not valid JSON"]);
+}
+
+#[test]
 fn a_statement_that_cannot_be_repeated_is_refused_with_its_line() {
     let site = site_with(SCRIPT);
 

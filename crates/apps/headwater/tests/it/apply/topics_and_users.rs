@@ -112,4 +112,23 @@ fn a_user_gets_a_password_that_is_never_shown_and_keeps_its_own_acls() {
     write_client("rotated");
     site.expect("apply p --secrets secrets --set-passwords", 0, &["set the password of User:ci"]);
     site.await_output("users --command-config ci", "MECHANISMS");
+
+    std::fs::remove_file(site.0.path("secrets/ann/password")).unwrap();
+    site.expect("apply p --secrets secrets --set-passwords", 1, &["would lock out"]);
+}
+
+#[test]
+fn a_new_password_replaces_that_of_the_other_mechanism_too() {
+    let site = Site::start("--secure");
+    site.ok("kafka-configs --alter --user eve --add-config SCRAM-SHA-256=[password=old]");
+    site.await_output("users", "eve");
+    site.write("p/a.yaml", user("eve", &[("type: cluster", "Describe")]));
+    site.write("secrets/eve/password", "new");
+    site.ok("apply p --secrets secrets");
+
+    let module = "org.apache.kafka.common.security.scram.ScramLoginModule required";
+    let login = format!("sasl.jaas.config={module} username=\"eve\" password=\"new\";");
+    let client = site.read("data/client.properties") + "\nsasl.mechanism=SCRAM-SHA-256\n";
+    site.write("eve", client + &login);
+    site.await_output("users --command-config eve", "MECHANISMS");
 }

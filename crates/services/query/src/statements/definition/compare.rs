@@ -6,6 +6,7 @@ use headwater_sql::{Index, PersistentQuery, Planned, Planner, Source, Type, pars
 
 use super::{Difference, DryRun, is_fixed};
 use crate::failure::{Failure, Result};
+use crate::persistent::views;
 use crate::properties::{self, OFFSET_RESET, STREAMS};
 use crate::statements::{Execution, visible_statement};
 use crate::topics::topic_settings::TopicSettings;
@@ -91,6 +92,8 @@ impl Execution<'_> {
                 self.call.require(AclOperation::Write, topic).await?;
             }
         }
+
+        views::check_planned(&self.call.server, &prepared).await?;
 
         run.catalog.apply(&prepared.command)?;
         run.catalog.complete_replacements()?;

@@ -29,6 +29,7 @@ use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::cuts;
+use crate::topics::topic_settings::require_deletable;
 use connect::{Connector, Settings};
 
 /// How long ENABLE WHOLE TRANSACTIONS waits for the views.
@@ -421,6 +422,7 @@ impl Execution<'_> {
         deleted.retain(|_| deletes_rows && is_source);
         for table in &deleted {
             self.call.require(AclOperation::Delete, &table.topic).await?;
+            require_deletable(&self.call.server, &table.topic).await?;
         }
 
         if managed.phase == ConnectorPhase::Ready && !connector.exists().await? {

@@ -20,6 +20,7 @@ use crate::ksql::entity::Entity;
 use crate::statements::{Execution, unknown, warning};
 use crate::topics::new_topics;
 use crate::topics::offsets::ranges;
+use crate::topics::topic_settings::require_deletable;
 
 /// How long the creation of a view waits for the present columns of its inputs.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(10);
@@ -219,6 +220,7 @@ impl Execution<'_> {
         let deleted = if deletes_topics { &tables[..] } else { &[] };
         for table in deleted {
             self.call.require(AclOperation::Delete, &table.topic).await?;
+            require_deletable(&self.call.server, &table.topic).await?;
         }
 
         let connector = self.connector(old);
