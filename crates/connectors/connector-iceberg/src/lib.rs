@@ -11,7 +11,7 @@
 //! | `table/` | a table's manifests, data files and snapshots |
 //! | `catalog/` | the worker's own catalog, and the client of a REST catalog |
 //! | `maintenance.rs` | compaction, expiry and the removal of orphans |
-//! | `parquet/`, `storage.rs` | Parquet files with field ids, in a directory or in S3 |
+//! | `parquet/`, `storage.rs`, `location.rs` | Parquet files with field ids, in a directory or in S3 |
 //! | `provisioner.rs`, `verification.rs` | CREATE SINK, and `connectors verify` |
 //!
 //! Invariants:
@@ -22,6 +22,7 @@
 
 mod catalog;
 mod key_index;
+mod location;
 mod maintenance;
 mod parquet;
 mod provisioner;

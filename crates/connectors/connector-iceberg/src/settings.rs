@@ -12,12 +12,11 @@ use headwater_connector_api::{Context, Problem};
 use headwater_http_client::{Tls, TlsConfig, check_url};
 use regex::Regex;
 
-use crate::storage::check_location;
-use crate::url::{self, PASSWORD, URL};
+use crate::location::check_location;
+use crate::url::{self, CATALOG_PREFIX, PASSWORD, URL};
 
 pub(crate) const TABLES: &str = "iceberg.tables";
 pub(crate) const ISOLATION_LEVEL: &str = "consumer.override.isolation.level";
-pub(crate) const CATALOG_PREFIX: &str = "iceberg.catalog.";
 pub(crate) const RECORD_COLUMNS: &str = "iceberg.tables.record-columns-enabled";
 const TYPE: &str = "iceberg.catalog.type";
 const URI: &str = "iceberg.catalog.uri";
@@ -196,7 +195,7 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let properties = url::expand(properties)?;
+        let properties = url::expand(properties, &CatalogConfig::declaration().config_def())?;
         let mut config = Config::declaration().parse(&properties)?;
         let level = properties.get(ISOLATION_LEVEL);
         if level.is_some_and(|it| !it.trim().eq_ignore_ascii_case("read_committed")) {

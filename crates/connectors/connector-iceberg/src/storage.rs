@@ -17,6 +17,7 @@ use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path as Key;
 use object_store::{ObjectStoreExt, RetryConfig};
 
+use crate::location::{local_path, split_s3};
 use crate::settings::Settings;
 use crate::{blocking, random};
 
@@ -58,40 +59,6 @@ enum Pages {
     Files(ReadDir),
     Objects(AmazonS3, Key, Option<String>),
     Ended,
-}
-
-fn split_s3(url: &str) -> Option<(&str, &str)> {
-    let rest = ["s3://", "s3a://", "s3n://"].iter().find_map(|scheme| url.strip_prefix(scheme))?;
-    Some(rest.split_once('/').unwrap_or((rest, "")))
-}
-
-fn local_path(url: &str, context: &Context) -> Result<PathBuf> {
-    let path = url.strip_prefix("file://").or(url.strip_prefix("file:")).unwrap_or(url);
-    if path.contains("://") || path.is_empty() {
-        return Err(ConnectError::config("A table must be in a directory or at an s3:// URL."));
-    }
-    context.allowed_path(path)
-}
-
-/// Checks the location of a warehouse, and returns it as an absolute URL.
-pub(crate) fn check_location(location: &str, context: &Context) -> Result<String> {
-    let url = match split_s3(location) {
-        Some(("", _)) => return Err(ConnectError::config("The s3:// URL has no bucket.")),
-        Some((bucket, key)) => format!("s3://{bucket}/{key}"),
-        None => {
-            let path = std::path::absolute(local_path(location, context)?);
-            format!(
-                "file://{}",
-                path.map_err(|error| file_error("find", location, error))?.display()
-            )
-        }
-    };
-
-    // Some readers decode a location as a URL, and others do not.
-    if url.contains(['%', '#', '?']) {
-        return Err(ConnectError::config("The location of a table cannot have %, # or ?."));
-    }
-    Ok(url.trim_end_matches('/').to_owned())
 }
 
 impl Storage {

@@ -1,11 +1,10 @@
 //! Translates the URL of CREATE SINK into settings. The worker has already taken its password out.
 
-use headwater_connect_data::{Properties, SettingType};
+use headwater_connect_data::{ConfigDef, Properties, SettingType};
 use headwater_connector_api::Problem;
 use percent_encoding::percent_decode_str;
 
-use crate::settings::{CATALOG_PREFIX, CatalogConfig};
-
+pub(crate) const CATALOG_PREFIX: &str = "iceberg.catalog.";
 pub(crate) const URL: &str = "iceberg.url";
 pub(crate) const PASSWORD: &str = "iceberg.password";
 
@@ -20,8 +19,8 @@ const PARAMETERS: [(&str, &str); 7] = [
     ("key-cache-bytes", "iceberg.key-cache-bytes"),
 ];
 
-/// The settings with those that the URL stands for.
-pub(crate) fn expand(properties: &Properties) -> Result<Properties, Problem> {
+/// The settings with those that the URL stands for. `catalog` defines those of the catalog.
+pub(crate) fn expand(properties: &Properties, catalog: &ConfigDef) -> Result<Properties, Problem> {
     let mut all = properties.clone();
     let Some(url) = properties.get(URL).map(|url| url.trim()).filter(|url| !url.is_empty()) else {
         return Ok(all);
@@ -60,7 +59,7 @@ pub(crate) fn expand(properties: &Properties) -> Result<Properties, Problem> {
 
     for parameter in query.split('&').filter(|it| !it.is_empty()) {
         let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
-        all.insert(setting_of(name)?, decode(value));
+        all.insert(setting_of(name, catalog)?, decode(value));
     }
     Ok(all)
 }
@@ -76,7 +75,7 @@ fn split_user(address: &str) -> (Option<String>, String) {
     }
 }
 
-fn setting_of(parameter: &str) -> Result<String, Problem> {
+fn setting_of(parameter: &str, catalog: &ConfigDef) -> Result<String, Problem> {
     let lower = parameter.to_ascii_lowercase();
     if let Some((_, setting)) = PARAMETERS.iter().find(|(name, _)| *name == lower) {
         return Ok((*setting).to_owned());
@@ -87,7 +86,7 @@ fn setting_of(parameter: &str) -> Result<String, Problem> {
 
     // A secret in the URL would be stored and shown like any other text.
     let setting = format!("{CATALOG_PREFIX}{lower}");
-    let message = match CatalogConfig::declaration().config_def().setting(&setting) {
+    let message = match catalog.setting(&setting) {
         Some(found) if found.setting_type != SettingType::Password => return Ok(setting),
         Some(_) => format!(
             "The URL cannot have the parameter {parameter}. Write credentials as USER:PASSWORD@ \

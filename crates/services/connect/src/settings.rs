@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Properties};
+use headwater_connector_api::catalog::Catalog;
 use headwater_connector_api::{Context, FileAccess, Plugin};
 use headwater_host::Settings;
 use headwater_host::definition::{
@@ -13,7 +14,6 @@ use headwater_host::definition::{
 };
 
 use crate::features;
-use crate::iceberg::CatalogStore;
 use crate::local_registry::LocalRegistry;
 
 /// The version that plugins report.
@@ -101,7 +101,7 @@ pub(crate) struct WorkerConfig {
     /// Whether the settings of all the services' Kafka clients include one of the partitioner.
     pub has_client_partitioner: bool,
     /// Set when the worker opens.
-    pub catalog: OnceLock<Arc<CatalogStore>>,
+    pub catalog: OnceLock<Arc<dyn Catalog>>,
 }
 
 pub(crate) fn sets_partitioner(client: &Properties) -> bool {
@@ -142,8 +142,7 @@ impl WorkerConfig {
     }
 
     pub(crate) fn context(&self, connector: &str, task: u32) -> Context {
-        let catalog = self.catalog.get().map(|store| Arc::clone(store) as _);
-        Context::new(connector, task, self.files.clone()).with_catalog(catalog)
+        Context::new(connector, task, self.files.clone()).with_catalog(self.catalog.get().cloned())
     }
 
     /// The topic of the Iceberg catalog.

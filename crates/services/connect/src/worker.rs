@@ -76,6 +76,7 @@ pub(crate) struct Worker {
     pub statuses: Table<Statuses>,
     pub offsets: Arc<OffsetStore>,
     pub gaps: GapStore,
+    pub catalog: Arc<CatalogStore>,
     pub local: LocalStatuses,
     pub assignment: watch::Sender<Assignment>,
     /// The last `Assignment::epoch` for which all revoked tasks have stopped.
@@ -112,11 +113,6 @@ impl Worker {
         };
         let admin = base.admin().client_id("headwater-connect").build().map_err(connect_error)?;
 
-        config.catalog.get_or_init(|| {
-            let topic = store::topic(&base, &config, "config", &config.catalog_topic());
-            Arc::new(CatalogStore::new(topic, admin.clone(), config.text("group.id")))
-        });
-
         let offsets = Arc::new(match config.mode {
             Mode::Standalone => {
                 OffsetStore::in_file(config.text("offset.storage.file.filename").into())?
@@ -141,6 +137,11 @@ impl Worker {
             ConnectError::fatal(format!("no thread: {error}")).with_source(error)
         })?;
 
+        let catalog_topic = store::topic(&base, &config, "config", &config.catalog_topic());
+        let catalog =
+            Arc::new(CatalogStore::new(catalog_topic, admin.clone(), config.text("group.id")));
+        config.catalog.get_or_init(|| Arc::clone(&catalog) as _);
+
         let worker = Self {
             id,
             url: String::new(),
@@ -150,6 +151,7 @@ impl Worker {
             statuses,
             gaps: GapStore(Arc::clone(&offsets)),
             offsets,
+            catalog,
             local: LocalStatuses::default(),
             assignment: watch::Sender::new(Assignment {
                 is_member: config.mode == Mode::Standalone,

@@ -14,8 +14,9 @@ use headwater_iceberg::metadata::{Metadata, MetadataLogEntry};
 use headwater_iceberg::request::Request;
 
 use super::{FOREIGN_TABLE, Loaded};
+use crate::location::check_location;
 use crate::settings::Settings;
-use crate::storage::{Storage, check_location};
+use crate::storage::Storage;
 use crate::{fatal, random};
 
 const SUFFIX: &str = ".metadata.json";

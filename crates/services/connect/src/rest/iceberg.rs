@@ -85,7 +85,7 @@ async fn refuse(method: Method) -> Refusal {
 
 /// `None` if Connect was never used in this cluster.
 async fn store(instance: &Arc<Instance>) -> Result<Option<Arc<CatalogStore>>> {
-    Ok(instance.for_reading().await?.and_then(|worker| worker.config.catalog.get().cloned()))
+    Ok(instance.for_reading().await?.map(|worker| Arc::clone(&worker.catalog)))
 }
 
 /// The namespace, name and record of each table that `is_wanted` and the caller may read.
