@@ -49,7 +49,7 @@ class Lake:
 
     def create(self, partitioning: str) -> None:
         self.shop.sql(TABLE)
-        source = f"CREATE SOURCE shop FROM {self.shop.url('capture')} FOR TABLES (items);"
+        source = f"CREATE SOURCE shop FROM {self.shop.url('capture')} FOR TABLES (items, customers);"
         self.shop.sql(self.node.advice(source))
         self.node.sql(f"{source} CREATE SINK items_lake FROM items INTO '{self.url}{FAST}&partition-by={partitioning}' TABLE shop.items;")
 
@@ -124,7 +124,6 @@ def a_repair_and_a_truncate_leave_the_same_rows(lake: Lake) -> None:
 
 
 def files_are_merged_and_expired(lake: Lake, files: "Files") -> None:
-    lake.node.sql("ALTER SOURCE shop ADD TABLES (customers);")
     options = "&orphan-age-ms=15000&table.history.expire.max-snapshot-age-ms=2000&table.commit.manifest.min-count-to-merge=4"
     lake.node.sql(f"CREATE SINK small FROM customers INTO '{lake.url}{FAST}{options}' TABLE shop.customers;")
     customers = oracle(lake.shop, "SELECT * FROM customers")

@@ -76,7 +76,7 @@ def kills_repeat_nothing(node: Node, readers: Readers) -> None:
         # The table's commit precedes that of the consumer's offsets by up to a second.
         produce(node, range(count, count + 100))
         count += 100
-        eventually(lambda: must(readers.summary("web.clicks").get("total-records") == str(count), "no commit"), WAIT_S, 0.02)  # noqa: B023
+        eventually(lambda: must(readers.summary("web.clicks").get("total-records") == str(count), "no commit"), WAIT_S, 0.02)
         node.kill()
         node.start()
 
@@ -148,7 +148,7 @@ def a_copy_waits_for_its_adoption(work: Path) -> None:
         copy.sql("ALTER SINK lake ADOPT;")
         copy.request("PATCH", "/connect/connectors/plain/config", {"iceberg.adoption": "first"})
         for table in "clicks", "events":
-            eventually(lambda: copy.request("GET", f"/iceberg/v1/namespaces/web/tables/{table}"), WAIT_S, 0.3)  # noqa: B023
+            eventually(lambda: copy.request("GET", f"/iceberg/v1/namespaces/web/tables/{table}"), WAIT_S, 0.3)
         readers = Readers(f"{copy.url}/iceberg")
         must_have(readers, 250)
 
