@@ -30,8 +30,14 @@ pub const GROUPS: &[Group] = &[
         paths: &["crates/types/", "core/log/", "broker/src/api/", "/differential/"],
     },
     Group {
-        suites: &["packages", "s3-server"],
-        paths: &["packaging/", "scenarios/packages/", "connector-s3/", "connectors/aws/"],
+        suites: &["packages", "s3-server", "iceberg"],
+        paths: &[
+            "packaging/",
+            "scenarios/packages/",
+            "connector-s3/",
+            "connectors/aws/",
+            "iceberg",
+        ],
     },
     Group {
         suites: &["groups", "mysql-server", "kerberos"],

@@ -1,5 +1,6 @@
 //! The definition of a test suite of `./test`. [`table`] lists the suites.
 
+mod clients;
 mod table;
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The suites of `./test`, in the order in which they may start. A new suite is a row.
 
-use super::{BINARY, Client, Crates, Load, Suite, When};
+use super::clients::{CLIENTS, MEMBERS};
+use super::{BINARY, Crates, Load, Suite, When};
 
 /// For suites that run test programs or call cargo, which would wait for the lock on the build
 /// directory.
@@ -29,49 +30,6 @@ const RUST_TESTS: Suite =
 
 /// A connector and a real server that is slow to install or to start.
 const HEAVY_SERVER: Suite = Suite { when: When::Usually, after: WITH_TESTS, ..DEFAULTS };
-
-/// Third-party clients, slowest first.
-const CLIENTS: &[Client] = &[
-    Client("crossing", EXCHANGING),
-    Client("java", &[]),
-    Client("confluent-kafka", &[]),
-    Client("tools", &["java"]),
-    Client("kcat", &[]),
-    Client("franz-go", &[]),
-    Client("sarama", &[]),
-    Client("kafka-go", &[]),
-    Client("kafka-python", &[]),
-    Client("aiokafka", &[]),
-    Client("kafkajs", &[]),
-    Client("platformatic", &[]),
-];
-
-/// The clients that consume each other's records.
-const EXCHANGING: &[&str] = &[
-    "aiokafka",
-    "confluent-kafka",
-    "franz-go",
-    "java",
-    "kafka-go",
-    "kafka-python",
-    "kafkajs",
-    "kcat",
-    "platformatic",
-    "sarama",
-];
-
-/// The clients that run as consumer group members.
-const MEMBERS: &[Client] = &[
-    Client("aiokafka", &[]),
-    Client("confluent-kafka", &[]),
-    Client("franz-go", &[]),
-    Client("java", &[]),
-    Client("kafka-go", &[]),
-    Client("kafka-python", &[]),
-    Client("kafkajs", &[]),
-    Client("platformatic", &[]),
-    Client("sarama", &[]),
-];
 
 /// All suites.
 pub const SUITES: &[Suite] = &[
