@@ -6,6 +6,7 @@
 //! killed and loses its state. At rest, its topic and its store must equal a history query over all
 //! records that were ever sent.
 
+#[expect(dead_code, reason = "only the tests of the SQL crate have an oracle for the clock")]
 #[path = "../../../../core/sql/tests/it/views/generator.rs"]
 pub mod generator;
 
