@@ -113,7 +113,7 @@ fn the_topic_of_a_view_can_be_protected_and_a_doomed_view_stops_the_plan() {
     site.ok("apply p");
     site.write("p/u.yaml", topic("COPY", "{config: {headwater.delete.protection: true}}"));
     site.expect("apply p", 0, &["change topic COPY", "Applied 1 change."]);
-    site.await_output("kafka-configs --describe --topic COPY", "protection=true");
+    site.await_output("topics config COPY", "headwater.delete.protection");
 
     let (code, output) = site.run("sql", "DROP MATERIALIZED VIEW copy DELETE TOPIC;");
     assert!(code == 1 && output.contains("is protected against deletion"), "{output}");
@@ -126,7 +126,7 @@ fn the_topic_of_a_view_can_be_protected_and_a_doomed_view_stops_the_plan() {
 
     site.write("p/2.sql", "");
     site.write("p/v.json", "{\n\"apiVersion\": \"kafka.strimzi.io/v1\",}");
-    site.expect("apply p --check", 1, &["p/v.json:2: error: The file is not valid JSON"]);
+    site.expect("apply p --check", 1, &["p/v.json:2: The file is not valid JSON"]);
 }
 
 #[test]

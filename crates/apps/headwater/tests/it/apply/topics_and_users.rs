@@ -120,11 +120,11 @@ fn a_user_gets_a_password_that_is_never_shown_and_keeps_its_own_acls() {
 #[test]
 fn a_new_password_replaces_that_of_the_other_mechanism_too() {
     let site = Site::start("--secure");
-    site.ok("kafka-configs --alter --user eve --add-config SCRAM-SHA-256=[password=old]");
+    site.ok("users create eve");
     site.await_output("users", "eve");
     site.write("p/a.yaml", user("eve", &[("type: cluster", "Describe")]));
     site.write("secrets/eve/password", "new");
-    site.ok("apply p --secrets secrets");
+    site.ok("apply p --secrets secrets --set-passwords");
 
     let module = "org.apache.kafka.common.security.scram.ScramLoginModule required";
     let login = format!("sasl.jaas.config={module} username=\"eve\" password=\"new\";");
