@@ -64,6 +64,8 @@ def a_moved_database_is_accepted_and_a_copy_is_not(node: Node, shop: Shop) -> No
             add_order(moved, 4)
             node.must_become_healthy()
 
+            # The only row that differs has a write whose offset the sink has not committed yet.
+            add_order(moved, 5)
             node.refuses(f"ALTER SINK report SET URL {stale.url('writer')};", "stale copy")
             node.sql(f"DROP SINK report; CREATE SINK report FROM revenue INTO {stale.url('writer')};")
             must_become_equal(lambda: stale.sql("SELECT name, total FROM writer.revenue"), moved.sql(REVENUE))

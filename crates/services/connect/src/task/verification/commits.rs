@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result, java};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::Job;
 use super::topics::Offsets;
@@ -16,6 +16,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const MAX_STALLED_CHECKS: u32 = 240;
 /// The same for a repair, which then continues with the keys that need not wait.
 const MAX_STALLED_CHECKS_OF_REPAIR: u32 = 60;
+/// A running sink commits at least once a second.
+const BRIEF_WAIT: Duration = Duration::from_secs(3);
 
 /// The topics that a sink consumes.
 pub(super) async fn topics(worker: &Worker, sink: &ConnectorConfig) -> Result<Vec<String>> {
@@ -35,6 +37,15 @@ pub(super) async fn await_own(job: &Job, ends: &Offsets) -> Result<Offsets> {
             "The sink has a lag of {lag} and makes no progress. See its status, and try again."
         ))
     })
+}
+
+/// Gives the job's own sink the time to commit what it has just written, and returns its committed
+/// offsets. The sink need not reach `ends`, because it can be paused or have lost its database.
+pub(super) async fn await_own_briefly(job: &Job, ends: &Offsets) -> Result<Offsets> {
+    match timeout(BRIEF_WAIT, await_own(job, ends)).await {
+        Ok(committed) => committed,
+        Err(_) => await_own(job, &Offsets::new()).await,
+    }
 }
 
 /// Waits until each sink of this Connect cluster that consumes `topic` has committed its `ends`.

@@ -86,7 +86,7 @@ pub(crate) fn start(
 
 /// Compares a sink's topics with its tables, and counts the keys whose last write a table lacks.
 /// It also returns whether some data could not be compared. Without a `task`, it compares only what
-/// the sink has committed so far.
+/// the sink commits within a few seconds.
 pub(crate) async fn count_lost_writes(
     worker: Arc<Worker>,
     connector: ConnectorConfig,

@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 
 use super::comparison::{Comparison, KeyVisitor};
 use super::events::unless_invalid;
-use super::topics::{Offsets, TopicReader};
+use super::topics::TopicReader;
 use super::verdict::{Destination, KeyState, Verdict};
 use super::{Job, commits};
 use crate::pipeline::Pipeline;
@@ -44,8 +44,10 @@ pub(super) async fn verify<V: KeyVisitor>(
     let (mut reader, mut comparison) = loop {
         let mut reader = TopicReader::open(job, topics.clone())?;
         reader.extend().await?;
-        let awaited = if awaits_sink { reader.ends.clone() } else { Offsets::new() };
-        reader.recent = commits::await_own(job, &awaited).await?;
+        reader.recent = match awaits_sink {
+            true => commits::await_own(job, &reader.ends).await?,
+            false => commits::await_own_briefly(job, &reader.ends).await?,
+        };
 
         let mut comparison = Comparison::default();
         read(job, &mut reader, &mut decoder, &mut *tables, &mut comparison).await?;
