@@ -103,7 +103,7 @@ pub struct Group {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SchemaSource {
     Text(String),
-    /// A path relative to the subject's file. Whoever reads the files replaces it with the text.
+    /// A path relative to the subject's file. The loader replaces it with the text.
     File(String),
 }
 

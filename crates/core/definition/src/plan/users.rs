@@ -26,7 +26,7 @@ pub struct LiveUsers {
 
 impl LiveUsers {
     /// Whether the caller may depend on the ACLs of a principal. No request tells a client its
-    /// principal or its groups, but whoever removes ACLs has ALTER on the cluster.
+    /// principal or its groups, but a caller that removes ACLs has ALTER on the cluster.
     fn may_be_caller(&self, principal: &str) -> bool {
         let lets_alter = |AclBinding { pattern, entry }: &AclBinding| {
             entry.principal == principal
