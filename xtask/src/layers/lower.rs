@@ -151,6 +151,8 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["java", "java-regex"],
         others: &["base64", "bigdecimal", "jiff", "regex", "serde", "serde_json"],
     },
+    // The positions of records are sorted on disk.
+    Row { folder: "crates/core/table-repair", ours: &[], others: &["serde"] },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",

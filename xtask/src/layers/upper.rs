@@ -164,7 +164,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/services/connector-api",
-        ours: &["connect-data"],
+        ours: &["connect-data", "table-repair"],
         others: &["async-trait", "serde_json", "tokio"],
     },
     Row {
@@ -397,6 +397,7 @@ pub(super) const ROWS: &[Row] = &[
             "records",
             "streams-formats",
             "connect-data",
+            "table-repair",
             "connector-api",
             "client",
             "host",

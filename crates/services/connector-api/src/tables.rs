@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use async_trait::async_trait;
 use headwater_connect_data::{Properties, Record, Result, SchemaBuilder, Struct, Value};
+pub use headwater_table_repair::Absence;
 use tokio::sync::mpsc::Sender;
 
 use crate::Fields;
@@ -169,18 +170,6 @@ pub struct Coverage {
     pub absences: Vec<(Arc<str>, Arc<str>, Absence)>,
     /// A sentence for each field that cannot be compared.
     pub omissions: Vec<String>,
-}
-
-/// What it means for a row that none of its records has a column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Absence {
-    /// The row's value is NULL, as after adding a column without a default.
-    Null,
-    /// The records do not say what the row's value is.
-    Unknown,
-    /// The source no longer has the column, so its value does not matter.
-    Dropped,
 }
 
 /// The value of a [`TableRow`]'s column for which the record has only a marker, such as that of an

@@ -7,14 +7,15 @@ use std::{io, mem};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::tables::{Absence, Effect, TableRow};
 use headwater_host::platform::verification::Report;
+use headwater_table_repair::{
+    Columns, Destination, KeyState, Omission, RecordPosition, Spooled, Verdict,
+};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use super::digest::digest;
 use super::results::{Findings, Results};
 use super::sorter::{Sorter, on_disk};
-use super::spool::Spooled;
-use super::verdict::{Columns, Destination, KeyState, Omission, RecordPosition, Verdict};
 
 /// The digests of a table row or a topic record. Destination and column names are indexes into
 /// [`Comparison::names`].

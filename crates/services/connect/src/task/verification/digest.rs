@@ -6,11 +6,7 @@ use std::mem::discriminant;
 
 use headwater_connect_data::Value;
 use headwater_connector_api::tables::is_unavailable;
-
-/// The digest of NULL.
-pub(super) const NULL: u64 = 0;
-/// The digest of a marker that stands for an unchanged or masked value.
-pub(super) const UNAVAILABLE: u64 = 1;
+use headwater_table_repair::{NULL, UNAVAILABLE};
 
 /// Hashes a value, independently of the width of a number, the scale of a decimal, and the order of
 /// a map.

@@ -11,12 +11,12 @@ use headwater_connect_data::{ConnectError, ErrorKind, Field, Record, Result, Sch
 use headwater_connector_api::tables::{
     CapturedTable, Effect, TableRow, is_unavailable, unavailable_value,
 };
+use headwater_table_repair::{RowImages, Writer};
 
 use super::Job;
 use super::digest::{bytes_digest, is_preserved};
 use super::keys::{has_other_columns, keeps_its_meaning, key_text, present_key};
-use super::row_images::RowImages;
-use super::verdict::Writer;
+use super::row_images::row_images;
 use crate::capture::RUN_HEADER;
 use crate::pipeline::{Pipeline, ReadBack};
 
@@ -282,7 +282,7 @@ impl Events {
             has_unambiguous_key,
             has_obsolete_key,
             adds_row,
-            images: RowImages::of(&record.value.value, blanks),
+            images: row_images(&record.value.value, blanks),
             received: row.cloned().unwrap_or_default(),
         })
     }

@@ -10,7 +10,7 @@
 //! | `topics.rs` | reads topics up to their end offsets |
 //! | `commits.rs` | waits for the offset commits of sinks |
 //! | `comparison.rs` | groups rows and records by key, with `sorter.rs` ordering them on disk |
-//! | `verdict.rs`, `results.rs` | the verdict for each key, and the report |
+//! | `results.rs` | the report, from each key's verdict in `headwater-table-repair` |
 //! | `verify_repair.rs` | `verify --repair`: writes the differing rows through the task |
 //! | `repair/` | the repair of one gap, with `spool.rs` keeping rows on disk |
 //! | `prune/` | removes the rows of a sink's tables that the source database lacks |
@@ -38,7 +38,6 @@ mod source;
 mod spool;
 mod stale_rows;
 mod topics;
-mod verdict;
 mod verify_repair;
 mod writers;
 

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use headwater_host::platform::verification::{Counts, Difference, Kind, Report};
-
-use super::verdict::{KeyState, Omission, Verdict, Writer};
+use headwater_table_repair::{KeyState, Mismatch, Omission, Verdict, Writer};
 
 /// The maximum number of differing keys that are kept for a repair.
 const MAX_KEYS: usize = 100_000;
@@ -58,16 +57,17 @@ impl Results {
         }
 
         let counts = self.counts.entry(name).or_default();
-        let (kind, columns) = match verdict {
+        let (mismatch, columns) = match verdict {
             Verdict::Equal => return counts.equal += u64::from(state.row.is_some()),
             Verdict::Omitted(omission) => return self.omit(name, omission),
-            Verdict::Differs(kind, columns) => (kind, columns),
+            Verdict::Differs(mismatch, columns) => (mismatch, columns),
         };
-        match kind {
-            Kind::Missing => counts.missing += 1,
-            Kind::Extra => counts.extra += 1,
-            Kind::Different => counts.different += 1,
-        }
+        let (kind, count) = match mismatch {
+            Mismatch::Missing => (Kind::Missing, &mut counts.missing),
+            Mismatch::Extra => (Kind::Extra, &mut counts.extra),
+            Mismatch::Different => (Kind::Different, &mut counts.different),
+        };
+        *count += 1;
 
         let name = &self.names[name];
         if self.listed.len() < MAX_LISTED

@@ -7,36 +7,17 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use headwater_connect_data::Value;
-use serde::{Deserialize, Serialize};
+use headwater_table_repair::RowImages;
 
 use super::digest::digest;
 
-/// The digests of an event's `before` and `after`, without the key's columns.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct RowImages {
-    /// `None` also if it has only the key, as under PostgreSQL's default replica identity.
-    pub before: Option<u64>,
-    pub after: Option<u64>,
-}
-
-impl RowImages {
-    /// `blanks` has each compared column with the value that an event has if the log omits it.
-    pub(super) fn of<'a>(
-        envelope: &Value,
-        blanks: impl Iterator<Item = (&'a str, &'a Value)> + Clone,
-    ) -> Self {
-        let image = |name| row_digest(envelope.get(name)?, blanks.clone());
-        Self { before: image("before"), after: image("after") }
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        *self == Self::default()
-    }
-
-    /// Whether the event subtracts another row than the key's previous event has added.
-    pub(super) fn contradicts(self, previous: Self) -> bool {
-        self.before.is_some() && self.before != previous.after
-    }
+/// `blanks` has each compared column with the value that an event has if the log omits it.
+pub(super) fn row_images<'a>(
+    envelope: &Value,
+    blanks: impl Iterator<Item = (&'a str, &'a Value)> + Clone,
+) -> RowImages {
+    let image = |name| row_digest(envelope.get(name)?, blanks.clone());
+    RowImages { before: image("before"), after: image("after") }
 }
 
 fn row_digest<'a>(row: &Value, blanks: impl Iterator<Item = (&'a str, &'a Value)>) -> Option<u64> {
@@ -67,7 +48,7 @@ mod tests {
     fn only_a_whole_row_with_other_values_contradicts_the_previous_event() {
         let images = |text: &str| {
             let envelope = json::read(text, None, KEY_FORMAT).expect("JSON");
-            RowImages::of(&envelope, [("n", &Value::Int32(0)), ("added", &Value::Null)].into_iter())
+            row_images(&envelope, [("n", &Value::Int32(0)), ("added", &Value::Null)].into_iter())
         };
         let previous = images(r#"{"after":{"id":1,"n":7,"dropped":3}}"#);
 

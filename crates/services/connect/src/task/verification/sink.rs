@@ -9,12 +9,12 @@ use std::sync::Arc;
 use headwater_connect_data::Result;
 use headwater_connector_api::tables::{Effect, SinkTables};
 use headwater_connector_api::{Partition, SinkRecord};
+use headwater_table_repair::{Destination, KeyState, Verdict};
 use tokio::sync::mpsc;
 
 use super::comparison::{Comparison, KeyVisitor};
 use super::events::unless_invalid;
 use super::topics::TopicReader;
-use super::verdict::{Destination, KeyState, Verdict};
 use super::{Job, commits};
 use crate::pipeline::Pipeline;
 use crate::task::sink::Decoder;

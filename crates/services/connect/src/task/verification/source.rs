@@ -12,6 +12,7 @@ use headwater_connector_api::gaps::GapState;
 use headwater_connector_api::tables::{Absence, Effect, KEYS_MOVED, ScanInterrupted, SourceTables};
 use headwater_connector_api::{Context, Fields};
 use headwater_host::platform::verification::{Counts, Report};
+use headwater_table_repair::{Destination, RecordPosition};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
@@ -19,7 +20,6 @@ use super::Job;
 use super::comparison::Comparison;
 use super::events::{Consumed, Events, KeyForm};
 use super::topics::TopicReader;
-use super::verdict::{Destination, RecordPosition};
 use super::verify_repair::{Repair, rekeyed, unreadable};
 use super::writers::suspect_topics;
 use crate::config::ROLES;

@@ -7,18 +7,12 @@ use std::mem;
 use std::sync::Arc;
 
 use headwater_connect_data::{Result, Schema, Struct, Value, decimal_from_bytes, decimal_to_bytes};
+use headwater_table_repair::Spooled;
 use serde::{Deserialize, Serialize};
 
 use super::sorter::on_disk;
 
 const BUFFER_BYTES: usize = 1 << 20;
-
-/// Where a value is in the file. Values sort in the order in which they were added.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Spooled {
-    position: u64,
-    pub bytes: usize,
-}
 
 /// A [`Value`] in a form that JSON keeps exactly. Floats are their bits, and a struct has the index
 /// of its schema.

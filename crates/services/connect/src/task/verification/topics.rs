@@ -9,11 +9,10 @@ use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_client::{Batch, ConsumedRecord, ErrorCode, PartitionIndex, TopicPartition};
 use headwater_connect_data::Result;
 use headwater_connector_api::Plugin;
+use headwater_table_repair::{RecordPosition, RowImages, Writer};
 
 use super::Job;
 use super::digest::bytes_digest;
-use super::row_images::RowImages;
-use super::verdict::{RecordPosition, Writer};
 use crate::clients::{ClientSettings, connect_error};
 
 const POLL_TIMEOUT: Duration = Duration::from_millis(100);

@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::Plugin;
 use headwater_host::platform::verification::Counts;
+use headwater_table_repair::Writer;
 
 use super::Job;
 use super::events::Topics;
-use super::verdict::Writer;
 use crate::clients::connect_error;
 use crate::worker::Worker;
 

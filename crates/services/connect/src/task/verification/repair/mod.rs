@@ -5,7 +5,7 @@
 //! | --- | --- |
 //! | `scope.rs` | the gap's tables, and what acknowledgements and settings keep out of the repair |
 //! | `reading.rs` | reads the tables between two barriers, and then the topics |
-//! | `plan.rs` | the changes that follow from the comparison |
+//! | `plan.rs` | orders the corrections that `headwater-table-repair` decides on |
 //! | `writing.rs`, `before.rs` | their events, which the task writes |
 //! | `former_keys.rs` | the tombstones for the former keys that no row's record can replace |
 //! | `outcome.rs` | what was written, and why the gap stays open |
@@ -35,6 +35,7 @@ use headwater_connector_api::gaps::{GapSubject, StoredGap};
 use headwater_connector_api::tables::KEYS_MOVED;
 use headwater_connector_api::{Fields, Plugin};
 use headwater_host::platform::verification::Report;
+use headwater_table_repair::{Destination, Limits, Tally, Writer};
 use tokio::sync::{Semaphore, watch};
 
 use super::comparison::Comparison;
@@ -43,7 +44,6 @@ use super::events::{Events, Topics, unless_invalid};
 use super::sorter::on_disk;
 use super::source::{describe_columns, require_one_cluster};
 use super::topics::{TopicReader, has_record_before};
-use super::verdict::{Destination, Writer};
 use super::writers::suspect_topics;
 use super::{Job, unsupported};
 use crate::capture::{Capture, may_be_summed};
@@ -54,7 +54,7 @@ use crate::status::LiveStatus;
 use crate::store::notes::NoteType;
 use crate::worker::Worker;
 pub(crate) use outcome::{Pass, Written};
-use plan::{Plan, Tally};
+use plan::Plan;
 use reading::{Rows, Source, starts};
 pub(super) use scope::leaves_archive;
 pub(crate) use truncate::{TruncateDeletes, Truncation};
@@ -194,7 +194,7 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
 
     let mut plan = Plan::new(losses, limits.clone());
     // SQL reads only the records that have a table's present key.
-    plan.rewrites_moved_rows =
+    plan.policy.rewrites_moved_rows =
         gap.gap.kind == KEYS_MOVED && (capture.has_update_events || !may_be_summed(&job.connector));
     let (findings, plan) = comparison.finish_with(Destination::Topic, &job.report, plan).await?;
 
@@ -273,7 +273,7 @@ async fn affected_topic(
     let gets_deletes = |topic: &str| topics[topic].tables.iter().all(|it| !it.deletion.is_empty());
 
     let empty = Tally::default();
-    let is_affected = |topic: &str, limits: &scope::Limits| {
+    let is_affected = |topic: &str, limits: &Limits| {
         let tally = plan.tallies.get(topic).unwrap_or(&empty);
         if source.gap.gap.kind == FORMER_KEYS {
             return gets_deletes(topic) && tally.deletes + tally.doubled > 0;

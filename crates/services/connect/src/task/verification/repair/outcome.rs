@@ -5,9 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_connector_api::gaps::Gap;
 use headwater_connector_api::gaps::kinds::{FORMER_KEYS, Losses};
 use headwater_connector_api::tables::KEYS_MOVED;
-
-use super::plan::Tally;
-use super::scope::Limits;
+use headwater_table_repair::{Limits, Tally};
 
 /// The most topics that a summary names.
 const MAX_TOPICS: usize = 10;

@@ -13,6 +13,7 @@ use headwater_connector_api::gaps::{Gap, GapState, GapSubject, StoredGap};
 use headwater_connector_api::tables::{
     CapturedTable, KEYS_MOVED, LOST_LOG, NEW_TOPIC, RENAMED, UNREAD_ROWS,
 };
+use headwater_table_repair::Limits;
 
 use crate::capture::Capture;
 use crate::config::ConnectorConfig;
@@ -42,23 +43,6 @@ pub(super) fn tables_of(
 
     let topics = BTreeSet::from_iter(subjects.map(|(topic, _)| Arc::clone(topic)));
     Ok(routed.into_iter().filter(|(topic, _)| topics.contains(topic)).map(|(_, it)| it).collect())
-}
-
-/// The limits of a repair in one topic.
-#[derive(Clone, Default)]
-pub(super) struct Limits {
-    /// The acknowledged gap because of which the topic keeps the rows that its table has lost.
-    pub archive: Option<String>,
-    /// Whether a row that has no record stays unpublished.
-    pub omits_rows: bool,
-    /// Whether consumers may have rows of which the topic has no record any more.
-    pub has_lost_records: bool,
-    /// Whether all consumers have been pruned since the gap occurred.
-    pub is_pruned: bool,
-    /// Whether a moved key's delete is repeated without its event, which would be subtracted twice.
-    pub repeats_only_tombstones: bool,
-    /// Whether a row's record follows a tombstone for each of its former keys.
-    pub replaces_former_keys: bool,
 }
 
 pub(super) type LimitsByTopic = BTreeMap<Arc<str>, Limits>;

@@ -13,6 +13,7 @@ use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
 use headwater_connector_api::tables::{CapturedTable, Effect};
 use headwater_connector_api::{Fields, Plugin};
 use headwater_host::platform::verification::Report;
+use headwater_table_repair::{Destination, KeyState, Spooled, Verdict, Writer};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -27,9 +28,8 @@ use crate::task::verification::comparison::{Comparison, KeyVisitor};
 use crate::task::verification::events::Events;
 use crate::task::verification::sorter::{Sorter, on_disk};
 use crate::task::verification::source::{add_consumed, require_one_cluster};
-use crate::task::verification::spool::{Spool, Spooled};
+use crate::task::verification::spool::Spool;
 use crate::task::verification::topics::{Offsets, TopicReader};
-use crate::task::verification::verdict::{Destination, KeyState, Verdict, Writer};
 use crate::task::verification::verify_repair::deletion;
 use crate::task::verification::writers::suspect_topics;
 use crate::task::verification::{Job, unsupported};

@@ -11,6 +11,7 @@ use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::tables::{CapturedTable, Effect, KEYS_MOVED, is_unavailable};
 use headwater_host::platform::provisioning::FORMER_KEY_HEADER;
 use headwater_records::partitioner::partition_for_key;
+use headwater_table_repair::{RecordPosition, RowImages, Writer};
 
 use super::before::before;
 use super::former_keys;
@@ -23,10 +24,8 @@ use crate::task::verification::comparison::truncated;
 use crate::task::verification::digest::bytes_digest;
 use crate::task::verification::events::{Consumed, Events, KeyForm};
 use crate::task::verification::keys::folded;
-use crate::task::verification::row_images::RowImages;
 use crate::task::verification::sorter::on_disk;
 use crate::task::verification::topics::{SUPERSEDES, TopicReader};
-use crate::task::verification::verdict::{RecordPosition, Writer};
 use crate::task::verification::verify_repair::{
     ROUTED, SIMILAR, UNDELETABLE, UNPROVEN, deletion, rekeyed, set, unreadable,
 };

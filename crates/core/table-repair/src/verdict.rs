@@ -2,77 +2,30 @@
 
 use std::collections::BTreeMap;
 
-use headwater_connector_api::tables::Absence;
-use headwater_host::platform::verification::Kind;
-use serde::{Deserialize, Serialize};
+use crate::record::{Columns, NULL, RecordPosition, Spooled, UNAVAILABLE, Writer};
 
-use super::digest::{NULL, UNAVAILABLE};
-use super::row_images::RowImages;
-use super::spool::Spooled;
+/// What it means for a row that none of its records has a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Absence {
+    /// The row's value is NULL, as after adding a column without a default.
+    Null,
+    /// The records do not say what the row's value is.
+    Unknown,
+    /// The source no longer has the column, so its value does not matter.
+    Dropped,
+}
 
-/// The digests of a row's values, each with the index of its column's name.
-pub(super) type Columns = Vec<(usize, u64)>;
-
+/// The copy that is verified: a source's topic, or a sink's table.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Destination {
+pub enum Destination {
     Topic,
     Table,
 }
 
-/// What a record says about its origin.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
-)]
-pub(super) enum Writer {
-    /// It does not name the connector and the table.
-    #[default]
-    Unknown,
-    /// It names them, and has no run id.
-    Named,
-    /// It names them, and has the run id with this digest. A task has a new one at each start.
-    Run(u64),
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct RecordPosition {
-    pub partition: usize,
-    pub offset: i64,
-    pub timestamp_ms: i64,
-    pub is_recent: bool,
-    pub key_digest: u64,
-    /// Whether a repair wrote the record after the sinks had passed the key's records in other
-    /// partitions.
-    pub supersedes: bool,
-    pub writer: Writer,
-    /// The record's row, if the repair of a gap has kept it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub spooled: Option<Spooled>,
-    /// The bytes of the record's key, if the repair of former keys has kept them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub key_bytes: Option<Spooled>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_tombstone: bool,
-    /// Whether the record is a create or a read event that follows the gap which is being repaired.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub adds_row: bool,
-    /// For the repair of a gap. An event from long before the gap has no `before` here.
-    #[serde(default, skip_serializing_if = "RowImages::is_empty")]
-    pub images: RowImages,
-}
-
-impl RecordPosition {
-    pub(super) fn is_before(self, other: Self) -> bool {
-        if self.partition == other.partition {
-            self.offset < other.offset
-        } else {
-            self.timestamp_ms < other.timestamp_ms
-        }
-    }
-}
-
 /// The result of a key's records in one partition.
 #[derive(Clone, Default)]
-pub(super) struct History {
+pub struct History {
     pub last: RecordPosition,
     /// The row after the last record; `None` if that is a delete.
     pub row: Option<BTreeMap<usize, u64>>,
@@ -100,7 +53,7 @@ impl History {
 
 /// Why a key is not compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Omission {
+pub enum Omission {
     Recent,
     SeveralRows,
     SeveralPartitions,
@@ -108,17 +61,25 @@ pub(super) enum Omission {
     Column(usize),
 }
 
+/// How the destination differs in a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mismatch {
+    Missing,
+    Extra,
+    Different,
+}
+
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub enum Verdict {
     Equal,
     /// The key differs. If it has a row on both sides, it does so in these columns.
-    Differs(Kind, Vec<usize>),
+    Differs(Mismatch, Vec<usize>),
     Omitted(Omission),
 }
 
 /// A key's row in the database table, and its records in Kafka.
 #[derive(Default)]
-pub(super) struct KeyState {
+pub struct KeyState {
     pub row: Option<Columns>,
     /// The row's event, if the repair of a gap has kept it.
     pub spooled: Option<Spooled>,
@@ -143,7 +104,7 @@ pub(super) struct KeyState {
 impl KeyState {
     /// Adds the table's row, which has no position, or the next record. The records of one partition
     /// must be added together and in order.
-    pub(super) fn add(&mut self, position: Option<RecordPosition>, columns: Option<Columns>) {
+    pub fn add(&mut self, position: Option<RecordPosition>, columns: Option<Columns>) {
         let Some(position) = position else {
             self.has_several_rows |= self.row.is_some();
             self.row = columns;
@@ -188,9 +149,16 @@ impl KeyState {
         }
     }
 
+    /// The key's last record, unless that is a delete. Call it after [`Self::verdict`].
+    #[must_use]
+    pub fn last_with_row(&self) -> Option<RecordPosition> {
+        self.histories.last().filter(|history| history.row.is_some()).map(|history| history.last)
+    }
+
     /// Whether the recent records leave a value in place that is not the row's. Call it after
     /// [`Self::verdict`].
-    pub(super) fn keeps_stale_value(&self) -> bool {
+    #[must_use]
+    pub fn keeps_stale_value(&self) -> bool {
         let replayed = self.histories.last().and_then(|history| history.row.as_ref());
         let Some((replayed, unchanged)) = replayed.zip(self.unchanged_columns.as_ref()) else {
             return false;
@@ -203,7 +171,7 @@ impl KeyState {
     }
 
     /// `absence` says what it means that no record has a value for a column.
-    pub(super) fn verdict(
+    pub fn verdict(
         &mut self,
         destination: Destination,
         absence: impl Fn(usize) -> Absence,
@@ -266,10 +234,10 @@ fn compare(
         (Some(row), Some(replayed), _) => (row, replayed),
         (None, None, _) => return Verdict::Equal,
         (Some(_), None, Destination::Topic) | (None, Some(_), Destination::Table) => {
-            return Verdict::Differs(Kind::Missing, Vec::new());
+            return Verdict::Differs(Mismatch::Missing, Vec::new());
         }
         (Some(_), None, Destination::Table) | (None, Some(_), Destination::Topic) => {
-            return Verdict::Differs(Kind::Extra, Vec::new());
+            return Verdict::Differs(Mismatch::Extra, Vec::new());
         }
     };
 
@@ -292,7 +260,7 @@ fn compare(
         differing.append(&mut lacking);
     }
     match (differing.is_empty(), lacking.first()) {
-        (false, _) => Verdict::Differs(Kind::Different, differing),
+        (false, _) => Verdict::Differs(Mismatch::Different, differing),
         (true, Some(column)) => Verdict::Omitted(Omission::Column(*column)),
         (true, None) => Verdict::Equal,
     }
@@ -326,8 +294,8 @@ mod tests {
 
     #[test]
     fn a_moved_key_is_equal_if_no_order_matters_or_a_repair_has_followed_the_sinks() {
-        let different = || Verdict::Differs(Kind::Different, vec![0]);
-        let extra = || Verdict::Differs(Kind::Extra, Vec::new());
+        let different = || Verdict::Differs(Mismatch::Different, vec![0]);
+        let extra = || Verdict::Differs(Mismatch::Extra, Vec::new());
         let moved = |last| [(0, 2, last), (1, 1, Some(OLD))];
         let repaired = |last| [(0, 99, last), (1, 1, Some(OLD))];
 
@@ -381,7 +349,10 @@ mod tests {
     fn a_value_that_no_record_has_is_never_equal() {
         let markers = [(0, 1, Some(UNAVAILABLE))];
         let unconfirmed = || Verdict::Omitted(Omission::Column(0));
-        assert_eq!(verdict(Topic, Some(NEW), &markers), Verdict::Differs(Kind::Different, vec![0]));
+        assert_eq!(
+            verdict(Topic, Some(NEW), &markers),
+            Verdict::Differs(Mismatch::Different, vec![0])
+        );
         assert_eq!(verdict(Table, Some(NULL), &markers), unconfirmed());
         assert_eq!(verdict(Topic, Some(NEW), &[(0, 1, Some(NEW)), markers[0]]), Verdict::Equal);
 
