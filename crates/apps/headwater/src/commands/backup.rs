@@ -1,7 +1,7 @@
 //! The commands `headwater backup`, which saves a cluster's topics to a directory, and
 //! `headwater restore`, which restores them.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use headwater_health::words::{duration, number, size, things};
@@ -161,6 +161,16 @@ pub fn run_backup(arguments: &BackupArguments) -> Result<ExitCode, Failure> {
     if arguments.verify {
         return verify(arguments, &mut reporter);
     }
+
+    // The backup would land in a local directory such as `s3:`, while its owner relies on the store.
+    if is_url(&arguments.directory) {
+        return Err(Failure::about(
+            arguments.directory.display(),
+            "a backup is written to a directory, not to a URL. Back up to a directory, and then \
+             copy it there. If you mean a local directory of this name, begin it with ./",
+        ));
+    }
+
     let report = ask(&arguments.server, async |runtime, given| {
         Ok(backup::backup(&runtime, &given, &arguments.directory, &arguments.topics, &mut reporter)
             .await?)
@@ -180,6 +190,12 @@ pub fn run_backup(arguments: &BackupArguments) -> Result<ExitCode, Failure> {
 
     report.omissions.iter().for_each(|omission| eprintln!("Warning: {omission}"));
     Ok(warn(&report.losses))
+}
+
+fn is_url(path: &Path) -> bool {
+    let is_in_scheme = |letter: char| letter.is_ascii_alphanumeric() || letter == '+';
+    let text = path.to_string_lossy();
+    text.split_once("://").is_some_and(|(scheme, _)| scheme.chars().all(is_in_scheme))
 }
 
 fn verify(arguments: &BackupArguments, reporter: &mut Reporter) -> Result<ExitCode, Failure> {
@@ -355,6 +371,19 @@ fn parse_setting(text: &str) -> Result<(String, String), InvalidSetting> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_url_is_not_taken_for_a_directory() {
+        for (text, expected) in [
+            ("s3://bucket/kafka", true),
+            ("S3A://bucket", true),
+            ("file:///backups", true),
+            ("./s3://bucket/kafka", false),
+            ("/backups/2027-01-05T10:00", false),
+        ] {
+            assert_eq!(super::is_url(text.as_ref()), expected, "{text}");
+        }
+    }
+
     #[test]
     fn times_are_parsed_in_each_format() {
         let same = [
