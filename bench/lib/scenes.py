@@ -47,6 +47,8 @@ class Results:
 
 
 ROW = {row.id: row for row in SCENES}
+# The rows that measure the clients of other projects.
+CLIENT_ROWS = [id for id in ROW if id.startswith(("tool-", "kcat-"))]
 # These loads mostly wait for heartbeats, and `storm` leaves groups behind, so they run only once to warm up.
 TIMER_BOUND = ("rebalance", "first", "storm")
 
@@ -85,7 +87,7 @@ class Bench:
                 self.attempt("start-fresh", lambda: self.start_twice(number))
                 yield
         loads = [row for row in LOADS if self.wants(row.id)]
-        if loads or self.wants("idle", "connections", "loaded", "tool-", "kcat-"):
+        if loads or self.wants("idle", "connections", "loaded", *CLIENT_ROWS):
             yield from self.one_broker(loads)
         for id, scene in (("compaction", self.compaction), ("partitions-10000", lambda: self.partitions(10)),
                           ("partitions-100000", lambda: self.partitions(100))):
@@ -337,9 +339,8 @@ class Bench:
             if shutil.which("kcat"):
                 self.kcat(broker, next(numbers), divisor)
 
-        ids = [id for id in ROW if id.startswith(("tool-", "kcat-"))]
-        if self.subject == "kafka" and self.wants(*ids):
-            self.warm_up(broker, ids, lambda: once(QUICK_DIVISOR))
+        if self.subject == "kafka" and self.wants(*CLIENT_ROWS):
+            self.warm_up(broker, CLIENT_ROWS, lambda: once(QUICK_DIVISOR))
         for _ in range(1 if self.options.quick else self.options.rounds):
             once(divisor)
 
