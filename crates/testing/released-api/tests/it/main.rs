@@ -9,3 +9,5 @@ mod v0_3_0;
 #[rustfmt::skip]
 mod v0_4_0;
 mod v0_4_0_last;
+#[rustfmt::skip]
+mod v0_5_0;
