@@ -335,12 +335,13 @@ pub fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, F
             text.push_str(&format!("{port}\n"));
             None
         }
-        (Some(file), Some(port)) => Some(PortFile::write(file, port)?),
+        (Some(file), Some(port)) => Some(PortFile::write(file, port, |file| {
+            if let Some(ephemeral) = ready.ephemeral {
+                ephemeral.keep(file);
+            }
+        })?),
         _ => None,
     };
-    if let (Some(ephemeral), Some(file)) = (ready.ephemeral, &file) {
-        ephemeral.keep(file);
-    }
     if ready.banner {
         text.push_str(&banner::text(
             this,

@@ -39,8 +39,9 @@ impl PortFile {
         }
     }
 
-    /// Writes the file atomically.
-    pub fn write(path: &Path, port: u16) -> Result<Self, Failure> {
+    /// Writes the file atomically. `register` runs before the file appears, because a reader may
+    /// kill the node as soon as it sees the file.
+    pub fn write(path: &Path, port: u16, register: impl FnOnce(&Self)) -> Result<Self, Failure> {
         let failed = |error| Failure::about(path.display(), error);
         let path = std::path::absolute(path).map_err(failed)?;
         // Name the temporary file after the full file name and the pid, because files such as
@@ -49,8 +50,11 @@ impl PortFile {
         temporary.push(format!(".{}.tmp", std::process::id()));
         fs::write(&temporary, format!("{port}\n")).map_err(failed)?;
         let mark = FileIdentity::of(Path::new(&temporary)).map_err(failed)?;
-        fs::rename(&temporary, &path).map_err(failed)?;
-        Ok(Self { path, mark })
+
+        let file = Self { path, mark };
+        register(&file);
+        fs::rename(&temporary, &file.path).map_err(failed)?;
+        Ok(file)
     }
 
     /// Serializes the file's identity for the cleanup process, which removes the file if this
@@ -84,11 +88,28 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_cleanup_process_knows_the_file_before_a_reader_sees_it() {
+        let parent = headwater_testkit::TempDir::new("port-file");
+        let path = parent.join("port");
+
+        let mut registered = Vec::new();
+        let register = |file: &PortFile| {
+            assert!(!path.exists());
+            registered = file.to_bytes();
+        };
+        let _file = PortFile::write(&path, 1, register).expect("written");
+
+        assert!(path.exists());
+        drop(PortFile::of_bytes(&registered).expect("the same file"));
+        assert!(!path.exists());
+    }
+
+    #[test]
     fn a_node_deletes_only_its_own_port_file() {
         let parent = headwater_testkit::TempDir::new("port-file");
         let path = parent.join("port");
-        let first = PortFile::write(&path, 1).expect("written");
-        let second = PortFile::write(&path, 2).expect("written");
+        let first = PortFile::write(&path, 1, |_| {}).expect("written");
+        let second = PortFile::write(&path, 2, |_| {}).expect("written");
         drop(first);
         assert_eq!(fs::read_to_string(&path).expect("the second's"), "2\n");
         drop(PortFile::of_bytes(&second.to_bytes()).expect("the same file"));
