@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_schema::Frame;
 use headwater_topology::{self as topology, Part, RawRecord};
 
-use super::rows::id_header;
+use super::row_reader::id_header;
 use crate::error::{Error, Result};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::json_envelope::Envelope;

@@ -7,7 +7,8 @@ mod key_rewriter;
 pub(crate) mod migration;
 mod queue;
 mod resolutions;
-mod rows;
+mod row_reader;
+mod row_writer;
 
 use std::sync::Arc;
 
@@ -24,7 +25,8 @@ use crate::value::{Row, Value};
 pub use key_rewriter::KeyRewriter;
 pub use queue::{QueuedRecord, RecordBlock, RecordQueue};
 pub use resolutions::ColumnRemoval;
-pub(crate) use rows::{RowReader, RowWriter, holds};
+pub(crate) use row_reader::RowReader;
+pub(crate) use row_writer::{RowWriter, holds};
 
 /// Serializes rows for the topic of a source.
 pub struct RecordWriter {
