@@ -21,7 +21,8 @@ use crate::terminal::OutputFormat;
 )]
 pub struct ResetArguments {
     pub(super) name: String,
-    /// The new position: earliest, latest, an age such as 2h, or a time such as 2030-01-31T08:00.
+    /// The new position: earliest, latest, an age such as 2h, or a time such as 2030-01-31T08:00,
+    /// in UTC unless it has an offset.
     #[arg(long, value_name = "POSITION")]
     to: Option<String>,
     /// The offset of the next record to read.
