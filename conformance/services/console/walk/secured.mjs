@@ -69,6 +69,9 @@ check('a user acts with their own rights, and a forbidden action names the missi
   await open('/topics/salaries')
   await see(main, 'TOPIC_AUTHORIZATION_FAILED')
   await inspect('forbidden-topic')
+
+  // The user's rights come with the cluster. Here they arrive after everything else that the form needs.
+  await page.route('**/api/cluster', route => see(main, 'No sources, views or sinks yet').then(() => route.continue()), { times: 1 })
   await open('/views?action=create-source')
   await see(dialog, 'User:alice needs ALTER on the cluster')
   await click('Close', dialog)

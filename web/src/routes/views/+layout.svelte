@@ -39,6 +39,7 @@
 </script>
 
 {@render children()}
-{#if action && !connectors.pending && !views.pending}
+<!-- The form checks the user's rights once, and they come with the cluster. -->
+{#if action && !connectors.pending && !views.pending && !frame.cluster.pending}
   {#key `${action} ${on}`}<Forms {action} {on} />{/key}
 {/if}
