@@ -497,6 +497,7 @@ pub(super) const AREAS: &[Area] = &[
                this build continues a release's source, views and sinks",
         build: &[
             RELEASE,
+            "conformance/scenarios/rolling/release a1b9409",
             "conformance/scenarios/rolling/release 2863c89",
             "conformance/scenarios/rolling/release b3ce84b",
             "conformance/scenarios/rolling/release e435415",
@@ -504,6 +505,9 @@ pub(super) const AREAS: &[Area] = &[
         ],
         parts: Parts::Named {
             names: &[
+                "manual-a1b9409",
+                "start-a1b9409",
+                "server-a1b9409",
                 "manual-2863c89",
                 "start-2863c89",
                 "server-2863c89",
