@@ -27,7 +27,7 @@ struct Row {
 
 /// The directories of `crates`, from the lowest layer up.
 const LAYER_DIRECTORIES: &[&str] =
-    &["types", "core", "shell", "services", "connectors", "apps", "testing"];
+    &["types", "core", "shell", "libraries", "services", "connectors", "apps", "testing"];
 
 /// Third-party crates that need no entry in a row.
 const ALLOWED_EVERYWHERE: &[&str] = &["thiserror"];
@@ -36,9 +36,11 @@ const ALLOWED_EVERYWHERE: &[&str] = &["thiserror"];
 /// Kafka.
 const NOT_FOR_SERVICES: &[&str] = &["broker", "storage"];
 
-/// Whether the path is in a service or a connector. The same rules apply to both.
+/// Whether the path is in a library, a service or a connector. The same rules apply to all three.
 pub fn runs_in_services(path: &str) -> bool {
-    path.starts_with("crates/services/") || path.starts_with("crates/connectors/")
+    ["crates/libraries/", "crates/services/", "crates/connectors/"]
+        .iter()
+        .any(|layer| path.starts_with(layer))
 }
 
 pub fn run(_: &[String]) -> Outcome {

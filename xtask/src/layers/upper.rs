@@ -4,15 +4,15 @@ use super::Row;
 
 pub(super) const ROWS: &[Row] = &[
     Row { folder: "crates/services/platform", ours: &[], others: &["serde", "serde_json"] },
-    Row { folder: "crates/services/listener", ours: &["client"], others: &["tokio", "tracing"] },
+    Row { folder: "crates/libraries/listener", ours: &["client"], others: &["tokio", "tracing"] },
     Row {
-        folder: "crates/services/failure-store",
+        folder: "crates/libraries/failure-store",
         ours: &["client"],
         others: &["rusqlite", "thiserror", "tokio", "tracing"],
     },
-    Row { folder: "crates/services/idempotent", ours: &["client"], others: &["tokio-postgres"] },
+    Row { folder: "crates/libraries/idempotent", ours: &["client"], others: &["tokio-postgres"] },
     Row {
-        folder: "crates/services/http",
+        folder: "crates/libraries/service-client",
         ours: &["macros"],
         others: &[
             "http-body-util",
@@ -30,8 +30,16 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/host",
         ours: &[
-            "macros", "base", "audit", "login", "runtime", "tls", "oauth", "client", "platform",
-            "http",
+            "macros",
+            "base",
+            "audit",
+            "login",
+            "runtime",
+            "tls",
+            "oauth",
+            "client",
+            "platform",
+            "service-client",
         ],
         others: &[
             "axum",
@@ -60,8 +68,8 @@ pub(super) const ROWS: &[Row] = &[
     },
     // Each format's usual crate maps it to Rust types. The registry client is hyper.
     Row {
-        folder: "crates/services/serdes",
-        ours: &["base", "schema", "runtime", "tls", "client", "http"],
+        folder: "crates/libraries/serdes",
+        ours: &["base", "schema", "runtime", "tls", "client", "service-client"],
         others: &[
             "apache-avro",
             "base64",
@@ -139,7 +147,7 @@ pub(super) const ROWS: &[Row] = &[
             "redrive",
             "operations",
             "runtime",
-            "http",
+            "service-client",
         ],
         others: &[
             "axum",
@@ -158,12 +166,12 @@ pub(super) const ROWS: &[Row] = &[
     },
     // State stores on disk are fjall.
     Row {
-        folder: "crates/services/streams",
+        folder: "crates/libraries/streams",
         ours: &["base", "records", "streams-formats", "topology", "runtime", "client", "serdes"],
         others: &["fjall", "lsm-tree", "thiserror", "tokio", "tracing"],
     },
     Row {
-        folder: "crates/services/connector-api",
+        folder: "crates/libraries/connector-api",
         ours: &["connect-data", "table-repair"],
         others: &["async-trait", "serde_json", "tokio"],
     },
@@ -231,8 +239,8 @@ pub(super) const ROWS: &[Row] = &[
     },
     // The shared HTTP client is built on hyper and reqwest.
     Row {
-        folder: "crates/services/http-client",
-        ours: &["macros", "base", "connect-data", "connector-api", "tls", "http"],
+        folder: "crates/libraries/http-client",
+        ours: &["macros", "base", "connect-data", "connector-api", "tls", "service-client"],
         others: &[
             "http-body-util",
             "httpdate",
@@ -403,7 +411,7 @@ pub(super) const ROWS: &[Row] = &[
             "host",
             "registry-converters",
             "serdes",
-            "http",
+            "service-client",
         ],
         others: &[
             "axum",
@@ -455,7 +463,7 @@ pub(super) const ROWS: &[Row] = &[
         ],
     },
     Row {
-        folder: "crates/services/postgres",
+        folder: "crates/services/postgres-port",
         ours: &["sql"],
         others: &["bigdecimal", "regex", "thiserror"],
     },
@@ -464,14 +472,14 @@ pub(super) const ROWS: &[Row] = &[
         folder: "crates/services/query",
         ours: &[
             "base",
-            "postgres",
+            "postgres-port",
             "schema",
             "sql",
             "client",
             "host",
             "serdes",
             "streams",
-            "http",
+            "service-client",
             "topic-profile",
         ],
         others: &[
@@ -632,7 +640,6 @@ pub(super) const ROWS: &[Row] = &[
         others: &["serde", "serde_json", "tokio"],
     },
     Row { folder: "crates/testing/pipelines", ours: &[], others: &[] },
-    Row { folder: "crates/testing/released-api", ours: &[], others: &[] },
     // The load generator shares no code with the broker that it measures.
     Row { folder: "crates/testing/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
     Row { folder: "xtask", ours: &["base"], others: &["flate2", "serde_json"] },

@@ -107,7 +107,7 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
     if profile == "dev" {
         eprintln!(
             "Left out: the longest seeded tests, and the tests of the connectors' crates, of the \
-             Streams and serializer libraries, of the test tools and of the released API. `./test \
+             Streams and serializer libraries, and of the test tools. `./test \
              --all` or {PROFILE_VARIABLE}=checked adds them."
         );
     }

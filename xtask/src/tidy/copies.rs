@@ -27,8 +27,8 @@ const MECHANISMS: &[Mechanism] = &[
     },
     Mechanism {
         is_in: |line| line.code.contains("http1::handshake"),
-        homes: &["crates/services/http/"],
-        advice: "use the HTTP client of headwater_http",
+        homes: &["crates/libraries/service-client/"],
+        advice: "use the HTTP client of headwater_service_client",
     },
     Mechanism {
         is_in: |line| {
@@ -102,8 +102,8 @@ mod tests {
             (product, "let era = days / 146_097;", 1),
             (product, "// 146_097 days", 0),
             ("crates/types/java/src/calendar.rs", "let era = days / 146_097;", 0),
-            ("crates/services/http-client/src/lib.rs", "http1::handshake(io)", 1),
-            ("crates/services/http/src/lib.rs", "http1::handshake(io)", 0),
+            ("crates/libraries/http-client/src/lib.rs", "http1::handshake(io)", 1),
+            ("crates/libraries/service-client/src/lib.rs", "http1::handshake(io)", 0),
             (product, concat!("format!(\"%", "{byte:02X}\")"), 1),
             (test, concat!("format!(\"%", "{:02x}\", byte)"), 1),
             (product, "format!(\"%{name} {byte:02x}\")", 0),

@@ -15,7 +15,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_host::platform::connect::{ActiveTopics, Listing, SettingDefinition};
 use headwater_host::platform::{Problem, ServiceReport};
 use headwater_host::{AclOperation, Caller, Context, Resource};
-use headwater_http::percent_encode;
+use headwater_service_client::percent_encode;
 use serde::de::DeserializeOwned;
 
 use crate::api::{ApiError, ErrorKind};

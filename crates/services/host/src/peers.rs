@@ -7,8 +7,8 @@ use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, Request, Response, StatusCode, Uri, header};
 use headwater_base::config::stores::{Store, trust_store};
 use headwater_client::config::Properties;
-use headwater_http::{Connection, read_body};
 use headwater_macros::boxed;
+use headwater_service_client::{Connection, read_body};
 use tokio_rustls::TlsConnector;
 
 use crate::clients::Lazy;
@@ -21,7 +21,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// over in good order.
 const HANDOVER_TIMEOUT: Duration = Duration::from_millis(500);
 
-type Outcome<T = headwater_http::Body> = Result<Response<T>, Box<dyn Error + Send + Sync>>;
+type Outcome<T = headwater_service_client::Body> =
+    Result<Response<T>, Box<dyn Error + Send + Sync>>;
 
 /// An HTTP and HTTPS client. Each request has a connection of its own, so none fails on a
 /// connection that went stale.

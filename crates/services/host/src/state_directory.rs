@@ -64,7 +64,7 @@ pub fn delete_state(directory: &Path) -> io::Result<()> {
 /// The directory name for a cluster's state. The cluster id is percent-encoded, because
 /// `storage format` accepts any text as an id.
 fn file_name(cluster_id: &str) -> String {
-    format!("cluster-{}", headwater_http::percent_encode_name(cluster_id))
+    format!("cluster-{}", headwater_service_client::percent_encode_name(cluster_id))
 }
 
 #[cfg(test)]

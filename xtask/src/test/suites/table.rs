@@ -57,14 +57,14 @@ pub const SUITES: &[Suite] = &[
         run: "xtask/cargo-checked build --tests",
         ..DEFAULTS
     },
-    // A part of those two builds, for `./test`. The client's tests start these examples.
+    // A part of those two builds, for `./test`. The client's tests start this example.
     Suite {
         name: "build-integration",
         load: Load::Background,
         when: When::Basic,
         after: &[],
         run: "xtask/cargo-checked build --bin headwater --bin headwater-sim --test it --test \
-              processes --example database --example 'ac9e3a4-*'",
+              processes --example database",
         ..DEFAULTS
     },
     Suite {
@@ -454,9 +454,9 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::Programs(&[
             BINARY,
-            "crates/services/listener",
-            "crates/services/failure-store",
-            "crates/services/idempotent",
+            "crates/libraries/listener",
+            "crates/libraries/failure-store",
+            "crates/libraries/idempotent",
         ]),
         run: "conformance/scenarios/errors/run headwater",
         ..DEFAULTS

@@ -1,6 +1,6 @@
 //! Sends one HTTP or HTTPS request to a node's metrics endpoint. `ureq-proto` parses the response.
 //!
-//! `headwater-http` is not used, because it neither explains a failed TLS handshake nor detects a
+//! `headwater-service-client` is not used, because it neither explains a failed TLS handshake nor detects a
 //! server that requires TLS, and it limits a response to 64 MiB.
 
 use std::io::{self, Read, Write};

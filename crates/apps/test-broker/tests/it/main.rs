@@ -1,8 +1,6 @@
 //! Tests of the test broker through its public API.
 #![allow(clippy::unwrap_used)]
 
-#[rustfmt::skip]
-mod api_e51ce38;
 mod poll_memory;
 mod secured;
 mod share_consumer;

@@ -132,7 +132,7 @@ mod tests {
             let text = String::from_iter((0..12).map(|_| *random.pick(&PARTS)));
             let _ = (split_password(&text), without_credentials(&text));
 
-            let url = format!("mysql://u:{}@db/x", headwater_http::percent_encode(&text));
+            let url = format!("mysql://u:{}@db/x", headwater_service_client::percent_encode(&text));
             assert_eq!(split_password(&url).unwrap(), ("mysql://u@db/x".to_owned(), Some(text)));
         }
     }

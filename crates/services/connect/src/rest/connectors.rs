@@ -223,7 +223,7 @@ pub(super) fn location(instance: &Instance, name: &str) -> String {
     format!(
         "{}/connectors/{}",
         instance.context.advertised_url(),
-        headwater_http::percent_encode(name)
+        headwater_service_client::percent_encode(name)
     )
 }
 

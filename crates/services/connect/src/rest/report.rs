@@ -109,7 +109,8 @@ async fn add_java_connectors(
     instance.java_connectors.send_replace(listing.clone());
 
     for (name, connector) in listing {
-        let path = format!("/connectors/{}/topics", headwater_http::percent_encode(&name));
+        let path =
+            format!("/connectors/{}/topics", headwater_service_client::percent_encode(&name));
         // Treat an error as an empty topic list, because topic tracking may be disabled.
         let mut used: BTreeMap<String, ActiveTopics> =
             get(java, worker, &headers, &path).await.unwrap_or_default();

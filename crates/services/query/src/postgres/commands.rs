@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use bytes::{Bytes, BytesMut};
-use headwater_postgres::{
+use headwater_postgres_port::{
     Column, Command, CopyFormat, Error, Format, Isolation, Query, Result, state, write_row,
 };
 use pgwire::messages::copy::{CopyData, CopyDone, CopyOutResponse};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use headwater_postgres::{Command, Error, Format, Result, Type, parameter, split, state};
+use headwater_postgres_port::{Command, Error, Format, Result, Type, parameter, split, state};
 use pgwire::messages::PgWireFrontendMessage as Frontend;
 use pgwire::messages::data::{NoData, ParameterDescription};
 use pgwire::messages::extendedquery::{

@@ -1,4 +1,4 @@
-//! The PostgreSQL entrance. `pgwire` encodes and decodes the messages, and `headwater-postgres` has
+//! The PostgreSQL entrance. `pgwire` encodes and decodes the messages, and `headwater-postgres-port` has
 //! the rules that need no I/O.
 //!
 //! | Path | Job |
@@ -32,7 +32,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_host::metrics_text::Kind;
-use headwater_postgres::{Error, state};
+use headwater_postgres_port::{Error, state};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 

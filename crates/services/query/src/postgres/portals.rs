@@ -4,7 +4,7 @@ use std::cell::{Cell, OnceCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use headwater_postgres::{Column, Command, Error, Format, Result, Type, state};
+use headwater_postgres_port::{Column, Command, Error, Format, Result, Type, state};
 use headwater_sql::postgres::Parameter;
 
 use super::rows::Rows;

@@ -6,7 +6,9 @@ use std::time::{Duration, Instant};
 
 use futures_util::FutureExt as _;
 use headwater_host::Login;
-use headwater_postgres::{Column, Error, Query, Result, Settings, Type, UserQuery, state, system};
+use headwater_postgres_port::{
+    Column, Error, Query, Result, Settings, Type, UserQuery, state, system,
+};
 use headwater_sql::ast::Statement;
 use headwater_sql::postgres::{self, Parameter};
 use headwater_sql::{Row, Value};
@@ -208,7 +210,12 @@ impl Executor {
         declared: &[Type],
     ) -> Result<(Vec<Column>, Vec<Type>)> {
         let null = |ty: &Type| {
-            headwater_postgres::parameter(None, headwater_postgres::Format::Text, *ty, *ty)
+            headwater_postgres_port::parameter(
+                None,
+                headwater_postgres_port::Format::Text,
+                *ty,
+                *ty,
+            )
         };
         let nulls = declared.iter().map(null).collect::<Result<Vec<_>>>()?;
 

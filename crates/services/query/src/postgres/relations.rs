@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_host::{AclOperation, Resource};
-use headwater_postgres::system::{Database, Relation};
-use headwater_postgres::{Column, Error, Result, presented_name, state};
+use headwater_postgres_port::system::{Database, Relation};
+use headwater_postgres_port::{Column, Error, Result, presented_name, state};
 use headwater_sql::Source;
 use headwater_sql::postgres::schema_of;
 use tokio::runtime::Handle;
@@ -131,7 +131,7 @@ impl Database for Relations<'_> {
     fn definition(&self, relation: &Relation) -> Result<Option<String>> {
         let Some(source) = self.source(&relation.name)? else { return Ok(None) };
         let statement = wait_for(visible_statement(self.call, &self.listing()?.state, source))?;
-        Ok(headwater_postgres::system::view_query(statement).map(str::to_owned))
+        Ok(headwater_postgres_port::system::view_query(statement).map(str::to_owned))
     }
 
     fn may_read(&self, relation: &Relation) -> Result<bool> {

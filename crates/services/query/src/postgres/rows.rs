@@ -7,7 +7,7 @@ use std::task::Poll;
 
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, LocalBoxFuture};
-use headwater_postgres::{Column, Error, Result, state};
+use headwater_postgres_port::{Column, Error, Result, state};
 use headwater_sql::{Field, ResultRow, Row, Value};
 
 use crate::mutex::lock;

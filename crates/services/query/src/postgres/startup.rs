@@ -11,7 +11,7 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use bytes::Buf as _;
 use headwater_host::{Context, Login};
-use headwater_postgres::{Error, Result, Settings, state};
+use headwater_postgres_port::{Error, Result, Settings, state};
 use pgwire::messages::startup::{Authentication, NegotiateProtocolVersion};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 

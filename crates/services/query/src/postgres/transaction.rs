@@ -1,7 +1,7 @@
 //! Transaction blocks and savepoints. No row is written, so they concern only settings, cursors and
 //! what is read.
 
-use headwater_postgres::{Error, Isolation, Result, Settings, state};
+use headwater_postgres_port::{Error, Isolation, Result, Settings, state};
 use pgwire::messages::response::TransactionStatus;
 
 use super::portals::Portals;

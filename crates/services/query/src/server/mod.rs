@@ -425,5 +425,5 @@ pub(crate) fn address(host: &str, port: u16) -> String {
 
 /// Percent-encodes a name for use as one segment of a URL path.
 pub(crate) fn path_segment(name: &str) -> String {
-    headwater_http::percent_encode_name(name).to_string()
+    headwater_service_client::percent_encode_name(name).to_string()
 }

@@ -37,7 +37,7 @@ fn has_url(settings: &Settings, url: &str) -> bool {
     match connection(settings) {
         [Some(stored), None] => stored == url,
         [Some(stored), Some(password)] => {
-            let encoded = headwater_http::percent_encode(password).to_string();
+            let encoded = headwater_service_client::percent_encode(password).to_string();
             let with = |password: &str| stored.replacen('@', &format!(":{password}@"), 1);
             stored.contains('@')
                 && (url == with(&encoded) || url == with(password) && !password.contains('%'))
