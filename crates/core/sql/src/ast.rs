@@ -6,8 +6,8 @@ pub(crate) mod view;
 
 use serde::{Deserialize, Serialize};
 
+use crate::collection::{CollectionKind, ColumnRole};
 use crate::error::Position;
-use crate::source::{ColumnRole, SourceKind};
 use crate::types::Type;
 pub use managed::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name, default_sql_name,
@@ -30,7 +30,7 @@ pub enum Statement {
         values: Vec<Expr>,
     },
     Drop {
-        kind: SourceKind,
+        kind: CollectionKind,
         name: Name,
         if_exists: bool,
         delete_topic: bool,
@@ -38,7 +38,7 @@ pub enum Statement {
         is_view: bool,
     },
     Alter {
-        kind: SourceKind,
+        kind: CollectionKind,
         name: Name,
         added: Vec<ColumnDefinition>,
     },
@@ -81,7 +81,7 @@ pub enum Statement {
     },
     /// DESCRIBE STREAMS or TABLES.
     DescribeAll {
-        kind: SourceKind,
+        kind: CollectionKind,
         extended: bool,
     },
     DescribeFunction(Name),
@@ -196,7 +196,7 @@ pub type Properties = Vec<(Name, Literal)>;
 /// CREATE STREAM or TABLE, plain or AS SELECT, and CREATE MATERIALIZED VIEW.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Create {
-    pub kind: SourceKind,
+    pub kind: CollectionKind,
     pub name: Name,
     pub or_replace: bool,
     pub if_not_exists: bool,

@@ -11,15 +11,15 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::collection::Collection;
 use crate::error::{Condition, Error, Result, suggestion};
 use crate::plan::{PLAN_VERSION, Plan};
-use crate::source::Source;
 use crate::types::Type;
 use crate::warning::Warning;
 pub use consistency::Consistency;
 pub use functions::SqlFunction;
 pub use indexes::{Index, IndexColumn};
-pub use managed::{ConnectorPhase, ManagedConnector};
+pub use managed::{ConnectorPhase, SourceOrSink};
 pub use replacement::{Replacement, Switch};
 
 /// A query that runs until it is terminated.
@@ -69,7 +69,7 @@ pub struct Command {
 pub enum Change {
     /// Creates or replaces a stream or table. ALTER is stored as a replacement.
     Create {
-        source: Box<Source>,
+        source: Box<Collection>,
         query: Option<Box<PersistentQuery>>,
         replace: bool,
     },
@@ -90,7 +90,7 @@ pub enum Change {
     ReplaceView(String, TopicState),
     /// Creates or changes a source or sink, and declares or redeclares these tables of a source.
     /// The tables that a source no longer lists are dropped.
-    PutConnector(Box<ManagedConnector>, Vec<Source>),
+    PutConnector(Box<SourceOrSink>, Vec<Collection>),
     /// Drops a sink, or a source with its tables.
     DropConnector(String),
     /// Creates or replaces a function.
@@ -139,12 +139,12 @@ impl Command {
 /// the entries.
 #[derive(Clone, Debug, Default)]
 pub struct Catalog {
-    sources: BTreeMap<String, Arc<Source>>,
+    collections: BTreeMap<String, Arc<Collection>>,
     queries: BTreeMap<String, Arc<PersistentQuery>>,
     types: Arc<BTreeMap<String, Type>>,
-    connectors: BTreeMap<String, Arc<ManagedConnector>>,
+    connectors: BTreeMap<String, Arc<SourceOrSink>>,
     /// The last sinks that were dropped, oldest first. A new sink can return to their tables.
-    dropped_sinks: Arc<Vec<Arc<ManagedConnector>>>,
+    dropped_sinks: Arc<Vec<Arc<SourceOrSink>>>,
     indexes: BTreeMap<String, Arc<Index>>,
     functions: Arc<BTreeMap<String, SqlFunction>>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
@@ -153,12 +153,12 @@ pub struct Catalog {
 }
 
 impl Catalog {
-    pub fn source(&self, name: &str) -> Option<&Source> {
-        self.sources.get(name).map(|source| &**source)
+    pub fn collection(&self, name: &str) -> Option<&Collection> {
+        self.collections.get(name).map(|source| &**source)
     }
 
-    pub fn sources(&self) -> impl Iterator<Item = &Source> {
-        self.sources.values().map(|source| &**source)
+    pub fn collections(&self) -> impl Iterator<Item = &Collection> {
+        self.collections.values().map(|source| &**source)
     }
 
     /// Looks up a persistent query by its id, ignoring case.
@@ -182,7 +182,7 @@ impl Catalog {
     pub(crate) fn as_seen_by(&self, plan: &Plan) -> Catalog {
         let mut catalog = self.clone();
         catalog
-            .sources
+            .collections
             .extend(plan.sources().into_iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
         catalog
     }
@@ -207,10 +207,10 @@ impl Catalog {
         self.queries().find(|it| it.owner.as_deref() == Some(name) && it.replacement.is_none())
     }
 
-    /// As [`Catalog::source`], but an unknown name gives an error that suggests a similar one.
-    pub fn require(&self, name: &str) -> Result<&Source> {
-        self.source(name).ok_or_else(|| {
-            let hint = suggestion(name, self.sources.keys().map(String::as_str));
+    /// As [`Catalog::collection`], but an unknown name gives an error that suggests a similar one.
+    pub fn require(&self, name: &str) -> Result<&Collection> {
+        self.collection(name).ok_or_else(|| {
+            let hint = suggestion(name, self.collections.keys().map(String::as_str));
             Error::new(format!("There is no stream or table {name}.{hint}"))
                 .with_cause(Condition::UndefinedRelation)
         })
@@ -218,9 +218,9 @@ impl Catalog {
 
     /// A copy in which a statement can be planned as if the name `name` were still free.
     #[must_use]
-    pub fn without_source(&self, name: &str) -> Self {
+    pub fn without_collection(&self, name: &str) -> Self {
         let mut catalog = self.clone();
-        catalog.sources.remove(name);
+        catalog.collections.remove(name);
         catalog.queries.retain(|_, query| query.owner.as_deref() != Some(name));
         catalog
     }
@@ -249,11 +249,11 @@ impl Catalog {
         };
         match &command.change {
             Change::Create { source, .. } => {
-                drop(self.sources.insert(source.name.clone(), Arc::new((**source).clone())))
+                drop(self.collections.insert(source.name.clone(), Arc::new((**source).clone())))
             }
             Change::Insert(_) => {}
             Change::Drop(name) => {
-                self.sources.remove(name);
+                self.collections.remove(name);
                 self.queries.retain(|_, query| query.owner.as_ref() != Some(name));
             }
             Change::CreateType(name, ty) => {
@@ -300,7 +300,7 @@ impl Catalog {
 
         match &command.change {
             Change::Create { source, replace: false, .. } => {
-                self.source(&source.name).map_or(Ok(()), |Source { kind, name, .. }| {
+                self.collection(&source.name).map_or(Ok(()), |Collection { kind, name, .. }| {
                     refuse(format!(
                         "The {kind} {name} exists already. Use IF NOT EXISTS or OR REPLACE, or \
                          DROP it."
@@ -367,7 +367,7 @@ impl Catalog {
         // log, which is not in the catalog.
         if used.all(|source| {
             source.statement.is_empty()
-                || self.source(&source.name) == Some(source)
+                || self.collection(&source.name) == Some(source)
                 || kept.contains(&source)
         }) && (is_replacement || !self.queries.contains_key(&query.id))
         {

@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 use headwater_topology::Part;
 
 use crate::catalog::{Catalog, PersistentQuery};
+use crate::collection::{Collection, CollectionKind};
 use crate::format::Format;
 use crate::plan::{Join, JoinMethod, Pipeline, Plan, Step};
 use crate::planner::volatile::retracts_volatile_results;
-use crate::source::{Source, SourceKind};
 use crate::temporal::DAY_MS;
 use crate::types::Type;
 use crate::warning::{Warning, WarningCode};
@@ -56,7 +56,7 @@ impl Catalog {
         cautions
     }
 
-    fn caution_about_writers(&self, plan: &Plan, source: &Source) -> Option<String> {
+    fn caution_about_writers(&self, plan: &Plan, source: &Collection) -> Option<String> {
         let name = &source.name;
         let selects_by_position =
             plan.pipeline.aggregate().is_some_and(|it| it.selects_by_position());
@@ -97,11 +97,11 @@ impl Catalog {
     }
 
     /// Whether a stream gets records that an outer join of streams has delayed.
-    pub(crate) fn is_delayed(&self, stream: &Source) -> bool {
+    pub(crate) fn is_delayed(&self, stream: &Collection) -> bool {
         let mut seen = BTreeSet::new();
         let mut waiting = vec![stream];
         while let Some(source) = waiting.pop() {
-            if source.kind == SourceKind::Table || !seen.insert(&source.topic) {
+            if source.kind == CollectionKind::Table || !seen.insert(&source.topic) {
                 continue;
             }
             for writer in self.topic_writers(&source.topic) {
@@ -115,13 +115,14 @@ impl Catalog {
     }
 
     /// Whether a table's topic gets every version of each row, even from a backlog.
-    fn has_all_versions<'a>(&'a self, table: &'a Source, seen: &mut BTreeSet<&'a str>) -> bool {
+    fn has_all_versions<'a>(&'a self, table: &'a Collection, seen: &mut BTreeSet<&'a str>) -> bool {
         if !seen.insert(&table.topic) {
             return true;
         }
 
         self.topic_writers(&table.topic).all(|PersistentQuery { plan, .. }| {
-            let is_derived = |source: &Source| self.topic_writers(&source.topic).next().is_some();
+            let is_derived =
+                |source: &Collection| self.topic_writers(&source.topic).next().is_some();
             let sources = plan.sources();
             let is_mixed = plan.pipeline.repartitions() || sources.iter().any(|it| is_derived(it));
 
@@ -130,8 +131,8 @@ impl Catalog {
                 && sources.into_iter().all(|source| match source.kind {
                     _ if !is_derived(source) => true,
                     _ if !plan.options.followed_topics.contains(&source.topic) => false,
-                    SourceKind::Table => self.has_all_versions(source, seen),
-                    SourceKind::Stream => !self.is_delayed(source),
+                    CollectionKind::Table => self.has_all_versions(source, seen),
+                    CollectionKind::Stream => !self.is_delayed(source),
                 })
         })
     }
@@ -200,11 +201,11 @@ impl Plan {
         let joins_tables = (pipeline.joins())
             .any(|join| matches!(join.method, JoinMethod::Tables | JoinMethod::ForeignKey));
         let has_unchecked_table = self.sink.is_some()
-            && pipeline.source.kind == SourceKind::Table
+            && pipeline.source.kind == CollectionKind::Table
             && pipeline.joins().next().is_none()
             && !is_repartitioned
             && self.options.partitions != Some(1);
-        let has_object_key = |source: &Source| {
+        let has_object_key = |source: &Collection| {
             let key = source.key_format.record_type(&source.fields(Part::Key));
             source.key_format.format == Format::Json
                 && matches!(key, Type::Struct(fields) if !fields.is_empty())
@@ -227,7 +228,7 @@ impl Plan {
             ),
             (
                 self.options.partitions != Some(1)
-                    && pipeline.keyed_sources(true).any(has_object_key),
+                    && pipeline.keyed_inputs(true).any(has_object_key),
                 "its joins and lookups by key miss the JSON keys that a connector has written",
             ),
             (

@@ -6,8 +6,8 @@ use headwater_topology::Part;
 
 use crate::ast::JoinKind;
 use crate::catalog::{Catalog, PersistentQuery};
+use crate::collection::{Collection, CollectionKind, TimestampColumn};
 use crate::plan::{JoinMethod, Pipeline, Plan, Step};
-use crate::source::{Source, SourceKind, TimestampColumn};
 
 /// What a query's results depend on besides its own plan. When that changes, the query must be
 /// started again.
@@ -60,7 +60,7 @@ impl Catalog {
     /// The queries that write a source's topic, and whose event time is also that of the source.
     pub(crate) fn time_writers<'a>(
         &'a self,
-        source: &'a Source,
+        source: &'a Collection,
     ) -> impl Iterator<Item = &'a PersistentQuery> {
         self.topic_writers(&source.topic).filter(|writer| writer.plan.passes_time_to(source))
     }
@@ -68,7 +68,7 @@ impl Catalog {
     fn topic_readers<'a>(
         &'a self,
         writer: &'a PersistentQuery,
-    ) -> impl Iterator<Item = (&'a PersistentQuery, &'a Source)> {
+    ) -> impl Iterator<Item = (&'a PersistentQuery, &'a Collection)> {
         let topic = writer.plan.sink.as_ref().map(|sink| &sink.topic);
         self.queries()
             .flat_map(|query| query.plan.sources().into_iter().map(move |source| (query, source)))
@@ -106,7 +106,7 @@ impl Catalog {
 
     fn add_upstream<'a>(
         &'a self,
-        source: &'a Source,
+        source: &'a Collection,
         seen: &mut BTreeSet<&'a str>,
         upstream: &mut Vec<&'a PersistentQuery>,
     ) {
@@ -128,7 +128,7 @@ impl Catalog {
         query.plan.writes_table()
             && seen.insert(&query.id)
             && self.topic_readers(query).any(|(reader, source)| {
-                source.kind == SourceKind::Table
+                source.kind == CollectionKind::Table
                     && reader.plan.options.followed_topics.contains(&source.topic)
                     && (reader.plan.looked_up_tables().any(|table| table == source)
                         || self.keeps_versions(reader, seen))
@@ -138,11 +138,11 @@ impl Catalog {
 
 impl Plan {
     pub(crate) fn writes_table(&self) -> bool {
-        self.sink.as_ref().is_some_and(|sink| sink.kind == SourceKind::Table)
+        self.sink.as_ref().is_some_and(|sink| sink.kind == CollectionKind::Table)
     }
 
     /// The tables that are joined with a stream.
-    pub(crate) fn looked_up_tables(&self) -> impl Iterator<Item = &Source> {
+    pub(crate) fn looked_up_tables(&self) -> impl Iterator<Item = &Collection> {
         let lookups = self.pipeline.joins().filter(|join| join.method == JoinMethod::StreamTable);
         lookups.map(|join| &join.right.source)
     }
@@ -161,7 +161,7 @@ impl Plan {
 
     /// Whether `reader`, a stream or table on this query's sink topic, gives each result the event
     /// time that it has in this query.
-    fn passes_time_to(&self, reader: &Source) -> bool {
+    fn passes_time_to(&self, reader: &Collection) -> bool {
         let Some(sink) = self.sink.as_ref().filter(|sink| sink.window.is_none()) else {
             return false;
         };
@@ -170,7 +170,7 @@ impl Plan {
     }
 
     /// Whether a column of the sink is a copy of the TIMESTAMP column of the query's only source.
-    fn copies_time_into(&self, sink: &Source, column: &TimestampColumn) -> bool {
+    fn copies_time_into(&self, sink: &Collection, column: &TimestampColumn) -> bool {
         let source = &self.pipeline.source;
         let (Some(own), Some(Step::Project(selected))) =
             (&source.timestamp, self.pipeline.steps.last())

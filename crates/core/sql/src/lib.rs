@@ -25,6 +25,7 @@ mod catalog;
 mod cautions;
 mod chain;
 mod collation;
+mod collection;
 mod error;
 mod expr;
 mod format;
@@ -38,7 +39,6 @@ pub mod postgres;
 mod record;
 mod runtime;
 mod sortable;
-mod source;
 mod temporal;
 mod timestamp;
 mod types;
@@ -50,11 +50,15 @@ use std::sync::Arc;
 
 pub use cast::cast;
 pub use catalog::{
-    Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, ManagedConnector,
-    PersistentQuery, Replacement, SqlFunction, Switch, TopicState,
+    Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, PersistentQuery,
+    Replacement, SourceOrSink, SqlFunction, Switch, TopicState,
 };
 pub use chain::Links;
 pub use collation::{Collation, ColumnOrder};
+pub use collection::{
+    Capture, Collection, CollectionKind, Column, ColumnRole, DatabaseRules, KeyWindow,
+    TimestampColumn,
+};
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{
     Format, FormatSpec, JsonStyle, ProtobufNulls, TypeSurvey, WriterSchema, read_json, write_json,
@@ -70,7 +74,7 @@ pub use plan::index::{IndexScan, KeyRange};
 pub use plan::{PLAN_VERSION, Plan, Tuning};
 pub use planner::{
     Bounds, CapturedColumn, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared,
-    Select, is_altered, processing_log_source,
+    Select, is_altered, processing_log_collection,
 };
 pub use record::{
     ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,
@@ -79,9 +83,6 @@ pub use record::{
 pub use runtime::{
     Built, Decoded, IndexKeys, InputDecoder, Interrupter, LeftOut, Next, RangeCutoff, ResultRow,
     Run, TableStore, ViewFailures, WriteLimits,
-};
-pub use source::{
-    Capture, Column, ColumnRole, DatabaseRules, KeyWindow, Source, SourceKind, TimestampColumn,
 };
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};

@@ -1,7 +1,7 @@
 //! Query plans, each a sequence of steps over rows. Plans are stored, so that a query runs
 //! unchanged after a server upgrade.
 //!
-//! A row read from a stream or table has the columns of [`Source::row_columns`], followed by the
+//! A row read from a stream or table has the columns of [`Collection::row_columns`], followed by the
 //! pseudo columns. Each plan step documents the columns that it outputs. The record key is passed
 //! alongside the row, which also has a copy of the key columns.
 
@@ -17,9 +17,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ast::{JoinKind, Window, Within};
+use crate::collection::{Collection, CollectionKind, ColumnRole, KeyWindow};
 use crate::expr::{Expr, Op, joined};
 use crate::format::FormatSpec;
-use crate::source::{ColumnRole, KeyWindow, Source, SourceKind};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
 pub(crate) use compared::ComparedColumns;
@@ -44,7 +44,7 @@ pub struct Plan {
     pub(crate) pipeline: Pipeline,
     /// The stream or table that the query writes; `None` for the query that materializes a SOURCE
     /// table.
-    pub sink: Option<Source>,
+    pub sink: Option<Collection>,
     #[serde(default)]
     pub(crate) options: Options,
 }
@@ -106,7 +106,7 @@ pub struct Tuning {
 /// and joins, applied to its rows.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Pipeline {
-    pub source: Source,
+    pub source: Collection,
     /// For each column of the row, whether a step of the query reads it. Unused columns are NULL,
     /// which keeps stored rows small.
     pub used: Vec<bool>,
@@ -326,7 +326,7 @@ impl Plan {
         let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)
             || self.pipeline.steps.iter().any(is_foreign);
         self.pipeline
-            .keyed_sources(self.options.source_order && self.sink.is_some())
+            .keyed_inputs(self.options.source_order && self.sink.is_some())
             .filter(|_| self.options.watermarks || hashes)
             .map(|source| source.topic.as_str())
             .collect()
@@ -341,7 +341,7 @@ impl Plan {
     }
 
     /// The streams and tables that the query reads, from left to right.
-    pub fn sources(&self) -> Vec<&Source> {
+    pub fn sources(&self) -> Vec<&Collection> {
         let inputs = self.pipeline.all().filter(|pipeline| !pipeline.has_no_input());
         inputs.map(|pipeline| &pipeline.source).collect()
     }
@@ -390,7 +390,7 @@ impl Pipeline {
         let right_steps = self.joins().flat_map(|join| &join.right.steps);
         let mut joined = self.steps[..last_join.unwrap_or(0)].iter().chain(right_steps);
 
-        self.all().all(|it| it.source.kind == SourceKind::Table)
+        self.all().all(|it| it.source.kind == CollectionKind::Table)
             && self.joins().all(|join| join.method == JoinMethod::Tables)
             && !joined.any(|step| step.groups() || matches!(step, Step::RepartitionTable(_)))
     }
@@ -412,9 +412,11 @@ impl Pipeline {
     /// The non-windowed sources that are joined or grouped without repartitioning, and so rely on
     /// how their topics are partitioned. With `includes_tables`, so does every other table, since
     /// it would have a key once for each partition that has it.
-    pub fn keyed_sources(&self, includes_tables: bool) -> impl Iterator<Item = &Source> {
+    pub fn keyed_inputs(&self, includes_tables: bool) -> impl Iterator<Item = &Collection> {
         let is_keyed = self.first_keyed_step().is_some()
-            || includes_tables && self.source.kind == SourceKind::Table && self.view().is_none();
+            || includes_tables
+                && self.source.kind == CollectionKind::Table
+                && self.view().is_none();
         let keyed = self.all().filter(move |it| is_keyed && !it.starts_with_repartition());
         keyed.map(|it| &it.source).filter(|source| source.window.is_none())
     }
@@ -427,7 +429,7 @@ impl Pipeline {
     }
 
     pub fn explain(&self, f: &mut fmt::Formatter<'_>, indent: &str) -> fmt::Result {
-        let Source { kind, name, topic, .. } = &self.source;
+        let Collection { kind, name, topic, .. } = &self.source;
         match topic.as_str() {
             _ if self.has_no_input() => writeln!(f, "{indent}Read no input")?,
             "" => writeln!(f, "{indent}Read the subquery {name}")?,
@@ -487,7 +489,7 @@ impl Pipeline {
 impl fmt::Display for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.pipeline.explain(f, "")?;
-        self.sink.iter().try_for_each(|Source { kind, name, topic, .. }| {
+        self.sink.iter().try_for_each(|Collection { kind, name, topic, .. }| {
             writeln!(f, "Write {kind} {name} to topic {topic}")
         })
     }

@@ -6,10 +6,10 @@ use headwater_schema::with_usual_year;
 
 use crate::ast::Statement;
 use crate::catalog::Catalog;
+use crate::collection::Collection;
 use crate::error::{Error, ValueError};
 use crate::expr::postgres::cast;
 use crate::planner::Select;
-use crate::source::Source;
 use crate::temporal::{DAY_MS, civil};
 use crate::types::{Field, Type};
 use crate::value::Value;
@@ -26,7 +26,7 @@ pub fn parse(text: &str, catalog: &Catalog, parameters: &[Parameter]) -> Result<
 }
 
 /// The schema with which a query can qualify a view or table, in upper case, if it is known.
-pub fn schema_of(source: &Source) -> Option<String> {
+pub fn schema_of(source: &Collection) -> Option<String> {
     crate::parser::schema_of(source)
 }
 

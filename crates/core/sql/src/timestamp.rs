@@ -4,8 +4,8 @@
 use headwater_java::date_time_formatter::DateTimeFormatter;
 use headwater_topology::Part;
 
+use crate::collection::{Collection, TimestampColumn};
 use crate::error::{Error, Result, ValueError, suggestion};
-use crate::source::{Source, TimestampColumn};
 use crate::types::Type;
 use crate::value::Value;
 use crate::zone::Zone;
@@ -19,7 +19,7 @@ pub(crate) struct TimestampReader {
 }
 
 impl TimestampReader {
-    pub fn new(source: &Source) -> Result<Option<TimestampReader>> {
+    pub fn new(source: &Collection) -> Result<Option<TimestampReader>> {
         let Some(TimestampColumn { column: name, pattern }) = &source.timestamp else {
             return Ok(None);
         };

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use super::managed::ManagedConnector;
+use super::managed::SourceOrSink;
 use super::{Catalog, PersistentQuery};
 use crate::plan::Plan;
 
@@ -15,7 +15,7 @@ use crate::plan::Plan;
 pub enum Consistency<'a> {
     /// Each commit is the result for a state that the database of `source` had.
     WholeTransactions {
-        source: &'a ManagedConnector,
+        source: &'a SourceOrSink,
         /// The queries of the views among the inputs, by their topics.
         upstream: BTreeMap<String, &'a PersistentQuery>,
         /// The topics of the inputs that are [`Consistency::WithoutInput`].
@@ -24,7 +24,7 @@ pub enum Consistency<'a> {
     /// The view reads nothing, or only other such views. Its rows fit every state of a database.
     WithoutInput,
     /// The view can show part of a transaction, because this source was created by release 0.4.0.
-    SourceWithoutCuts(&'a ManagedConnector),
+    SourceWithoutCuts(&'a SourceOrSink),
     SeveralSources,
     /// An input is neither a captured table nor a view of those.
     OtherInput,
@@ -100,7 +100,7 @@ impl fmt::Display for Consistency<'_> {
             Self::WholeTransactions { source, .. } => {
                 write!(out, "Consistency: whole transactions of the source {}", source.name)
             }
-            Self::SourceWithoutCuts(ManagedConnector { name, .. }) => write!(
+            Self::SourceWithoutCuts(SourceOrSink { name, .. }) => write!(
                 out,
                 "{EVENTUAL} the source is of release 0.4.0. For whole transactions, run ALTER \
                  SOURCE {name} ENABLE WHOLE TRANSACTIONS"

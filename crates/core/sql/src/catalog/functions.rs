@@ -68,7 +68,7 @@ impl Catalog {
     }
 
     fn tables_of_source<'a>(&'a self, source: &'a str) -> impl Iterator<Item = &'a String> {
-        let tables = self.sources().filter(move |table| {
+        let tables = self.collections().filter(move |table| {
             table.capture.as_ref().is_some_and(|capture| capture.source == source)
         });
         tables.map(|table| &table.name)

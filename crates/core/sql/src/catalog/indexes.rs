@@ -85,7 +85,7 @@ impl Catalog {
     }
 
     fn has_columns_of(&self, index: &Index) -> bool {
-        let view = self.source(&index.view).filter(|source| source.is_view);
+        let view = self.collection(&index.view).filter(|source| source.is_view);
         view.is_some_and(|view| index.columns.iter().all(|it| view.column(&it.name).is_some()))
     }
 

@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 
 use super::{Catalog, Change, Command};
 use crate::ast::{ConnectorKind, TableMapping};
+use crate::collection::Collection;
 use crate::error::{Error, Result};
-use crate::source::Source;
 
 const MAX_DROPPED_SINKS: usize = 1000;
 
 /// A source or a sink. Its settings and its password are only in Connect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ManagedConnector {
+pub struct SourceOrSink {
     pub name: String,
     pub kind: ConnectorKind,
     pub phase: ConnectorPhase,
@@ -44,7 +44,7 @@ pub enum ConnectorPhase {
     Dropping,
 }
 
-impl ManagedConnector {
+impl SourceOrSink {
     /// The name in Connect, which is also the prefix of a source's topics.
     pub fn connector_name(&self) -> String {
         self.name.to_lowercase()
@@ -76,44 +76,44 @@ impl ManagedConnector {
 }
 
 impl Catalog {
-    pub fn connector(&self, name: &str) -> Option<&ManagedConnector> {
+    pub fn connector(&self, name: &str) -> Option<&SourceOrSink> {
         self.connectors.get(name).map(|connector| &**connector)
     }
 
-    pub fn connectors(&self) -> impl Iterator<Item = &ManagedConnector> {
+    pub fn connectors(&self) -> impl Iterator<Item = &SourceOrSink> {
         self.connectors.values().map(|connector| &**connector)
     }
 
     /// The tables that a source writes, or the table or view that a sink reads.
-    pub fn tables_of(&self, connector: &ManagedConnector) -> Vec<&Source> {
-        connector.tables.iter().filter_map(|table| self.source(&table.sql_name)).collect()
+    pub fn tables_of(&self, connector: &SourceOrSink) -> Vec<&Collection> {
+        connector.tables.iter().filter_map(|table| self.collection(&table.sql_name)).collect()
     }
 
     /// The source that writes a table.
-    pub fn capturer(&self, table: &str) -> Option<&ManagedConnector> {
-        self.connector(&self.source(table)?.capture.as_ref()?.source)
+    pub fn capturer(&self, table: &str) -> Option<&SourceOrSink> {
+        self.connector(&self.collection(table)?.capture.as_ref()?.source)
     }
 
     /// The sinks that read a table or view.
-    pub fn sinks_of(&self, table: &str) -> Vec<&ManagedConnector> {
+    pub fn sinks_of(&self, table: &str) -> Vec<&SourceOrSink> {
         let sinks = self.connectors().filter(|it| it.kind == ConnectorKind::Sink);
         sinks.filter(|sink| sink.table(table).is_some()).collect()
     }
 
     /// The dropped sinks of this cluster that have written a table with this name, newest first.
     /// Only the token in the table's comment tells whether it is the same table.
-    pub fn dropped_sinks(&self, table: &str, cluster_id: &str) -> Vec<&ManagedConnector> {
+    pub fn dropped_sinks(&self, table: &str, cluster_id: &str) -> Vec<&SourceOrSink> {
         let sinks = self.dropped_sinks.iter().rev().map(|sink| &**sink);
         sinks
             .filter(|sink| sink.tables[0].table == table && sink.cluster_id == cluster_id)
             .collect()
     }
 
-    pub(super) fn put_connector(&mut self, connector: &ManagedConnector, tables: &[Source]) {
+    pub(super) fn put_connector(&mut self, connector: &SourceOrSink, tables: &[Collection]) {
         self.connectors.insert(connector.name.clone(), Arc::new(connector.clone()));
         Arc::make_mut(&mut self.dropped_sinks).retain(|dropped| dropped.token != connector.token);
-        self.sources.extend(tables.iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
-        self.sources.retain(|name, table| {
+        self.collections.extend(tables.iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
+        self.collections.retain(|name, table| {
             table.capture.as_ref().is_none_or(|it| it.source != connector.name)
                 || connector.table(name).is_some()
         });
@@ -126,7 +126,8 @@ impl Catalog {
             dropped.push(sink);
             dropped.drain(..dropped.len().saturating_sub(MAX_DROPPED_SINKS));
         }
-        self.sources.retain(|_, table| table.capture.as_ref().is_none_or(|it| it.source != name));
+        self.collections
+            .retain(|_, table| table.capture.as_ref().is_none_or(|it| it.source != name));
     }
 
     pub(super) fn check_connectors(&self, command: &Command) -> Result<()> {
@@ -137,7 +138,9 @@ impl Catalog {
         match &command.change {
             Change::Drop(name) => self.require_unmanaged(name),
             Change::Create { source, replace: true, .. }
-                if self.source(&source.name).is_some_and(|old| old.columns != source.columns) =>
+                if self
+                    .collection(&source.name)
+                    .is_some_and(|old| old.columns != source.columns) =>
             {
                 self.require_unmanaged(&source.name)
             }
@@ -155,7 +158,7 @@ impl Catalog {
                 }
                 (ConnectorKind::Source, _) => self.check_tables(connector, tables),
                 (ConnectorKind::Sink, ConnectorPhase::Creating) => {
-                    let is_rival = |it: &&ManagedConnector| {
+                    let is_rival = |it: &&SourceOrSink| {
                         it.token == connector.token && it.name != connector.name
                     };
                     if let Some(other) = self.connectors().find(is_rival) {
@@ -189,13 +192,13 @@ impl Catalog {
 
     fn require_unmanaged(&self, table: &str) -> Result<()> {
         let message = match (self.capturer(table), self.sinks_of(table).first()) {
-            (Some(ManagedConnector { name, .. }), _) => {
+            (Some(SourceOrSink { name, .. }), _) => {
                 format!(
                     "The table {table} belongs to the source {name}. Run ALTER SOURCE {name} DROP \
                      TABLES ({table})."
                 )
             }
-            (None, Some(ManagedConnector { name, .. })) => {
+            (None, Some(SourceOrSink { name, .. })) => {
                 format!("{table} is used by the sink {name}. Run DROP SINK {name} first.")
             }
             (None, None) => return Ok(()),
@@ -205,12 +208,12 @@ impl Catalog {
 
     fn require_unused(&self, subject: &str, tables: &[TableMapping]) -> Result<()> {
         let mut users = BTreeSet::new();
-        for table in tables.iter().filter_map(|it| self.source(&it.sql_name)) {
+        for table in tables.iter().filter_map(|it| self.collection(&it.sql_name)) {
             users.extend(self.readers(&table.name).map(|it| it.owner.as_deref().unwrap_or(&it.id)));
             users.extend(self.sinks_of(&table.name).into_iter().map(|sink| &*sink.name));
 
             let aliases =
-                self.sources().filter(|it| it.topic == table.topic && it.name != table.name);
+                self.collections().filter(|it| it.topic == table.topic && it.name != table.name);
             users.extend(aliases.map(|it| &*it.name));
         }
 
@@ -221,15 +224,15 @@ impl Catalog {
         Err(Error::new(format!("The {subject} is used by {users}. DROP those first.")))
     }
 
-    fn check_tables(&self, source: &ManagedConnector, tables: &[Source]) -> Result<()> {
-        for (index, table @ Source { name, topic, .. }) in tables.iter().enumerate() {
+    fn check_tables(&self, source: &SourceOrSink, tables: &[Collection]) -> Result<()> {
+        for (index, table @ Collection { name, topic, .. }) in tables.iter().enumerate() {
             let is_redeclared = self.capturer(name).is_some_and(|it| it.name == source.name)
-                && self.source(name).is_some_and(|it| it.topic == *topic);
+                && self.collection(name).is_some_and(|it| it.topic == *topic);
             if is_redeclared {
                 continue;
             }
 
-            for other in self.sources().chain(&tables[..index]) {
+            for other in self.collections().chain(&tables[..index]) {
                 if other.name == table.name {
                     return Err(Error::new(format!(
                         "The name {name} is taken. Give the table another one with AS."

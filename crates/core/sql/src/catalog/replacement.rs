@@ -113,7 +113,7 @@ impl Catalog {
 
         if let Some(view) = query.plan.sink.clone() {
             query.topics.insert(view.topic.clone(), start.clone());
-            self.sources.insert(view.name.clone(), Arc::new(view));
+            self.collections.insert(view.name.clone(), Arc::new(view));
         }
     }
 

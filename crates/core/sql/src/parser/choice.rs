@@ -12,8 +12,8 @@ use super::parse_with;
 use super::schemas::schema_of;
 use crate::ast::{Name, Statement, default_sql_name};
 use crate::catalog::Catalog;
+use crate::collection::Collection;
 use crate::error::{Error, Result};
-use crate::source::Source;
 
 /// The grammar, functions and rules of a statement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,9 +75,10 @@ fn has_postgres_inputs(select: &Statement, catalog: &Catalog) -> bool {
 }
 
 /// The source with a name that its schema may precede. Any other name with dots is that of a topic.
-fn named_source<'a>(name: &str, catalog: &'a Catalog) -> Option<&'a Source> {
-    let find =
-        |name: &str| catalog.source(name).or_else(|| catalog.source(&default_sql_name(name)));
+fn named_source<'a>(name: &str, catalog: &'a Catalog) -> Option<&'a Collection> {
+    let find = |name: &str| {
+        catalog.collection(name).or_else(|| catalog.collection(&default_sql_name(name)))
+    };
     let Some((schema, bare)) = name.rsplit_once('.') else { return find(name) };
     if schema.eq_ignore_ascii_case("PUBLIC")
         && let Some(source) = find(bare)
@@ -85,11 +86,11 @@ fn named_source<'a>(name: &str, catalog: &'a Catalog) -> Option<&'a Source> {
         return Some(source);
     }
 
-    if catalog.sources().any(|source| source.topic.eq_ignore_ascii_case(name)) {
+    if catalog.collections().any(|source| source.topic.eq_ignore_ascii_case(name)) {
         return find(name);
     }
     let captured_topic = format!(".{}", name.to_lowercase());
-    let is_of_schema = |source: &&Source| {
+    let is_of_schema = |source: &&Collection| {
         schema_of(source).is_some_and(|own| own.eq_ignore_ascii_case(schema))
             || source.topic.to_lowercase().ends_with(&captured_topic)
     };

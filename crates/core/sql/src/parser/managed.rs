@@ -136,7 +136,12 @@ impl Cursor<'_, '_> {
         let table = self.database_identifier()?;
         let columns = self.column_list()?;
         if self.take("AS") {
-            return Ok(TableMapping { schema, table, sql_name: self.source_name()?.text, columns });
+            return Ok(TableMapping {
+                schema,
+                table,
+                sql_name: self.collection_name()?.text,
+                columns,
+            });
         }
 
         let sql_name = default_sql_name(&table);

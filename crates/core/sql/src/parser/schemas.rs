@@ -8,10 +8,10 @@ use sqlparser::tokenizer::{Token, TokenWithSpan, Tokenizer};
 
 use super::dialect::StreamDialect;
 use crate::catalog::Catalog;
-use crate::source::Source;
+use crate::collection::Collection;
 
 /// The schema of a view or table in upper case, if it is known.
-pub(crate) fn schema_of(source: &Source) -> Option<String> {
+pub(crate) fn schema_of(source: &Collection) -> Option<String> {
     if source.is_view {
         let dialect = StreamDialect::default();
         let tokens = Tokenizer::new(&dialect, &source.statement).tokenize_with_location().ok()?;
@@ -52,6 +52,6 @@ pub(super) fn is_about_index(tokens: &[TokenWithSpan]) -> bool {
 
 /// The schema of each view that has one, by the view's name.
 pub(super) fn of_views(catalog: &Catalog) -> BTreeMap<String, String> {
-    let views = catalog.sources().filter(|source| source.is_view);
+    let views = catalog.collections().filter(|source| source.is_view);
     views.filter_map(|view| Some((view.name.clone(), schema_of(view)?))).collect()
 }

@@ -6,8 +6,8 @@ use super::cursor::Cursor;
 use crate::ast::{
     ColumnDefinition, ConnectorKind, Create, Listing, Name, Properties, Statement, default_sql_name,
 };
+use crate::collection::{CollectionKind, ColumnRole};
 use crate::error::{Error, Result};
-use crate::source::{ColumnRole, SourceKind};
 
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 
@@ -35,8 +35,8 @@ const STATEMENTS: [(&str, Rule); 20] = [
     ("ASSERT", |it| it.assertion()),
 ];
 
-const KINDS: [(&str, SourceKind); 2] =
-    [("STREAM", SourceKind::Stream), ("TABLE", SourceKind::Table)];
+const KINDS: [(&str, CollectionKind); 2] =
+    [("STREAM", CollectionKind::Stream), ("TABLE", CollectionKind::Table)];
 
 const LISTINGS: [(&str, Listing); 18] = [
     ("STREAMS", Listing::Streams),
@@ -61,7 +61,7 @@ const LISTINGS: [(&str, Listing); 18] = [
 
 /// The characters in the name of a stream or table are restricted, because it becomes part of topic
 /// names.
-pub(super) fn require_source_name(name: Name) -> Result<Name> {
+pub(super) fn require_collection_name(name: Name) -> Result<Name> {
     let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
     if !name.text.chars().all(is_legal) || name.text.len() > 128 {
         let rule = "The name of a stream or table has at most 128 ASCII letters, digits, '.', '_' \
@@ -140,7 +140,7 @@ impl Cursor<'_, '_> {
         let read_only = self.take("SOURCE");
         let kind = self.choose(&KINDS)?;
         let if_not_exists = self.take("IF NOT EXISTS");
-        let name = self.source_name()?;
+        let name = self.collection_name()?;
         let columns = if *self.peek(0) == Token::LParen {
             self.parenthesized(|it| it.column(kind))?
         } else {
@@ -169,21 +169,21 @@ impl Cursor<'_, '_> {
     }
 
     /// Parses the name of a new stream or table.
-    pub(super) fn source_name(&mut self) -> Result<Name> {
-        require_source_name(self.name()?)
+    pub(super) fn collection_name(&mut self) -> Result<Name> {
+        require_collection_name(self.name()?)
     }
 
-    fn column(&mut self, kind: SourceKind) -> Result<ColumnDefinition> {
+    fn column(&mut self, kind: CollectionKind) -> Result<ColumnDefinition> {
         let name = self.name()?;
         let ty = self.data_type()?;
         let position = self.position();
         let is_primary = self.take("PRIMARY KEY");
         let role = if is_primary || self.take("KEY") {
             match (kind, is_primary) {
-                (SourceKind::Stream, true) => {
+                (CollectionKind::Stream, true) => {
                     return Err(Error::at(position, "Write KEY: only a table has a PRIMARY KEY."));
                 }
-                (SourceKind::Table, false) => {
+                (CollectionKind::Table, false) => {
                     return Err(Error::at(position, "Write PRIMARY KEY for the key of a table."));
                 }
                 _ => ColumnRole::Key,
@@ -289,7 +289,8 @@ impl Cursor<'_, '_> {
             self.take("EXTENDED");
             return Ok(Statement::DescribeManaged(kind, name));
         }
-        for (word, kind) in [("STREAMS", SourceKind::Stream), ("TABLES", SourceKind::Table)] {
+        for (word, kind) in [("STREAMS", CollectionKind::Stream), ("TABLES", CollectionKind::Table)]
+        {
             if self.take(word) {
                 return Ok(Statement::DescribeAll { kind, extended: self.take("EXTENDED") });
             }

@@ -4,8 +4,8 @@
 use headwater_topology::Part;
 
 use super::{Pipeline, Step};
+use crate::collection::{Collection, CollectionKind};
 use crate::expr::{Expr, Op};
-use crate::source::{Source, SourceKind};
 
 /// The position of a column, followed by those of the struct fields below it.
 type Path = Vec<usize>;
@@ -67,13 +67,13 @@ impl ComparedColumns {
     }
 
     /// Whether the field at `path` of a source's key or value is compared.
-    pub fn contains(&self, source: &Source, part: Part, path: &[usize]) -> bool {
+    pub fn contains(&self, source: &Collection, part: Part, path: &[usize]) -> bool {
         let mut in_row = path.to_vec();
         if part == Part::Key {
             in_row[0] += source.fields(Part::Value).len();
         }
 
-        part == Part::Key && source.kind == SourceKind::Table
+        part == Part::Key && source.kind == CollectionKind::Table
             || self.0.iter().any(|(topic, it)| *topic == source.topic && in_row.starts_with(it))
     }
 }

@@ -9,8 +9,8 @@ use headwater_topology::Part;
 
 use super::Pipeline;
 use crate::ast::Direction;
+use crate::collection::Collection;
 use crate::expr::Expr;
-use crate::source::Source;
 
 /// A longer key is cut to this size, so rows with equal keys of this size can differ.
 pub(crate) const MAX_KEY_BYTES: usize = 2_048;
@@ -67,7 +67,7 @@ impl fmt::Display for IndexScan {
 }
 
 /// The position of a column in the rows of a view. The hidden key column has none.
-pub(crate) fn column_position(view: &Source, name: &str) -> Option<usize> {
+pub(crate) fn column_position(view: &Collection, name: &str) -> Option<usize> {
     view.fields(Part::Value).iter().position(|field| field.name == name)
 }
 

@@ -9,8 +9,8 @@ use super::clock::Clocked;
 use super::{Pipeline, Plan, Step};
 use crate::ast::{Direction, JoinKind};
 use crate::collation::{Collation, ColumnOrder};
+use crate::collection::Collection;
 use crate::expr::{Expr, Op, joined, postgres};
-use crate::source::Source;
 use crate::types::Type;
 
 /// The only step of a view's pipeline, whose source is the view's first input.
@@ -256,7 +256,7 @@ impl Matching {
 impl Pipeline {
     /// This input without its TIMESTAMP column's role, which would skip a row where that is NULL.
     pub fn with_record_times(&self) -> Pipeline {
-        let source = Source { timestamp: None, ..self.source.clone() };
+        let source = Collection { timestamp: None, ..self.source.clone() };
         Pipeline { source, used: self.used.clone(), steps: Vec::new() }
     }
 
@@ -297,7 +297,9 @@ impl View {
     /// and the collations.
     pub fn checked_input(&self, input: &Pipeline) -> Pipeline {
         let mut input = input.with_record_times();
-        let Source { name, capture: Some(capture), .. } = &mut input.source else { return input };
+        let Collection { name, capture: Some(capture), .. } = &mut input.source else {
+            return input;
+        };
 
         for (_, column) in self.ordered_enums.iter().filter(|(table, _)| table == name) {
             if let Some(ColumnOrder::Labels(labels)) = capture.rules.column_orders.get(column) {

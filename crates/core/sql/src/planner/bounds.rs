@@ -6,9 +6,9 @@ use std::sync::Arc;
 use headwater_topology::Part;
 
 use crate::ast::Comparison;
+use crate::collection::{Collection, CollectionKind};
 use crate::expr::{Expr, Op, eval};
 use crate::host::Host;
-use crate::source::{Source, SourceKind};
 use crate::types::Type;
 use crate::value::{Row, Value};
 
@@ -36,7 +36,7 @@ impl Bounds {
     /// Derives a source's read bounds from WHERE. `offset` is the position of the source's columns
     /// in the joined row.
     pub(super) fn new(
-        source: &Source,
+        source: &Collection,
         offset: usize,
         filter: Option<&Expr>,
         host: &Arc<dyn Host>,
@@ -48,7 +48,7 @@ impl Bounds {
         let values = |column: usize| filter.and_then(|filter| values(filter, column, host));
         // Offset and time bounds apply only to streams: in a table, a later record outside the
         // bounds still replaces its key's row.
-        let is_stream = source.kind == SourceKind::Stream;
+        let is_stream = source.kind == CollectionKind::Stream;
 
         let key_count = source.fields(Part::Key).len();
 

@@ -2,10 +2,10 @@
 
 use super::Planner;
 use crate::collation::ColumnOrder;
+use crate::collection::{Capture, Collection, CollectionKind, Column, ColumnRole};
 use crate::error::{Error, Result};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::{Format, FormatSpec};
-use crate::source::{Capture, Column, ColumnRole, Source, SourceKind};
 use crate::types::{PostgresType, Type};
 
 pub struct CapturedColumn {
@@ -38,7 +38,7 @@ impl Planner<'_> {
         topic: &str,
         columns: &[CapturedColumn],
         mut capture: Capture,
-    ) -> Result<Source> {
+    ) -> Result<Collection> {
         let mut format = FormatSpec::new(Format::Avro);
         let mut declared = Vec::new();
         for CapturedColumn { name, field, ty, postgres_type, order, collation_name, is_key } in
@@ -59,13 +59,13 @@ impl Planner<'_> {
             declared.push(Column { name, ty: ty.clone(), role });
         }
 
-        let table = Source {
-            kind: SourceKind::Table,
+        let table = Collection {
+            kind: CollectionKind::Table,
             key_format: format.clone(),
             value_format: format,
             statement: format!("CREATE SOURCE {} …;", capture.source),
             capture: Some(capture),
-            ..Source::undeclared(name, topic, declared)
+            ..Collection::undeclared(name, topic, declared)
         };
         self.check_source(&table)
             .map_err(|error| Error::new(format!("{name} cannot be declared: {}", error.message)))?;

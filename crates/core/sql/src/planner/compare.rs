@@ -7,9 +7,9 @@
 use super::{Planned, Planner, Prepared};
 use crate::ast::{Create, Name, Query, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Switch, TopicState};
+use crate::collection::Collection;
 use crate::error::{Error, Result};
 use crate::parser::parse;
-use crate::source::Source;
 
 impl Create {
     /// The statement without OR REPLACE and IF NOT EXISTS, which do not change what it defines.
@@ -21,7 +21,7 @@ impl Create {
 
 impl Catalog {
     /// The CREATE of a stream, table or view, as it was last written.
-    pub fn stored_statement(&self, source: &Source) -> Option<Create> {
+    pub fn stored_statement(&self, source: &Collection) -> Option<Create> {
         match parse(&source.statement, self) {
             Ok(Statement::Create(create)) => Some(create.plain()),
             _ => None,
@@ -43,14 +43,14 @@ impl Catalog {
     }
 }
 
-fn created(prepared: &Prepared) -> &Source {
+fn created(prepared: &Prepared) -> &Collection {
     match &prepared.command.change {
         Change::Create { source, .. } => source,
         _ => unreachable!("the name is free, so CREATE replaces nothing"),
     }
 }
 
-fn column_names(source: &Source) -> Vec<&str> {
+fn column_names(source: &Collection) -> Vec<&str> {
     source.columns.iter().map(|column| column.name.as_str()).collect()
 }
 
@@ -62,7 +62,7 @@ fn has_same_result(left: Option<&PersistentQuery>, right: Option<&PersistentQuer
 
 impl Planner<'_> {
     /// Whether `create` defines the stream, table or view `old`.
-    pub fn is_defined_by(&self, old: &Source, create: &Create) -> Result<bool> {
+    pub fn is_defined_by(&self, old: &Collection, create: &Create) -> Result<bool> {
         let create = create.plain();
         let Some(stored) = self.catalog.stored_statement(old) else { return Ok(false) };
         if create.view.is_some() != old.is_view {
@@ -82,7 +82,7 @@ impl Planner<'_> {
 
         let new = self.plan_instead_of(old, create)?;
         if stored.query.is_none() && stored.view.is_none() && is_altered(old, &stored) {
-            return Ok(*created(&new) == Source { statement: String::new(), ..old.clone() });
+            return Ok(*created(&new) == Collection { statement: String::new(), ..old.clone() });
         }
 
         Ok(self.plan_instead_of(old, stored).is_ok_and(|stored| {
@@ -99,12 +99,12 @@ impl Planner<'_> {
     }
 
     /// Plans a statement as if `old` did not exist. The plan has no text.
-    fn plan_instead_of(&self, old: &Source, create: Create) -> Result<Prepared> {
+    fn plan_instead_of(&self, old: &Collection, create: Create) -> Result<Prepared> {
         if create.view.is_some() {
             return self.plan_in_place_of(old, self.catalog, create, "");
         }
 
-        let planner = Planner { catalog: &self.catalog.without_source(&old.name), ..*self };
+        let planner = Planner { catalog: &self.catalog.without_collection(&old.name), ..*self };
         match planner.plan(&Statement::Create(create), "")? {
             Planned::Command(prepared) => Ok(*prepared),
             _ => Err(Error::new("This statement has no plan.")),
@@ -134,7 +134,7 @@ impl Planner<'_> {
 }
 
 /// Whether ALTER has added columns to those that a statement lists.
-pub fn is_altered(source: &Source, stored: &Create) -> bool {
+pub fn is_altered(source: &Collection, stored: &Create) -> bool {
     let is_value = |role: &crate::ColumnRole| *role == crate::ColumnRole::Value;
     let listed = stored.columns.iter().filter(|column| is_value(&column.role)).count();
     listed > 0 && listed < source.columns.iter().filter(|column| is_value(&column.role)).count()

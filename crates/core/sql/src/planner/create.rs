@@ -12,6 +12,7 @@ use super::rebuild::with_rebuild_steps;
 use super::{NewTopic, Planner, Prepared, from};
 use crate::ast::{ColumnDefinition, Create, Name};
 use crate::catalog::{Change, PersistentQuery};
+use crate::collection::{Collection, CollectionKind, Column, ColumnRole};
 use crate::error::{Error, Result, suggestion};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::{self, Format, FormatSpec, WriterSchema};
@@ -19,7 +20,6 @@ use crate::host::TopicInfo;
 use crate::limits::{MAX_COLUMNS, SAMPLE_RECORDS};
 use crate::plan::Plan;
 use crate::record::infer;
-use crate::source::{Column, ColumnRole, Source, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::types::{Field, Type};
 
@@ -61,7 +61,7 @@ impl Planner<'_> {
             with.options(part, FormatSpec::new(format))
         };
 
-        let mut source = Source {
+        let mut source = Collection {
             name: create.name.text.clone(),
             kind: create.kind,
             columns: declared(&create.columns)?,
@@ -98,7 +98,7 @@ impl Planner<'_> {
         self.check_replacement(create, &source)?;
 
         let is_kept =
-            create.read_only && create.kind == SourceKind::Table && source.window.is_none();
+            create.read_only && create.kind == CollectionKind::Table && source.window.is_none();
         let query = is_kept.then(|| self.new_options(&source)).transpose()?.map(|options| {
             let plan = Plan {
                 pipeline: from::table_pipeline(&source, from::own_encoding(&source), None),
@@ -114,7 +114,7 @@ impl Planner<'_> {
         });
 
         let message =
-            if create.kind == SourceKind::Stream { "Stream created" } else { "Table created" };
+            if create.kind == CollectionKind::Stream { "Stream created" } else { "Table created" };
         let prepared = self.prepare(
             Change::Create { source: Box::new(source), query, replace: create.or_replace },
             message,
@@ -144,7 +144,7 @@ impl Planner<'_> {
     }
 
     /// The latest version of the subject of a source's keys or values, if their format needs it.
-    fn latest_schema(&self, source: &Source, part: Part) -> Result<Option<(i32, Schema)>> {
+    fn latest_schema(&self, source: &Collection, part: Part) -> Result<Option<(i32, Schema)>> {
         let spec = source.format(part);
         if !spec.format.uses_registry() || spec.schema_id.is_some() {
             return Ok(None);
@@ -157,7 +157,7 @@ impl Planner<'_> {
     /// schema to register if the subject has none.
     fn resolve_columns_and_format(
         &self,
-        source: &mut Source,
+        source: &mut Collection,
         part: Part,
         with: WithClause<'_>,
         latest: Option<(i32, Schema)>,
@@ -254,7 +254,7 @@ impl Planner<'_> {
 
     fn inferred_type(
         &self,
-        source: &Source,
+        source: &Collection,
         spec: &FormatSpec,
         schema: &WriterSchema,
     ) -> Result<Type> {
@@ -280,7 +280,7 @@ impl Planner<'_> {
     /// topic to create if it does not exist. `like` is the topic that supplies the defaults.
     pub(super) fn topic_to_create(
         &self,
-        source: &Source,
+        source: &Collection,
         with: WithClause<'_>,
         like: Option<TopicInfo>,
     ) -> Result<Option<NewTopic>> {
@@ -326,15 +326,15 @@ impl Planner<'_> {
         };
 
         let policy = match (source.kind, source.window) {
-            (SourceKind::Stream, _) => "delete",
-            (SourceKind::Table, None) if retention_ms.is_some() => {
+            (CollectionKind::Stream, _) => "delete",
+            (CollectionKind::Table, None) if retention_ms.is_some() => {
                 return Err(with.error(
                     "RETENTION_MS",
                     "A table without windows keeps its rows, so it takes no RETENTION_MS.",
                 ));
             }
-            (SourceKind::Table, None) => "compact",
-            (SourceKind::Table, Some(_)) => "compact,delete",
+            (CollectionKind::Table, None) => "compact",
+            (CollectionKind::Table, Some(_)) => "compact,delete",
         };
         let mut configs = vec![(
             "cleanup.policy".to_owned(),
@@ -350,7 +350,7 @@ impl Planner<'_> {
         }))
     }
 
-    pub(super) fn check_source(&self, source: &Source) -> Result<()> {
+    pub(super) fn check_source(&self, source: &Collection) -> Result<()> {
         let keys = source.fields(Part::Key);
         let mut names = BTreeSet::new();
         let mut headers = BTreeSet::new();
@@ -385,7 +385,7 @@ impl Planner<'_> {
             return Err(Error::new(format!("The column {name} {problem}.")));
         }
 
-        if keys.is_empty() && source.kind == SourceKind::Table {
+        if keys.is_empty() && source.kind == CollectionKind::Table {
             return Err(Error::new(
                 "A table needs a PRIMARY KEY column, as in (id STRING PRIMARY KEY, …).",
             ));
@@ -397,14 +397,14 @@ impl Planner<'_> {
 
     /// Validates CREATE OR REPLACE, which may only append value columns, because the topic keeps
     /// its existing records.
-    pub(super) fn check_replacement(&self, create: &Create, new: &Source) -> Result<()> {
-        let old = self.catalog.source(&new.name).filter(|_| create.or_replace);
+    pub(super) fn check_replacement(&self, create: &Create, new: &Collection) -> Result<()> {
+        let old = self.catalog.collection(&new.name).filter(|_| create.or_replace);
         if create.or_replace && (new.read_only || old.is_some_and(|old| old.read_only)) {
             return Err(Error::new("OR REPLACE does not apply to a SOURCE stream or table."));
         }
 
         let Some(old) = old else { return Ok(()) };
-        let formats = |source: &Source| {
+        let formats = |source: &Collection| {
             [&source.key_format, &source.value_format]
                 .map(|it| (it.format, it.unwrapped, it.delimiter))
         };
@@ -436,11 +436,11 @@ impl Planner<'_> {
 
     pub(super) fn alter(
         &self,
-        kind: SourceKind,
+        kind: CollectionKind,
         name: &Name,
         added: &[ColumnDefinition],
     ) -> Result<Prepared> {
-        let mut source = self.source_of_kind(kind, name)?.clone();
+        let mut source = self.collection_of_kind(kind, name)?.clone();
         if source.read_only || self.catalog.materializer(&source.name).is_some() {
             return Err(Error::at(
                 name.position,

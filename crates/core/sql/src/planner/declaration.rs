@@ -3,13 +3,13 @@
 use headwater_topology::Part;
 
 use super::Planner;
+use crate::collection::{Collection, ColumnRole};
 use crate::error::Error;
 use crate::format::Format;
 use crate::parser::quoted;
-use crate::source::{ColumnRole, Source};
 
 /// The CREATE STREAM for the inferred `source` of a topic.
-fn declaration(source: &Source) -> String {
+fn declaration(source: &Collection) -> String {
     // The registry has the columns of its formats, with the types that the records have.
     let listed = source.columns.iter().filter_map(|column| {
         let is_key = column.role == ColumnRole::Key;
@@ -43,9 +43,9 @@ impl Planner<'_> {
         let similar = names.iter().find(|name| name.eq_ignore_ascii_case(spelling));
         let topic = names.iter().find(|name| *name == spelling).or(similar)?;
 
-        let advice = if let Some(known) = self.catalog.sources().find(|it| it.topic == *topic) {
+        let advice = if let Some(known) = self.catalog.collections().find(|it| it.topic == *topic) {
             format!("Read the {} {} instead.", known.kind, quoted(&known.name))
-        } else if let Ok(source) = self.topic_source(topic) {
+        } else if let Ok(source) = self.topic_collection(topic) {
             format!(
                 "Check the types in this statement, and run it first:\n{}\nIf only the last record \
                  of each key counts, write TABLE and PRIMARY KEY instead of STREAM and KEY.",

@@ -11,6 +11,7 @@ use super::lineage::Lineage;
 use super::query::Mode;
 use super::{Planner, Select, comma_join};
 use crate::ast::{Query, Relation};
+use crate::collection::{Collection, CollectionKind, ColumnRole, KeyWindow};
 use crate::error::{Condition, Error, Result, suggestion_with};
 use crate::expr::Expr;
 use crate::expr::scope::{Entry, Origin, PSEUDO_COLUMNS, Scope};
@@ -18,7 +19,6 @@ use crate::format::{Format, FormatSpec};
 use crate::limits::SAMPLE_RECORDS;
 use crate::plan::{KeyEncoding, Pipeline, Step};
 use crate::record::infer;
-use crate::source::{ColumnRole, KeyWindow, Source, SourceKind};
 
 /// A partly planned query: its pipeline so far, and the columns, keys and partitioning of the rows
 /// that the pipeline produces.
@@ -26,7 +26,7 @@ pub(super) struct Flow {
     pub pipeline: Pipeline,
     pub scope: Scope,
     pub width: usize,
-    pub kind: SourceKind,
+    pub kind: CollectionKind,
     pub keys: Vec<KeyColumn>,
     /// The key serialization whose hash determines each row's partition; `None` if the rows are not
     /// known to be partitioned by key.
@@ -58,7 +58,7 @@ impl KeyColumn {
 
 /// The key encoding of a source's topic. `None` for formats with a schema id prefix, because equal
 /// keys can have different schema ids.
-pub(super) fn own_encoding(source: &Source) -> Option<KeyEncoding> {
+pub(super) fn own_encoding(source: &Collection) -> Option<KeyEncoding> {
     let mut fields = source.fields(Part::Key);
     // Normalize the key column names unless they are serialized into the key, so that encodings
     // which produce the same bytes compare equal.
@@ -76,7 +76,7 @@ pub(super) fn internal_encoding(window: Option<KeyWindow>) -> KeyEncoding {
     KeyEncoding { format: None, window }
 }
 
-fn bare_pipeline(source: &Source) -> Pipeline {
+fn bare_pipeline(source: &Collection) -> Pipeline {
     Pipeline {
         source: source.clone(),
         used: vec![false; source.columns.len() + PSEUDO_COLUMNS.len()],
@@ -88,7 +88,7 @@ fn bare_pipeline(source: &Source) -> Pipeline {
 /// key encoding. The store keeps all declared columns, so that a replacement query can select
 /// different ones.
 pub(super) fn table_pipeline(
-    source: &Source,
+    source: &Collection,
     own: Option<KeyEncoding>,
     encoding: Option<KeyEncoding>,
 ) -> Pipeline {
@@ -104,7 +104,7 @@ pub(super) fn table_pipeline(
 
 impl Flow {
     /// Starts planning the rows of one source.
-    fn new(source: &Source, alias: &str, is_joined: bool) -> Flow {
+    fn new(source: &Collection, alias: &str, is_joined: bool) -> Flow {
         let declared = source.row_columns().into_iter().enumerate().map(|(index, column)| {
             (
                 index,
@@ -284,7 +284,7 @@ impl Planner<'_> {
             && query.joins.is_empty()
             && query.filter.is_none()
             && query.group_by.is_empty();
-        if flow.kind == SourceKind::Table && mode != Mode::History && !is_passed_on {
+        if flow.kind == CollectionKind::Table && mode != Mode::History && !is_passed_on {
             flow.materialize(None);
         }
 
@@ -318,11 +318,11 @@ impl Planner<'_> {
 
     /// Resolves a name in FROM to a stream or table in the catalog, or else to a stream over the
     /// topic with that name.
-    pub(super) fn relation(&self, relation: &Relation, mode: Mode) -> Result<Source> {
+    pub(super) fn relation(&self, relation: &Relation, mode: Mode) -> Result<Collection> {
         let missing = match self.catalog.require(&relation.name.text) {
             Ok(source)
                 if mode == Mode::Persistent
-                    && source.kind == SourceKind::Table
+                    && source.kind == CollectionKind::Table
                     && source.window.is_some() =>
             {
                 return Err(Error::new(format!(
@@ -343,7 +343,7 @@ impl Planner<'_> {
         let Some(topic) = names.iter().find(|name| **name == relation.spelling).or(similar) else {
             let known = self
                 .catalog
-                .sources()
+                .collections()
                 .map(|source| source.name.as_str())
                 .chain(names.iter().map(String::as_str));
             let name = &relation.spelling;
@@ -362,10 +362,10 @@ impl Planner<'_> {
                  first."
             )));
         }
-        self.topic_source(topic)
+        self.topic_collection(topic)
     }
 
-    pub(super) fn topic_source(&self, topic: &str) -> Result<Source> {
+    pub(super) fn topic_collection(&self, topic: &str) -> Result<Collection> {
         let records = self.topics.sample(topic, SAMPLE_RECORDS)?;
         let (key_format, mut keys) =
             infer::from_sample(topic, &records, Part::Key, false, self.host)?
@@ -381,10 +381,10 @@ impl Planner<'_> {
             keys[0].name += "_1";
         }
         let columns = to_columns(keys, Part::Key).chain(to_columns(values, Part::Value)).collect();
-        Ok(Source {
+        Ok(Collection {
             key_format,
             value_format,
-            ..Source::undeclared(&topic.to_uppercase(), topic, columns)
+            ..Collection::undeclared(&topic.to_uppercase(), topic, columns)
         })
     }
 }

@@ -7,13 +7,13 @@ use headwater_topology::Part;
 use super::{Insert, Planner, Prepared, query, sink};
 use crate::ast::{self, Name, Properties, Query};
 use crate::catalog::Change;
+use crate::collection::{Collection, CollectionKind, ColumnRole};
 use crate::error::{Error, Result, suggestion};
 use crate::expr::analyze::{Analyzer, assign};
 use crate::expr::eval::Program;
 use crate::expr::scope::{ROWTIME, Scope};
 use crate::expr::{Expr, Op};
 use crate::plan::Plan;
-use crate::source::{ColumnRole, Source, SourceKind};
 use crate::types::{Field, Type};
 use crate::value::Value;
 
@@ -27,7 +27,7 @@ impl Planner<'_> {
         let at_target = |error: Error| error.or_at(target.position);
         let source = self.catalog.require(&target.text).map_err(at_target)?;
         source.check_insertable().map_err(at_target)?;
-        if source.kind == SourceKind::Table
+        if source.kind == CollectionKind::Table
             && self
                 .catalog
                 .materializer(&source.name)
@@ -88,7 +88,7 @@ impl Planner<'_> {
             .iter()
             .zip(&insert.row)
             .filter(|(column, _)| column.role == ColumnRole::Key);
-        match keys.find(|(_, value)| value.is_null() && source.kind == SourceKind::Table) {
+        match keys.find(|(_, value)| value.is_null() && source.kind == CollectionKind::Table) {
             Some((key, _)) => Err(at_target(Error::new(format!(
                 "The PRIMARY KEY column {} needs a value.",
                 key.name
@@ -166,10 +166,10 @@ impl Planner<'_> {
         let refuse = |message: String| Err(Error::at(target.position, message));
         let sink =
             self.catalog.require(&target.text).map_err(|error| error.or_at(target.position))?;
-        let Source { name, kind, .. } = sink;
+        let Collection { name, kind, .. } = sink;
         if sink.read_only {
             sink.check_insertable()?;
-        } else if *kind == SourceKind::Table {
+        } else if *kind == CollectionKind::Table {
             return refuse(format!("INSERT … SELECT writes to a stream, but {name} is a table."));
         } else if sink
             .columns
@@ -180,7 +180,7 @@ impl Planner<'_> {
         }
 
         let (mut shaped, options) = self.shape_persistent(query)?;
-        if shaped.flow.kind != SourceKind::Stream || shaped.flow.window != sink.window {
+        if shaped.flow.kind != CollectionKind::Stream || shaped.flow.window != sink.window {
             return refuse(format!(
                 "The query must give a stream with the same windows as {name}."
             ));

@@ -4,12 +4,12 @@ use super::from::{Flow, KeyColumn, internal_encoding};
 use super::query::Mode;
 use super::{Planner, nested, using};
 use crate::ast::{self, Comparison, JoinCondition, JoinKind};
+use crate::collection::{CollectionKind, KeyWindow};
 use crate::error::{Error, Result};
 use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, Scope};
 use crate::expr::{Expr, Op};
 use crate::plan::{Join, JoinMethod, KeyEncoding, Step};
-use crate::source::{KeyWindow, SourceKind};
 use crate::types::Type;
 
 /// The condition of a join.
@@ -273,13 +273,13 @@ fn choose_method(
 
     let is_first = left.pipeline.all().count() == 1;
     let message = match (left.kind, right.kind, join.within, join.kind) {
-        (SourceKind::Stream, SourceKind::Stream, Some(within), _) => {
+        (CollectionKind::Stream, CollectionKind::Stream, Some(within), _) => {
             return Ok(JoinMethod::Streams(within));
         }
-        (SourceKind::Stream, SourceKind::Stream, None, _) => {
+        (CollectionKind::Stream, CollectionKind::Stream, None, _) => {
             "A join of two streams needs a window, as in WITHIN 1 HOUR.".to_owned()
         }
-        (SourceKind::Table, SourceKind::Stream, ..) => {
+        (CollectionKind::Table, CollectionKind::Stream, ..) => {
             format!("A table cannot be joined with a stream. Put {name} first.")
         }
         (_, _, Some(_), _) => "WITHIN applies only to a join of two streams.".to_owned(),
@@ -288,10 +288,10 @@ fn choose_method(
                 "The table {name} can be joined only on its PRIMARY KEY, which must be one column."
             )
         }
-        (SourceKind::Stream, _, _, JoinKind::Inner | JoinKind::Left) => {
+        (CollectionKind::Stream, _, _, JoinKind::Inner | JoinKind::Left) => {
             return Ok(JoinMethod::StreamTable);
         }
-        (SourceKind::Stream, ..) => {
+        (CollectionKind::Stream, ..) => {
             "A stream and a table can be joined only by INNER or LEFT JOIN.".to_owned()
         }
         _ if left.is_keyed_by(left_key) => return Ok(JoinMethod::Tables),

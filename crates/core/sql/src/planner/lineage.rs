@@ -2,10 +2,10 @@
 //! timestamps. Their type is a number, which EXTRACT would otherwise read as a point in time.
 
 use super::{Planner, Select};
+use crate::collection::Collection;
 use crate::expr::Expr;
 use crate::expr::differences::is_difference;
 use crate::plan::{Pipeline, Step};
-use crate::source::Source;
 
 /// The number of persistent queries through which a column is traced. It also ends a cycle.
 const MAX_CHAIN_LENGTH: usize = 8;
@@ -26,7 +26,7 @@ impl<'a> Lineage<'a> {
         Lineage { planner, chain_length: 0 }
     }
 
-    pub fn of_source(self, source: &Source) -> Vec<usize> {
+    pub fn of_source(self, source: &Collection) -> Vec<usize> {
         match self.planner.catalog.materializer(&source.name) {
             Some(query) if query.plan.sink.is_some() && self.chain_length < MAX_CHAIN_LENGTH => {
                 let upstream = Lineage { chain_length: self.chain_length + 1, ..self };

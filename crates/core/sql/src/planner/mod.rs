@@ -38,9 +38,9 @@ use headwater_schema::Schema;
 
 use crate::ast::{Name, Statement};
 use crate::catalog::{Catalog, Change, Command};
+use crate::collection::{Collection, CollectionKind};
 use crate::error::{Error, Result};
 use crate::host::{Host, Topics};
-use crate::source::{Source, SourceKind};
 use crate::value::Row;
 
 pub use bounds::Bounds;
@@ -50,7 +50,7 @@ pub(crate) use pushdown::own_conditions;
 pub(crate) use query::check_scalar;
 pub(crate) use select::KeyPart;
 pub use select::{Input, Select};
-pub use undeclared::{PROCESSING_LOG, processing_log_source};
+pub use undeclared::{PROCESSING_LOG, processing_log_collection};
 pub use view::{Description, GenericPlan};
 
 /// Plans the statements of one user.
@@ -123,7 +123,7 @@ impl NewTopic {
 /// A planned INSERT … VALUES: the target stream or table, and the row to write.
 #[derive(Clone, Debug)]
 pub struct Insert {
-    pub source: Source,
+    pub source: Collection,
     /// A value for each of the source's columns.
     pub row: Row,
     pub timestamp: Option<i64>,
@@ -148,8 +148,8 @@ impl Planner<'_> {
                 return Ok(Planned::Insert(Box::new(self.insert_values(target, columns, values)?)));
             }
             Statement::Create(create) => {
-                match (self.catalog.source(&create.name.text), &create.query) {
-                    (Some(Source { kind, name, .. }), _) if create.if_not_exists => {
+                match (self.catalog.collection(&create.name.text), &create.query) {
+                    (Some(Collection { kind, name, .. }), _) if create.if_not_exists => {
                         return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
                     }
                     (Some(old), _) if create.or_replace && create.view.is_some() => {
@@ -167,7 +167,8 @@ impl Planner<'_> {
                 self.insert_select(target, properties, query, text)
             }
             Statement::Drop { name, if_exists, .. }
-                if name.text == PROCESSING_LOG && self.catalog.source(PROCESSING_LOG).is_none() =>
+                if name.text == PROCESSING_LOG
+                    && self.catalog.collection(PROCESSING_LOG).is_none() =>
             {
                 let message =
                     format!("{PROCESSING_LOG} is a built-in stream and cannot be dropped.");
@@ -177,12 +178,12 @@ impl Planner<'_> {
                 Err(Error::at(name.position, message))
             }
             Statement::Drop { kind, name, if_exists: true, .. }
-                if self.catalog.source(&name.text).is_none() =>
+                if self.catalog.collection(&name.text).is_none() =>
             {
                 return Ok(Planned::Nothing(format!("There is no {kind} {}.", name.text)));
             }
             Statement::Drop { kind, name, delete_topic, .. } => {
-                self.drop_source(*kind, name, *delete_topic)
+                self.drop_collection(*kind, name, *delete_topic)
             }
             Statement::Alter { kind, name, added } => self.alter(*kind, name, added),
             Statement::CreateType { name, if_not_exists: true, .. } if has_type(name) => {
@@ -249,7 +250,7 @@ impl Planner<'_> {
     }
 
     /// Looks up a stream or table, and checks that it has the kind that the statement specifies.
-    fn source_of_kind(&self, kind: SourceKind, name: &Name) -> Result<&Source> {
+    fn collection_of_kind(&self, kind: CollectionKind, name: &Name) -> Result<&Collection> {
         let source =
             self.catalog.require(&name.text).map_err(|error| error.or_at(name.position))?;
         if source.kind != kind {
@@ -261,8 +262,14 @@ impl Planner<'_> {
         Ok(source)
     }
 
-    fn drop_source(&self, kind: SourceKind, name: &Name, delete_topic: bool) -> Result<Prepared> {
-        let Source { name, topic, read_only, is_view, .. } = self.source_of_kind(kind, name)?;
+    fn drop_collection(
+        &self,
+        kind: CollectionKind,
+        name: &Name,
+        delete_topic: bool,
+    ) -> Result<Prepared> {
+        let Collection { name, topic, read_only, is_view, .. } =
+            self.collection_of_kind(kind, name)?;
         let what = if *is_view { "materialized view".to_owned() } else { kind.to_string() };
         let mut prepared =
             self.prepare(Change::Drop(name.clone()), format!("Dropped the {what} {name}"))?;
@@ -273,7 +280,7 @@ impl Planner<'_> {
         }
         if let Some(other) = self
             .catalog
-            .sources()
+            .collections()
             .find(|other| delete_topic && other.topic == *topic && other.name != *name)
         {
             return Err(Error::new(format!(

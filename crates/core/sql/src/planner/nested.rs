@@ -8,11 +8,11 @@ use super::lineage::Lineage;
 use super::query::{self, Mode, QueryBody};
 use super::{Planner, row_number};
 use crate::ast::{Emit, Query};
+use crate::collection::CollectionKind;
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::scope::{Entry, Origin, Scope};
 use crate::plan::{KeyEncoding, Pipeline, Step};
-use crate::source::SourceKind;
 
 impl Planner<'_> {
     pub(super) fn nested_flow(
@@ -47,7 +47,7 @@ impl Planner<'_> {
             row_number::check_limits(&flow.pipeline)?;
         }
 
-        let is_stream = flow.kind == SourceKind::Stream;
+        let is_stream = flow.kind == CollectionKind::Stream;
         let record_columns = if is_stream { row_number::tie_breakers(&flow) } else { Vec::new() };
 
         let entries = items.iter().enumerate().map(|(index, item)| {

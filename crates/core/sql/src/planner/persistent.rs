@@ -9,11 +9,11 @@ use super::Planner;
 use super::query::{Mode, QueryBody};
 use crate::ast::Query;
 use crate::catalog::PersistentQuery;
+use crate::collection::{Collection, CollectionKind};
 use crate::error::{Error, ErrorKind, Result};
 use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
 use crate::record::KeyRewriter;
-use crate::source::{Source, SourceKind};
 use crate::types::Type;
 
 /// The number of records whose keys show how a topic's writer serializes them.
@@ -21,14 +21,14 @@ const SAMPLED_KEYS: usize = 20;
 
 /// Whether JSON libraries agree on some values of a source's key, and differ on others. Python
 /// escapes `ë`, Go `&` and PHP `/`, and JavaScript writes the double 1.0 as `1`.
-fn has_value_dependent_form(source: &Source) -> bool {
+fn has_value_dependent_form(source: &Collection) -> bool {
     let varies =
         |ty: &Type| matches!(ty, Type::String | Type::Bytes | Type::Double | Type::Decimal { .. });
     source.fields(Part::Key).iter().any(|column| column.ty.contains(&varies))
 }
 
 impl Planner<'_> {
-    pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
+    pub(super) fn new_options(&self, first_source: &Collection) -> Result<Options> {
         let topic = self.topics.describe(&first_source.topic)?;
         Ok(Options {
             watermarks: true,
@@ -49,8 +49,8 @@ impl Planner<'_> {
         loop {
             let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
             let before = unhashed_topics.len();
-            let is_keyed = shaped.flow.pipeline.keyed_sources(false).next().is_some();
-            for source in shaped.flow.pipeline.keyed_sources(true) {
+            let is_keyed = shaped.flow.pipeline.keyed_inputs(false).next().is_some();
+            for source in shaped.flow.pipeline.keyed_inputs(true) {
                 if examined.insert(source.topic.clone()) && !self.is_hashed(source, is_keyed)? {
                     unhashed_topics.insert(source.topic.clone());
                 }
@@ -86,7 +86,7 @@ impl Planner<'_> {
 
     /// Whether a query may rely on the murmur2 partitioning of a source. `is_keyed` says whether it
     /// joins or groups by the source's key.
-    fn is_hashed(&self, source: &Source, is_keyed: bool) -> Result<bool> {
+    fn is_hashed(&self, source: &Collection, is_keyed: bool) -> Result<bool> {
         let has_writer = || self.has_writer(source);
         match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref()
         {
@@ -114,13 +114,13 @@ impl Planner<'_> {
         })
     }
 
-    fn has_writer(&self, source: &Source) -> bool {
+    fn has_writer(&self, source: &Collection) -> bool {
         self.catalog.writers(&source.name).any(|query| query.owner.is_some())
     }
 
     /// Whether a topic's sampled keys show that its writer serializes keys as a query would; `None`
     /// if it might not, and there is no sample.
-    fn has_own_key_bytes(&self, source: &Source) -> Result<Option<bool>> {
+    fn has_own_key_bytes(&self, source: &Collection) -> Result<Option<bool>> {
         let Some(rewriter) = KeyRewriter::new(source, self.host)? else { return Ok(Some(true)) };
         let records = match self.topics.sample(&source.topic, SAMPLED_KEYS) {
             // EXPLAIN needs no permission to read the topic.
@@ -147,7 +147,7 @@ pub(super) fn replacement(
     host: &dyn Host,
 ) -> Result<PersistentQuery> {
     check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
-    if let Some(sink) = new.plan.sink.as_ref().filter(|sink| sink.kind == SourceKind::Table)
+    if let Some(sink) = new.plan.sink.as_ref().filter(|sink| sink.kind == CollectionKind::Table)
         && old.plan.pipeline.steps != new.plan.pipeline.steps
     {
         host.warn(format!(

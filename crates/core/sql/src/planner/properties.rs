@@ -7,9 +7,9 @@ use headwater_topology::Part;
 
 use super::Planner;
 use crate::ast::{Literal, Name};
+use crate::collection::{KeyWindow, TimestampColumn};
 use crate::error::{Error, Result, suggestion};
 use crate::format::{Format, FormatSpec, ProtobufNulls};
-use crate::source::{KeyWindow, TimestampColumn};
 use crate::temporal;
 use crate::types::Field;
 

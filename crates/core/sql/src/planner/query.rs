@@ -11,12 +11,12 @@ use super::row_number::{check_limits, is_row_number};
 use crate::aggregation::Aggregation;
 use crate::ast::{self, Comparison, Direction, Emit, ExprKind, Literal, Query, WindowShape};
 use crate::builtins::{self, Body};
+use crate::collection::{CollectionKind, KeyWindow};
 use crate::error::{Error, Position, Result};
 use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, Scope, WINDOWEND, WINDOWSTART};
 use crate::expr::{Expr, Op};
 use crate::plan::{Aggregate, Pipeline, Step};
-use crate::source::{KeyWindow, SourceKind};
 use crate::types::Type;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -312,7 +312,7 @@ impl Planner<'_> {
         }
 
         let (AggregateRewriter { keys, calls, .. }, flow) = (lifter, &mut shaped.flow);
-        let of_table = flow.kind == SourceKind::Table && mode != Mode::History;
+        let of_table = flow.kind == CollectionKind::Table && mode != Mode::History;
         let mut aggregate = Aggregate {
             keys,
             calls,
@@ -348,7 +348,7 @@ impl Planner<'_> {
             KeyColumn::of(&Expr::column(index, key.to_string(), key.ty.clone()))
         };
         (flow.keys, flow.kind) =
-            (aggregate.keys.iter().enumerate().map(column).collect(), SourceKind::Table);
+            (aggregate.keys.iter().enumerate().map(column).collect(), CollectionKind::Table);
         flow.window = query.window.map(|window| match window.shape {
             WindowShape::Tumbling { size_ms } => KeyWindow::Tumbling { size_ms },
             WindowShape::Hopping { size_ms, .. } => KeyWindow::Hopping { size_ms },
@@ -388,8 +388,8 @@ pub(super) fn separate_arguments(aggregate: &mut Aggregate) -> Step {
 
 /// Extends the HAVING of a subquery, so that it rejects a table's group that has lost its last row.
 /// Only the outermost query keeps such a group, as ksqlDB does.
-fn subquery_having(having: Option<Item>, input: SourceKind) -> Option<Item> {
-    if input == SourceKind::Stream {
+fn subquery_having(having: Option<Item>, input: CollectionKind) -> Option<Item> {
+    if input == CollectionKind::Stream {
         return having;
     }
 
@@ -523,7 +523,7 @@ impl QueryBody {
 
     fn explode(&mut self) -> Result<()> {
         let width = self.flow.width;
-        let is_table = self.flow.kind == SourceKind::Table;
+        let is_table = self.flow.kind == CollectionKind::Table;
         let mut calls = Vec::<Expr>::new();
         for item in self.outputs() {
             let mut lift = |expr: &Expr| {
@@ -546,7 +546,7 @@ impl QueryBody {
 
     fn partition_by(&mut self, keys: Vec<Expr>, input: &Scope, position: Position) -> Result<()> {
         let flow = &mut self.flow;
-        if flow.kind == SourceKind::Table {
+        if flow.kind == CollectionKind::Table {
             return Err(Error::at(
                 position,
                 "A table keeps its PRIMARY KEY. Use GROUP BY, or read its topic as a stream.",

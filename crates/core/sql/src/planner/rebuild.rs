@@ -87,7 +87,7 @@ impl<'a> Removal<'a> {
 
     fn remove(&mut self, name: &'a str) {
         let catalog = self.catalog;
-        let Some(source) = catalog.source(name).filter(|_| self.visited.insert(name)) else {
+        let Some(source) = catalog.collection(name).filter(|_| self.visited.insert(name)) else {
             return;
         };
 

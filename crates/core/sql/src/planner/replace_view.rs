@@ -8,11 +8,11 @@ use headwater_schema::Schema;
 use super::{Planner, Prepared};
 use crate::ast::{Create, Literal, Name, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
+use crate::collection::{Collection, Column};
 use crate::error::{Error, Result};
 use crate::expr::postgres::{ENUM, MYSQL_ENUM, REAL, is_timestamp};
 use crate::format::{WriterSchema, find_field};
 use crate::parser::parse;
-use crate::source::{Column, Source};
 use crate::types::{Field, Type};
 
 /// Whether a topic can have a column's earlier values beside those of its new type.
@@ -38,8 +38,8 @@ fn unique_key(query: &PersistentQuery) -> Option<BTreeSet<&str>> {
 
 fn check_topic(
     catalog: &Catalog,
-    old: &Source,
-    new: &Source,
+    old: &Collection,
+    new: &Collection,
     next: &PersistentQuery,
 ) -> Result<()> {
     let retyped = old.columns.iter().find_map(|Column { name, .. }| {
@@ -66,7 +66,7 @@ fn check_topic(
 impl Planner<'_> {
     pub(super) fn replace_view(
         &self,
-        old: &Source,
+        old: &Collection,
         create: &Create,
         text: &str,
     ) -> Result<Prepared> {
@@ -120,7 +120,7 @@ impl Planner<'_> {
 
     /// Refuses to add a column that an earlier definition has written with another type. Only the
     /// schemas of the view's topic still have that type.
-    fn check_added_columns(&self, old: &Source, schemas: &[(String, Schema)]) -> Result<()> {
+    fn check_added_columns(&self, old: &Collection, schemas: &[(String, Schema)]) -> Result<()> {
         let fields = |schema: &WriterSchema| match schema.to_type(None) {
             Ok(Type::Struct(fields)) => fields,
             _ => Vec::new(),
@@ -151,7 +151,7 @@ impl Planner<'_> {
     /// Plans a view as if `old` did not exist, with its topic and format as the defaults.
     pub(super) fn plan_in_place_of(
         &self,
-        old: &Source,
+        old: &Collection,
         catalog: &Catalog,
         mut create: Create,
         text: &str,
@@ -164,7 +164,7 @@ impl Planner<'_> {
             }
         }
 
-        let planner = Planner { catalog: &catalog.without_source(&old.name), ..*self };
+        let planner = Planner { catalog: &catalog.without_collection(&old.name), ..*self };
         let definition = create.view.as_ref().expect("the statement creates a view");
         let earlier = catalog.materializer(&old.name).map(|query| &query.plan);
         planner.create_view(&create, definition, text, earlier)
@@ -173,7 +173,7 @@ impl Planner<'_> {
     fn check_reader(
         &self,
         reader: &PersistentQuery,
-        new: &Source,
+        new: &Collection,
         next: &PersistentQuery,
     ) -> Result<()> {
         let name = &new.name;

@@ -8,13 +8,13 @@ use super::bounds;
 use super::from::{Flow, KeyColumn, internal_encoding};
 use super::query::{Mode, QueryBody};
 use crate::ast::{Direction, Literal};
+use crate::collection::CollectionKind;
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, Scope};
 use crate::expr::{Expr, Op};
 use crate::host::Host;
 use crate::limits::MAX_ROW_NUMBER;
 use crate::plan::{Pipeline, Rank, Step};
-use crate::source::SourceKind;
 use crate::types::Type;
 
 pub(super) fn is_row_number(expr: &Expr) -> bool {
@@ -24,7 +24,7 @@ pub(super) fn is_row_number(expr: &Expr) -> bool {
 /// The expressions that decide among rows with equal ORDER BY values, so that timing does not. For
 /// a table they are its key, and for a stream the time and the place of its record.
 pub(super) fn tie_breakers(flow: &Flow) -> Vec<Expr> {
-    if flow.kind == SourceKind::Table {
+    if flow.kind == CollectionKind::Table {
         return flow.keys.iter().map(|key| key.equal[0].clone()).collect();
     }
     let Scope { entries, sources, .. } = &flow.scope;
@@ -111,14 +111,14 @@ impl Flow {
 
         if mode != Mode::History {
             let encoding = internal_encoding(None);
-            if self.kind == SourceKind::Stream {
+            if self.kind == CollectionKind::Stream {
                 let keys = Some(partition.clone());
                 self.pipeline.steps.push(Step::Repartition { keys, encoding: encoding.clone() });
             }
             let keys = partition.iter().filter(|_| !rank.is_global).chain([&number]);
             self.keys = keys.map(KeyColumn::of).collect();
             (self.kind, self.partitioned_by, self.fixed_by) =
-                (SourceKind::Table, Some(encoding), None);
+                (CollectionKind::Table, Some(encoding), None);
         }
         self.pipeline.steps.push(Step::Rank(rank));
     }

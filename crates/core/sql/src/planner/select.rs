@@ -9,13 +9,13 @@ use super::text_order::text_column;
 use super::{Bounds, Planner, volatile};
 use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
+use crate::collection::{Collection, CollectionKind};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, WINDOWSTART};
 use crate::parser::Dialect;
 use crate::plan::index::IndexScan;
 use crate::plan::view::Operator;
 use crate::plan::{JoinMethod, Pipeline, Step};
-use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
 
 /// The plan of a SELECT, which a [`Run`](crate::Run) carries out. `Display` explains it.
@@ -61,7 +61,7 @@ pub(crate) enum KeyPart {
 /// A source of a [`Select`], with bounds on the records that must be read.
 #[derive(Clone, Debug)]
 pub struct Input {
-    pub source: Source,
+    pub source: Collection,
     pub bounds: Bounds,
     /// Whether the query uses ROWPARTITION or ROWOFFSET, which are available only when reading the
     /// topic itself.
@@ -146,13 +146,13 @@ fn with_one_group(query: &Query) -> Option<Query> {
 
 impl Planner<'_> {
     /// `used` tells which of the source's columns and pseudo columns the query reads.
-    pub(super) fn input(&self, source: &Source, used: &[bool], bounds: Bounds) -> Input {
+    pub(super) fn input(&self, source: &Collection, used: &[bool], bounds: Bounds) -> Input {
         Input {
             source: source.clone(),
             bounds,
             reads_positions: used[source.columns.len()..][1..3].contains(&true),
             index: None,
-            has_state: source.kind == SourceKind::Table
+            has_state: source.kind == CollectionKind::Table
                 && self
                     .catalog
                     .materializer(&source.name)
@@ -247,10 +247,10 @@ impl Planner<'_> {
             is_provisional: false,
             columns,
             key_columns: (0..key_parts.len())
-                .filter(|index| flow.kind == SourceKind::Table && key_parts[*index].is_some())
+                .filter(|index| flow.kind == CollectionKind::Table && key_parts[*index].is_some())
                 .collect(),
             is_push: mode == Mode::Push,
-            is_table: flow.kind == SourceKind::Table,
+            is_table: flow.kind == CollectionKind::Table,
             limit: query.limit,
             inputs,
             subqueries: flow.subqueries,

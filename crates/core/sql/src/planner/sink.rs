@@ -13,13 +13,13 @@ use super::rebuild::with_rebuild_steps;
 use super::{Planner, Prepared, volatile};
 use crate::ast::{Create, Query};
 use crate::catalog::Change;
+use crate::collection::{Collection, CollectionKind};
 use crate::error::{Error, Result};
 use crate::expr::joined;
 use crate::format::{self, Format, FormatSpec};
 use crate::limits::MAX_DURATION_MS;
 use crate::plan::{JoinMethod, Options, Pipeline, Plan, Step, retention_ms};
 use crate::record::holds;
-use crate::source::{Source, SourceKind};
 use crate::types::Field;
 
 impl QueryBody {
@@ -143,9 +143,12 @@ impl Planner<'_> {
 
         let prefix =
             self.properties.get("ksql.output.topic.name.prefix").map_or("", String::as_str);
-        let replaced =
-            self.catalog.source(name).filter(|_| create.or_replace).map(|old| old.topic.clone());
-        let sink = Source {
+        let replaced = self
+            .catalog
+            .collection(name)
+            .filter(|_| create.or_replace)
+            .map(|old| old.topic.clone());
+        let sink = Collection {
             name: name.clone(),
             kind: create.kind,
             topic: with
@@ -182,7 +185,7 @@ impl Planner<'_> {
         }
 
         let prefix =
-            format!("C{}AS_{name}", if create.kind == SourceKind::Stream { 'S' } else { 'T' });
+            format!("C{}AS_{name}", if create.kind == CollectionKind::Stream { 'S' } else { 'T' });
         let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
         let mut query = self.persistent_query(prefix, plan, Some(name), text);
         if let Some(old) = old {
@@ -190,7 +193,7 @@ impl Planner<'_> {
                 .map_err(|refusal| with_rebuild_steps(refusal, self.catalog, name))?;
         }
         self.warn_of_divided_sums(&query.plan.pipeline);
-        if create.kind == SourceKind::Table && sink.window.is_none() {
+        if create.kind == CollectionKind::Table && sink.window.is_none() {
             self.warn_of_stale_rows(&mut query)?;
         }
 
@@ -257,7 +260,7 @@ impl Planner<'_> {
     /// names an existing schema instead, checks that this schema can represent the output columns.
     pub(super) fn sink_schema(
         &self,
-        sink: &Source,
+        sink: &Collection,
         part: Part,
         with: WithClause<'_>,
     ) -> Result<Option<(String, Schema)>> {

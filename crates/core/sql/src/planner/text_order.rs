@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde_json::Value as Json;
 
 use super::Planner;
+use crate::collection::Collection;
 use crate::expr::{Expr, Op};
 use crate::plan::Pipeline;
-use crate::source::Source;
 use crate::types::Type;
 
 const SAMPLED_RECORDS: usize = 200;
@@ -32,7 +32,7 @@ impl Planner<'_> {
         &self,
         mut columns: Vec<String>,
         pipeline: &Pipeline,
-        sources: impl Iterator<Item = &'s Source>,
+        sources: impl Iterator<Item = &'s Collection>,
     ) {
         let calls = pipeline.aggregate().into_iter().flat_map(|it| &it.calls);
         let extremes =

@@ -6,9 +6,9 @@ use headwater_topology::Part;
 use super::create::to_columns;
 use super::{Planner, Select};
 use crate::ast::{Query, Relation};
+use crate::collection::Collection;
 use crate::error::{Error, Result};
 use crate::plan::Step;
-use crate::source::Source;
 use crate::types::{Field, Type};
 
 /// The name of the built-in stream that reads the processing log topic. A user-defined stream with
@@ -17,7 +17,7 @@ pub const PROCESSING_LOG: &str = "KSQL_PROCESSING_LOG";
 
 /// Defines the built-in SQL stream [`PROCESSING_LOG`], which reads the queries' record processing
 /// errors from `topic`.
-pub fn processing_log_source(topic: &str) -> Source {
+pub fn processing_log_collection(topic: &str) -> Collection {
     let details =
         Type::Struct(["ERRORMESSAGE", "TOPIC"].map(|name| Field::new(name, Type::String)).into());
     let kinds =
@@ -31,20 +31,24 @@ pub fn processing_log_source(topic: &str) -> Source {
         Field::new("TIME", Type::BigInt),
         Field::new("MESSAGE", Type::Struct(message.collect())),
     ];
-    Source::undeclared(PROCESSING_LOG, topic, to_columns(fields, Part::Value).collect())
+    Collection::undeclared(PROCESSING_LOG, topic, to_columns(fields, Part::Value).collect())
 }
 
 impl Planner<'_> {
     /// Returns the processing log as a query source if `relation` names the log's stream or topic.
-    pub(super) fn processing_log(&self, relation: &Relation) -> Option<Source> {
+    pub(super) fn processing_log(&self, relation: &Relation) -> Option<Collection> {
         let topic = self.topics.processing_log();
         (relation.name.text == PROCESSING_LOG || relation.spelling.eq_ignore_ascii_case(topic))
-            .then(|| processing_log_source(topic))
+            .then(|| processing_log_collection(topic))
     }
 
     /// Plans the UNION branches of a subquery. The result has the first branch's column names, and
     /// types common to all branches.
-    pub(super) fn subquery(&self, name: &str, queries: &[Query]) -> Result<(Source, Vec<Select>)> {
+    pub(super) fn subquery(
+        &self,
+        name: &str,
+        queries: &[Query],
+    ) -> Result<(Collection, Vec<Select>)> {
         if queries.iter().any(|query| query.emit.is_some()) {
             return Err(Error::new("A subquery or a part of a UNION cannot have EMIT."));
         }
@@ -77,6 +81,6 @@ impl Planner<'_> {
                 .for_each(|(expr, column)| *expr = expr.clone().cast(&column.ty));
         }
 
-        Ok((Source::undeclared(name, "", to_columns(columns, Part::Value).collect()), branches))
+        Ok((Collection::undeclared(name, "", to_columns(columns, Part::Value).collect()), branches))
     }
 }

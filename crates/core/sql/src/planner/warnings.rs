@@ -4,11 +4,11 @@ use super::{Input, Planner};
 use crate::aggregation::Aggregation;
 use crate::ast::Arithmetic;
 use crate::catalog::PersistentQuery;
+use crate::collection::CollectionKind;
 use crate::error::Result;
 use crate::expr::eval::Program;
 use crate::expr::{Expr, Op};
 use crate::plan::{Aggregate, Pipeline, Step};
-use crate::source::SourceKind;
 use crate::types::Type;
 use crate::value::Value;
 use crate::warning::WarningCode;
@@ -141,7 +141,8 @@ impl Planner<'_> {
             return;
         }
 
-        for Input { source, .. } in inputs.iter().filter(|it| it.source.kind == SourceKind::Stream)
+        for Input { source, .. } in
+            inputs.iter().filter(|it| it.source.kind == CollectionKind::Stream)
         {
             let is_mixed = self.catalog.time_writers(source).any(|writer| {
                 let options = &writer.plan.options;

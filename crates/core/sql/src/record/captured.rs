@@ -7,12 +7,12 @@ use headwater_topology::Part;
 
 use super::resolutions::Cache;
 use crate::collation::ColumnOrder;
+use crate::collection::Collection;
 use crate::error::{ValueError, ValueErrorKind};
 use crate::format::avro::Layout;
 use crate::format::path::element_type;
 use crate::format::resolution::Resolution;
 use crate::limits::MAX_PRECISION;
-use crate::source::Source;
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 
@@ -69,7 +69,7 @@ fn is_mysql_collation(written: &str, own: &str) -> bool {
 
 impl CapturedColumns {
     /// `None` unless a source captures the table. An empty `wanted` stands for all columns.
-    pub fn new(table: &Source, part: Part, wanted: &[bool]) -> Option<CapturedColumns> {
+    pub fn new(table: &Collection, part: Part, wanted: &[bool]) -> Option<CapturedColumns> {
         let capture = table.capture.as_ref()?;
         let field = |Field { name, ty }| {
             let own = capture.postgres_types.get(&name).filter(|_| !ty.is_nested());

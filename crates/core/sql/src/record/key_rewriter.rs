@@ -8,11 +8,11 @@ use std::sync::Arc;
 use headwater_topology::{Field, Part};
 
 use super::{RowReader, RowWriter};
+use crate::collection::Collection;
 use crate::error::Result;
 use crate::format::Format;
 use crate::host::Host;
 use crate::plan::Plan;
-use crate::source::Source;
 
 /// Serializes the keys of one topic again, as a query would.
 pub struct KeyRewriter {
@@ -23,7 +23,7 @@ pub struct KeyRewriter {
 
 impl KeyRewriter {
     /// `None` if the source's keys have only one form.
-    pub(crate) fn new(source: &Source, host: &Arc<dyn Host>) -> Result<Option<KeyRewriter>> {
+    pub(crate) fn new(source: &Collection, host: &Arc<dyn Host>) -> Result<Option<KeyRewriter>> {
         let columns = source.fields(Part::Key);
         if source.key_format.format != Format::Json || columns.is_empty() {
             return Ok(None);
@@ -48,7 +48,7 @@ impl Plan {
     /// A rewriter for each topic that the planner has assumed to have the query's own form of keys.
     /// Plans of earlier formats made no such check, and have a caution instead.
     pub fn key_rewriters(&self, host: &Arc<dyn Host>) -> Result<Vec<KeyRewriter>> {
-        let sources = self.pipeline.keyed_sources(self.sink.is_some());
+        let sources = self.pipeline.keyed_inputs(self.sink.is_some());
         let checked = sources.filter(|_| self.options.source_order);
         checked.filter_map(|source| KeyRewriter::new(source, host).transpose()).collect()
     }

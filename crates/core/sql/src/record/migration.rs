@@ -5,10 +5,10 @@
 
 use headwater_topology::Part;
 
+use crate::collection::Collection;
 use crate::error::ValueError;
 use crate::format::resolution::Resolution;
 use crate::host::Host;
-use crate::source::Source;
 use crate::types::PostgresType;
 use crate::value::{Row, Value};
 
@@ -63,7 +63,7 @@ pub(crate) struct MigrationCheck {
 
 impl MigrationCheck {
     /// `None` unless a source captures the table.
-    pub fn new(table: &Source) -> Option<MigrationCheck> {
+    pub fn new(table: &Collection) -> Option<MigrationCheck> {
         let capture = table.capture.as_ref()?;
         let names = table.fields(Part::Value).into_iter().map(|it| it.name).enumerate();
         let is_real = |name: &str| capture.postgres_types.get(name) == Some(&PostgresType::Real);

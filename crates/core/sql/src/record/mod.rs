@@ -15,10 +15,10 @@ use std::sync::Arc;
 use headwater_schema::Frame;
 use headwater_topology::{self as topology, FormatError, Part};
 
+use crate::collection::{Collection, CollectionKind, Column, ColumnRole};
 use crate::error::{Result, ValueError};
 use crate::format::{Format, FormatSpec, JsonStyle, kafka, subject, write_json};
 use crate::host::Host;
-use crate::source::{Column, ColumnRole, Source, SourceKind};
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 
@@ -30,7 +30,7 @@ pub(crate) use row_writer::{RowWriter, holds};
 
 /// Serializes rows for the topic of a source.
 pub struct RecordWriter {
-    source: Source,
+    source: Collection,
     pub(crate) key: RowWriter,
     pub(crate) value: RowWriter,
 }
@@ -40,7 +40,7 @@ type Parts = (Option<Vec<u8>>, Option<Vec<u8>>);
 
 impl RecordWriter {
     /// Creates a writer, and registers the key and value schemas that it needs.
-    pub fn new(source: &Source, host: &Arc<dyn Host>) -> Result<RecordWriter> {
+    pub fn new(source: &Collection, host: &Arc<dyn Host>) -> Result<RecordWriter> {
         let writer = |part| {
             RowWriter::new(
                 source.format(part),
@@ -69,7 +69,7 @@ impl RecordWriter {
                 .collect()
         };
         let key = part(ColumnRole::Key);
-        if self.source.kind == SourceKind::Table && key.iter().any(Value::is_null) {
+        if self.source.kind == CollectionKind::Table && key.iter().any(Value::is_null) {
             return Err(ValueError::mismatch(format!(
                 "The PRIMARY KEY of the table {} needs a value.",
                 self.source.name
@@ -94,7 +94,7 @@ pub struct RecordReader {
 }
 
 impl RecordReader {
-    pub fn new(source: &Source, host: &Arc<dyn Host>) -> Result<RecordReader> {
+    pub fn new(source: &Collection, host: &Arc<dyn Host>) -> Result<RecordReader> {
         let reader = |part| RowReader::new(source.format(part), source.fields(part), host);
         Ok(RecordReader {
             topic: source.topic.clone(),

@@ -9,6 +9,7 @@ use headwater_topology::{self as topology, FormatError, Part, RawRecord};
 use super::captured::CapturedColumns;
 use super::migration;
 use super::resolutions::{ColumnRemoval, EnvelopeResolution, Resolutions, unavailable};
+use crate::collection::Collection;
 use crate::error::{Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::format::avro::Layout;
@@ -25,7 +26,6 @@ use crate::format::{
     precision, subject,
 };
 use crate::host::Host;
-use crate::source::Source;
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 use crate::warning::WarningCode;
@@ -218,7 +218,7 @@ impl RowReader {
 
     /// Makes the reader of a captured table append a note to a row in which a used column has
     /// another type, and ignore the types of unused columns.
-    pub fn note_changed_types(&mut self, table: &Source, part: Part) {
+    pub fn note_changed_types(&mut self, table: &Collection, part: Part) {
         if self.spec.format == Format::Avro {
             self.captured = CapturedColumns::new(table, part, &self.wanted).map(Box::new);
         }

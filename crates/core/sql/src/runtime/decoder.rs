@@ -7,10 +7,10 @@ use headwater_topology::{
 };
 
 use super::source::{Envelope, RowBuilder, TopicFormat};
+use crate::collection::{CollectionKind, KeyWindow};
 use crate::error::Result;
 use crate::format::dictionary::Dictionaries;
 use crate::plan::Pipeline;
-use crate::source::{KeyWindow, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::value::Row;
 
@@ -46,7 +46,7 @@ impl Decoder {
         let uses_key =
             pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
         let row_needs_key = uses_key || source.timestamp.is_some();
-        let needs_key = row_needs_key || source.kind == SourceKind::Table;
+        let needs_key = row_needs_key || source.kind == CollectionKind::Table;
         Ok(Decoder {
             topic: source.topic.clone(),
             key: match source.window.map(KeyWindow::size_ms) {

@@ -8,6 +8,7 @@ use headwater_topology::{Field, Format as _, InputRecord, Part, RawRecord};
 use super::decoder::Decoder;
 use super::source::TopicFormat;
 use crate::catalog::Index;
+use crate::collection::{Collection, Column, ColumnRole};
 use crate::error::{Error, Result};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
@@ -16,7 +17,6 @@ use crate::host::Host;
 use crate::plan::index::{IndexScan, KeyColumn, MAX_KEY_BYTES};
 use crate::plan::{Pipeline, Plan};
 use crate::sortable::{self, key_buffer};
-use crate::source::{Column, ColumnRole, Source};
 use crate::types::Type;
 use crate::value::{Row, Value};
 
@@ -32,7 +32,7 @@ struct TimeReader(TopicFormat);
 impl TimeReader {
     fn new(ty: &Type, host: &Arc<dyn Host>) -> Result<TimeReader> {
         let column = Column { name: "T".to_owned(), ty: ty.clone(), role: ColumnRole::Value };
-        let source = Source::undeclared("", "", vec![column]);
+        let source = Collection::undeclared("", "", vec![column]);
         let input = Pipeline { source, used: vec![true], steps: Vec::new() };
 
         let [_, value] = TopicFormat::with_microseconds(&input, host)?;

@@ -11,13 +11,13 @@ use headwater_topology::{
 
 use super::source::is_null_key;
 use super::topology::TableStep;
+use crate::collection::{Collection, KeyWindow};
 use crate::error::{Result, ValueError};
 use crate::format::internal::max_size;
 use crate::host::{Host, ProcessingError, ProcessingErrorKind};
 use crate::limits::MAX_KEY_BYTES;
 use crate::plan::view::View;
 use crate::record::RecordWriter;
-use crate::source::{KeyWindow, Source};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 use crate::warning::WarningCode;
@@ -161,7 +161,7 @@ pub(super) struct SinkWriter {
 }
 
 impl SinkWriter {
-    pub fn new(sink: &Source, host: &Arc<dyn Host>) -> Result<SinkWriter> {
+    pub fn new(sink: &Collection, host: &Arc<dyn Host>) -> Result<SinkWriter> {
         let writer = RecordWriter::new(&sink.as_written(), host)?;
         let timestamp = TimestampReader::new(sink)?;
         Ok(SinkWriter {

@@ -8,12 +8,12 @@ use headwater_topology::{
     Windowed, millis,
 };
 
+use crate::collection::{Collection, ColumnRole, KeyWindow};
 use crate::error::Result;
 use crate::format::{FormatSpec, subject};
 use crate::host::Host;
 use crate::plan::{ComparedColumns, Pipeline, Plan};
 use crate::record::{ColumnRemoval, RowReader, RowWriter};
-use crate::source::{ColumnRole, KeyWindow, Source};
 use crate::types;
 use crate::value::{Row, Value};
 
@@ -45,7 +45,7 @@ impl TopicFormat {
 
     /// The formats of an input's keys and values, which keep the microseconds of times.
     pub fn with_microseconds(input: &Pipeline, host: &Arc<dyn Host>) -> Result<[TopicFormat; 2]> {
-        let Source { topic, key_format, .. } = &input.source;
+        let Collection { topic, key_format, .. } = &input.source;
         let mut key = TopicFormat::key(key_format, input.source.fields(Part::Key), host)?;
         let mut value = TopicFormat::value(input, host)?;
 
@@ -61,7 +61,7 @@ impl TopicFormat {
     }
 
     /// See [`RowReader::note_changed_types`].
-    pub fn note_changed_types([key, value]: &mut [TopicFormat; 2], table: &Source) {
+    pub fn note_changed_types([key, value]: &mut [TopicFormat; 2], table: &Collection) {
         key.reader.note_changed_types(table, Part::Key);
         value.reader.note_changed_types(table, Part::Value);
     }

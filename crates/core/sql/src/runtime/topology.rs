@@ -21,6 +21,7 @@ use super::explode;
 use super::sink::{ExpiredResults, SinkWriter, TableStore, WriteLimits};
 use super::source::{Envelope, RowBuilder, TopicFormat, is_null_key, key_format, split_key};
 use crate::aggregation::Aggregation;
+use crate::collection::CollectionKind;
 use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::eval::{self, Program, eval_all};
@@ -28,7 +29,6 @@ use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::{ComparedColumns, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
 use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
-use crate::source::SourceKind;
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 use crate::warning::WarningCode;
@@ -377,7 +377,7 @@ impl Builder {
         let topic = AnyTopic::new(&source.topic, formats);
 
         let is_windowed = source.window.is_some();
-        let is_table = source.kind == SourceKind::Table;
+        let is_table = source.kind == CollectionKind::Table;
         let reader = TimestampReader::new(source)?;
         let limits = if self.stores_timestamps { self.limits } else { WriteLimits::NONE };
         let backfill_until_ms =

@@ -130,7 +130,7 @@ fn damaged_records_are_read_or_refused() {
     for format in ["AVRO", "PROTOBUF", "PROTOBUF_NOSR", "JSON", "JSON_SR", "DELIMITED"] {
         let session = filled(format);
         let reader = RecordReader::new(
-            session.world.catalog.source("S").expect("created"),
+            session.world.catalog.collection("S").expect("created"),
             &session.world.host,
         )
         .expect("a reader");

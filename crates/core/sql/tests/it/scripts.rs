@@ -22,7 +22,7 @@ use std::sync::atomic::Ordering;
 use headwater_schema::{Schema, SchemaId, SchemaType};
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    ColumnRole, Error, JsonStyle, KeyWindow, Next, Planned, RecordReader, Run, Select, Source,
+    Collection, ColumnRole, Error, JsonStyle, KeyWindow, Next, Planned, RecordReader, Run, Select,
     Value, describe_bytes, parse, split, write_json,
 };
 use headwater_testkit::script;
@@ -322,7 +322,7 @@ impl Session {
         records.collect()
     }
 
-    fn record(&self, source: &Source, record: &RawRecord) -> String {
+    fn record(&self, source: &Collection, record: &RawRecord) -> String {
         let reader = RecordReader::new(source, &self.world.host).expect("a reader");
         let part = |part, bytes: Option<&[u8]>| {
             let Some(bytes) = bytes else { return "null".to_owned() };
@@ -351,7 +351,7 @@ impl Session {
         for source in self
             .world
             .catalog
-            .sources()
+            .collections()
             .filter(|source| self.world.catalog.writers(&source.name).next().is_some())
         {
             let records = &self.world.topics[&source.topic].records;
@@ -389,7 +389,7 @@ impl Session {
     }
 }
 
-fn split_window<'a>(source: &Source, key: &'a [u8]) -> (&'a [u8], Option<Window>) {
+fn split_window<'a>(source: &Collection, key: &'a [u8]) -> (&'a [u8], Option<Window>) {
     let last = |bytes: &'a [u8]| {
         bytes
             .split_last_chunk()

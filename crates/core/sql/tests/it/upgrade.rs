@@ -115,14 +115,14 @@ fn the_stored_commands_of_a_pipeline_are_applied() {
     assert_eq!((source.tables.len(), source.unfinished_statement()), (3, None));
 
     let query = catalog.materializer("REVENUE").expect("the view was replaced");
-    assert!(catalog.source("REVENUE").is_some_and(|view| view.column("ID").is_some()));
+    assert!(catalog.collection("REVENUE").is_some_and(|view| view.column("ID").is_some()));
     assert_eq!(query.id, "CMV_REVENUE_2");
 
     for line in include_str!("../../testdata/views/stored-table-removal.jsonl").lines() {
-        assert!(catalog.source("ITEMS").is_some());
+        assert!(catalog.collection("ITEMS").is_some());
         catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
     }
-    assert!(catalog.source("ITEMS").is_none() && catalog.capturer("ORDERS").is_some());
+    assert!(catalog.collection("ITEMS").is_none() && catalog.capturer("ORDERS").is_some());
 }
 
 #[test]
@@ -226,7 +226,7 @@ fn the_reader_of_a_view_keeps_whole_transactions_during_its_replacement() {
             world.catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
         }
 
-        if reader.is_none() && world.catalog.source("REVENUE").is_some() {
+        if reader.is_none() && world.catalog.collection("REVENUE").is_some() {
             world.topics.insert("REVENUE".to_owned(), Topic { partitions: 1, records: Vec::new() });
             reader = world.plan("CREATE MATERIALIZED VIEW v AS SELECT name FROM revenue;").ok();
         }

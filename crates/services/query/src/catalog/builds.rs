@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_sql::{Change, Source};
+use headwater_sql::{Change, Collection};
 use serde::Deserialize;
 
 /// By the name of a view or table, the sequence number of the command that created it.
@@ -38,7 +38,7 @@ impl BuildEnd {
 }
 
 /// The views and captured tables that a change declares. They may exist already.
-pub(super) fn declared_by(change: &Change) -> &[Source] {
+pub(super) fn declared_by(change: &Change) -> &[Collection] {
     match change {
         Change::Create { source, .. } if source.is_view => std::slice::from_ref(source),
         Change::PutConnector(_, tables) => tables,

@@ -242,9 +242,9 @@ impl State {
                 self.builds.insert(source.name.clone(), sequence);
             }
         }
-        self.builds.retain(|name, _| self.catalog.source(name).is_some());
+        self.builds.retain(|name, _| self.catalog.collection(name).is_some());
 
-        self.owners.sources.retain(|name, _| self.catalog.source(name).is_some());
+        self.owners.sources.retain(|name, _| self.catalog.collection(name).is_some());
         self.owners.connectors.retain(|name, _| self.catalog.connector(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));
         self.owners.apply(command, user, entry.may_hide, entry.owner);

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use headwater_sql::limits::MAX_DURATION_MS;
-use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
+use headwater_sql::{CollectionKind, Host, PersistentQuery, TopicState};
 
 use crate::failure::{Failure, Result};
 use crate::properties::{self, OFFSET_RESET};
@@ -54,7 +54,7 @@ pub(crate) async fn complete(
         let has_records = ranges.iter().any(|range| range.start < range.end);
         let is_sink = query.plan.sink.as_ref() == Some(source);
 
-        if has_records && !is_sink && source.kind == SourceKind::Stream && !has_chosen_start {
+        if has_records && !is_sink && source.kind == CollectionKind::Stream && !has_chosen_start {
             host.warn(format!(
                 "The query leaves out the records that {} already has. To include them, create it \
                  after SET 'auto.offset.reset' = 'earliest'.",

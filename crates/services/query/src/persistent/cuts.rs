@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use headwater_client::ErrorCode;
-use headwater_sql::{Consistency, ManagedConnector, NewTopic, PersistentQuery};
+use headwater_sql::{Consistency, NewTopic, PersistentQuery, SourceOrSink};
 use headwater_streams::CutTopics;
 use headwater_streams::topology::OffsetMetadata;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -35,7 +35,7 @@ pub(super) struct CutLinks {
     output: Option<(String, String)>,
 }
 
-fn of_source(source: &ManagedConnector) -> String {
+fn of_source(source: &SourceOrSink) -> String {
     format!("cuts-{}", source.token)
 }
 
@@ -97,15 +97,12 @@ async fn create_topic(server: &Server, name: &str) -> Result<()> {
 }
 
 /// Creates the cut topic of a source unless it exists, and returns its name.
-pub(crate) async fn create_source_topic(
-    server: &Server,
-    source: &ManagedConnector,
-) -> Result<String> {
+pub(crate) async fn create_source_topic(server: &Server, source: &SourceOrSink) -> Result<String> {
     let name = server.name(&of_source(source));
     create_topic(server, &name).await.map(|()| name)
 }
 
-pub(crate) async fn delete_source_topic(server: &Server, source: &ManagedConnector) -> Result<()> {
+pub(crate) async fn delete_source_topic(server: &Server, source: &SourceOrSink) -> Result<()> {
     match server.context.clients().admin()?.delete_topic(&server.name(&of_source(source))).await {
         Err(error) if !error.is(ErrorCode::UnknownTopicOrPartition) => Err(error.into()),
         _ => Ok(()),
@@ -117,7 +114,7 @@ pub(crate) async fn delete_source_topic(server: &Server, source: &ManagedConnect
 pub(crate) async fn await_whole_commits<'a>(
     server: &Server,
     state: &'a State,
-    source: &ManagedConnector,
+    source: &SourceOrSink,
     deadline: Instant,
 ) -> Vec<&'a str> {
     let mut late = Vec::new();

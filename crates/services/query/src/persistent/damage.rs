@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::ErrorCode;
-use headwater_sql::{ColumnRemoval, Error, PersistentQuery, SourceKind, WarningCode};
+use headwater_sql::{CollectionKind, ColumnRemoval, Error, PersistentQuery, WarningCode};
 use headwater_streams::topology::{InputLoss, OffsetMetadata};
 use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout_at};
@@ -111,8 +111,10 @@ pub(super) async fn of_recreated_sources(
         }
 
         let effect = match source.kind {
-            SourceKind::Table => "keep rows that the new topic does not have",
-            SourceKind::Stream => "include the earlier topic's records, and lack its unread ones",
+            CollectionKind::Table => "keep rows that the new topic does not have",
+            CollectionKind::Stream => {
+                "include the earlier topic's records, and lack its unread ones"
+            }
         };
         warn(format!(
             "The topic {topic} was deleted and created again, so the results can {effect}. DROP or \

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, TopicOrigins, TransactionFilter};
 use headwater_client::consumer::ResetPolicy;
-use headwater_sql::{PersistentQuery, Source, TopicState};
+use headwater_sql::{Collection, PersistentQuery, TopicState};
 use tokio::time::timeout;
 
 use super::creation::is_exactly_once;
@@ -29,8 +29,8 @@ const POLL_TIMEOUT: Duration = Duration::from_millis(20);
 const MAX_REMEMBERED_WRITERS: usize = 1_000;
 
 /// The sentences that describe such a record in the topic of `view`, and the repair.
-pub(crate) async fn find(server: &Arc<Server>, state: &State, view: &Source) -> Option<String> {
-    let Source { name, topic, .. } = view;
+pub(crate) async fn find(server: &Arc<Server>, state: &State, view: &Collection) -> Option<String> {
+    let Collection { name, topic, .. } = view;
     let query = state.catalog.materializer(name).filter(|query| {
         view.is_view
             && query.replacement.is_none()

@@ -8,7 +8,9 @@ use std::time::Duration;
 use headwater_client::TopicPartition;
 use headwater_client::admin::{CommittedOffset, TopicOrigins};
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{LeftOut, PersistentQuery, ProcessingError, ProcessingErrorKind, SourceKind};
+use headwater_sql::{
+    CollectionKind, LeftOut, PersistentQuery, ProcessingError, ProcessingErrorKind,
+};
 use tokio::sync::watch;
 
 use crate::catalog::State;
@@ -60,7 +62,7 @@ pub(crate) async fn commit_start_offsets(
         }
 
         for range in ranges {
-            let offset = if is_earliest || source.kind == SourceKind::Table {
+            let offset = if is_earliest || source.kind == CollectionKind::Table {
                 range.start
             } else {
                 range.end
@@ -127,7 +129,7 @@ pub(super) async fn find_lost(
         if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
             return Ok(missing.pop());
         }
-        if source.kind == SourceKind::Stream
+        if source.kind == CollectionKind::Stream
             && let Some(ends) = restored_ends(server, query, &source.topic).await?
             && let Some(lost) = missing.iter().find(|it| ends[it.partition.0 as usize] > 0)
         {

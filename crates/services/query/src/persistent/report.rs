@@ -9,7 +9,7 @@ use headwater_client::ErrorCode;
 use headwater_host::platform::{
     Job, JobState, Owned, Problem, ProblemKind, ServiceReport, Subject, SubjectKind,
 };
-use headwater_sql::{PersistentQuery, Source};
+use headwater_sql::{Collection, PersistentQuery};
 use tokio::time::Instant;
 
 use crate::api::Freshness;
@@ -100,7 +100,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
 
 /// Reports the views and sources whose topics another tool has changed.
 async fn damaged_topics(server: &Arc<Server>, state: &State) -> Result<Vec<Problem>> {
-    let tables = Vec::from_iter(state.catalog.sources());
+    let tables = Vec::from_iter(state.catalog.collections());
     let checks = Vec::from_iter(tables.iter().map(|table| damage_of(server, state, table)));
 
     let mut problems = Vec::new();
@@ -116,7 +116,11 @@ async fn damaged_topics(server: &Arc<Server>, state: &State) -> Result<Vec<Probl
     Ok(problems)
 }
 
-async fn damage_of(server: &Arc<Server>, state: &State, table: &Source) -> Result<Option<String>> {
+async fn damage_of(
+    server: &Arc<Server>,
+    state: &State,
+    table: &Collection,
+) -> Result<Option<String>> {
     Ok(match damage::find(server, state, table).await? {
         None => super::foreign_records::find(server, state, table).await,
         found => found,

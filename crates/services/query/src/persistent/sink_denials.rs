@@ -12,7 +12,7 @@ use axum::http::Method;
 use headwater_host::platform::json::error_message;
 use headwater_host::platform::provisioning::{OWNER, OWNER_DENIED};
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{ConnectorPhase, ManagedConnector};
+use headwater_sql::{ConnectorPhase, SourceOrSink};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
@@ -73,7 +73,7 @@ pub(crate) async fn run(
     Ok(())
 }
 
-async fn set_denied(server: &Server, sink: &ManagedConnector, is_denied: bool) -> Result<()> {
+async fn set_denied(server: &Server, sink: &SourceOrSink, is_denied: bool) -> Result<()> {
     let authorization = server.context.own_authorization().ok_or_else(|| {
         Failure::unavailable("The services have no user name and password to ask Connect with.")
     })?;

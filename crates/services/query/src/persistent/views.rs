@@ -8,8 +8,8 @@ use axum::http::{Method, StatusCode};
 use futures_util::future::join_all;
 use headwater_client::ErrorCode;
 use headwater_sql::{
-    Format, Host, NewTopic, PLAN_VERSION, PersistentQuery, Prepared, Source, SourceKind, Type,
-    ViewFailures, WarningCode,
+    Collection, CollectionKind, Format, Host, NewTopic, PLAN_VERSION, PersistentQuery, Prepared,
+    Type, ViewFailures, WarningCode,
 };
 use tokio::time::timeout;
 
@@ -75,7 +75,11 @@ pub(crate) async fn check_planned(server: &Server, prepared: &Prepared) -> Resul
     }
 }
 
-async fn require_complete(server: &Server, query: &PersistentQuery, input: &Source) -> Result<()> {
+async fn require_complete(
+    server: &Server,
+    query: &PersistentQuery,
+    input: &Collection,
+) -> Result<()> {
     if !query.plan.needs_complete_input() {
         return Ok(());
     }
@@ -89,7 +93,7 @@ async fn require_complete(server: &Server, query: &PersistentQuery, input: &Sour
         )));
     }
 
-    if input.kind == SourceKind::Stream
+    if input.kind == CollectionKind::Stream
         && TopicSettings::read(server, &input.topic)
             .await?
             .is_some_and(|it| it.has_policy("compact"))
@@ -127,7 +131,7 @@ async fn restore_settings(call: &Call, topic: &str, host: &dyn Host) -> Result<(
 }
 
 /// Refuses an input whose rows a view would read wrongly.
-async fn check_input(server: &Server, state: &State, input: &Source) -> Result<()> {
+async fn check_input(server: &Server, state: &State, input: &Collection) -> Result<()> {
     let name = &input.name;
     if let Some(writer) = state.catalog.materializer(name)
         && old_results(server, writer).await?.is_some()

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use headwater_host::{AclOperation, Resource};
 use headwater_postgres_port::system::{Database, Relation};
 use headwater_postgres_port::{Column, Error, Result, presented_name, state};
-use headwater_sql::Source;
+use headwater_sql::Collection;
 use headwater_sql::postgres::schema_of;
 use tokio::runtime::Handle;
 
@@ -52,10 +52,10 @@ fn wait_for<T>(work: impl Future<Output = crate::failure::Result<T>>) -> Result<
 async fn list(call: &Call) -> crate::failure::Result<Listing> {
     let state = call.state().await?;
     let visible = call.visible_topics(&state).await?;
-    let sources = || state.catalog.sources();
+    let sources = || state.catalog.collections();
 
     // A name in lower case would be read as the one in upper case.
-    let is_reachable = |source: &&Source| {
+    let is_reachable = |source: &&Collection| {
         let upper = source.name.to_ascii_uppercase();
         upper == source.name || presented_name(&upper) != source.name
     };
@@ -68,7 +68,7 @@ async fn list(call: &Call) -> crate::failure::Result<Listing> {
     for topic in call.caller.clients().admin()?.list_topics().await? {
         let name = topic.name;
         let is_hidden =
-            [&name, &name.to_uppercase()].iter().any(|it| state.catalog.source(it).is_some());
+            [&name, &name.to_uppercase()].iter().any(|it| state.catalog.collection(it).is_some());
         if !name.starts_with('_') && !is_hidden && !declared.contains(name.as_str()) {
             names.insert(name, None);
         }
@@ -88,16 +88,16 @@ impl<'a> Relations<'a> {
         wait_for(list(self.call)).map(|listing| self.listing.get_or_init(|| listing))
     }
 
-    fn source(&self, name: &str) -> Result<Option<&Source>> {
+    fn collection(&self, name: &str) -> Result<Option<&Collection>> {
         let Listing { state, names } = self.listing()?;
-        Ok(names.get(name).and_then(|name| state.catalog.source(name.as_ref()?)))
+        Ok(names.get(name).and_then(|name| state.catalog.collection(name.as_ref()?)))
     }
 }
 
 impl Database for Relations<'_> {
     fn relations(&self) -> Result<Vec<Relation>> {
         let relation = |name: &String| {
-            let source = self.source(name)?;
+            let source = self.collection(name)?;
             let schema = source.and_then(schema_of).map(|schema| presented_name(&schema));
             Ok(Relation {
                 schema: schema.unwrap_or_else(|| "public".to_owned()),
@@ -111,7 +111,7 @@ impl Database for Relations<'_> {
     /// The columns of `SELECT *`. A relation that the dialect cannot read in full has none.
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>> {
         // A topic's columns are inferred from its records.
-        if self.source(&relation.name)?.is_none() && !self.may_read(relation)? {
+        if self.collection(&relation.name)?.is_none() && !self.may_read(relation)? {
             return Ok(Vec::new());
         }
 
@@ -129,13 +129,13 @@ impl Database for Relations<'_> {
     }
 
     fn definition(&self, relation: &Relation) -> Result<Option<String>> {
-        let Some(source) = self.source(&relation.name)? else { return Ok(None) };
+        let Some(source) = self.collection(&relation.name)? else { return Ok(None) };
         let statement = wait_for(visible_statement(self.call, &self.listing()?.state, source))?;
         Ok(headwater_postgres_port::system::view_query(statement).map(str::to_owned))
     }
 
     fn may_read(&self, relation: &Relation) -> Result<bool> {
-        let topic = self.source(&relation.name)?.map_or(&relation.name, |source| &source.topic);
+        let topic = self.collection(&relation.name)?.map_or(&relation.name, |source| &source.topic);
         wait_for(async {
             Ok(self.call.caller.may(AclOperation::Read, Resource::Topic(topic)).await?)
         })

@@ -389,7 +389,7 @@ impl Call {
     /// other topic.
     pub(crate) async fn visible_topics(&self, state: &State) -> Result<BTreeSet<String>> {
         let mut topics: Vec<&str> =
-            state.catalog.sources().map(|source| source.topic.as_str()).collect();
+            state.catalog.collections().map(|source| source.topic.as_str()).collect();
         topics.push(&self.server.processing_log.topic);
         let allowed = self.may_on_listed_topics(AclOperation::Describe, &topics).await?;
         Ok(topics

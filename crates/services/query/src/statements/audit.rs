@@ -3,7 +3,7 @@
 
 use axum::http::StatusCode;
 use headwater_host::audit::{self, Category, Event, Outcome};
-use headwater_sql::SourceKind;
+use headwater_sql::CollectionKind;
 use headwater_sql::ast::{ConnectorKind, Manage, ManageAction, Name, Statement};
 
 use super::Executed;
@@ -76,7 +76,7 @@ fn sources(state: &State, statement: &Statement) -> String {
         Statement::InsertSelect { .. } => 1,
         _ => return String::new(),
     };
-    let describe = |name: &Name| match state.catalog.source(&name.text) {
+    let describe = |name: &Name| match state.catalog.collection(&name.text) {
         Some(source) => format!("TOPIC {}", source.topic),
         None => name.text.clone(),
     };
@@ -87,15 +87,15 @@ fn sources(state: &State, statement: &Statement) -> String {
 /// The audit action and resource of a statement that changes the catalog. Connector changes are
 /// audited by Connect.
 fn change(statement: &Statement) -> Option<(&'static str, String)> {
-    let source = |kind: &SourceKind, name: &Name| {
-        format!("{} {}", if *kind == SourceKind::Table { "TABLE" } else { "STREAM" }, name.text)
+    let source = |kind: &CollectionKind, name: &Name| {
+        format!("{} {}", if *kind == CollectionKind::Table { "TABLE" } else { "STREAM" }, name.text)
     };
     let query = |id: &Option<String>| format!("QUERY {}", id.as_deref().unwrap_or("ALL"));
     Some(match statement {
         Statement::Create(it) if it.or_replace => ("CREATE OR REPLACE", source(&it.kind, &it.name)),
         Statement::Create(it) => ("CREATE", source(&it.kind, &it.name)),
         Statement::InsertSelect { target, .. } => {
-            ("INSERT INTO", source(&SourceKind::Stream, target))
+            ("INSERT INTO", source(&CollectionKind::Stream, target))
         }
         Statement::Drop { kind, name, delete_topic: true, .. } => {
             ("DROP, DELETE TOPIC", source(kind, name))

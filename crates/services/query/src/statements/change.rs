@@ -7,8 +7,8 @@ use headwater_client::ErrorCode;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Catalog, Change, ErrorKind, Host as _, PROCESSING_LOG, PersistentQuery, Planned, Prepared,
-    Source, SourceKind,
+    Catalog, Change, Collection, CollectionKind, ErrorKind, Host as _, PROCESSING_LOG,
+    PersistentQuery, Planned, Prepared,
 };
 use tokio::time::Instant;
 
@@ -32,7 +32,8 @@ const SETTLE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Builds a statement's ksqlDB command id, with which clients look up its status at `/status`.
 pub(super) fn command_id(statement: &Statement) -> String {
-    let of = |kind: &SourceKind| if *kind == SourceKind::Table { "table" } else { "stream" };
+    let of =
+        |kind: &CollectionKind| if *kind == CollectionKind::Table { "table" } else { "stream" };
     let all = |id: &Option<String>| id.clone().unwrap_or_else(|| "ALL".to_owned());
     match statement {
         Statement::Create(create) => format!("{}/`{}`/create", of(&create.kind), create.name.text),
@@ -167,7 +168,7 @@ impl Execution<'_> {
         let (Statement::Create(_) | Statement::InsertSelect { .. }) = self.statement else {
             return Ok(());
         };
-        if state.catalog.source(PROCESSING_LOG).is_some()
+        if state.catalog.collection(PROCESSING_LOG).is_some()
             || self.statement.relations().iter().all(|it| it.text != PROCESSING_LOG)
         {
             return Ok(());
@@ -220,8 +221,8 @@ impl Execution<'_> {
         }
         needed.extend(
             after
-                .sources()
-                .filter(|it| state.catalog.source(&it.name) != Some(it))
+                .collections()
+                .filter(|it| state.catalog.collection(&it.name) != Some(it))
                 .map(|it| (AclOperation::Describe, it.topic.as_str())),
         );
 
@@ -294,13 +295,13 @@ impl Execution<'_> {
             }
         }
 
-        match state.catalog.sources().find(|source| source.topic == topic) {
+        match state.catalog.collections().find(|source| source.topic == topic) {
             Some(source) => self.delete_topic_of(source).await,
             None => Ok(()),
         }
     }
 
-    pub(super) async fn delete_topic_of(&self, source: &Source) -> Result<()> {
+    pub(super) async fn delete_topic_of(&self, source: &Collection) -> Result<()> {
         let topic = &source.topic;
         match self.call.caller.clients().admin()?.delete_topic(topic).await {
             Err(error) if !error.is(ErrorCode::UnknownTopicOrPartition) => {

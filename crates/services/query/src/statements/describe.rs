@@ -39,7 +39,7 @@ pub(crate) async fn select(
 impl Execution<'_> {
     async fn describe_select(&self, state: &State) -> Result<Description> {
         let names = self.statement.relations();
-        for source in names.iter().filter_map(|name| state.catalog.source(&name.text)) {
+        for source in names.iter().filter_map(|name| state.catalog.collection(&name.text)) {
             self.call.require(AclOperation::Describe, &source.topic).await?;
             self.require_unambiguous(state, source).await?;
         }

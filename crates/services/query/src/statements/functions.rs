@@ -62,7 +62,7 @@ pub(super) async fn describe_own(
     state: &State,
     function: &SqlFunction,
 ) -> Result<Entity> {
-    for input in function.inputs.iter().filter_map(|name| state.catalog.source(name)) {
+    for input in function.inputs.iter().filter_map(|name| state.catalog.collection(name)) {
         call.require(AclOperation::Describe, &input.topic).await?;
     }
 

@@ -31,7 +31,7 @@ fn success(state: &State, name: &str, action: &str, message: String) -> Entity {
 
 /// `None` if the caller may not read the view, which the other servers would require.
 async fn state_of(call: &Call, state: &State, index: &Index) -> Result<Option<IndexState>> {
-    let Some(view) = state.catalog.source(&index.view) else { return Ok(None) };
+    let Some(view) = state.catalog.collection(&index.view) else { return Ok(None) };
     if call.may_on_listed_topics(AclOperation::Read, &[&view.topic]).await? != [true] {
         return Ok(None);
     }
@@ -48,7 +48,7 @@ pub(super) async fn list(call: &Call, state: &State) -> Result<Entity> {
     let visible = call.visible_topics(state).await?;
 
     let mut indexes = Vec::new();
-    for view in state.catalog.sources().filter(|view| visible.contains(&view.topic)) {
+    for view in state.catalog.collections().filter(|view| visible.contains(&view.topic)) {
         for index in state.catalog.indexes_of(&view.name) {
             indexes
                 .push(IndexSummary { state: state_of(call, state, index).await?, ..index.into() });
@@ -119,7 +119,7 @@ impl Execution<'_> {
     /// Requires that the caller owns the view or administers the cluster, and may write the view.
     async fn require_view_rights(&self, state: &State, name: &str) -> Result<()> {
         // The planner reports a missing view.
-        let Some(view) = state.catalog.source(name) else { return Ok(()) };
+        let Some(view) = state.catalog.collection(name) else { return Ok(()) };
         self.call.require(AclOperation::Describe, &view.topic).await?;
 
         // The owner's rule is the same as for dropping the view.

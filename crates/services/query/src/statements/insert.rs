@@ -6,7 +6,7 @@ use std::sync::Arc;
 use headwater_client::Record;
 use headwater_host::AclOperation;
 use headwater_sql::{
-    ColumnRole, Field, Insert, RecordWriter, Source, SourceKind, Type, Value, read_json,
+    Collection, CollectionKind, ColumnRole, Field, Insert, RecordWriter, Type, Value, read_json,
 };
 use headwater_topic_profile::Doubt;
 use serde_json::value::RawValue;
@@ -18,7 +18,7 @@ use crate::ksql::InsertAck;
 use crate::server::Call;
 use crate::topics::keys;
 
-async fn writer(call: &Call, host: &Arc<QueryHost>, source: &Source) -> Result<RecordWriter> {
+async fn writer(call: &Call, host: &Arc<QueryHost>, source: &Collection) -> Result<RecordWriter> {
     call.require_writable()?;
     source.check_insertable()?;
     call.require(AclOperation::Write, &source.topic).await?;
@@ -27,12 +27,12 @@ async fn writer(call: &Call, host: &Arc<QueryHost>, source: &Source) -> Result<R
 
 fn record(
     writer: &RecordWriter,
-    source: &Source,
+    source: &Collection,
     row: &[Value],
     timestamp: Option<i64>,
 ) -> Result<Record> {
     let (key, value) = writer.write(row).map_err(headwater_sql::Error::from)?;
-    if key.is_none() && source.kind == SourceKind::Table {
+    if key.is_none() && source.kind == CollectionKind::Table {
         return Err(Failure::statement(format!(
             "A row of the table {} needs its primary key.",
             source.name
@@ -42,7 +42,7 @@ fn record(
 }
 
 /// Gives each record the partition that has its key, or that the topic's producers would choose.
-async fn place(call: &Call, source: &Source, records: &mut [Record]) -> BTreeSet<Doubt> {
+async fn place(call: &Call, source: &Collection, records: &mut [Record]) -> BTreeSet<Doubt> {
     let keys = Vec::from_iter(records.iter().filter_map(|record| record.key.clone()));
     if keys.is_empty() {
         return BTreeSet::new();
@@ -80,7 +80,7 @@ pub(crate) async fn objects(
     let name = quoted.map_or_else(|| target.to_uppercase(), str::to_owned);
     let source = state
         .catalog
-        .source(&name)
+        .collection(&name)
         .ok_or_else(|| Failure::statement(format!("There is no stream {name}.")))?;
 
     let writer =

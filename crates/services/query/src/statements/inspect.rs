@@ -8,8 +8,8 @@ use futures_util::future::join_all;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
-    Consistency, Dialect, KEYWORDS, NewTopic, PROCESSING_LOG, PersistentQuery, Planned, Source,
-    SourceKind, Type, processing_log_source, suggestion,
+    Collection, CollectionKind, Consistency, Dialect, KEYWORDS, NewTopic, PROCESSING_LOG,
+    PersistentQuery, Planned, Type, processing_log_collection, suggestion,
 };
 
 use super::names::visible_statement;
@@ -32,8 +32,8 @@ const LAG_TIMEOUT: Duration = Duration::from_secs(5);
 /// The same for the offsets from which the warnings about them are derived.
 const WARNINGS_TIMEOUT: Duration = Duration::from_secs(2);
 
-fn kind_name(kind: SourceKind) -> &'static str {
-    if kind == SourceKind::Table { "TABLE" } else { "STREAM" }
+fn kind_name(kind: CollectionKind) -> &'static str {
+    if kind == CollectionKind::Table { "TABLE" } else { "STREAM" }
 }
 
 fn topics_of(query: &PersistentQuery) -> Vec<&str> {
@@ -51,12 +51,12 @@ fn topics_of(query: &PersistentQuery) -> Vec<&str> {
 fn visible_sources(
     call: &Call,
     state: &State,
-    kind: SourceKind,
+    kind: CollectionKind,
     visible: &BTreeSet<String>,
-) -> Vec<Source> {
-    let is_declared = state.catalog.source(PROCESSING_LOG).is_some();
-    let log = (!is_declared).then(|| processing_log_source(&call.server.processing_log.topic));
-    let sources = state.catalog.sources().chain(&log);
+) -> Vec<Collection> {
+    let is_declared = state.catalog.collection(PROCESSING_LOG).is_some();
+    let log = (!is_declared).then(|| processing_log_collection(&call.server.processing_log.topic));
+    let sources = state.catalog.collections().chain(&log);
     sources
         .filter(|source| source.kind == kind && visible.contains(&source.topic))
         .cloned()
@@ -331,9 +331,9 @@ async fn topics(call: &Call, all: bool) -> Result<Vec<(String, Vec<usize>)>> {
     Ok(topics)
 }
 
-async fn sources(call: &Call, state: &State, kind: SourceKind) -> Result<Vec<SourceSummary>> {
+async fn sources(call: &Call, state: &State, kind: CollectionKind) -> Result<Vec<SourceSummary>> {
     let visible = call.visible_topics(state).await?;
-    let summary = |it: Source| SourceSummary {
+    let summary = |it: Collection| SourceSummary {
         kind: kind_name(kind),
         name: it.name,
         topic: it.topic,
@@ -346,8 +346,8 @@ async fn sources(call: &Call, state: &State, kind: SourceKind) -> Result<Vec<Sou
 }
 
 async fn views(call: &Call, state: &State) -> Result<Vec<SourceSummary>> {
-    let mut views = sources(call, state, SourceKind::Table).await?;
-    views.retain(|table| state.catalog.source(&table.name).is_some_and(|it| it.is_view));
+    let mut views = sources(call, state, CollectionKind::Table).await?;
+    views.retain(|table| state.catalog.collection(&table.name).is_some_and(|it| it.is_view));
 
     let query_of = |view: &SourceSummary| state.catalog.materializer(&view.name);
     let queries = Vec::from_iter(views.iter().filter_map(query_of));
@@ -366,13 +366,17 @@ pub(super) async fn show(
     extended: bool,
 ) -> Result<Entity> {
     Ok(match what {
-        Listing::Streams if extended => describe_all(call, state, SourceKind::Stream, true).await?,
-        Listing::Tables if extended => describe_all(call, state, SourceKind::Table, true).await?,
+        Listing::Streams if extended => {
+            describe_all(call, state, CollectionKind::Stream, true).await?
+        }
+        Listing::Tables if extended => {
+            describe_all(call, state, CollectionKind::Table, true).await?
+        }
         Listing::Streams => {
-            Entity::Streams { streams: sources(call, state, SourceKind::Stream).await? }
+            Entity::Streams { streams: sources(call, state, CollectionKind::Stream).await? }
         }
         Listing::Tables => {
-            Entity::Tables { tables: sources(call, state, SourceKind::Table).await? }
+            Entity::Tables { tables: sources(call, state, CollectionKind::Table).await? }
         }
         Listing::Views => Entity::Views { tables: views(call, state).await? },
         Listing::Indexes => Box::pin(indexes::list(call, state)).await?,
@@ -432,7 +436,7 @@ pub(super) async fn show(
 async fn source_description(
     call: &Call,
     state: &State,
-    source: &Source,
+    source: &Collection,
     visible: &BTreeSet<String>,
     extended: bool,
 ) -> Result<SourceDescription> {
@@ -485,11 +489,11 @@ pub(super) async fn describe(
 ) -> Result<Entity> {
     let visible = call.visible_topics(state).await?;
     let log = (name.text == PROCESSING_LOG)
-        .then(|| processing_log_source(&call.server.processing_log.topic));
-    let Some(source) = state.catalog.source(&name.text).or(log.as_ref()) else {
+        .then(|| processing_log_collection(&call.server.processing_log.topic));
+    let Some(source) = state.catalog.collection(&name.text).or(log.as_ref()) else {
         let known = state
             .catalog
-            .sources()
+            .collections()
             .filter(|source| visible.contains(&source.topic))
             .map(|source| source.name.as_str());
         let hint = Some(suggestion(&name.text, known)).filter(|hint| !hint.is_empty());
@@ -509,7 +513,7 @@ pub(super) async fn describe(
 pub(super) async fn describe_all(
     call: &Call,
     state: &State,
-    kind: SourceKind,
+    kind: CollectionKind,
     extended: bool,
 ) -> Result<Entity> {
     let visible = call.visible_topics(state).await?;
@@ -593,7 +597,7 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
     let visible = call.visible_topics(&state).await?;
     let topics = call.caller.clients().admin()?.list_topics().await?;
 
-    let source = |it: &Source| SourceNames {
+    let source = |it: &Collection| SourceNames {
         name: spelled(&it.name, false),
         columns: it.columns.iter().map(|it| spelled(&it.name, false)).collect(),
         types: it.columns.iter().map(|it| it.ty.to_string()).collect(),
@@ -602,7 +606,7 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
     Ok(Names {
         sources: state
             .catalog
-            .sources()
+            .collections()
             .filter(|source| visible.contains(&source.topic))
             .map(source)
             .collect(),

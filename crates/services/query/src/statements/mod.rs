@@ -242,7 +242,7 @@ impl Execution<'_> {
     /// Authorization comes before planning, because the planner's errors reveal columns and types.
     async fn authorize_planning(&self, state: &State, statement: &Statement) -> Result<()> {
         for source in
-            statement.relations().iter().filter_map(|name| state.catalog.source(&name.text))
+            statement.relations().iter().filter_map(|name| state.catalog.collection(&name.text))
         {
             self.call.require(AclOperation::Describe, &source.topic).await?;
             self.require_unambiguous(state, source).await?;
@@ -265,7 +265,7 @@ impl Execution<'_> {
 
         // The refusal of a DROP names the readers. An owner who drops needs no right on the topic.
         if let Statement::Drop { name, .. } = statement
-            && let Some(source) = state.catalog.source(&name.text)
+            && let Some(source) = state.catalog.collection(&name.text)
         {
             self.call.require(AclOperation::Describe, &source.topic).await?;
         }
@@ -386,7 +386,7 @@ impl Execution<'_> {
             Statement::DescribeManaged(kind, name) => {
                 self.describe_managed(state, *kind, name).await
             }
-            Statement::Describe { name, .. } if state.catalog.source(&name.text).is_none() => {
+            Statement::Describe { name, .. } if state.catalog.collection(&name.text).is_none() => {
                 self.describe_managed(state, state.catalog.connector(&name.text)?.kind, name).await
             }
             _ => return None,

@@ -7,7 +7,7 @@
 use axum::http::StatusCode;
 use headwater_host::{AclOperation, Clients, Resource};
 use headwater_sql::ast::{Create, Statement};
-use headwater_sql::{Change, Column, ColumnRole, Command, Planned, Source, SqlFunction, Type};
+use headwater_sql::{Change, Collection, Column, ColumnRole, Command, Planned, SqlFunction, Type};
 
 use super::Execution;
 use crate::catalog::State;
@@ -17,18 +17,22 @@ use crate::server::Call;
 
 /// The topics that a stream or table shadows in SQL: those with the same name, ignoring case. Covers
 /// only topics that `clients` can list.
-async fn hidden_topics(clients: &Clients, source: &Source) -> Result<Vec<String>> {
+async fn hidden_topics(clients: &Clients, source: &Collection) -> Result<Vec<String>> {
     let names = clients.admin()?.list_topics().await?.into_iter().map(|topic| topic.name);
     Ok(names.filter(|name| name.eq_ignore_ascii_case(&source.name)).collect())
 }
 
 /// The first property in which `existing` is not the stream or table that `create` describes.
 /// `planned` is what the statement would have created.
-fn difference(create: &Create, planned: &Source, existing: &Source) -> Option<&'static str> {
-    let formats = |source: &Source| {
+fn difference(
+    create: &Create,
+    planned: &Collection,
+    existing: &Collection,
+) -> Option<&'static str> {
+    let formats = |source: &Collection| {
         [&source.key_format, &source.value_format].map(|it| (it.format, it.unwrapped, it.delimiter))
     };
-    let columns = |source: &Source, is_key: bool| {
+    let columns = |source: &Collection, is_key: bool| {
         let of_part = source.columns.iter().filter(|it| (it.role == ColumnRole::Key) == is_key);
         Vec::from_iter(of_part.map(|column| match column.ty {
             // The digits of a view's decimals depend on its release and on what it has replaced.
@@ -59,7 +63,7 @@ fn difference(create: &Create, planned: &Source, existing: &Source) -> Option<&'
 pub(crate) async fn visible_statement<'a>(
     call: &Call,
     state: &State,
-    source: &'a Source,
+    source: &'a Collection,
 ) -> Result<&'a str> {
     // Return an empty statement for the processing log, which is not in the catalog and has no
     // owner.
@@ -84,7 +88,7 @@ impl Execution<'_> {
         match &command.change {
             Change::Create { source, .. } => {
                 self.require_owner(&source.name, owner_of_source(&source.name))?;
-                let is_new = state.catalog.source(&source.name).is_none();
+                let is_new = state.catalog.collection(&source.name).is_none();
                 return self.authorize_hiding(source, is_new).await.map(Some);
             }
             Change::BuildView(query) if let Some(name) = &query.owner => {
@@ -114,7 +118,7 @@ impl Execution<'_> {
     /// Requires READ and WRITE on each topic that a stream or table would shadow by having its
     /// name, because SQL statements that name the topic then use the stream or table instead. That
     /// includes its own topic, because the definition decides how records are read and written.
-    async fn authorize_hiding(&self, source: &Source, is_new: bool) -> Result<Vec<String>> {
+    async fn authorize_hiding(&self, source: &Collection, is_new: bool) -> Result<Vec<String>> {
         let mut hidden = hidden_topics(self.call.server.context.clients(), source).await?;
         // A replacement cannot change the kind or the format, and its query may have created the
         // topic.
@@ -135,7 +139,11 @@ impl Execution<'_> {
 
     /// Rejects an ambiguous name that refers both to another user's stream or table and to a topic
     /// created later. That user was never authorized to shadow the topic.
-    pub(super) async fn require_unambiguous(&self, state: &State, source: &Source) -> Result<()> {
+    pub(super) async fn require_unambiguous(
+        &self,
+        state: &State,
+        source: &Collection,
+    ) -> Result<()> {
         let caller = &self.call.caller;
         let ownership = &state.owners.sources[&source.name];
         let Some(may_hide) =
@@ -149,7 +157,7 @@ impl Execution<'_> {
         let Some(hidden) = hidden.iter().find(is_unauthorized) else {
             return Ok(());
         };
-        let Source { name, kind, topic, .. } = source;
+        let Collection { name, kind, topic, .. } = source;
         Err(Failure::statement(format!(
             "The name {name} is ambiguous: it is the topic {hidden}, and a {kind} of User:{} on \
              the topic {topic}. Drop the {kind}, or create one with another name.",
@@ -167,7 +175,8 @@ impl Execution<'_> {
     ) -> Result<String> {
         self.require_same_topic_or_type(state)?;
         let Statement::Create(create) = self.statement else { return Ok(message) };
-        let Some(existing @ Source { kind, name, .. }) = state.catalog.source(&create.name.text)
+        let Some(existing @ Collection { kind, name, .. }) =
+            state.catalog.collection(&create.name.text)
         else {
             return Ok(message);
         };
@@ -175,7 +184,7 @@ impl Execution<'_> {
         let owner = &state.owners.sources[name].user;
         let is_own = owner == self.call.caller.name() || !self.call.caller.is_authenticated();
         let mut vacant = state.clone();
-        vacant.catalog = state.catalog.without_source(name);
+        vacant.catalog = state.catalog.without_collection(name);
         let prepared = match self.plan(&vacant, self.statement).await {
             Ok(Planned::Command(prepared)) => prepared,
             Err(failure) if !is_own => return Err(failure),
@@ -195,8 +204,8 @@ impl Execution<'_> {
     fn require_same_topic_or_type(&self, state: &State) -> Result<()> {
         match self.statement {
             Statement::Create(create)
-                if let Some(Source { kind, name, topic, .. }) =
-                    state.catalog.source(&create.name.text)
+                if let Some(Collection { kind, name, topic, .. }) =
+                    state.catalog.collection(&create.name.text)
                     && let Some(wanted) =
                         self.topic_of(create).filter(|wanted| wanted != topic) =>
             {

@@ -2,7 +2,7 @@
 //! not damage them.
 
 use headwater_client::ErrorCode;
-use headwater_sql::{Catalog, Source};
+use headwater_sql::{Catalog, Collection};
 
 use super::inspect::spelled;
 use crate::api::OwnedTopic;
@@ -29,16 +29,16 @@ pub(crate) async fn list(call: &Call) -> Result<Vec<OwnedTopic>> {
 
     let state = call.state().await?;
     let visible = call.visible_topics(&state).await?;
-    let sources = state.catalog.sources().filter(|source| visible.contains(&source.topic));
+    let sources = state.catalog.collections().filter(|source| visible.contains(&source.topic));
 
-    let owned = |source: &Source| {
+    let owned = |source: &Collection| {
         let explanation = explain(&state.catalog, source)?;
         Some(OwnedTopic { topic: source.topic.clone(), explanation })
     };
     Ok(sources.filter_map(owned).collect())
 }
 
-fn explain(catalog: &Catalog, source: &Source) -> Option<String> {
+fn explain(catalog: &Catalog, source: &Collection) -> Option<String> {
     let topic = &source.topic;
     let name = spelled(&source.name, false);
 

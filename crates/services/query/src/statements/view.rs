@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Create, Name};
-use headwater_sql::{Change, Select, SourceKind};
+use headwater_sql::{Change, CollectionKind, Select};
 use tokio::time::{Instant, sleep};
 
 use super::change::command_id;
@@ -36,7 +36,7 @@ impl Execution<'_> {
         }
 
         let mut entity = self.change().await?;
-        if state.catalog.source(name).is_some()
+        if state.catalog.collection(name).is_some()
             && let Entity::CurrentStatus { command_status: status, .. } = &mut entity
             && let Some(Some(id)) = &status.query_id
         {
@@ -58,7 +58,7 @@ impl Execution<'_> {
                 format!("There is no materialized view {}. SHOW VIEWS lists them.", name.text),
             )
         };
-        let view = state.catalog.source(&name.text).ok_or_else(absent)?;
+        let view = state.catalog.collection(&name.text).ok_or_else(absent)?;
         self.call.require(AclOperation::Read, &view.topic).await?;
         if !view.is_view {
             return Err(absent());
@@ -83,8 +83,9 @@ impl Execution<'_> {
     ) -> Result<Option<Arc<State>>> {
         let inputs = select.inputs.iter().map(|input| &input.source);
         let mut awaited = Vec::from_iter(inputs.clone());
-        awaited
-            .retain(|input| input.kind == SourceKind::Table && readers::is_building(state, input));
+        awaited.retain(|input| {
+            input.kind == CollectionKind::Table && readers::is_building(state, input)
+        });
         if select.is_push || awaited.is_empty() || Instant::now() >= deadline {
             return Ok(None);
         }

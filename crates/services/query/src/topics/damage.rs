@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_client::ErrorCode;
 use headwater_client::admin::{IsolationLevel, OffsetSpec, TopicDescription, TopicOrigins};
-use headwater_sql::{PersistentQuery, Source};
+use headwater_sql::{Collection, PersistentQuery};
 use tokio::time::timeout;
 
 use super::offsets;
@@ -20,7 +20,7 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The sentences that describe the damage of `table`'s topic and its repair. A result is reused for
 /// a moment, and one that cannot be obtained counts as no damage.
-pub(crate) async fn recent(server: &Server, state: &State, table: &Source) -> Option<String> {
+pub(crate) async fn recent(server: &Server, state: &State, table: &Collection) -> Option<String> {
     if !table.is_view && table.capture.is_none() {
         return None;
     }
@@ -34,8 +34,12 @@ pub(crate) async fn recent(server: &Server, state: &State, table: &Source) -> Op
 }
 
 /// Like [`recent`], but asks the brokers now.
-pub(crate) async fn find(server: &Server, state: &State, table: &Source) -> Result<Option<String>> {
-    let Source { name, topic, .. } = table;
+pub(crate) async fn find(
+    server: &Server,
+    state: &State,
+    table: &Collection,
+) -> Result<Option<String>> {
+    let Collection { name, topic, .. } = table;
 
     // A source creates its topics before it is ready, and deletes them before it is dropped.
     if let Some(source) = state.catalog.capturer(name) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
-use headwater_sql::{Bounds, Source, SourceKind};
+use headwater_sql::{Bounds, Collection, CollectionKind};
 
 use crate::catalog::State;
 use crate::failure::{BAD_STATEMENT, Failure, Result};
@@ -98,7 +98,11 @@ pub(crate) async fn local_parts(admin: &SharedAdmin, ranges: &[Range]) -> Option
 
 /// The offset ranges of a stream's or table's committed records. For a table, excludes records that
 /// were in its topic before the query that writes it started.
-pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
+pub(crate) async fn of_source(
+    call: &Call,
+    state: &State,
+    source: &Collection,
+) -> Result<Vec<Range>> {
     let admin = call.caller.clients().admin()?;
     let mut ranges = match ranges(&admin, &source.topic).await {
         // Treat a missing processing log topic as empty, because it is created only with its first
@@ -119,13 +123,13 @@ pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Re
 pub(crate) async fn skip_earlier_results(
     admin: &SharedAdmin,
     state: &State,
-    source: &Source,
+    source: &Collection,
     ranges: &mut [Range],
 ) -> Result<()> {
     let query = state
         .catalog
         .materializer(&source.name)
-        .filter(|it| it.plan.sink.is_some() && source.kind == SourceKind::Table);
+        .filter(|it| it.plan.sink.is_some() && source.kind == CollectionKind::Table);
     if let Some(before) = query.and_then(|query| query.topics.get(&source.topic))
         && admin.describe_topic(&source.topic).await?.id.to_string() == before.id
     {

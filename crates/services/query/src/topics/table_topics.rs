@@ -2,7 +2,9 @@
 
 use headwater_client::ErrorCode;
 use headwater_sql::ast::Statement;
-use headwater_sql::{Catalog, PersistentQuery, Source, SourceKind, Warning, WarningCode, parse};
+use headwater_sql::{
+    Catalog, Collection, CollectionKind, PersistentQuery, Warning, WarningCode, parse,
+};
 
 use crate::failure::Result;
 use crate::server::{Call, Server};
@@ -10,7 +12,7 @@ use crate::topics::offsets::{Range, ranges};
 use crate::topics::topic_settings::TopicSettings;
 
 /// The CLEANUP_POLICY in the statement that has created a stream or table.
-fn requested_policy(catalog: &Catalog, source: &Source) -> Option<String> {
+fn requested_policy(catalog: &Catalog, source: &Collection) -> Option<String> {
     let Ok(Statement::Create(create)) = parse(&source.statement, catalog) else { return None };
     let property = create.properties.iter().find(|(name, _)| name.text == "CLEANUP_POLICY");
     property.map(|(_, value)| value.text())
@@ -22,7 +24,7 @@ fn requested_policy(catalog: &Catalog, source: &Source) -> Option<String> {
 pub(crate) async fn compact_if_requested(
     call: &Call,
     catalog: &Catalog,
-    table: &Source,
+    table: &Collection,
 ) -> Result<bool> {
     if !table.keeps_rows()
         || table.read_only
@@ -49,9 +51,9 @@ pub(crate) async fn compact_if_requested(
 pub(crate) async fn expiring_rows(
     server: &Server,
     catalog: &Catalog,
-    table: &Source,
+    table: &Collection,
 ) -> Result<Option<Warning>> {
-    let Source { name, topic, .. } = table;
+    let Collection { name, topic, .. } = table;
     let expires = table.keeps_rows()
         && TopicSettings::read(server, topic).await?.is_some_and(|it| it.expires_records())
         && requested_policy(catalog, table).is_none_or(|it| !it.contains("delete"));
@@ -67,7 +69,7 @@ pub(crate) async fn expiring_rows(
 /// Warns if the topic of a table, which has these offset ranges, has lost its first records.
 pub(crate) async fn expired_rows(
     server: &Server,
-    table: &Source,
+    table: &Collection,
     ranges: &[Range],
 ) -> Result<Option<Warning>> {
     if !table.keeps_rows() || ranges.iter().all(|range| range.start == 0) {
@@ -80,7 +82,7 @@ pub(crate) async fn expired_rows(
     }
 
     // A compacted topic may be a copy, may have had the remedy, or may expire rows on purpose.
-    let Source { name, topic, .. } = table;
+    let Collection { name, topic, .. } = table;
     let is_compacted =
         TopicSettings::read(server, topic).await?.is_some_and(|it| it.has_policy("compact"));
     let code = if is_compacted { WarningCode::TopicRetention } else { WarningCode::InputLost };
@@ -97,7 +99,8 @@ pub(crate) async fn old_results(
     query: &PersistentQuery,
 ) -> Result<Option<Warning>> {
     // The replacement of a view deletes the earlier rows.
-    let table = query.plan.sink.as_ref().filter(|it| it.kind == SourceKind::Table && !it.is_view);
+    let table =
+        query.plan.sink.as_ref().filter(|it| it.kind == CollectionKind::Table && !it.is_view);
     let at_creation = table.and_then(|table| query.topics.get_key_value(&table.topic));
     let Some((topic, before)) =
         at_creation.filter(|(_, it)| it.end_offsets.iter().any(|end| *end > 0))

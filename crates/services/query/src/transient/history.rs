@@ -10,8 +10,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_sql::{
-    Bounds, ErrorKind, Host as _, Input, Next, PersistentQuery, ResultRow, Run, Select, SourceKind,
-    WarningCode,
+    Bounds, CollectionKind, ErrorKind, Host as _, Input, Next, PersistentQuery, ResultRow, Run,
+    Select, WarningCode,
 };
 use headwater_streams::topology::{InputRecord, RawRecord};
 use tokio::task::block_in_place;
@@ -136,7 +136,7 @@ impl Read {
         let mut reads = Vec::<Read>::new();
         for (index, input) in inputs.iter().enumerate() {
             let is_same_table = |other: &&Input| {
-                input.source.kind == SourceKind::Table && other.source.name == input.source.name
+                input.source.kind == CollectionKind::Table && other.source.name == input.source.name
             };
 
             let read = match inputs[..index].iter().position(|other| is_same_table(&other)) {
@@ -166,7 +166,7 @@ impl Read {
             warn_of_missing_rows(call, state, writer, host).await;
         }
 
-        if source.kind == SourceKind::Table {
+        if source.kind == CollectionKind::Table {
             readers::warn(call, state, source, &**host).await;
             if let Some(damage) = damage::recent(&call.server, state, source).await {
                 host.warn(damage);
@@ -174,8 +174,10 @@ impl Read {
         }
 
         // A paused query's instance takes a moment to stop, and its state must not hide the pause.
-        let query =
-            state.catalog.materializer(&source.name).filter(|_| source.kind == SourceKind::Table);
+        let query = state
+            .catalog
+            .materializer(&source.name)
+            .filter(|_| source.kind == CollectionKind::Table);
         if let Some(table) = Table::of(call, state, &source.name)
             .filter(|_| query.is_some_and(|query| !query.paused) && !input.reads_positions)
         {
@@ -235,7 +237,7 @@ impl Read {
             .bounds
             .keys
             .as_ref()
-            .filter(|_| source.kind == SourceKind::Table)
+            .filter(|_| source.kind == CollectionKind::Table)
             .map_or(0, Vec::len);
         call.server.lookups.scanned.fetch_add(keys as u64, Ordering::Relaxed);
 

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use headwater_host::AclOperation;
 use headwater_sql::{
-    Field, Host as _, ResultRow, Select, Source, Type, Value, describe_with_columns,
+    Collection, Field, Host as _, ResultRow, Select, Type, Value, describe_with_columns,
 };
 use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
@@ -135,7 +135,7 @@ impl Query {
     }
 
     /// The relations of a query that ends by itself.
-    pub(crate) fn sources(&self) -> impl Iterator<Item = &Source> {
+    pub(crate) fn sources(&self) -> impl Iterator<Item = &Collection> {
         let inputs = match &self.work {
             Work::History(history) => &history.select.inputs[..],
             Work::Push(_) | Work::Print { .. } => &[],
@@ -223,7 +223,7 @@ async fn print(
 
     let state = call.server.catalog().await?.current();
     let topic = ranges.first().map(|range| range.partition.topic.clone()).unwrap_or_default();
-    let table = state.catalog.sources().find(|it| it.topic == topic && it.capture.is_some());
+    let table = state.catalog.collections().find(|it| it.topic == topic && it.capture.is_some());
     let (declared, schemas) = (table.map_or(&[][..], |table| &table.columns), host.as_host());
     let describe =
         |part, bytes: &[u8]| describe_with_columns(&topic, part, bytes, declared, &schemas).1;

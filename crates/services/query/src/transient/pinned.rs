@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use headwater_sql::{Bounds, Input, Source, SourceKind};
+use headwater_sql::{Bounds, Collection, CollectionKind, Input};
 
 use super::history::Read;
 use crate::catalog::State;
@@ -24,7 +24,7 @@ pub(crate) struct PinnedReads(Arc<Mutex<BTreeMap<(String, String), Pinned>>>);
 
 #[derive(Clone)]
 struct Pinned {
-    source: Source,
+    source: Collection,
     read: Read,
 }
 
@@ -90,7 +90,7 @@ impl Pinned {
             Read::Store(_) if input.reads_positions => "was first read without its offsets",
             // Compaction can remove a row of the pinned range as soon as the row has changed.
             Read::Topic(ranges)
-                if source.kind == SourceKind::Table
+                if source.kind == CollectionKind::Table
                     && ends(&offsets::of_source(call, state, source).await?) != ends(ranges) =>
             {
                 "has changed, and its topic may no longer have the earlier rows"

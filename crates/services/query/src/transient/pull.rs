@@ -144,7 +144,7 @@ impl Table {
         let store = instance.table?;
         Some(Table {
             name: name.to_owned(),
-            topic: state.catalog.source(name)?.topic.clone(),
+            topic: state.catalog.collection(name)?.topic.clone(),
             application,
             reader: instance.running?.store(store.name()).ok()?.local(),
             store,
@@ -155,7 +155,7 @@ impl Table {
     /// forwards the original caller's credentials.
     async fn authorized(call: &Call, name: &str) -> Result<Table> {
         let state = call.server.catalog().await?.current();
-        let source = state.catalog.source(name).ok_or_else(absent)?;
+        let source = state.catalog.collection(name).ok_or_else(absent)?;
         call.require(AclOperation::Read, &source.topic).await?;
         Table::of(call, &state, name).ok_or_else(absent)
     }

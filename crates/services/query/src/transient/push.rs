@@ -4,7 +4,7 @@ use std::iter::Peekable;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_sql::{QueuedRecord, ResultRow, Run, Select, SourceKind};
+use headwater_sql::{CollectionKind, QueuedRecord, ResultRow, Run, Select};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
@@ -54,7 +54,7 @@ impl Push {
             match (input.source.kind, reset) {
                 // Skip records outside the query's bounds only if it has no join and closes no
                 // windows, because those need every record to advance stream time.
-                (SourceKind::Stream, Some("earliest"))
+                (CollectionKind::Stream, Some("earliest"))
                     if select.inputs.len() == 1 && !select.closes_windows() =>
                 {
                     let needed = offsets::narrowed(
@@ -71,11 +71,11 @@ impl Push {
                     }
                 }
                 (_, Some("earliest")) => {}
-                (SourceKind::Table, _) if select.inputs.len() > 1 => {
+                (CollectionKind::Table, _) if select.inputs.len() > 1 => {
                     preloaded.extend_from_slice(&ranges);
                     skip_to_end(&mut ranges);
                 }
-                (SourceKind::Table, None) => {}
+                (CollectionKind::Table, None) => {}
                 _ => skip_to_end(&mut ranges),
             }
             followed.append(&mut ranges);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_client::Record;
 use headwater_records::partitioner::partition_for_key;
-use headwater_sql::{KeyWindow, RecordReader, RecordWriter, SourceKind, Value};
+use headwater_sql::{CollectionKind, KeyWindow, RecordReader, RecordWriter, Value};
 use headwater_streams::topology::{Part, RawRecord};
 
 use crate::batch::{Batch, Row};
@@ -54,7 +54,8 @@ pub fn difference(case: &Case, format: PlanFormat) -> Option<String> {
 }
 
 fn play(case: &Case, planning: &Planning, cluster: &mut Cluster) {
-    let writer = |topic| RecordWriter::new(planning.source(topic), &planning.as_host()).unwrap();
+    let writer =
+        |topic| RecordWriter::new(planning.collection(topic), &planning.as_host()).unwrap();
     let writers: Vec<_> = (0..case.topics.len()).map(writer).collect();
 
     for step in &case.schedule {
@@ -138,13 +139,13 @@ fn compare(case: &Case, planning: &Planning, cluster: &Cluster) -> Option<String
 /// The rows that a relation's records represent, sorted. With `replaces`, a record of a table
 /// replaces the earlier ones of its key.
 fn rows(planning: &Planning, relation: usize, records: &[RawRecord], replaces: bool) -> Vec<Row> {
-    let source = planning.source(relation);
+    let source = planning.collection(relation);
     let reader = RecordReader::new(source, &planning.as_host()).unwrap();
     let read = |part, bytes: &[u8]| -> Vec<_> {
         reader.read(part, bytes).unwrap().iter().map(Value::as_i64).collect()
     };
 
-    let is_table = source.kind == SourceKind::Table;
+    let is_table = source.kind == CollectionKind::Table;
     let mut kept: Vec<_> = records.iter().collect();
     if is_table && replaces {
         let last: BTreeMap<_, _> = records.iter().map(|record| (&record.key, record)).collect();

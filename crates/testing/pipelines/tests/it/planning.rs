@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 
 use headwater_schema::{Schema, SchemaId};
 use headwater_sql::{
-    Catalog, Error, Host, KeyPlacement, PersistentQuery, Planned, Planner, ProcessingError, Source,
-    TopicInfo, Topics, WriterSchema, parse,
+    Catalog, Collection, Error, Host, KeyPlacement, PersistentQuery, Planned, Planner,
+    ProcessingError, TopicInfo, Topics, WriterSchema, parse,
 };
 use headwater_streams::topology::RawRecord;
 
@@ -129,8 +129,8 @@ impl Planning {
         self.host.clone()
     }
 
-    pub fn source(&self, relation: usize) -> &Source {
-        self.catalog.source(&format!("R{relation}")).unwrap()
+    pub fn collection(&self, relation: usize) -> &Collection {
+        self.catalog.collection(&format!("R{relation}")).unwrap()
     }
 
     pub fn query(&self, relation: usize) -> &PersistentQuery {

@@ -17,16 +17,16 @@ use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
 use super::query::JOINS;
-use super::statement::{require_source_name, without_spaces};
+use super::statement::{require_collection_name, without_spaces};
 use crate::ast::view::{
     Alias, Body, CastTarget, ExprKind, FromItem, InputName, Parameter, Query, Select, SelectItem,
     SetOperator, SortKey, TableFunction, ViewDefinition,
 };
 use crate::ast::{Create, JoinKind, Name, Statement, default_sql_name};
+use crate::collection::CollectionKind;
 use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::refusal;
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
-use crate::source::SourceKind;
 
 /// The words that need quotes as the name of a column or relation.
 const RESERVED: &str = "ALL AND ANY ARRAY AS ASC CASE CAST COLLATE CROSS DESC DISTINCT ELSE END \
@@ -72,7 +72,7 @@ impl Cursor<'_, '_> {
     /// Parses what follows CREATE MATERIALIZED VIEW.
     pub(super) fn create_view(&mut self, or_replace: bool) -> Result<Statement> {
         let if_not_exists = !or_replace && self.take("IF NOT EXISTS");
-        let name = require_source_name(self.view_name()?)?;
+        let name = require_collection_name(self.view_name()?)?;
 
         let mut parser = ViewParser::new(self);
         let columns = parser.column_names()?;
@@ -86,7 +86,7 @@ impl Cursor<'_, '_> {
         let _ = parser.take("WITH DATA") || parser.take("WITH NO DATA");
 
         Ok(Statement::Create(Create {
-            kind: SourceKind::Table,
+            kind: CollectionKind::Table,
             name,
             or_replace,
             if_not_exists,
@@ -133,7 +133,7 @@ impl Cursor<'_, '_> {
         let name = self.view_name()?;
         let delete_topic = self.take("DELETE TOPIC");
         Ok(Statement::Drop {
-            kind: SourceKind::Table,
+            kind: CollectionKind::Table,
             name,
             if_exists,
             delete_topic,

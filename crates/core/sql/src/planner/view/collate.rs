@@ -12,11 +12,11 @@ use super::relation::{Aggregate, BoundCall, ColumnId, Join, Relation, Top};
 use super::types::{self, call, constant_text, text, unsupported};
 use super::{opaque, rare_values};
 use crate::collation::{Collation, ColumnOrder, Keys};
+use crate::collection::Collection;
 use crate::error::{Error, Result};
 use crate::expr::postgres::{CHAR, CITEXT, ENUM, OPAQUE};
 use crate::expr::{Expr, Op};
 use crate::plan::view::{AggregateCall, AggregateFunction, View, WindowFunction};
-use crate::source::Source;
 use crate::types::Type;
 
 /// The functions that look for equal texts, and do so by their bytes.
@@ -141,7 +141,7 @@ pub(super) fn keyed_text(key: &Expr) -> Option<&Expr> {
 
 impl Orders {
     /// Notes the order of an input's columns. `view` is its plan, if it is a view.
-    pub fn add_input(&mut self, source: &Source, view: Option<&View>, columns: &[Expr]) {
+    pub fn add_input(&mut self, source: &Collection, view: Option<&View>, columns: &[Expr]) {
         let rules = source.capture.as_ref().map(|capture| &capture.rules);
         let default = rules.and_then(|it| it.default_collation.as_ref());
         let default = default.or(view.and_then(|it| it.default_collation.as_ref()));

@@ -182,7 +182,7 @@ impl Planner<'_> {
             name: name.clone(),
             schema,
             statement: text.to_owned(),
-            inputs: inputs.filter(|input| self.catalog.source(input).is_some()).collect(),
+            inputs: inputs.filter(|input| self.catalog.collection(input).is_some()).collect(),
             calls: create.calls.clone(),
             has_subquery: create.body.has_subquery(),
         };

@@ -120,7 +120,7 @@ impl Planner<'_> {
         select: &Select,
     ) -> Option<GenericPlan> {
         let Statement::PostgresSelect(definition) = statement else { return None };
-        let is_declared = |name: &str| self.catalog.source(name).is_some();
+        let is_declared = |name: &str| self.catalog.collection(name).is_some();
         let texts = parameters.iter().filter_map(|parameter| parameter.text.as_ref());
         if select.has_planning_time
             || select.inputs.len() > MAX_INPUTS

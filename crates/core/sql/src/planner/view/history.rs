@@ -8,12 +8,12 @@ use super::selection::{FirstRows, Selection};
 use super::types::{call, typed};
 use crate::ast::Comparison;
 use crate::ast::view::Query;
+use crate::collection::Collection;
 use crate::error::Result;
 use crate::expr::{Expr, Op};
 use crate::plan::view::{Operator, View};
 use crate::plan::{Pipeline, Step};
 use crate::planner::{Bounds, Input, Planner, Select};
-use crate::source::Source;
 use crate::types::{Field, Type};
 
 const COMPARISONS: [(&str, Op); 6] = [
@@ -69,7 +69,7 @@ impl Planner<'_> {
 
         let mut pipelines = pipelines.into_iter();
         let (source, used) = pipelines.next().map_or_else(
-            || (Source::undeclared("VALUES", "", Vec::new()), Vec::new()),
+            || (Collection::undeclared("VALUES", "", Vec::new()), Vec::new()),
             |first| (first.source, first.used),
         );
         let view = View {

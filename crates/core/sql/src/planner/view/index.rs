@@ -73,7 +73,7 @@ impl Planner<'_> {
     /// Plans CREATE INDEX, without regard to IF NOT EXISTS.
     pub fn plan_index(&self, create: &CreateIndex) -> Result<Index> {
         let view = &create.view.text;
-        if !self.catalog.source(view).is_some_and(|source| source.is_view) {
+        if !self.catalog.collection(view).is_some_and(|source| source.is_view) {
             let message = format!(
                 "There is no materialized view {view}, and only a view can have an index. SHOW \
                  VIEWS lists them."

@@ -8,6 +8,7 @@ use super::scope::{Entry, Scope};
 use super::types::{cast, unsupported};
 use crate::ast::view::{Alias, InputName};
 use crate::ast::{self, Name};
+use crate::collection::{Collection, ColumnRole};
 use crate::error::{Error, Result};
 use crate::expr::postgres::TIMESTAMPTZ;
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
@@ -15,7 +16,6 @@ use crate::parser::schema_of;
 use crate::plan::Pipeline;
 use crate::planner::Planner;
 use crate::planner::query::Mode;
-use crate::source::{ColumnRole, Source};
 use crate::types::Type;
 
 impl Binder<'_> {
@@ -98,7 +98,7 @@ impl Binder<'_> {
         Ok((relation, scope))
     }
 
-    fn pseudo_column_count(&self, source: &Source) -> usize {
+    fn pseudo_column_count(&self, source: &Collection) -> usize {
         const WINDOW_BOUNDS: usize = 2;
         match source.window {
             _ if !self.is_history() => 0,
@@ -107,10 +107,10 @@ impl Binder<'_> {
         }
     }
 
-    fn source(&mut self, input: &InputName) -> Result<Source> {
+    fn source(&mut self, input: &InputName) -> Result<Collection> {
         let Planner { catalog, topics, .. } = *self.planner;
         let InputName { schema, name, spelling } = input;
-        let declared = input.candidates().iter().find_map(|name| catalog.source(name));
+        let declared = input.candidates().iter().find_map(|name| catalog.collection(name));
 
         let has_topic = |topic: &str| {
             topics.names().map(|names| names.iter().any(|name| name.eq_ignore_ascii_case(topic)))
@@ -139,7 +139,7 @@ impl Binder<'_> {
 
     /// Refuses a table or view that is known to be of another schema, also because the query has
     /// already used it for another one. Every view is in `public` too.
-    fn check_schema(&mut self, source: &Source, schema: &str) -> Result<()> {
+    fn check_schema(&mut self, source: &Collection, schema: &str) -> Result<()> {
         let name = &source.name;
         let is_public_view = source.is_view && schema.eq_ignore_ascii_case("PUBLIC");
         let own = schema_of(source).filter(|_| !is_public_view);
@@ -154,7 +154,7 @@ impl Binder<'_> {
         Ok(())
     }
 
-    fn input_index(&mut self, source: &Source) -> Result<usize> {
+    fn input_index(&mut self, source: &Collection) -> Result<usize> {
         if let Some(index) = self.inputs.iter().position(|input| input.source == *source) {
             return Ok(index);
         }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use headwater_topology::Part;
 
 use super::types::args_of;
+use crate::collection::Collection;
 use crate::expr::postgres::cast::convert;
 use crate::expr::postgres::{CHAR, REAL, TEXTUAL, is_timestamp};
 use crate::expr::{Expr, Op, eval};
@@ -17,13 +18,12 @@ use crate::plan::view::View;
 use crate::planner::Planner;
 use crate::planner::bounds::combinations;
 use crate::sortable::{digest, row_id};
-use crate::source::Source;
 use crate::types::Type;
 use crate::value::{Row, Value};
 
 impl Planner<'_> {
     /// The sorted record keys of all rows of `source` that can satisfy `condition`, if it lists them.
-    pub(super) fn matching_keys(&self, source: &Source, condition: &Expr) -> Option<Vec<Row>> {
+    pub(super) fn matching_keys(&self, source: &Collection, condition: &Expr) -> Option<Vec<Row>> {
         let first_key = source.fields(Part::Value).len();
         let key_fields = source.fields(Part::Key);
         let columns = key_fields.iter().zip(first_key..).map(|(field, index)| {

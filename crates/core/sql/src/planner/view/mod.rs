@@ -54,6 +54,7 @@ use super::{Planner, Prepared};
 use crate::ast::view::ViewDefinition;
 use crate::ast::{Create, Properties, Statement};
 use crate::catalog::Change;
+use crate::collection::{Collection, CollectionKind};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::postgres::LOCAL_TIMESTAMP;
@@ -61,7 +62,6 @@ use crate::format::{Format, FormatSpec, derive_schema};
 use crate::host::TopicInfo;
 use crate::plan::view::View;
 use crate::plan::{Options, Pipeline, Plan, Step};
-use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
 use binder::{Binder, Bound};
 pub use describe::Description;
@@ -115,7 +115,7 @@ fn split_properties(properties: &Properties) -> Result<(Properties, OwnPropertie
 /// `Z` to them, and the replacement of such a view continues to do so.
 fn local_timestamps(names: &[String], types: &[Type], earlier: Option<&Plan>) -> Vec<usize> {
     let had_zone = |name: &String| {
-        let columns = earlier.and_then(|plan| plan.sink.as_ref()).map(Source::row_columns);
+        let columns = earlier.and_then(|plan| plan.sink.as_ref()).map(Collection::row_columns);
         let position = columns.and_then(|all| all.iter().position(|it| it.name == *name));
         let view = earlier.and_then(|plan| plan.pipeline.view());
         view.zip(position).is_some_and(|(view, at)| !view.local_timestamps.contains(&at))
@@ -216,8 +216,8 @@ impl Planner<'_> {
         let (mut inputs, operators) = binder.lower(&relation, exprs)?;
         let has_no_input = inputs.is_empty();
         if has_no_input {
-            let source = Source::undeclared("VALUES", "", Vec::new());
-            let source = Source { value_format: FormatSpec::new(Format::None), ..source };
+            let source = Collection::undeclared("VALUES", "", Vec::new());
+            let source = Collection { value_format: FormatSpec::new(Format::None), ..source };
             inputs.push(Pipeline { source, used: Vec::new(), steps: Vec::new() });
         }
 
@@ -254,10 +254,10 @@ impl Planner<'_> {
         &self,
         name: &str,
         columns: Vec<Field>,
-        first_input: &Source,
+        first_input: &Collection,
         with: WithClause<'_>,
         text: &str,
-    ) -> Result<Source> {
+    ) -> Result<Collection> {
         // Avro allows no space in a name.
         let fits_avro = || derive_schema(&FormatSpec::new(Format::Avro), &columns).is_ok();
         // The other formats cannot tell NULL from an empty value.
@@ -273,7 +273,8 @@ impl Planner<'_> {
         let prefix =
             self.properties.get("ksql.output.topic.name.prefix").map_or("", String::as_str);
         let topic = with.text("KAFKA_TOPIC").unwrap_or_else(|| format!("{prefix}{name}"));
-        if let Some(other) = self.catalog.sources().find(|it| it.topic == topic && it.name != name)
+        if let Some(other) =
+            self.catalog.collections().find(|it| it.topic == topic && it.name != name)
         {
             return Err(Error::new(format!(
                 "The topic {topic} is that of {}. Set another KAFKA_TOPIC.",
@@ -282,9 +283,9 @@ impl Planner<'_> {
         }
 
         let key = to_columns(vec![Field::new(KEY_COLUMN, Type::String)], Part::Key);
-        let table = Source {
+        let table = Collection {
             name: name.to_owned(),
-            kind: SourceKind::Table,
+            kind: CollectionKind::Table,
             columns: key.chain(to_columns(columns, Part::Value)).collect(),
             topic,
             key_format: FormatSpec::new(Format::Kafka),
@@ -309,7 +310,7 @@ impl Planner<'_> {
             sizes.push(size);
 
             // Only a view is known to write each key to one partition.
-            if source.kind == SourceKind::Table && size.partitions > 1 && !source.is_view {
+            if source.kind == CollectionKind::Table && size.partitions > 1 && !source.is_view {
                 options.unhashed_topics.insert(source.topic.clone());
             }
         }
@@ -321,7 +322,7 @@ impl Planner<'_> {
     /// The same for a view without an input, whose task belongs to its own topic.
     fn options_without_input(
         &self,
-        own_topic: &Source,
+        own_topic: &Collection,
         with: WithClause<'_>,
     ) -> Result<(Options, TopicInfo)> {
         let options = self.new_options(own_topic)?;
@@ -343,7 +344,7 @@ impl Planner<'_> {
             _ => return Ok(()),
         };
 
-        let problem = match self.catalog.source(&name.text) {
+        let problem = match self.catalog.collection(&name.text) {
             Some(source) if source.is_view && !needs_view => {
                 "a materialized view, which changes only with its inputs"
             }

@@ -11,10 +11,10 @@ use super::binder::Binder;
 use super::relation::{ColumnId, Relation};
 use super::types::{args_of, call, scale};
 use crate::ast::Literal;
+use crate::collection::Collection;
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
 use crate::plan::view::{AggregateCall, AggregateFunction, Digits, FrameBound, WindowFunction};
-use crate::source::Source;
 use crate::types::{Field, Type};
 
 const PORTABLE_PRECISION: u32 = 38;
@@ -216,7 +216,7 @@ impl Binder<'_> {
         &self,
         relation: &Relation,
         Columns { fields, exprs, unique_key }: Columns<'_>,
-        earlier: Option<&Source>,
+        earlier: Option<&Collection>,
     ) -> BTreeMap<usize, Digits> {
         let unknown = BTreeMap::new();
         let inputs = self.inputs.iter().map(|input| {

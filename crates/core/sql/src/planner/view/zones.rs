@@ -6,10 +6,10 @@
 use headwater_topology::Part;
 use serde_json::Value;
 
+use crate::collection::{Collection, Column};
 use crate::expr::postgres::{LOCAL_TIMESTAMP, TIMESTAMPTZ};
 use crate::format::subject;
 use crate::planner::Planner;
-use crate::source::{Column, Source};
 use crate::types::Type;
 
 const LOGICAL_TYPES: [(&str, Type); 6] = [
@@ -34,7 +34,7 @@ fn field_type(schema: &Value, name: &str) -> Option<Type> {
 impl Planner<'_> {
     /// The types of a source's row columns. A TIMESTAMP of an unknown kind stays as it is, and an
     /// expression that depends on its kind is then refused. So a failed lookup is no error.
-    pub(super) fn zoned_types(&self, source: &Source) -> Vec<Type> {
+    pub(super) fn zoned_types(&self, source: &Collection) -> Vec<Type> {
         let schema = std::cell::LazyCell::new(|| self.value_schema(source).unwrap_or_default());
         let zoned = |column: &Column| match &column.ty {
             // A source knows the types before its table has a record, and so a schema.
@@ -51,7 +51,7 @@ impl Planner<'_> {
         source.row_columns().into_iter().map(zoned).collect()
     }
 
-    fn value_schema(&self, source: &Source) -> Option<Value> {
+    fn value_schema(&self, source: &Collection) -> Option<Value> {
         const SAMPLED_RECORDS: usize = 10;
         if source.value_format.format.uses_registry() {
             let (_, schema) =

@@ -8,6 +8,7 @@ use headwater_topology::{BadRecord, Cause, FormatError, InputRecord, UnusableRec
 use super::Memory;
 use super::table::Table;
 use super::version::{TableKey, Version, write_version};
+use crate::collection::CollectionKind;
 use crate::error::{Error, ErrorKind, Result};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
@@ -19,7 +20,6 @@ use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::report;
 use crate::runtime::source::{TopicFormat, is_null_key};
-use crate::source::SourceKind;
 use crate::value::{Row, Value};
 
 /// [`InputDecoder::decode`] stops when its rows take this much memory.
@@ -317,7 +317,7 @@ impl TopicInput {
         let index = shared.next_input;
         shared.next_input += 1;
         let is_strict = shared.root.is_provisional && pipeline.source.is_inferred();
-        let is_table = pipeline.source.kind == SourceKind::Table;
+        let is_table = pipeline.source.kind == CollectionKind::Table;
         let migrations = MigrationCheck::new(&pipeline.source);
         formats[0].reader.notes_migrations = migrations.is_some();
         TopicFormat::note_changed_types(&mut formats, &pipeline.source);

@@ -1,7 +1,7 @@
 //! Compares views with PostgreSQL for the column types that only a source's table has.
 
 use headwater_sql::ast::Statement;
-use headwater_sql::{Capture, Change, Command, PostgresType, Source, parse};
+use headwater_sql::{Capture, Change, Collection, Command, PostgresType, parse};
 
 use super::oracle::{Oracle, sorted};
 use super::view::{View, record, select, world};
@@ -57,7 +57,7 @@ fn with_types(types: &[(&str, PostgresType)]) -> World {
         postgres_types,
         rules: Default::default(),
     });
-    let table = Source { capture, ..world.catalog.source("T").expect("the table").clone() };
+    let table = Collection { capture, ..world.catalog.collection("T").expect("the table").clone() };
 
     let change = Change::Create { source: table.into(), query: None, replace: true };
     world.catalog.apply(&Command::from(change)).expect("the columns are the same");
@@ -97,8 +97,8 @@ fn columns_have_the_types_of_their_database() {
 fn a_select_names_a_captured_table_with_its_schema() {
     let mut world = with_captured_table();
     for (name, topic) in [("ORDERS", "shop.sales.orders"), ("HR_ORDERS", "shop.hr.orders")] {
-        let table = world.catalog.source("T").expect("the table").clone();
-        let table = Source { name: name.to_owned(), topic: topic.to_owned(), ..table };
+        let table = world.catalog.collection("T").expect("the table").clone();
+        let table = Collection { name: name.to_owned(), topic: topic.to_owned(), ..table };
         let change = Change::Create { source: table.into(), query: None, replace: false };
         world.catalog.apply(&Command::from(change)).expect("the name is free");
         world.produce(topic, record(name.len(), Some("{}"))).unwrap();

@@ -1,7 +1,7 @@
 //! Compares the order of collated texts and of enums with PostgreSQL's.
 
 use headwater_sql::{
-    Capture, Change, Collation, ColumnOrder, Command, DatabaseRules, PostgresType, Source,
+    Capture, Change, Collation, Collection, ColumnOrder, Command, DatabaseRules, PostgresType,
 };
 
 use super::indexes::{compare, create_index};
@@ -51,9 +51,9 @@ fn declare(world: &mut World, rules: DatabaseRules) {
     let types = [("C", PostgresType::Char), ("E", PostgresType::Enum)];
     let postgres_types = types.map(|(name, ty)| (name.to_owned(), ty)).into();
     let capture = Capture { source: "SHOP".to_owned(), declared_offset: 0, postgres_types, rules };
-    let table = world.catalog.source("T").expect("the table").clone();
+    let table = world.catalog.collection("T").expect("the table").clone();
 
-    let source = Source { capture: Some(capture), ..table }.into();
+    let source = Collection { capture: Some(capture), ..table }.into();
     let change = Change::Create { source, query: None, replace: true };
     world.catalog.apply(&Command::from(change)).expect("the columns are the same");
 }

@@ -1,7 +1,7 @@
 //! Tests the captured columns whose texts do not compare as PostgreSQL's TEXT does.
 
 use headwater_sql::{
-    Capture, Change, Collation, ColumnOrder, Command, DatabaseRules, PostgresType, Source,
+    Capture, Change, Collation, Collection, ColumnOrder, Command, DatabaseRules, PostgresType,
 };
 
 use super::oracle::{Oracle, sorted};
@@ -82,8 +82,8 @@ fn with_collation(mysql_name: &str) -> World {
     }
 
     let capture = Capture { source: "SHOP".to_owned(), declared_offset: 0, postgres_types, rules };
-    let table = world.catalog.source("T").expect("the table").clone();
-    let source = Source { capture: Some(capture), ..table }.into();
+    let table = world.catalog.collection("T").expect("the table").clone();
+    let source = Collection { capture: Some(capture), ..table }.into();
     let change = Change::Create { source, query: None, replace: true };
     world.catalog.apply(&Command::from(change)).expect("the columns are the same");
 

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use headwater_schema::{Dependency, Frame, Schema, SchemaId, SchemaType};
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Change, ColumnRole, Field, Format, JsonStyle, KeyWindow, Planned, RecordReader, RecordWriter,
-    Source, Type, Value, parse, read_json, write_json,
+    Change, Collection, ColumnRole, Field, Format, JsonStyle, KeyWindow, Planned, RecordReader,
+    RecordWriter, Type, Value, parse, read_json, write_json,
 };
 use headwater_topology::{Part, RawRecord};
 
@@ -93,10 +93,10 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
 
 /// The stream or table defined on a topic. If the test case gives the topic a schema, the value
 /// columns come from that schema.
-fn source_of(world: &World, case: &Json, topic: &str) -> Result<Source, String> {
+fn source_of(world: &World, case: &Json, topic: &str) -> Result<Collection, String> {
     let mut source = world
         .catalog
-        .sources()
+        .collections()
         .find(|source| source.topic == topic)
         .ok_or(format!("no source for {topic}"))?
         .clone();
@@ -129,7 +129,7 @@ fn source_of(world: &World, case: &Json, topic: &str) -> Result<Source, String> 
     Ok(source)
 }
 
-fn record_type(source: &Source, part: Part) -> Type {
+fn record_type(source: &Collection, part: Part) -> Type {
     match &source.fields(part)[..] {
         [only] if source.format(part).unwrapped => only.ty.clone(),
         fields => Type::Struct(fields.to_vec()),
@@ -138,7 +138,7 @@ fn record_type(source: &Source, part: Part) -> Type {
 
 fn serialize(
     world: &World,
-    source: &Source,
+    source: &Collection,
     part: Part,
     json: &Json,
 ) -> Result<Option<Vec<u8>>, String> {
@@ -166,7 +166,7 @@ fn serialize(
 
 fn deserialize(
     world: &World,
-    source: &Source,
+    source: &Collection,
     part: Part,
     bytes: Option<&[u8]>,
 ) -> Result<Json, String> {
@@ -262,7 +262,7 @@ fn check(world: &mut World, case: &Json) -> Result<(), String> {
         .try_for_each(|expected| check_source(world, expected))
 }
 
-fn check_topic(world: &World, source: &Source, expected: &[&Json]) -> Result<(), String> {
+fn check_topic(world: &World, source: &Collection, expected: &[&Json]) -> Result<(), String> {
     let actual = &world.topics[&source.topic].records;
     let log = world.registry.log.lock().expect("not poisoned").first().cloned().unwrap_or_default();
     let suffix =

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use headwater_client::admin::{AclBinding, AclPermissionType, PatternType};
 use headwater_host::AclOperation;
 use headwater_sql::ast::ConnectorKind;
-use headwater_sql::{Change, Command, ManagedConnector, PersistentQuery};
+use headwater_sql::{Change, Command, PersistentQuery, SourceOrSink};
 
 use crate::catalog::State;
 use crate::catalog::owners::{ConnectorOwner, Owner};
@@ -31,7 +31,7 @@ pub(crate) struct OwnedQuery<'a> {
 }
 
 pub(crate) struct OwnedConnector<'a> {
-    pub connector: &'a ManagedConnector,
+    pub connector: &'a SourceOrSink,
     pub needs: Needs<'a>,
     pub can_be_paused: bool,
 }

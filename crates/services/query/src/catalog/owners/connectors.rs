@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use headwater_client::admin::AclPermissionType;
 use headwater_host::platform::{Problem, ProblemKind, SubjectKind};
 use headwater_host::{AclOperation, Caller, Context};
-use headwater_sql::ManagedConnector;
+use headwater_sql::SourceOrSink;
 
 use super::Owner;
 use super::acls::{Needs, owned_connectors};
@@ -43,12 +43,12 @@ pub(crate) async fn problems<'a>(
     context: &Context,
     state: &'a State,
     pause_errors: &BTreeMap<String, String>,
-) -> Result<Vec<(&'a ManagedConnector, Problem)>> {
+) -> Result<Vec<(&'a SourceOrSink, Problem)>> {
     let mut problems = Vec::new();
     let mut grants = None;
 
     for owned in owned_connectors(state).filter(|_| context.authenticates()) {
-        let managed @ ManagedConnector { kind, name, .. } = owned.connector;
+        let managed @ SourceOrSink { kind, name, .. } = owned.connector;
         let mut report = |problem_kind, predicate, text: String| {
             let detail = format!(
                 "{text} A user with ALTER on the cluster can take it over with ALTER {} {name} \

@@ -15,7 +15,7 @@ use headwater_client::admin::IsolationLevel::{ReadCommitted, ReadUncommitted};
 use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{self, CatchUpRequest};
-use headwater_sql::{ConnectorPhase, Consistency, ManagedConnector, PersistentQuery};
+use headwater_sql::{ConnectorPhase, Consistency, PersistentQuery, SourceOrSink};
 use headwater_streams::Running;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -126,11 +126,7 @@ impl CatchUp<'_> {
         self.await_markers(topic).await
     }
 
-    async fn await_source(
-        &self,
-        source: &ManagedConnector,
-        request: &CatchUpRequest,
-    ) -> Result<()> {
+    async fn await_source(&self, source: &SourceOrSink, request: &CatchUpRequest) -> Result<()> {
         // Before that, the connector may not have all tables.
         if self.goal == Goal::Build && source.phase != ConnectorPhase::Ready {
             return Err(Failure::unavailable("The source has an unfinished statement."));
@@ -333,7 +329,7 @@ pub(crate) async fn serve_drain(
 ) -> Result<Json<Drained>> {
     let conflict = || Failure::http(StatusCode::CONFLICT, "The view has another query here.");
     let state = call.server.catalog().await?.current();
-    let view = state.catalog.source(&request.view).ok_or_else(conflict)?;
+    let view = state.catalog.collection(&request.view).ok_or_else(conflict)?;
     call.require(AclOperation::Read, &view.topic).await?;
 
     let queries = [state.catalog.materializer(&view.name), state.catalog.next_query(&view.name)];

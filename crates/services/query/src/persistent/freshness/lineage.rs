@@ -8,7 +8,7 @@ use axum::http::HeaderValue;
 use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::gaps::{ConnectorGap, GapState};
 use headwater_host::platform::sql::FreshnessState::{self, Behind, Building, Stopped};
-use headwater_sql::{ConnectorPhase, Consistency, ManagedConnector, PersistentQuery, Source};
+use headwater_sql::{Collection, ConnectorPhase, Consistency, PersistentQuery, SourceOrSink};
 
 use super::ended_gaps;
 use crate::catalog::State;
@@ -76,7 +76,7 @@ pub(super) struct Lineage<'a> {
     /// Each query comes after those whose results it reads.
     pub queries: Vec<&'a PersistentQuery>,
     /// The captured tables, each with its source.
-    pub tables: Vec<(&'a Source, &'a ManagedConnector)>,
+    pub tables: Vec<(&'a Collection, &'a SourceOrSink)>,
 }
 
 impl<'a> Lineage<'a> {
@@ -93,7 +93,7 @@ impl<'a> Lineage<'a> {
         }
 
         let catalog = &self.state.catalog;
-        for table in catalog.sources().filter(|source| source.topic == topic) {
+        for table in catalog.collections().filter(|source| source.topic == topic) {
             self.tables.extend(catalog.capturer(&table.name).map(|source| (table, source)));
         }
         for writer in catalog.topic_writers(topic) {
@@ -186,9 +186,9 @@ fn view_name(query: &PersistentQuery) -> Option<&str> {
 }
 
 fn source_condition(
-    table: &Source,
+    table: &Collection,
     is_building: bool,
-    source: &ManagedConnector,
+    source: &SourceOrSink,
     statuses: &Statuses,
 ) -> Option<(FreshnessState, &'static str)> {
     // No build of a source ends before its last statement has.
@@ -215,8 +215,8 @@ fn source_condition(
 
 /// The revisions of the gaps of a table that have ended.
 fn ended_revisions(
-    table: &Source,
-    source: &ManagedConnector,
+    table: &Collection,
+    source: &SourceOrSink,
     statuses: &Statuses,
 ) -> Option<Vec<i64>> {
     let Statuses::Known(listing) = statuses else { return None };

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_host::AclOperation;
 use headwater_host::platform::sql::FreshnessState;
-use headwater_sql::{Host, Source};
+use headwater_sql::{Collection, Host};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::catch_up::{CatchUp, Goal};
@@ -26,12 +26,12 @@ async fn current_state(call: &Call) -> Result<Arc<State>> {
     Ok(call.server.denials.apply(call.server.catalog().await?.current()))
 }
 
-async fn findings(call: &Call, state: &State, table: &Source) -> Vec<Finding> {
+async fn findings(call: &Call, state: &State, table: &Collection) -> Vec<Finding> {
     Lineage::of(state, &table.topic).findings(&call.server, call.authorization.as_ref()).await
 }
 
 /// The cause of a finding about `table` and the advice, with only the names that the caller may see.
-async fn explain(call: &Call, state: &State, table: &Source, finding: &Finding) -> String {
+async fn explain(call: &Call, state: &State, table: &Collection, finding: &Finding) -> String {
     let topics = Vec::from_iter(finding.topics.iter().map(String::as_str));
     let allowed = call.may_on_listed_topics(AclOperation::Describe, &topics).await;
     let visible = match allowed.is_ok_and(|allowed| !allowed.contains(&false)) {
@@ -44,7 +44,7 @@ async fn explain(call: &Call, state: &State, table: &Source, finding: &Finding) 
 }
 
 /// Returns the finding once something upstream of `table` has stopped, so that waiting is useless.
-async fn until_stopped(call: &Call, table: &Source, grace: Duration) -> Result<Finding> {
+async fn until_stopped(call: &Call, table: &Collection, grace: Duration) -> Result<Finding> {
     let mut running_at = Instant::now();
     loop {
         let state = current_state(call).await?;
@@ -67,12 +67,12 @@ async fn until_stopped(call: &Call, table: &Source, grace: Duration) -> Result<F
 }
 
 /// Whether `table` is computed from a view or captured table that is being built, or is one.
-pub(crate) fn is_building(state: &State, table: &Source) -> bool {
+pub(crate) fn is_building(state: &State, table: &Collection) -> bool {
     !state.builds.is_empty() && Lineage::of(state, &table.topic).is_building()
 }
 
 /// Waits until `table` is built, something upstream has stopped, or `deadline` has passed.
-pub(crate) async fn await_build(call: &Call, table: &Source, deadline: Instant) -> Result<()> {
+pub(crate) async fn await_build(call: &Call, table: &Collection, deadline: Instant) -> Result<()> {
     let mut states = call.server.catalog().await?.subscribe();
     let until_built = async { states.wait_for(|state| !is_building(state, table)).await.is_ok() };
 
@@ -86,7 +86,7 @@ pub(crate) async fn await_build(call: &Call, table: &Source, deadline: Instant) 
 
 /// Warns the reader of a table that is incomplete, or that lacks changes for another reason than a
 /// query's lag.
-pub(crate) async fn warn(call: &Call, state: &State, table: &Source, host: &dyn Host) {
+pub(crate) async fn warn(call: &Call, state: &State, table: &Collection, host: &dyn Host) {
     let name = &table.name;
     let own_query = state.catalog.materializer(name).map(|query| Subject::Query(query.id.clone()));
     let (building, mut others): (Vec<_>, Vec<_>) = (findings(call, state, table).await.into_iter())
@@ -111,7 +111,11 @@ pub(crate) async fn warn(call: &Call, state: &State, table: &Source, host: &dyn 
 }
 
 /// Why the rows of a sink's input may be out of date, for another reason than its build or a lag.
-pub(crate) async fn upstream_problem(call: &Call, state: &State, input: &Source) -> Option<String> {
+pub(crate) async fn upstream_problem(
+    call: &Call,
+    state: &State,
+    input: &Collection,
+) -> Option<String> {
     let findings = findings(call, state, input).await;
     let finding = findings.iter().find(|finding| finding.state != FreshnessState::Building)?;
     let explanation = explain(call, state, input, finding).await;
@@ -121,7 +125,7 @@ pub(crate) async fn upstream_problem(call: &Call, state: &State, input: &Source)
 /// Waits until `view` includes everything that was committed before the call.
 pub(crate) async fn refresh(
     call: &Call,
-    view: &Source,
+    view: &Collection,
     deadline: Instant,
     host: &dyn Host,
 ) -> Result<()> {

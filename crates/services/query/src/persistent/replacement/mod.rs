@@ -11,7 +11,7 @@ use std::time::Duration;
 use headwater_client::ErrorCode;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{Change, NewTopic, PersistentQuery, Source, Switch, TopicState};
+use headwater_sql::{Change, Collection, NewTopic, PersistentQuery, Switch, TopicState};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep};
@@ -44,7 +44,7 @@ async fn pause(began: Instant) {
     sleep((began.elapsed() / 8).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL)).await;
 }
 
-fn view_of(query: &PersistentQuery) -> &Source {
+fn view_of(query: &PersistentQuery) -> &Collection {
     query.plan.sink.as_ref().expect("a view's query has a sink")
 }
 
@@ -128,7 +128,7 @@ struct Switcher {
     /// The id of the view's next query.
     id: String,
     application: String,
-    view: Source,
+    view: Collection,
 }
 
 impl Switcher {

@@ -2,7 +2,7 @@
 
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Create, CreateFunction, CreateIndex, Name, Properties, Query, Statement};
-use headwater_sql::{Index, PersistentQuery, Planned, Planner, Source, Type, parse};
+use headwater_sql::{Collection, Index, PersistentQuery, Planned, Planner, Type, parse};
 
 use super::{Difference, DryRun, is_fixed};
 use crate::failure::{Failure, Result};
@@ -33,7 +33,7 @@ impl Execution<'_> {
     pub(super) async fn compare(&self, run: &mut DryRun<'_>) -> Result<Difference> {
         // Authorization comes before planning, because the planner's errors reveal columns.
         for name in self.statement.relations() {
-            if let Some(source) = run.catalog.source(&name.text) {
+            if let Some(source) = run.catalog.collection(&name.text) {
                 self.call.require(AclOperation::Describe, &source.topic).await?;
             }
         }
@@ -149,7 +149,7 @@ impl Execution<'_> {
             || is_declaration
                 && property(&create.properties, "KAFKA_TOPIC").is_some_and(awaits_schema);
 
-        let old = run.catalog.source(&create.name.text).cloned();
+        let old = run.catalog.collection(&create.name.text).cloned();
         if let Some(old) = &old
             && self.is_unchanged(run, old, create, is_unchecked).await?
         {
@@ -167,7 +167,7 @@ impl Execution<'_> {
     async fn is_unchanged(
         &self,
         run: &DryRun<'_>,
-        old: &Source,
+        old: &Collection,
         create: &Create,
         is_unchecked: bool,
     ) -> Result<bool> {
@@ -205,7 +205,7 @@ impl Execution<'_> {
     /// Refuses a changed property that the existing topic would not get.
     async fn require_topic_properties(
         &self,
-        old: &Source,
+        old: &Collection,
         create: &Create,
         stored: Option<&Create>,
     ) -> Result<()> {
@@ -227,7 +227,7 @@ impl Execution<'_> {
     }
 
     /// The difference of a view whose latest definition is the declared one.
-    fn await_replacement(&self, run: &DryRun<'_>, view: &Source) -> Result<Difference> {
+    fn await_replacement(&self, run: &DryRun<'_>, view: &Collection) -> Result<Difference> {
         let name = &view.name;
         let Some(next) = run.state.catalog.next_query(name) else { return Ok(Difference::None) };
 
@@ -341,7 +341,7 @@ impl Execution<'_> {
         create: &CreateIndex,
     ) -> Result<Difference> {
         let view = &create.view.text;
-        if let Some(source) = run.catalog.source(view) {
+        if let Some(source) = run.catalog.collection(view) {
             self.call.require(AclOperation::Describe, &source.topic).await?;
         }
 

@@ -6,8 +6,8 @@ use headwater_host::platform::definition::Export;
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, Create, Literal, TableMapping};
 use headwater_sql::{
-    Catalog, Column, ColumnRole, Index, IndexColumn, KEYWORDS, ManagedConnector, PersistentQuery,
-    Source, SourceKind, SqlFunction, is_altered,
+    Catalog, Collection, CollectionKind, Column, ColumnRole, Index, IndexColumn, KEYWORDS,
+    PersistentQuery, SourceOrSink, SqlFunction, is_altered,
 };
 
 use super::{existing_state, is_fixed};
@@ -73,7 +73,7 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
 
     let mut functions = Vec::from_iter(catalog.functions());
     let is_hidden =
-        |input: &String| catalog.source(input).is_some_and(|it| !visible.contains(&it.topic));
+        |input: &String| catalog.collection(input).is_some_and(|it| !visible.contains(&it.topic));
     hidden += functions.extract_if(.., |function| function.inputs.iter().any(is_hidden)).count();
 
     let ordered = in_order(&catalog);
@@ -103,13 +103,13 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
 }
 
 /// The streams, tables and views that are no tables of a source, each after its inputs.
-fn in_order(catalog: &Catalog) -> Vec<&Source> {
-    let mut waiting = Vec::from_iter(catalog.sources().filter(|it| it.capture.is_none()));
+fn in_order(catalog: &Catalog) -> Vec<&Collection> {
+    let mut waiting = Vec::from_iter(catalog.collections().filter(|it| it.capture.is_none()));
     let mut ordered = Vec::new();
 
     while !waiting.is_empty() {
         let names = BTreeSet::from_iter(waiting.iter().map(|it| &it.name));
-        let is_ready = |source: &&Source| {
+        let is_ready = |source: &&Collection| {
             let inputs = catalog.materializer(&source.name).map(|it| it.plan.sources());
             inputs.iter().flatten().all(|it| it.name == source.name || !names.contains(&it.name))
         };
@@ -137,7 +137,7 @@ struct Script<'a> {
 impl Script<'_> {
     /// Adds the `waiting` functions that read none of the `later` relations, each after those that
     /// it calls.
-    fn add_functions(&mut self, waiting: &mut Vec<&SqlFunction>, later: &[&Source]) {
+    fn add_functions(&mut self, waiting: &mut Vec<&SqlFunction>, later: &[&Collection]) {
         let is_ready = |function: &SqlFunction, waiting: &[&SqlFunction]| {
             later.iter().all(|source| !function.inputs.contains(&source.name))
                 && waiting.iter().all(|other| !function.calls.contains(&other.name))
@@ -148,7 +148,7 @@ impl Script<'_> {
         }
     }
 
-    fn add_source(&mut self, source: &Source) {
+    fn add_source(&mut self, source: &Collection) {
         let stored = self.catalog.stored_statement(source);
         let has_select = stored.as_ref().is_some_and(|it| it.query.is_some());
 
@@ -185,7 +185,7 @@ impl Script<'_> {
         self.statements.push(all.map(|statement| terminated(&statement)).collect());
     }
 
-    fn add_connector(&mut self, connector: &ManagedConnector) {
+    fn add_connector(&mut self, connector: &SourceOrSink) {
         let (own_name, url) = (name(&connector.name), string(&connector.database));
 
         let statement = match (connector.kind, &connector.tables[..]) {
@@ -229,11 +229,11 @@ fn create_index(index: &Index) -> String {
 }
 
 /// A CREATE without a query, with the columns that a stream or table has now.
-fn declaration(source: &Source, stored: &Create) -> String {
+fn declaration(source: &Collection, stored: &Create) -> String {
     let column = |Column { name: column, ty, role }: &Column| {
         let role = match role {
             ColumnRole::Value => String::new(),
-            ColumnRole::Key if source.kind == SourceKind::Table => " PRIMARY KEY".to_owned(),
+            ColumnRole::Key if source.kind == CollectionKind::Table => " PRIMARY KEY".to_owned(),
             ColumnRole::Key => " KEY".to_owned(),
             ColumnRole::Headers => " HEADERS".to_owned(),
             ColumnRole::Header(header) => format!(" HEADER({})", string(header)),

@@ -4,8 +4,8 @@ use headwater_host::platform::provisioning::{self, ColumnType, Rows, SourceTable
 use headwater_sql::ast::{TableMapping, database_name};
 use headwater_sql::limits::MAX_PRECISION;
 use headwater_sql::{
-    CapturedColumn, Catalog, Collation, Column, ColumnOrder, ColumnRole, DatabaseRules, Field,
-    Format, PersistentQuery, PostgresType, Source, Type,
+    CapturedColumn, Catalog, Collation, Collection, Column, ColumnOrder, ColumnRole, DatabaseRules,
+    Field, Format, PersistentQuery, PostgresType, Type,
 };
 
 use crate::failure::{Failure, Result};
@@ -144,7 +144,7 @@ fn wider(old: &Type, new: &Type) -> Type {
 /// Describes the rows of a sink's input. They include those of a view's `next` query.
 pub(super) fn rows(
     catalog: &Catalog,
-    input: &Source,
+    input: &Collection,
     next: Option<&PersistentQuery>,
 ) -> Result<Rows> {
     let name = &input.name;
@@ -214,7 +214,7 @@ fn is_iceberg(url: &str) -> bool {
 }
 
 /// A database's table needs a key for each row.
-pub(super) fn require_rows(input: &Source, url: &str) -> Result<()> {
+pub(super) fn require_rows(input: &Collection, url: &str) -> Result<()> {
     if input.keeps_rows() || is_iceberg(url) {
         return Ok(());
     }

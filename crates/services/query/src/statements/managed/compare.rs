@@ -7,7 +7,7 @@ use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, Statement, TableMapping, default_sql_name,
 };
-use headwater_sql::{ConnectorPhase, ManagedConnector};
+use headwater_sql::{ConnectorPhase, SourceOrSink};
 
 use super::connect::{Settings, missing_connector};
 use super::{canonical_url, columns, find, require_ready};
@@ -60,7 +60,7 @@ impl Execution<'_> {
             _ => return Err(Failure::statement("This statement cannot be compared.")),
         };
         if manage.kind == ConnectorKind::Source {
-            let new = tables.iter().filter(|it| run.catalog.source(&it.sql_name).is_none());
+            let new = tables.iter().filter(|it| run.catalog.collection(&it.sql_name).is_none());
             run.unknown.extend(Vec::from_iter(new.map(|it| it.sql_name.clone())));
             tables.iter().try_for_each(|table| run.declare("relation", &table.sql_name))?;
         }
@@ -95,8 +95,9 @@ impl Execution<'_> {
 
             if !is_unchecked {
                 let catalog = &run.catalog;
-                let input =
-                    catalog.require(&names[0]).or_else(|it| catalog.source(&names[1]).ok_or(it))?;
+                let input = catalog
+                    .require(&names[0])
+                    .or_else(|it| catalog.collection(&names[1]).ok_or(it))?;
                 columns::require_rows(input, url.expose())?;
                 let rows = columns::rows(catalog, input, None)?;
                 draft.tables =
@@ -112,7 +113,7 @@ impl Execution<'_> {
     /// Has Connect check that the database can capture these tables.
     async fn check_tables(
         &self,
-        source: &ManagedConnector,
+        source: &SourceOrSink,
         url: Option<&DatabaseUrl>,
         tables: &[TableMapping],
     ) -> Result<Plan> {
@@ -126,7 +127,7 @@ impl Execution<'_> {
         &self,
         run: &mut DryRun<'_>,
         manage: &Manage,
-        known: &ManagedConnector,
+        known: &SourceOrSink,
         (url, tables): (&DatabaseUrl, &[TableMapping]),
     ) -> Result<Difference> {
         self.require_adopted(known).await?;
@@ -163,7 +164,7 @@ impl Execution<'_> {
         })
     }
 
-    async fn report_failure(&self, known: &ManagedConnector) -> Result<Difference> {
+    async fn report_failure(&self, known: &SourceOrSink) -> Result<Difference> {
         let status: ConnectorStatus =
             self.connector(known).get("/status").await?.unwrap_or_default();
 
@@ -177,7 +178,7 @@ impl Execution<'_> {
     async fn has_other_url(
         &self,
         run: &DryRun<'_>,
-        known: &ManagedConnector,
+        known: &SourceOrSink,
         url: &DatabaseUrl,
     ) -> Result<bool> {
         let connector = self.connector(known);
@@ -199,7 +200,7 @@ impl Execution<'_> {
             }
         };
         if canonical_url(&plan.database) != canonical_url(&known.database) && !plan.can_continue {
-            let ManagedConnector { kind, name, .. } = known;
+            let SourceOrSink { kind, name, .. } = known;
             return Err(Failure::statement(format!(
                 "The {kind} {name} cannot continue at {}. {} To begin again there, DROP it first.",
                 plan.database,
@@ -212,7 +213,7 @@ impl Execution<'_> {
 
 /// The tables for ADD TABLES: new ones, those with another column list, and those of an interrupted
 /// statement. A table that is no longer listed stays.
-fn added_tables(source: &ManagedConnector, declared: &[TableMapping]) -> Result<Vec<TableMapping>> {
+fn added_tables(source: &SourceOrSink, declared: &[TableMapping]) -> Result<Vec<TableMapping>> {
     let mut added = match &source.phase {
         ConnectorPhase::Adding(unfinished) => unfinished.clone(),
         _ => require_ready(source).map(|()| Vec::new())?,
@@ -242,7 +243,7 @@ fn added_tables(source: &ManagedConnector, declared: &[TableMapping]) -> Result<
     Ok(added)
 }
 
-fn require_same_table(sink: &ManagedConnector, declared: &TableMapping) -> Result<()> {
+fn require_same_table(sink: &SourceOrSink, declared: &TableMapping) -> Result<()> {
     require_ready(sink)?;
 
     let known = &sink.tables[0];

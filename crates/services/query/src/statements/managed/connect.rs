@@ -10,7 +10,7 @@ use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{
     ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest, TableColumns,
 };
-use headwater_sql::ManagedConnector;
+use headwater_sql::SourceOrSink;
 use headwater_sql::ast::{DatabaseUrl, TableMapping};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -34,7 +34,7 @@ struct Task {
     config: Settings,
 }
 
-pub(super) fn missing_connector(managed: &ManagedConnector) -> String {
+pub(super) fn missing_connector(managed: &SourceOrSink) -> String {
     format!(
         "The connector {} is not in Connect. DROP the {}, and create it again.",
         managed.connector_name(),
@@ -44,7 +44,7 @@ pub(super) fn missing_connector(managed: &ManagedConnector) -> String {
 
 pub(super) struct Connector<'a> {
     pub call: &'a Call,
-    pub managed: &'a ManagedConnector,
+    pub managed: &'a SourceOrSink,
 }
 
 impl Connector<'_> {
@@ -194,7 +194,7 @@ impl Connector<'_> {
         loop {
             let status: ConnectorStatus = self.get("/status").await?.unwrap_or_default();
             if let Some(failed) = status.first_in(RunState::Failed) {
-                let ManagedConnector { kind, name, .. } = self.managed;
+                let SourceOrSink { kind, name, .. } = self.managed;
                 return Err(Failure::statement(format!(
                     "The {kind} was created, but has failed: {}\nRemove the cause, and run ALTER {} \
                      {name} RESUME.",

@@ -3,7 +3,7 @@
 use axum::http::Method;
 use headwater_host::platform::gaps::{ConnectorGap, GapList, GapState};
 use headwater_sql::ast::ConnectorKind;
-use headwater_sql::{Host as _, ManagedConnector};
+use headwater_sql::{Host as _, SourceOrSink};
 
 use super::require_ready;
 use crate::catalog::State;
@@ -18,7 +18,7 @@ impl Execution<'_> {
     pub(super) async fn repair(
         &self,
         state: &State,
-        managed: &ManagedConnector,
+        managed: &SourceOrSink,
         id: Option<&str>,
         is_forced: bool,
     ) -> Result<Entity> {
@@ -42,7 +42,7 @@ impl Execution<'_> {
         self.completed("Began to repair", managed).await
     }
 
-    async fn rewrite_table(&self, state: &State, sink: &ManagedConnector) -> Result<Entity> {
+    async fn rewrite_table(&self, state: &State, sink: &SourceOrSink) -> Result<Entity> {
         // The rewrite would take the rows whose records have expired for stale ones.
         let input = state.catalog.require(&sink.tables[0].sql_name)?;
         let ranges = ranges(&self.call.server.context.clients().admin()?, &input.topic).await?;
@@ -58,11 +58,7 @@ impl Execution<'_> {
         self.completed("Began to repair", sink).await
     }
 
-    pub(super) async fn acknowledge_gap(
-        &self,
-        managed: &ManagedConnector,
-        id: &str,
-    ) -> Result<Entity> {
+    pub(super) async fn acknowledge_gap(&self, managed: &SourceOrSink, id: &str) -> Result<Entity> {
         let Some(ConnectorGap { id, revision, .. }) =
             self.open_gaps(managed, Some(id)).await?.pop()
         else {
@@ -77,7 +73,7 @@ impl Execution<'_> {
     /// The gap with this `id`, or all gaps, as far as they are open.
     async fn open_gaps(
         &self,
-        managed: &ManagedConnector,
+        managed: &SourceOrSink,
         id: Option<&str>,
     ) -> Result<Vec<ConnectorGap>> {
         self.require_adopted(managed).await?;
@@ -89,7 +85,7 @@ impl Execution<'_> {
         let mut gaps = list.map(|list| list.gaps).unwrap_or_default();
         gaps.retain(|gap| id.is_none_or(|id| gap.id == id));
         if let (Some(id), []) = (id, &gaps[..]) {
-            let ManagedConnector { kind, name, .. } = managed;
+            let SourceOrSink { kind, name, .. } = managed;
             return Err(Failure::statement(format!(
                 "The {kind} {name} has no gap {id}. DESCRIBE {} {name} lists its gaps.",
                 kind.keyword()

@@ -18,7 +18,7 @@ use std::time::Duration;
 use headwater_host::platform::provisioning::{ADOPTION, CUT_TOPIC, OWNER_CLUSTER, OWNER_DENIED};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement};
-use headwater_sql::{Change, Command, ConnectorPhase, Host as _, ManagedConnector, Source};
+use headwater_sql::{Change, Collection, Command, ConnectorPhase, Host as _, SourceOrSink};
 use tokio::time::Instant;
 
 use super::change::command_id;
@@ -36,7 +36,7 @@ use connect::{Connector, Settings};
 /// How long ENABLE WHOLE TRANSACTIONS waits for the views.
 const ENABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
-fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a ManagedConnector> {
+fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a SourceOrSink> {
     match state.catalog.connector(&name.text) {
         Some(found) if found.kind == kind => Ok(found),
         Some(found) => {
@@ -46,15 +46,15 @@ fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a Ma
     }
 }
 
-fn in_phase(managed: &ManagedConnector, phase: ConnectorPhase) -> ManagedConnector {
-    ManagedConnector { phase, ..managed.clone() }
+fn in_phase(managed: &SourceOrSink, phase: ConnectorPhase) -> SourceOrSink {
+    SourceOrSink { phase, ..managed.clone() }
 }
 
-fn put(managed: &ManagedConnector, tables: Vec<Source>) -> Change {
+fn put(managed: &SourceOrSink, tables: Vec<Collection>) -> Change {
     Change::PutConnector(Box::new(managed.clone()), tables)
 }
 
-fn require_ready(managed: &ManagedConnector) -> Result<()> {
+fn require_ready(managed: &SourceOrSink) -> Result<()> {
     managed.unfinished_statement().map_or(Ok(()), |remedy| Err(Failure::statement(remedy)))
 }
 
@@ -73,7 +73,7 @@ fn canonical_url(url: &str) -> String {
 }
 
 /// Refuses to repeat a CREATE with another database or other tables.
-fn require_same_definition(state: &State, new: &ManagedConnector) -> Result<()> {
+fn require_same_definition(state: &State, new: &SourceOrSink) -> Result<()> {
     match state.catalog.connector(&new.name) {
         Some(old)
             if old.tables != new.tables
@@ -88,7 +88,7 @@ fn require_same_definition(state: &State, new: &ManagedConnector) -> Result<()> 
     }
 }
 
-fn adoption_advice(ManagedConnector { kind, name, .. }: &ManagedConnector) -> String {
+fn adoption_advice(SourceOrSink { kind, name, .. }: &SourceOrSink) -> String {
     format!(
         "The {kind} {name} was copied from another cluster, so it is paused. When it no longer \
          runs there, run ALTER {} {name} ADOPT.",
@@ -145,12 +145,12 @@ impl Execution<'_> {
         }
     }
 
-    fn connector<'a>(&'a self, managed: &'a ManagedConnector) -> Connector<'a> {
+    fn connector<'a>(&'a self, managed: &'a SourceOrSink) -> Connector<'a> {
         Connector { call: self.call, managed }
     }
 
     /// The connector runs as the services' principal, so the caller needs its rights.
-    async fn authorize_topics(&self, kind: ConnectorKind, tables: Vec<&Source>) -> Result<()> {
+    async fn authorize_topics(&self, kind: ConnectorKind, tables: Vec<&Collection>) -> Result<()> {
         let operation =
             if kind == ConnectorKind::Source { AclOperation::Write } else { AclOperation::Read };
         for table in tables {
@@ -163,7 +163,7 @@ impl Execution<'_> {
         Ok(self.call.server.context.clients().admin()?.describe_cluster().await?.id)
     }
 
-    async fn require_adopted(&self, managed: &ManagedConnector) -> Result<()> {
+    async fn require_adopted(&self, managed: &SourceOrSink) -> Result<()> {
         match managed.cluster_id == self.cluster_id().await? {
             true => Ok(()),
             false => Err(Failure::statement(adoption_advice(managed))),
@@ -195,7 +195,7 @@ impl Execution<'_> {
     async fn store(
         &self,
         name: &str,
-        expected: Option<&ManagedConnector>,
+        expected: Option<&SourceOrSink>,
         change: Change,
     ) -> Result<u64> {
         let owner = self.new_owner(&change).await?;
@@ -219,12 +219,12 @@ impl Execution<'_> {
         log.update(entry).await
     }
 
-    async fn store_phase(&self, managed: &ManagedConnector, phase: ConnectorPhase) -> Result<u64> {
+    async fn store_phase(&self, managed: &SourceOrSink, phase: ConnectorPhase) -> Result<u64> {
         self.store(&managed.name, Some(managed), put(&in_phase(managed, phase), Vec::new())).await
     }
 
     /// The result of a statement. `done` is a verb in the past tense.
-    async fn completed(&self, done: &str, managed: &ManagedConnector) -> Result<Entity> {
+    async fn completed(&self, done: &str, managed: &SourceOrSink) -> Result<Entity> {
         let message = format!("{done} the {} {}", managed.kind, managed.name);
         Ok(Entity::CurrentStatus {
             command_id: command_id(self.statement),
@@ -234,12 +234,7 @@ impl Execution<'_> {
     }
 
     /// The source or sink that an earlier attempt of a CREATE has stored, or else a new one.
-    async fn draft(
-        &self,
-        state: &State,
-        kind: ConnectorKind,
-        name: &Name,
-    ) -> Result<ManagedConnector> {
+    async fn draft(&self, state: &State, kind: ConnectorKind, name: &Name) -> Result<SourceOrSink> {
         if let Some(known) = state.catalog.connector(&name.text) {
             self.require_adopted(known).await?;
             if known.phase != ConnectorPhase::Creating {
@@ -249,7 +244,7 @@ impl Execution<'_> {
         }
 
         crate::persistent::views::check_servers(self.call, state, &*self.host).await?;
-        Ok(ManagedConnector {
+        Ok(SourceOrSink {
             name: name.text.clone(),
             kind,
             phase: ConnectorPhase::Creating,
@@ -265,11 +260,11 @@ impl Execution<'_> {
     async fn create_connector(
         &self,
         state: &State,
-        new: &ManagedConnector,
-        tables: Vec<Source>,
+        new: &SourceOrSink,
+        tables: Vec<Collection>,
         settings: &Settings,
     ) -> Result<Entity> {
-        let ManagedConnector { kind, name, .. } = new;
+        let SourceOrSink { kind, name, .. } = new;
         let connector = self.connector(new);
 
         // Only the response to an earlier attempt may have been lost.
@@ -304,7 +299,7 @@ impl Execution<'_> {
     async fn set_url(
         &self,
         state: &State,
-        managed: &ManagedConnector,
+        managed: &SourceOrSink,
         url: &DatabaseUrl,
     ) -> Result<Entity> {
         self.require_adopted(managed).await?;
@@ -337,21 +332,21 @@ impl Execution<'_> {
         connector.put(&plan.config).await?;
         plan.notes.into_iter().for_each(|note| self.host.warn(note));
         if is_moved {
-            let moved = ManagedConnector { database: plan.database, ..managed.clone() };
+            let moved = SourceOrSink { database: plan.database, ..managed.clone() };
             self.store(&managed.name, Some(managed), put(&moved, Vec::new())).await?;
         }
         self.completed("Altered", managed).await
     }
 
     /// Creates the cut topic of a source, and returns the setting that names it.
-    async fn prepare_cuts(&self, source: &ManagedConnector) -> Result<Settings> {
+    async fn prepare_cuts(&self, source: &SourceOrSink) -> Result<Settings> {
         let topic = cuts::create_source_topic(&self.call.server, source).await?;
         Ok([(CUT_TOPIC.to_owned(), topic)].into())
     }
 
     /// Gives the views of a source of release 0.4.0 whole transactions. They restart when the
     /// catalog has the change, and continue with their state.
-    async fn enable_cuts(&self, source: &ManagedConnector) -> Result<Entity> {
+    async fn enable_cuts(&self, source: &SourceOrSink) -> Result<Entity> {
         self.require_adopted(source).await?;
         require_ready(source)?;
 
@@ -360,7 +355,7 @@ impl Execution<'_> {
         connector.patch(&self.prepare_cuts(source).await?).await?;
 
         if !source.writes_cuts {
-            let new = ManagedConnector { writes_cuts: true, ..source.clone() };
+            let new = SourceOrSink { writes_cuts: true, ..source.clone() };
             self.store(&source.name, Some(source), put(&new, Vec::new())).await?;
         }
 
@@ -375,7 +370,7 @@ impl Execution<'_> {
         self.completed("Altered", source).await
     }
 
-    async fn set_paused(&self, managed: &ManagedConnector, paused: bool) -> Result<Entity> {
+    async fn set_paused(&self, managed: &SourceOrSink, paused: bool) -> Result<Entity> {
         self.require_adopted(managed).await?;
         require_ready(managed)?;
 
@@ -389,7 +384,7 @@ impl Execution<'_> {
         self.completed(if paused { "Paused" } else { "Resumed" }, managed).await
     }
 
-    async fn adopt(&self, managed: &ManagedConnector) -> Result<Entity> {
+    async fn adopt(&self, managed: &SourceOrSink) -> Result<Entity> {
         let cluster_id = self.cluster_id().await?;
         let connector = self.connector(managed);
         connector.require_own().await?;
@@ -399,7 +394,7 @@ impl Execution<'_> {
         }
         connector.patch(&settings).await?;
 
-        let adopted = ManagedConnector { cluster_id, ..managed.clone() };
+        let adopted = SourceOrSink { cluster_id, ..managed.clone() };
         self.store(&managed.name, Some(managed), put(&adopted, Vec::new())).await?;
         self.completed("Adopted", managed).await
     }
@@ -407,11 +402,11 @@ impl Execution<'_> {
     async fn drop_managed(
         &self,
         state: &State,
-        managed: &ManagedConnector,
+        managed: &SourceOrSink,
         deletes_rows: bool,
         keeps_slot: bool,
     ) -> Result<Entity> {
-        let ManagedConnector { kind, name, database, .. } = managed;
+        let SourceOrSink { kind, name, database, .. } = managed;
         let connector = self.connector(managed);
         let is_source = *kind == ConnectorKind::Source;
         let drops_table = deletes_rows && !is_source;

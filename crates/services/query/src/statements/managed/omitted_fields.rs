@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use headwater_sql::{ColumnRole, Field, Source, Type};
+use headwater_sql::{Collection, ColumnRole, Field, Type};
 use serde_json::Value;
 
 /// The sink's setting with the paths of the fields.
@@ -11,7 +11,7 @@ pub(super) const SETTING: &str = "headwater.table.omitted.fields";
 
 /// The paths are in lower case, with a dot after each struct. `PATH.*` stands for all fields of a
 /// struct whose definition is unknown.
-pub(super) fn of_schema(stream: &Source, schema: &Value) -> BTreeSet<String> {
+pub(super) fn of_schema(stream: &Collection, schema: &Value) -> BTreeSet<String> {
     let columns = stream.columns.iter().filter(|it| it.role == ColumnRole::Value);
     let row = Type::Struct(columns.map(|it| Field::new(it.name.clone(), it.ty.clone())).collect());
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use headwater_host::platform::provisioning::{Plan, Rows};
 use headwater_sql::ast::{DatabaseUrl, TableMapping, default_sql_name};
-use headwater_sql::{Consistency, Format, Host as _, ManagedConnector, PersistentQuery, Source};
+use headwater_sql::{Collection, Consistency, Format, Host as _, PersistentQuery, SourceOrSink};
 
 use super::{columns, omitted_fields, require_ready, require_same_definition};
 use crate::catalog::State;
@@ -23,13 +23,13 @@ impl Execution<'_> {
     pub(super) async fn create_sink(
         &self,
         state: &State,
-        mut sink: ManagedConnector,
+        mut sink: SourceOrSink,
         url: &DatabaseUrl,
         table: &TableMapping,
     ) -> Result<Entity> {
         let server = &self.call.server;
         let input = state.catalog.require(&table.sql_name).or_else(|error| {
-            state.catalog.source(&default_sql_name(&table.sql_name)).ok_or(error)
+            state.catalog.collection(&default_sql_name(&table.sql_name)).ok_or(error)
         })?;
         self.authorize_topics(sink.kind, vec![input]).await?;
         self.require_unambiguous(state, input).await?;
@@ -72,7 +72,7 @@ impl Execution<'_> {
     /// The fields that a stream leaves out of its schemas; `None` if those are not known yet.
     fn omitted_fields(
         &self,
-        stream: &Source,
+        stream: &Collection,
         has_records: bool,
     ) -> Result<Option<BTreeSet<String>>> {
         let subject = format!("{}-value", stream.topic);
@@ -103,7 +103,7 @@ impl Execution<'_> {
     pub(super) async fn plan_new_sink(
         &self,
         state: &State,
-        sink: &mut ManagedConnector,
+        sink: &mut SourceOrSink,
         url: &DatabaseUrl,
         (topic, rows): (&str, Rows),
     ) -> Result<Plan> {

@@ -9,7 +9,7 @@ use headwater_host::platform::provisioning::{ExclusionRequest, Plan, TableColumn
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{DatabaseUrl, Name, TableMapping, default_sql_name};
 use headwater_sql::{
-    Capture, ConnectorPhase, Host as _, ManagedConnector, NewTopic, Planner, Source,
+    Capture, Collection, ConnectorPhase, Host as _, NewTopic, Planner, SourceOrSink,
 };
 use tokio::time::timeout;
 
@@ -44,7 +44,8 @@ const COLUMN_SETTINGS: [&str; 2] = ["column.exclude.list", "headwater.captured.c
 /// which a migration may have left a column that no longer exists.
 fn column_requests(state: &State, tables: &[TableMapping], sets_lists: bool) -> Vec<TableColumns> {
     let request = |table: &TableMapping| {
-        let declared = state.catalog.source(&table.sql_name).into_iter().flat_map(|it| &it.columns);
+        let declared =
+            state.catalog.collection(&table.sql_name).into_iter().flat_map(|it| &it.columns);
         TableColumns {
             listed: if sets_lists { table.columns.clone() } else { Vec::new() },
             declared: declared.map(|column| column.name.clone()).collect(),
@@ -75,7 +76,7 @@ fn is_same_table(left: &TableMapping, right: &TableMapping) -> bool {
 
 /// A table that the source captures under another name keeps that name without AS. The remedies of
 /// the connector rely on this, because it knows only the names in the database.
-fn with_known_name(source: &ManagedConnector, table: &TableMapping) -> TableMapping {
+fn with_known_name(source: &SourceOrSink, table: &TableMapping) -> TableMapping {
     let has_default_name = table.sql_name == default_sql_name(&table.table);
     let is_same = |it: &&TableMapping| (&it.schema, &it.table) == (&table.schema, &table.table);
     let known = source.tables.iter().find(is_same).filter(|_| has_default_name);
@@ -86,7 +87,7 @@ impl Execution<'_> {
     pub(super) async fn create_source(
         &self,
         state: &State,
-        mut source: ManagedConnector,
+        mut source: SourceOrSink,
         url: &DatabaseUrl,
         requested: &[TableMapping],
     ) -> Result<Entity> {
@@ -103,7 +104,7 @@ impl Execution<'_> {
     pub(super) async fn add_tables(
         &self,
         state: &State,
-        old: &ManagedConnector,
+        old: &SourceOrSink,
         requested: &[TableMapping],
     ) -> Result<Entity> {
         self.require_adopted(old).await?;
@@ -165,7 +166,7 @@ impl Execution<'_> {
     /// Checks the new column list of a table that the source already captures.
     fn check_new_list(
         &self,
-        source: &ManagedConnector,
+        source: &SourceOrSink,
         old: &TableMapping,
         new: &TableMapping,
     ) -> Result<()> {
@@ -189,7 +190,7 @@ impl Execution<'_> {
     pub(super) async fn drop_tables(
         &self,
         state: &State,
-        old: &ManagedConnector,
+        old: &SourceOrSink,
         names: &[Name],
         deletes_topics: bool,
     ) -> Result<Entity> {
@@ -227,7 +228,7 @@ impl Execution<'_> {
         }
 
         let tables =
-            Vec::from_iter(removed.iter().filter_map(|it| state.catalog.source(&it.sql_name)));
+            Vec::from_iter(removed.iter().filter_map(|it| state.catalog.collection(&it.sql_name)));
         let deleted = if deletes_topics { &tables[..] } else { &[] };
         for table in deleted {
             self.call.require(AclOperation::Delete, &table.topic).await?;
@@ -253,7 +254,7 @@ impl Execution<'_> {
         self.completed("Altered", &new).await
     }
 
-    pub(super) async fn refresh(&self, state: &State, source: &ManagedConnector) -> Result<Entity> {
+    pub(super) async fn refresh(&self, state: &State, source: &SourceOrSink) -> Result<Entity> {
         let failure = match self.refresh_tables(state, source, &source.tables).await {
             Ok(()) => return self.completed("Refreshed", source).await,
             Err(failure) => failure,
@@ -278,7 +279,7 @@ impl Execution<'_> {
     async fn refresh_tables(
         &self,
         state: &State,
-        source: &ManagedConnector,
+        source: &SourceOrSink,
         tables: &[TableMapping],
     ) -> Result<()> {
         let plan = self.redeclare(state, source, tables).await?;
@@ -297,7 +298,7 @@ impl Execution<'_> {
     async fn redeclare(
         &self,
         state: &State,
-        source: &ManagedConnector,
+        source: &SourceOrSink,
         tables: &[TableMapping],
     ) -> Result<Plan> {
         let connector = self.connector(source);
@@ -317,8 +318,11 @@ impl Execution<'_> {
         }
 
         let mut changed = self.declare(state, source, tables, &plan).await?;
-        let has_other_columns = |table: &Source| {
-            state.catalog.source(&table.name).is_some_and(|known| known.columns != table.columns)
+        let has_other_columns = |table: &Collection| {
+            state
+                .catalog
+                .collection(&table.name)
+                .is_some_and(|known| known.columns != table.columns)
         };
         if changed.iter().any(has_other_columns) {
             connector.await_backlog(BACKLOG_TIMEOUT).await?;
@@ -368,17 +372,17 @@ impl Execution<'_> {
     async fn declare(
         &self,
         state: &State,
-        source: &ManagedConnector,
+        source: &SourceOrSink,
         requested: &[TableMapping],
         plan: &Plan,
-    ) -> Result<Vec<Source>> {
+    ) -> Result<Vec<Collection>> {
         let admin = self.call.server.context.clients().admin()?;
         let mut tables = Vec::new();
 
         for (TableMapping { sql_name, .. }, found) in requested.iter().zip(&plan.tables) {
             let known = state
                 .catalog
-                .source(sql_name)
+                .collection(sql_name)
                 .filter(|it| it.capture.is_some() && it.topic == found.topic);
             let declared_offset = match known {
                 Some(_) => ranges(&admin, &found.topic).await?.first().map_or(0, |it| it.end),
@@ -418,10 +422,10 @@ impl Execution<'_> {
     async fn prepare_tables(
         &self,
         state: &State,
-        source: &ManagedConnector,
+        source: &SourceOrSink,
         requested: &[TableMapping],
         plan: &mut Plan,
-    ) -> Result<Vec<Source>> {
+    ) -> Result<Vec<Collection>> {
         require_listed_columns(requested, plan)?;
         let tables = self.declare(state, source, requested, plan).await?;
         self.authorize_topics(source.kind, tables.iter().collect()).await?;
@@ -430,7 +434,7 @@ impl Execution<'_> {
 
         let mut topics = Vec::new();
         for table in &tables {
-            if state.catalog.source(&table.name).is_none() {
+            if state.catalog.collection(&table.name).is_none() {
                 topics.push((table.topic.clone(), self.check_new_topic(&table.topic).await?));
             }
         }

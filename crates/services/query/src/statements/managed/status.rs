@@ -6,7 +6,7 @@ use headwater_host::AclOperation;
 use headwater_host::platform::connect::{ConnectorStatus, Listing, PARTIAL_TRANSACTION, RunState};
 use headwater_host::platform::provisioning::OWNER_CLUSTER;
 use headwater_sql::ast::{ConnectorKind, Name};
-use headwater_sql::{ConnectorPhase, ManagedConnector};
+use headwater_sql::{ConnectorPhase, SourceOrSink};
 
 use super::connect::missing_connector;
 use super::{adoption_advice, find};
@@ -20,7 +20,7 @@ use crate::statements::Execution;
 use crate::statements::connectors::{parse, request};
 use crate::topics::damage;
 
-fn state_name(managed: &ManagedConnector, status: Option<&ConnectorStatus>) -> &'static str {
+fn state_name(managed: &SourceOrSink, status: Option<&ConnectorStatus>) -> &'static str {
     let is_in = |state| status.is_some_and(|it| it.first_in(state).is_some());
     match status {
         _ if managed.phase != ConnectorPhase::Ready => "INCOMPLETE",
@@ -36,7 +36,7 @@ fn state_name(managed: &ManagedConnector, status: Option<&ConnectorStatus>) -> &
 
 fn status(
     state: &State,
-    managed: &ManagedConnector,
+    managed: &SourceOrSink,
     listing: &Listing,
     cluster_id: &str,
 ) -> ManagedStatus {
@@ -92,11 +92,7 @@ fn status(
 }
 
 impl Execution<'_> {
-    async fn statuses(
-        &self,
-        state: &State,
-        all: &[&ManagedConnector],
-    ) -> Result<Vec<ManagedStatus>> {
+    async fn statuses(&self, state: &State, all: &[&SourceOrSink]) -> Result<Vec<ManagedStatus>> {
         if all.is_empty() {
             return Ok(Vec::new());
         }

@@ -278,7 +278,7 @@ pub(crate) async fn serve_read(
     Json(LeaseRequest { table, lease, step }): Json<LeaseRequest>,
 ) -> Result<Response> {
     let state = call.server.catalog().await?.current();
-    let topic = &state.catalog.source(&table).ok_or_else(absent)?.topic;
+    let topic = &state.catalog.collection(&table).ok_or_else(absent)?.topic;
     call.require(AclOperation::Read, topic).await?;
 
     let expired = || Failure::http(StatusCode::GONE, "The snapshot has expired.");

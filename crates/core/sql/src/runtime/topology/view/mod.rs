@@ -22,13 +22,13 @@ use headwater_topology::graph::{AnyFormat, Flow, Formats};
 use headwater_topology::{Bytes, Data, Materialized, Processor, StoreHandle};
 
 use super::{Builder, Rows, with_formats};
+use crate::collection::CollectionKind;
 use crate::error::Result;
 use crate::expr::eval::Program;
 use crate::format::internal::Internal;
 use crate::plan::view::{Join, Matching, Operator, View};
 use crate::plan::{KeyEncoding, Pipeline};
 use crate::runtime::source::TopicFormat;
-use crate::source::SourceKind;
 use aggregate::Grouping;
 use changes::{Changes, ChangesFormat};
 use clock::ClockedRows;
@@ -84,7 +84,7 @@ impl Builder {
         }
 
         let mut rows = self.read(input, formats)?;
-        if input.source.kind == SourceKind::Stream {
+        if input.source.kind == CollectionKind::Stream {
             return Ok(self.run(&rows.flow, None, InputReader(None)));
         }
 

@@ -12,23 +12,23 @@ use crate::format::{Format, FormatSpec};
 use crate::types::{Field, PostgresType, Type};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SourceKind {
+pub enum CollectionKind {
     Stream,
     Table,
 }
 
 /// Formats as `stream` or `table`.
-impl fmt::Display for SourceKind {
+impl fmt::Display for CollectionKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if *self == SourceKind::Stream { "stream" } else { "table" })
+        f.write_str(if *self == CollectionKind::Stream { "stream" } else { "table" })
     }
 }
 
 /// A stream or a table.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Source {
+pub struct Collection {
     pub name: String,
-    pub kind: SourceKind,
+    pub kind: CollectionKind,
     pub columns: Vec<Column>,
     pub topic: String,
     pub key_format: FormatSpec,
@@ -142,18 +142,18 @@ pub struct TimestampColumn {
     pub pattern: Option<String>,
 }
 
-impl Source {
+impl Collection {
     /// Whether it is a table without windows, whose topic must keep each row until it is deleted.
     pub fn keeps_rows(&self) -> bool {
-        self.kind == SourceKind::Table && self.window.is_none()
+        self.kind == CollectionKind::Table && self.window.is_none()
     }
 
     /// Creates the definition of a read-only stream that is not in the SQL catalog, such as an
     /// undeclared topic or a subquery.
-    pub(crate) fn undeclared(name: &str, topic: &str, columns: Vec<Column>) -> Source {
-        Source {
+    pub(crate) fn undeclared(name: &str, topic: &str, columns: Vec<Column>) -> Collection {
+        Collection {
             name: name.to_owned(),
-            kind: SourceKind::Stream,
+            kind: CollectionKind::Stream,
             columns,
             topic: topic.to_owned(),
             key_format: FormatSpec::new(Format::None),
@@ -181,7 +181,7 @@ impl Source {
     }
 
     /// The definition with which a query writes the topic. A view writes times as text.
-    pub(crate) fn as_written(&self) -> Source {
+    pub(crate) fn as_written(&self) -> Collection {
         let mut written = self.clone();
         for column in written.columns.iter_mut().filter(|_| self.is_view) {
             let ty = match &mut column.ty {
@@ -218,7 +218,7 @@ impl Source {
     /// Returns an error if the stream or table is read-only or windowed, and so does not support
     /// INSERT … VALUES.
     pub fn check_insertable(&self) -> Result<()> {
-        let Source { kind, name, .. } = self;
+        let Collection { kind, name, .. } = self;
         match self.window {
             _ if self.is_view => {
                 Err(Error::new(format!("The view {name} changes only with its inputs.")))
