@@ -1,13 +1,15 @@
 //! Crash tests for the example consumer that stores its results in a database, with a crash between
 //! every two of its steps.
 
+use std::process::{Command, Output};
+use std::time::Duration;
+
 use headwater_client::config::properties;
 use headwater_client::{Producer, Record};
-use headwater_runtime::{ListenOptions, RealConfig, RealGround};
+use headwater_runtime::{ListenOptions, RealConfig, RealGround, Runtime};
 use rusqlite::Connection;
 
 use crate::mock::{self, Shared};
-use crate::released::{finished, program};
 
 /// The number of order records that the test produces to each of the two partitions.
 const ORDERS: i64 = 15;
@@ -16,6 +18,30 @@ const ORDERS: i64 = 15;
 /// on.
 fn sum(orders: i64) -> i64 {
     orders * (orders + 1) / 2
+}
+
+/// Builds the command that runs the compiled example program `name` against the brokers at
+/// `bootstrap`.
+fn program(name: &str, bootstrap: &str) -> Command {
+    let here = std::env::current_exe().expect("a test has a file");
+    let folder = here.ancestors().nth(2).expect("deps, and the profile's folder").join("examples");
+    let program = folder.join(name);
+    assert!(
+        program.exists(),
+        "{name}: plain `cargo test` builds it, and so does `cargo build --examples`"
+    );
+    let mut command = Command::new(program);
+    command.env("BOOTSTRAP", bootstrap);
+    command
+}
+
+/// Waits for a program without holding up the runtime.
+async fn finished(runtime: &Runtime, mut command: Command) -> Output {
+    let output = std::thread::spawn(move || command.output().expect("it can be run"));
+    while !output.is_finished() {
+        runtime.sleep(Duration::from_millis(10)).await;
+    }
+    output.join().expect("no panic")
 }
 
 /// For each partition, the number of processed orders and their sum.
