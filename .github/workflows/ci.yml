@@ -32,9 +32,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [reference, packages, groups, command-line, opensearch-server, command-line-files, connect]
+        shard: [1/6, 2/6, 3/6, 4/6, 5/6, 6/6]
     env:
-      HEADWATER_TEST_GROUP: ${{ matrix.group }}
+      HEADWATER_TEST_SHARD: ${{ matrix.shard }}
     container:
       # The suites install Debian 12's packages. They create user, mount and network namespaces, and leave it to init to reap killed servers.
       image: rust:1.95.0-bookworm

@@ -14,6 +14,7 @@ mod schedule;
 mod selection;
 mod suites;
 mod sums;
+mod times;
 mod tools;
 
 use std::path::PathBuf;
@@ -25,7 +26,7 @@ use crate::{Outcome, workspace_root};
 const USAGE: &str = "\
 ./test              the broker and the services; needs only Rust and a C compiler
 ./test --all        also connectors, linters, real clients and servers; asks before it runs apt-get
-./test --rest       the suites that --all adds, as in CI: of the costly ones, those near the changes
+./test --rest       the suites that --all adds, as in CI: the slow ones take turns
 ./test SUITE…       these suites, after the builds that they need
 ./test --changed    the suites of --all that your changes since the upstream branch can affect
 ./test --full AREA  many more cases of one area; the same command continues where it ended

@@ -183,7 +183,8 @@ fn reads(suite: &Suite, file: &str) -> bool {
     }
 }
 
-fn below<'a>(path: &'a str, directory: &str) -> Option<&'a str> {
+/// The rest of a path that lies in this directory.
+pub fn below<'a>(path: &'a str, directory: &str) -> Option<&'a str> {
     path.strip_prefix(directory)?.strip_prefix('/')
 }
 
@@ -224,7 +225,7 @@ mod tests {
     #[test]
     fn suites_name_crates_that_exist() {
         let workspace = Workspace::read(&workspace_root()).expect("the workspace");
-        for suite in SUITES {
+        for suite in SUITES.iter() {
             let named = match &suite.crates {
                 Crates::All => &[][..],
                 Crates::Programs(named) | Crates::Tests(named) | Crates::Broker(named) => named,

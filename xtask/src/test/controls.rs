@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn suites_name_files_that_exist() {
-        for suite in SUITES {
+        for suite in SUITES.iter() {
             if let Err(why) = Control::of(&workspace_root(), suite) {
                 panic!("{}: {why}", suite.name);
             }

@@ -22,7 +22,7 @@ fn builds_separately(line: &str) -> bool {
 #[test]
 fn suites_build_only_with_cargo_checked() {
     let root = workspace_root();
-    for suite in SUITES {
+    for suite in SUITES.iter() {
         assert!(!builds_separately(suite.run), "{}", suite.name);
         for script in suite.run.split_whitespace().filter(|word| word.ends_with("/run")) {
             let text = std::fs::read_to_string(root.join(script)).expect(script);

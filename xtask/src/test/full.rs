@@ -4,8 +4,6 @@
 //! Results are stored by commit and part in the cache directory. Uncommitted changes count as a
 //! separate commit.
 
-mod areas;
-
 use std::fmt::Write as _;
 use std::fs::OpenOptions;
 use std::io::Write as _;
@@ -13,31 +11,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use self::areas::AREAS;
 use super::Directories;
 use super::controls::Fnv;
 use super::process::{Ended, Running, TIMED_OUT};
+use super::suites::{Area, Parts, SUITES};
 use super::sums::{Sums, failures, skips, sums};
 use crate::Outcome;
-
-/// A test area of `--full`.
-struct Area {
-    name: &'static str,
-    what: &'static str,
-    /// The build commands, run before the first part of each invocation.
-    build: &'static [&'static str],
-    parts: Parts,
-}
-
-/// How an area is divided.
-enum Parts {
-    /// `run` is given `$from` and `$count`: cases `from..from + count` of `total`.
-    Counted { total: u64, count: u64, run: &'static str },
-    /// `run` is given each of these as `$part`.
-    Named { names: &'static [&'static str], run: &'static str },
-    /// `run` cannot be divided, and may take `minutes` even if an invocation's limit is shorter.
-    Whole { minutes: u64, run: &'static str },
-}
 
 /// A part of an area.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,9 +25,13 @@ struct Part {
     environment: Vec<(&'static str, String)>,
 }
 
+fn areas() -> impl Iterator<Item = &'static Area> {
+    SUITES.iter().flat_map(|suite| suite.full)
+}
+
 /// The areas, a line each.
 pub fn listed() -> String {
-    AREAS.iter().fold("areas for --full:".to_owned(), |mut text, area| {
+    areas().fold("areas for --full:".to_owned(), |mut text, area| {
         // Writing to a string cannot fail.
         let _ = write!(text, "\n  {:<12} {}", area.name, area.what);
         text
@@ -95,7 +78,7 @@ impl Parts {
 }
 
 pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
-    let area = AREAS.iter().find(|area| area.name == name);
+    let area = areas().find(|area| area.name == name);
     let area = area.ok_or_else(|| format!("there is no area {name}\n{}", listed()))?;
     let results = Results::open(places, area.name)?;
     let begun = Instant::now();
@@ -258,6 +241,12 @@ fn commit(root: &Path) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_area_has_its_own_name() {
+        let names = std::collections::BTreeSet::from_iter(areas().map(|area| area.name));
+        assert_eq!(names.len(), areas().count());
+    }
 
     #[test]
     fn counted_parts_cover_all_once() {

@@ -8,11 +8,12 @@ use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
 use super::report::{Report, other_suites};
-use super::rotation::Group;
+use super::rotation::{self, Turn};
 use super::schedule::{Machine, next};
 use super::selection::Selection;
 use super::suites::{Load, Suite, When};
 use super::sums::{Sums, failed_setup, failures, ignored, skips, sums};
+use super::times::{RECORD, Times};
 use super::{Directories, PROFILE_VARIABLE};
 use crate::Outcome;
 
@@ -41,6 +42,7 @@ struct Run<'a> {
     environment: Vec<(&'static str, String)>,
     begun: Instant,
     selection: &'a Selection,
+    quick: bool,
     /// The line of each suite that has ended.
     lines: Vec<String>,
     report: Report,
@@ -59,8 +61,8 @@ struct Active {
 }
 
 pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome {
-    let group = (*selection == Selection::Rest).then(|| Group::choose(places)).transpose()?;
-    let suites = selection.suites(quick, group)?;
+    let turn = (*selection == Selection::Rest).then(|| Turn::choose(places)).transpose()?;
+    let suites = selection.suites(quick, turn.as_ref())?;
 
     let profile = selection.profile(std::env::var(PROFILE_VARIABLE).ok().as_deref())?;
     let programs = places.target.join(if profile == "dev" { "debug" } else { profile });
@@ -87,16 +89,12 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
         environment,
         begun: Instant::now(),
         selection,
+        quick,
         lines: Vec::new(),
         report: Report::new(super::in_ci()),
         failed_suites: Vec::new(),
     };
     run.run_suites(suites.clone())?;
-
-    if let Some(group) = group.filter(|_| !quick) {
-        let recorded = group.record(places, &run.failed_suites);
-        recorded.map_err(|error| format!("{}: {error}", places.cache.display()))?;
-    }
 
     eprintln!("\n{}\n{} s in all", run.lines.join("\n"), run.begun.elapsed().as_secs());
     if let Some((before, after)) = cpu_before.zip(CpuTimes::read()) {
@@ -123,6 +121,10 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
             other_suites(&suites)
         ),
         Selection::Among(_) | Selection::Named(_) => {}
+    }
+
+    if let Some(turn) = turn.filter(|turn| !turn.postponed.is_empty()) {
+        eprintln!("The changes also concern these, which stay due: {}", turn.postponed.join(" "));
     }
 
     let closing = run.report.closing_line();
@@ -252,6 +254,11 @@ impl Run<'_> {
             self.detail("the first set-up failed: ", &[first]);
         }
 
+        if !self.quick && skips.is_empty() {
+            let recorded = self.record(one.suite, ended, sums.failed == 0);
+            recorded.map_err(|error| format!("the result of {}: {error}", one.suite.name))?;
+        }
+
         if sums.failed > 0 {
             self.failed_suites.push(one.suite.name);
             self.detail("", &failures(&output, 20));
@@ -263,6 +270,21 @@ impl Run<'_> {
         }
 
         Ok(None)
+    }
+
+    /// Keeps a suite's result for the rotation, and its time if it has passed.
+    fn record(&self, suite: &Suite, ended: Ended, has_passed: bool) -> std::io::Result<()> {
+        if suite.rotates() {
+            rotation::record(self.places, suite, has_passed)?;
+        }
+        if !has_passed {
+            return Ok(());
+        }
+
+        let measured = self.logs.join("times.tsv");
+        let mut times = Times::read(&[&self.places.root.join(RECORD), &measured]);
+        times.set(suite.name, ended);
+        times.write(&measured)
     }
 
     fn tell(&mut self, line: String) {

@@ -1,6 +1,6 @@
 //! Decides which suites a command line runs.
 
-use super::rotation::Group;
+use super::rotation::Turn;
 use super::suites::{SUITES, Suite, When, listed, with_prerequisites};
 
 /// The suites to run. Each selection includes their prerequisites.
@@ -10,7 +10,7 @@ pub enum Selection {
     Basic,
     /// `--all`: every suite.
     All,
-    /// `--rest`: those of `All` that `Basic` leaves out, with one [`Group`] of the costly ones.
+    /// `--rest`: those of `All` that `Basic` leaves out, with one [`Turn`] of the slow ones.
     Rest,
     /// The listed suites, except those that `--quick` or a control's recorded pass excludes.
     Among(Vec<String>),
@@ -40,12 +40,8 @@ impl Selection {
         }
     }
 
-    /// The selected suites in the order of the table. Only `--rest` has a `group`.
-    pub fn suites(
-        &self,
-        quick: bool,
-        group: Option<&Group>,
-    ) -> Result<Vec<&'static Suite>, String> {
+    /// The selected suites in the order of the table. Only `--rest` has a `turn`.
+    pub fn suites(&self, quick: bool, turn: Option<&Turn>) -> Result<Vec<&'static Suite>, String> {
         if let Self::Named(names) = self
             && let Some(name) = names.iter().find(|name| SUITES.iter().all(|it| it.name != **name))
         {
@@ -54,7 +50,7 @@ impl Selection {
 
         Ok(with_prerequisites(|suite| {
             let is_due = !quick || matches!(suite.when, When::Basic | When::Quick);
-            let has_turn = group.is_none_or(|group| group.admits(suite.name));
+            let has_turn = turn.is_none_or(|turn| turn.admits(suite));
 
             match self {
                 Self::Basic => suite.when == When::Basic,
@@ -71,11 +67,10 @@ impl Selection {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::super::rotation::GROUPS;
     use super::*;
 
     fn names(selection: &Selection) -> BTreeSet<&'static str> {
-        selection.suites(false, GROUPS.first()).unwrap().iter().map(|suite| suite.name).collect()
+        selection.suites(false, None).unwrap().iter().map(|suite| suite.name).collect()
     }
 
     #[test]
@@ -92,10 +87,16 @@ mod tests {
     fn the_two_commands_of_ci_run_each_suite_once() {
         let (basic, rest) = (names(&Selection::Basic), names(&Selection::Rest));
 
-        let other_groups =
-            BTreeSet::from_iter(GROUPS[1..].iter().flat_map(|it| it.suites).copied());
-        assert_eq!(&basic | &rest, &names(&Selection::All) - &other_groups);
+        assert_eq!(&basic | &rest, names(&Selection::All));
         assert_eq!(&basic & &rest, BTreeSet::new());
+    }
+
+    #[test]
+    fn only_rotating_suites_wait_for_their_turn() {
+        let suites = Selection::Rest.suites(false, Some(&Turn::default())).unwrap();
+        let fixed = SUITES.iter().filter(|it| it.when != When::Basic && !it.rotates());
+
+        assert_eq!(suites, Vec::from_iter(fixed));
     }
 
     #[test]

@@ -59,6 +59,9 @@ pub struct Suite {
     pub after: &'static [&'static str],
     /// The crates whose changes can affect the suite, for `--changed`.
     pub crates: Crates,
+    /// Set for a slow suite, which takes turns in CI: the directories that it tests most directly.
+    /// A change there makes it due.
+    pub subjects: &'static [&'static str],
     /// Set if the result depends only on these files and directories and what they use of `lib/`,
     /// as in runs against Apache Kafka. The suite reruns when one changes. Paths are relative to
     /// `conformance/`, or with a leading slash to the root.
@@ -69,6 +72,35 @@ pub struct Suite {
     /// A bash command, run in the repository root. `$quick` is 1 with `--quick`, else empty;
     /// `$clients` lists the `clients` that have to run; `$programs` is the build's directory.
     pub run: &'static str,
+    /// The suite's long forms.
+    pub full: &'static [Area],
+}
+
+impl Suite {
+    pub fn rotates(&self) -> bool {
+        !self.subjects.is_empty()
+    }
+}
+
+/// A long form of a suite, which `--full` runs.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Area {
+    pub name: &'static str,
+    pub what: &'static str,
+    /// The build commands, run before the first part of each invocation.
+    pub build: &'static [&'static str],
+    pub parts: Parts,
+}
+
+/// How an area is divided.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Parts {
+    /// `run` is given `$from` and `$count`: cases `from..from + count` of `total`.
+    Counted { total: u64, count: u64, run: &'static str },
+    /// `run` is given each of these as `$part`.
+    Named { names: &'static [&'static str], run: &'static str },
+    /// `run` cannot be divided, and may take `minutes` even if an invocation's limit is shorter.
+    Whole { minutes: u64, run: &'static str },
 }
 
 /// A client's directory in `conformance/clients/`, and the other directories there that its checks

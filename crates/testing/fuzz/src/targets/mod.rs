@@ -1,4 +1,5 @@
-//! The fuzz targets. A new one needs a row here, and a part in `xtask/src/test/full/areas/fuzz.rs`.
+//! The fuzz targets. A new one needs a row here, and a part of the area `fuzz` in
+//! `xtask/src/test/suites/table/rust.rs`.
 
 mod backup_manifest;
 mod batches;
