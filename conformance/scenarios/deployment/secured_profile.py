@@ -1,16 +1,14 @@
 """Checks what a wildcard ACL reaches in a release with `auth`: a new one, and one that gets the secured profile in a rolling update."""
 import base64
 import json
-import shutil
 import subprocess
 import sys
 import urllib.request
 from urllib.error import HTTPError
 
 from containers import Engine, run_scenario
-from harness.paths import HEADWATER
 from harness.results import Checks, eventually, must
-from release import NAME, Release
+from release import Release
 from workload import Load
 
 SERVER = "--bootstrap-server=$BOOTSTRAP_SERVERS"
@@ -116,35 +114,19 @@ def take_remaining_steps(release: Release) -> None:
         output(release, "admin", f"kafka-configs {SERVER} --alter --entity-type brokers --entity-default --add-config {setting}=true")
 
 
-def use_binary(engine: Engine, binary: str) -> None:
-    """Replaces the image's binary. Running containers keep theirs."""
-    installed = engine.root / "usr/local/bin/headwater"
-    installed.unlink()
-    shutil.copy(binary, installed)
+def install_without_profile(release: Release) -> None:
+    release.roll_out(r"config.headwater\.security\.profile=kafka")
+    release.values.pop()
 
 
-def install_without_profile(engine: Engine, release: Release) -> None:
-    if len(sys.argv) == 2:
-        release.roll_out(r"config.headwater\.security\.profile=kafka")
-        release.values.pop()
-        return
-
-    binary, chart = sys.argv[2:]
-    use_binary(engine, binary)
-    release.api.helm("install", NAME, chart, *(f"--set={it}" for it in release.values))
-    release.kubelet.publish_node_ports()
-    release.wait(release.is_rolled_out, "the earlier release does not start")
-
-
-def upgrade(engine: Engine, checks: Checks, release: Release) -> None:
-    checks.check("three nodes start without the profile", install_without_profile, engine, release)
+def upgrade(checks: Checks, release: Release) -> None:
+    checks.check("three nodes start without the profile", install_without_profile, release)
     checks.check("users, a connector and a schema are created", populate, release)
     checks.check("with Kafka's rules, a wildcard reads the connector's password", password_is_readable, release)
     checks.check("and a producer deletes its subject", producer_deletes_subject, release, 200)
 
     login = {"sasl.mechanism": "SCRAM-SHA-256", "sasl.username": "wildcard", "sasl.password": USER_PASSWORD}
     load = checks.check("an application with wildcard ACLs writes", Load, {**release.client, **login})
-    use_binary(engine, str(HEADWATER))
     checks.check("a rolling update selects the profile", release.roll_out)
     checks.check("no write has failed", load.stop)
 
@@ -159,7 +141,7 @@ def scenario(engine: Engine, checks: Checks) -> None:
     release = checks.check("the control plane starts", Release, engine, True)
     release.values += VALUES
     if sys.argv[1] == "helm-profile-upgrade":
-        upgrade(engine, checks, release)
+        upgrade(checks, release)
     else:
         checks.check("a node starts", release.roll_out, "replicas=1", "controllers=1")
         checks.check("users, a connector and a schema are created", populate, release)

@@ -65,9 +65,7 @@ class Alarms:
 
     def must_have_no_query_warning(self) -> None:
         [shown] = self.cluster.request("POST", "/sql/ksql", {"ksql": "SHOW QUERIES;"})
-        # An upgrade keeps the plan of one query.
-        warnings = [warning for warning in shown["warnings"] if warning.get("code") != "old-plan"]
-        must(shown["queries"] and not warnings, f"SHOW QUERIES warns: {warnings}")
+        must(shown["queries"] and not shown["warnings"], f"SHOW QUERIES warns: {shown['warnings']}")
 
     def must_run_all_connectors(self) -> None:
         statuses = self.statuses()

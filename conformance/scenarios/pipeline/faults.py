@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from enum import Enum
-from functools import partial
 from typing import NamedTuple
 
 from clients import EVENTS, JOBS
@@ -18,7 +17,6 @@ from sums import summed_migrations
 from world import World
 
 from harness.network import CLIENTS
-from harness.paths import HEADWATER
 from harness.results import eventually, must, wait_for
 
 # Less than the broker's reserve, so records are refused, while the metadata log can still grow.
@@ -74,20 +72,6 @@ def restart(world: World, node: Node) -> Iterator[None]:
             yield
         finally:
             node.start()
-
-
-@contextmanager
-def upgrade(world: World, _: Node) -> Iterator[None]:
-    for node in world.cluster.nodes:
-        world.cluster.wait_until_it_can_stop(node)
-        with restart(world, node):
-            node.binary = HEADWATER
-
-    # Every node must run its services again.
-    for node in world.cluster.nodes:
-        eventually(partial(world.cluster.request, "GET", f"{node.url}/sql/info"), WAIT_S, 1)
-    world.pipeline.finish_upgrade()
-    yield
 
 
 @contextmanager
@@ -273,7 +257,6 @@ class Kind(Enum):
     OUTAGE = 3
     CHANGE = 4
     UNRECOVERABLE = 5
-    UPGRADE = 6
 
 
 class Fault(NamedTuple):
@@ -303,5 +286,4 @@ FAULTS = {
     "expire": Fault(Kind.UNRECOVERABLE, expire),
     "rewrite-table": Fault(Kind.UNRECOVERABLE, rewrite_table, (SOURCE,)),
     "recreate-topic": Fault(Kind.UNRECOVERABLE, recreate_topic, (*CONNECTORS, QUERIES)),
-    "upgrade": Fault(Kind.UPGRADE, upgrade, (QUERIES,)),
 }

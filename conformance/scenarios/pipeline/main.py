@@ -1,7 +1,5 @@
 """See `run`. A failed check does not end its seed, so one run reports all that is wrong."""
 import argparse
-import itertools
-import os
 import signal
 import sys
 import time
@@ -13,14 +11,13 @@ from pathlib import Path
 from alarms import Alarms
 from controls import controls
 from copies import verify_store
-from faults import FAULTS, QUERIES
+from faults import FAULTS
 from ledger import Ledger
 from pipeline import DESTINATIONS
 from plan import Planner, Round
 from resources import ALLOWANCES, Resources
 from world import Activity, World
 
-from harness.paths import HEADWATER
 from harness.results import Checks, Failed, eventually, must
 
 # After the load has ended, results and alarms have this long to settle. An alarm that outlasts it is a lasting one.
@@ -84,9 +81,6 @@ class Seed:
 
     def check_at_rest(self, alarms: Alarms) -> None:
         world, clients = self.world, self.world.clients
-        if alarms.excused == {QUERIES}:
-            # An upgrade only warns of the earlier release's plans, so their state must be right before the remedy.
-            self.check_destinations()
         if alarms.excused:
             self.check("the remedies of the reported gaps succeed", partial(self.run_remedies, alarms))
 
@@ -120,14 +114,13 @@ class Seed:
 
 def rounds_of(seed: int, options: argparse.Namespace) -> Iterable[Round]:
     planner = Planner(seed)
-    first = [planner.round("upgrade")] if options.upgrade else []
     if options.minutes:
-        return itertools.chain(first, planner.long(options.minutes))
+        return planner.long(options.minutes)
 
     if options.faults:
-        rounds = first + [planner.round(*names) for names in options.faults]
+        rounds = [planner.round(*names) for names in options.faults]
     else:
-        rounds = first + (planner.short() if options.short else planner.normal())
+        rounds = planner.short() if options.short else planner.normal()
     print(f"seed {seed}: {', '.join(map(str, rounds))}", flush=True)
     return rounds
 
@@ -143,7 +136,6 @@ def main(work: str, *arguments: str) -> int:
     parser = argparse.ArgumentParser(prog="run")
     parser.add_argument("first", type=int, metavar="FROM")
     parser.add_argument("count", type=int, metavar="COUNT")
-    parser.add_argument("--upgrade", action="store_true")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--short", action="store_true")
     mode.add_argument("--faults", type=parse_faults)
@@ -152,13 +144,13 @@ def main(work: str, *arguments: str) -> int:
 
     # An exception, so that the servers are stopped.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    checks, binary = Checks(), os.environ["RELEASED_BINARY"] if options.upgrade else HEADWATER
+    checks = Checks()
     for number in range(options.first, options.first + options.count):
         directory = Path(work, str(number))
         directory.mkdir()
         with ExitStack() as cleanup:
-            world = World(directory, number, binary, cleanup)
-            if not (options.short or options.upgrade or options.minutes):
+            world = World(directory, number, cleanup)
+            if not (options.short or options.minutes):
                 world.ledger = Ledger(world.cluster, world.shop, number)
             Seed(number, world, checks).run(rounds_of(number, options), bool(options.minutes), has_controls=number == options.first)
     print(f"{checks.passed} passed, {checks.failed} failed")

@@ -45,9 +45,9 @@ def run(command: Sequence[object], stdin: str = "", codes: Sequence[int] = (0,))
 
 
 class Node(Process):
-    def __init__(self, number: int, network: Namespaces, work: Path, binary: str) -> None:
+    def __init__(self, number: int, network: Namespaces, work: Path) -> None:
         super().__init__(work / f"node-{number}.log")
-        self.id, self.binary, self.host = number, binary, network.host(number)
+        self.id, self.host = number, network.host(number)
         self.address, self.url = f"{self.host}:9092", f"https://{self.host}:9021"
         self.disk, self.store = work / f"disk-{number}", work / "store"
         self.data = self.disk / "data"
@@ -55,7 +55,7 @@ class Node(Process):
         self.shell = [*network.enter(number), "env", f"HEADWATER_RUN_DIR={work}/run-{number}"]
 
     def start(self, *more: str) -> None:
-        self.spawn([*self.shell, self.binary, "start", "--secure", "--data", str(self.data), "--listen", self.address, "--controller-port", "9093",
+        self.spawn([*self.shell, HEADWATER, "start", "--secure", "--data", str(self.data), "--listen", self.address, "--controller-port", "9093",
                     "--services", f"{self.host}:9021", "--tiered-storage", str(self.store), *(f"--override={it}" for it in SETTINGS), *more])
 
     def wait_for_output(self, text: str) -> None:
@@ -95,10 +95,10 @@ class SpareNode(Process):
 
 
 class Cluster:
-    def __init__(self, work: Path, binary: str, cleanup: ExitStack) -> None:
+    def __init__(self, work: Path, cleanup: ExitStack) -> None:
         self.work, self.network = work, Namespaces()
         cleanup.callback(self.network.close)
-        self.nodes = [Node(number, self.network, work, binary) for number in (1, 2, 3)]
+        self.nodes = [Node(number, self.network, work) for number in (1, 2, 3)]
         for node in self.nodes:
             node.disk.mkdir()
             run(["mount", "-t", "tmpfs", "-o", f"size={DISK_SIZE}", "none", node.disk])

@@ -31,9 +31,6 @@ CREATE TABLE IF NOT EXISTS customer_totals WITH (kafka_topic='customer_totals') 
   SELECT customer_id, COUNT(*) AS n, SUM(cents) AS cents FROM orders WHERE status <> 'cancelled' GROUP BY customer_id HAVING COUNT(*) > 0;
 CREATE TABLE IF NOT EXISTS order_details WITH (kafka_topic='order_details') AS
   SELECT o.id AS id, o.cents AS cents, c.region AS region FROM orders o JOIN customers c ON o.customer_id = c.id;
-"""
-# Release 0.2.0 has no MAX of a table, so this query is created after an upgrade.
-LAST_TABLE = """
 CREATE TABLE IF NOT EXISTS region_revenue WITH (kafka_topic='region_revenue') AS
   SELECT region, COUNT(*) AS n, SUM(cents) AS cents, MAX(cents) AS largest FROM order_details GROUP BY region HAVING COUNT(*) > 0;
 """
@@ -64,12 +61,8 @@ CONNECTORS = [SOURCE, *(destination.name for destination in DESTINATIONS)]
 
 
 class Pipeline:
-    def __init__(self, cluster: Cluster, database: Database, partitions: int, awaits_upgrade: bool) -> None:
+    def __init__(self, cluster: Cluster, database: Database, partitions: int) -> None:
         self.cluster, self.database, self.partitions = cluster, database, partitions
-        self.awaits_upgrade = awaits_upgrade
-
-    def destinations(self) -> list[Destination]:
-        return DESTINATIONS[:-1] if self.awaits_upgrade else DESTINATIONS
 
     def source(self) -> dict[str, str]:
         return {**GUIDE_SOURCE, "table.include.list": "public.orders,public.customers", "status.update.interval.ms": "2000",
@@ -91,7 +84,7 @@ class Pipeline:
         self.apply({SOURCE: self.source()})
 
     def apply_sinks(self) -> None:
-        self.apply({destination.name: self.sink(destination) for destination in self.destinations()})
+        self.apply({destination.name: self.sink(destination) for destination in DESTINATIONS})
 
     def create_topics(self, *topics: str) -> None:
         self.cluster.command("topics", "create", *topics, "--partitions", self.partitions, *(f"--config={setting}" for setting in GUIDE_TOPIC))
@@ -105,27 +98,18 @@ class Pipeline:
         self.apply_sinks()
 
     def create_queries(self) -> None:
-        self.cluster.insist("sql", "-e", TABLES if self.awaits_upgrade else TABLES + LAST_TABLE)
-
-    def finish_upgrade(self) -> None:
-        """The manual's step after an upgrade: create a joined table again. The aggregate keeps its plan and its state."""
-        self.awaits_upgrade = False
-        self.recreate([result for result in RESULTS if result.name == "order_details"])
-        self.apply_sinks()
+        self.cluster.insist("sql", "-e", TABLES)
 
     def recreate_queries(self) -> None:
         """The manual's remedy for a query that has lost its input: create it again, and then its readers."""
-        self.recreate(RESULTS, "DROP TABLE IF EXISTS orders;")
-
-    def recreate(self, results: list[Destination], *more_drops: str) -> None:
-        for destination in results:
+        for destination in RESULTS:
             self.cluster.insist("connectors", "stop", destination.name)
 
-        drops = [f"DROP TABLE IF EXISTS {destination.name} DELETE TOPIC;" for destination in reversed(results)]
-        self.cluster.insist("sql", "-e", " ".join([*drops, *more_drops]))
+        drops = [f"DROP TABLE IF EXISTS {destination.name} DELETE TOPIC;" for destination in reversed(RESULTS)]
+        self.cluster.insist("sql", "-e", " ".join([*drops, "DROP TABLE IF EXISTS orders;"]))
         self.create_queries()
 
-        for destination in results:
+        for destination in RESULTS:
             self.refill(destination.name)
 
     def refill(self, sink: str) -> None:

@@ -10,10 +10,9 @@ from clients import Clients
 from copies import Backups, Mirror
 from ledger import Ledger
 from nodes import WAIT_S, Cluster
-from pipeline import Pipeline
+from pipeline import DESTINATIONS, Pipeline
 from shop import Database, Shop
 
-from harness.paths import HEADWATER
 from harness.results import eventually, must
 
 
@@ -41,13 +40,13 @@ class Activity(threading.Thread):
 
 
 class World:
-    def __init__(self, work: Path, seed: int, binary: str, cleanup: ExitStack) -> None:
-        self.cleanup, self.cluster = cleanup, Cluster(work, binary, cleanup)
+    def __init__(self, work: Path, seed: int, cleanup: ExitStack) -> None:
+        self.cleanup, self.cluster = cleanup, Cluster(work, cleanup)
         self.database = cleanup.enter_context(Database(self.cluster.network))
         self.shop = Shop(self.database, seed)
         cleanup.callback(self.shop.session.close)
         partitions = random.Random(f"partitions {seed}").randint(1, 3)
-        self.pipeline = Pipeline(self.cluster, self.database, partitions, awaits_upgrade=binary != HEADWATER)
+        self.pipeline = Pipeline(self.cluster, self.database, partitions)
         self.clients, self.mirror, self.backups = Clients(self.cluster), Mirror(self.cluster, cleanup), Backups(self.cluster, cleanup)
         self.ledger: Ledger | None = None
         self.writers: dict[str, Activity] = {}
@@ -64,7 +63,7 @@ class World:
             eventually(self.ledger.must_equal_oracles, WAIT_S, 1)
         self.mirror.target.start()
         self.mirror.start()
-        for destination in self.pipeline.destinations():
+        for destination in DESTINATIONS:
             eventually(partial(self.pipeline.must_equal_oracle, destination), WAIT_S, 1)
 
         backups = partial(self.backups.run_on_schedule, lambda: None if self.is_disturbed else self.rounds)

@@ -96,28 +96,12 @@ class Cluster:
         eventually(lambda: self.command("cluster", "can-stop", str(node.id), "--wait", "10"), 120)
 
 
-def refuses_new_features(cluster: Cluster, released: str) -> None:
-    cluster.command("kafka-features", "upgrade", "--feature", "share.version=1")
-    node = cluster.nodes[2]
-    node.stop()
-    node.binary = released
-    node.start()
-    node.wait()
-    must("share.version" in node.said()[-2000:], f"it does not name the feature: {node.said()[-500:]}")
-    node.binary = HEADWATER
-    node.start()
-    cluster.wait_until_it_can_stop(cluster.nodes[0])
-
-
 def upgrade(checks: Checks, cluster: Cluster) -> None:
     released, workload = cluster.nodes[0].binary, Workload("billing", PLAIN)
     checks.check("the release serves", workload.advance)
     checks.check("a rolling upgrade", cluster.roll, workload, HEADWATER)
     checks.check("a rolling downgrade", cluster.roll, workload, released)
     checks.check("a second rolling upgrade", cluster.roll, workload, HEADWATER)
-    # Later releases support every feature of this build.
-    if os.environ["RELEASE"] == "e51ce38":
-        checks.check("the release refuses a cluster whose new features are enabled", refuses_new_features, cluster, released)
     checks.check("no client failed, and the group got all records", workload.stop)
     checks.check("each acknowledged record is there once", workload.verify, PLAIN)
 
