@@ -62,6 +62,8 @@ mod released_pipeline;
 mod released_platform;
 #[cfg(feature = "services")]
 mod released_reports;
+#[cfg(feature = "iceberg")]
+mod released_shop;
 #[cfg(feature = "services")]
 mod released_views;
 mod restarts;

@@ -32,7 +32,7 @@ pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 const FORGET_PRODUCERS: &str = "producer.id.expiration.ms=1";
 
 /// The archives that are more than a data directory with the usual topics.
-const WITH_OWN_TESTS: [&str; 9] = [
+const WITH_OWN_TESTS: [&str; 10] = [
     "exact-copy",
     "exports",
     "joins",
@@ -40,6 +40,7 @@ const WITH_OWN_TESTS: [&str; 9] = [
     "pipeline",
     "platform",
     "reports",
+    "shop",
     "tiered",
     "views",
 ];
@@ -339,7 +340,7 @@ pub fn compare(archive: &Path, found: &str) {
 #[test]
 fn what_a_release_stored_is_read_by_every_later_build() {
     let archives = archives(false);
-    assert!(archives.len() >= 29, "{archives:?}");
+    assert!(archives.len() >= 32, "{archives:?}");
     std::thread::scope(|scope| {
         for archive in &archives {
             scope.spawn(move || check(archive));
@@ -369,7 +370,7 @@ fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
     in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
         let archives = archives(true);
-        assert!(archives.len() >= 5, "{archives:?}");
+        assert!(archives.len() >= 6, "{archives:?}");
         archives.iter().for_each(|archive| check_cluster(archive));
     });
 }

@@ -15,7 +15,7 @@ use crate::released::{KEEP_OFFSETS, compare, in_namespace, unpack};
 /// How long the services may take to catch up on a busy machine, including the session timeouts of
 /// killed group members.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(240);
-const RELEASES: [&str; 4] = ["ec0ba18", "e435415", "b3ce84b", "2863c89"];
+const RELEASES: [&str; 5] = ["ec0ba18", "e435415", "b3ce84b", "2863c89", "282f09e"];
 const CONNECT_FILES: &str = "platform/node.services/connect-files";
 const BROKER: &str = "127.0.0.1:9092";
 

@@ -120,6 +120,7 @@ fn a_tiered_topic_of_a_release_is_continued() {
     continue_tiered_topic("e435415/tiered");
     continue_tiered_topic("b3ce84b/tiered");
     continue_tiered_topic("2863c89/tiered");
+    continue_tiered_topic("282f09e/tiered");
 }
 
 /// The release stored the numbers 1 to 4000 with 1000 digits each, and was killed when the first

@@ -1,4 +1,4 @@
-"""Has a release write the archives `exact-copy`, `exports`, `joins`, `reports`, `views` and `pipeline`.
+"""Has a release write the archives `exact-copy`, `exports`, `joins`, `reports`, `views`, `pipeline` and `shop`.
 
 usage: make_with_input.py HEADWATER RELEASE [NAME…]
 
@@ -6,8 +6,9 @@ The archives go into the folder RELEASE beside this script, and those that exist
 the file `input.jsonl` with the records that librdkafka sent, from which the tests compute what they
 expect. Needs confluent-kafka, GNU tar and zstd.
 
-`pipeline` has the rows of its database instead. It also needs psql, and in DB_ADDRESS the address of
-an empty PostgreSQL server with wal_level=logical, whose user `postgres` needs no password.
+`pipeline` and `shop` have the rows of their database instead. They also need psql, and in DB_ADDRESS
+the address of an empty PostgreSQL server with wal_level=logical, whose user `postgres` needs no
+password. `shop` mounts its directory at /mnt, so run it with `unshare -Urm`.
 """
 
 import base64
@@ -395,10 +396,11 @@ spec: {config: {share.auto.offset.reset: earliest}}
 }
 
 
-def pipeline() -> None:
-    def psql(statements: str) -> str:
-        return subprocess.check_output(["psql", "-qAtX", "-F,", f"postgresql://postgres@{os.environ['DB_ADDRESS']}/postgres", "-c", statements], text=True)
+def psql(statements: str) -> str:
+    return subprocess.check_output(["psql", "-qAtX", "-F,", f"postgresql://postgres@{os.environ['DB_ADDRESS']}/postgres", "-c", statements], text=True)
 
+
+def pipeline() -> None:
     # A first start that cannot apply its definition leaves the marker for the next one.
     Path("definition").mkdir()
     Path("definition/resources.yaml").write_text(PIPELINE["resources.yaml"].partition("---")[0].replace("partitions", "replicas: 2, partitions"))
@@ -436,10 +438,88 @@ def pipeline() -> None:
         Path("accounts.csv").write_text(psql("SELECT id, name, balance FROM accounts ORDER BY balance DESC, id"))
 
 
+SHOP_TABLES = """
+CREATE SCHEMA sales;
+CREATE SCHEMA archive;
+CREATE TABLE customers (id INT PRIMARY KEY, name TEXT, plan TEXT DEFAULT 'free');
+CREATE TABLE archive.customers (id INT PRIMARY KEY, name TEXT);
+CREATE TABLE sales."Orders" (id INT PRIMARY KEY, "customerId" INT, "Total" NUMERIC(10, 2), "isPaid" BOOLEAN);
+INSERT INTO customers VALUES (1, 'ann', 'pro'), (2, 'Ann', 'pro'), (3, 'bob', 'free');
+INSERT INTO archive.customers VALUES (1, 'former');
+INSERT INTO sales."Orders" SELECT n, n % 3 + 1, n * 1.25, n % 2 = 0 FROM generate_series(1, 12) n;
+"""
+SHOP_REVENUE = 'SELECT c.name, SUM(o."Total") AS total FROM customers c JOIN sales."Orders" o ON o."customerId" = c.id GROUP BY c.name'
+SHOP_STATEMENTS = f"""
+CREATE SOURCE shop FROM 'postgresql://postgres@${{env:DB_ADDRESS}}/postgres'
+  FOR TABLES (customers, archive.customers AS former_customers, sales."Orders");
+CREATE MATERIALIZED VIEW revenue AS {SHOP_REVENUE};
+CREATE MATERIALIZED VIEW "PaidOrders" AS SELECT id, "Total" FROM sales."Orders" WHERE "isPaid";
+CREATE INDEX by_total ON revenue (total DESC);
+CREATE SINK report FROM revenue INTO 'sqlite:report.db';
+CREATE SINK lake FROM "PaidOrders" INTO 'iceberg:lake' TABLE shop.paid;
+CREATE STREAM clicks (page VARCHAR, ms INT) WITH (kafka_topic='clicks', value_format='JSON', partitions=1);
+SET 'auto.offset.reset'='earliest';
+CREATE TABLE pages AS SELECT page, COUNT(*) AS n, SUM(ms) / COUNT(*) AS mean FROM clicks GROUP BY page;
+"""
+
+
+def shop_connectors() -> dict[str, dict[str, str]]:
+    """Each has only the settings without which it does not start."""
+    host, port = os.environ["DB_ADDRESS"].split(":")
+    return {
+        "capture": {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "database.hostname": host,
+                    "database.port": port, "database.user": "postgres", "database.dbname": "postgres", "topic.prefix": "plain"},
+        "copy": {"connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "topics": "plain.public.customers",
+                 "connection.url": "jdbc:sqlite:copy.db", "schema.evolution": "basic"},
+        "lines": {"connector.class": "FileStreamSource", "file": "lines.txt", "topic": "lines"},
+    }
+
+
+def shop() -> None:
+    # An Iceberg table's metadata has absolute paths.
+    subprocess.run(["mount", "--bind", ".", "/mnt"], check=True)
+    psql(SHOP_TABLES)
+
+    allowed = "--override=headwater.connect.allowed.variables=DB_*"
+    with chdir("/mnt"), running_node("node", "127.0.0.1:9021", more_options=allowed) as node:
+        def wait_for(statement: str, text: str) -> None:
+            wait_until(f"{statement} shows {text}", lambda: text.encode() in node.run("sql --format csv -e", statement))
+
+        def is_verified(sink: str) -> bool:
+            verify = [str(HEADWATER), "connectors", "verify", sink, "--bootstrap-server", node.address]
+            return subprocess.run(verify, capture_output=True, check=False).returncode == 0
+
+        node.run("sql -e", SHOP_STATEMENTS)
+        node.run("sql -e", "INSERT INTO clicks VALUES ('home', 2); INSERT INTO clicks VALUES ('home', 3);")
+        Path("node.services/connect-files/lines.txt").write_text("one\ntwo\n")
+        for name, settings in shop_connectors().items():
+            request = urllib.request.Request(f"http://127.0.0.1:9021/connect/connectors/{name}/config", json.dumps(settings).encode(),
+                                             {"Content-Type": "application/json"}, method="PUT")
+            urllib.request.urlopen(request, timeout=TIMEOUT_S).close()
+
+        wait_for("SELECT SUM(total) FROM revenue", "97.50")
+        wait_for("SELECT n, mean FROM pages", "2,2")
+        wait_until("the sinks have their rows", lambda: is_verified("report") and is_verified("lake"))
+        # The plain sink commits its offsets once a minute.
+        time.sleep(70)
+
+        # The views and the plain sink have yet to process these changes.
+        node.run("sql -e", "PAUSE ALL")
+        node.run("connectors pause copy")
+        time.sleep(3)
+        psql("""INSERT INTO customers VALUES (4, 'cy', 'pro'); UPDATE sales."Orders" SET "customerId" = 4, "isPaid" = true WHERE id = 1""")
+        psql("""DELETE FROM sales."Orders" WHERE id = 2; UPDATE sales."Orders" SET "Total" = 100 WHERE id = 4""")
+        wait_until("the source has the changes", lambda: b"100.00" in node.run("consume shop.sales.Orders --decode"))
+        wait_until("the plain source has the new row", lambda: len(node.records("plain.public.customers")) == 4)
+
+        Path("revenue.csv").write_text(psql(SHOP_REVENUE + " ORDER BY total DESC"))
+        Path("paid.csv").write_text(psql('SELECT id, "Total" FROM sales."Orders" WHERE "isPaid" ORDER BY id'))
+
+
 def main() -> None:
     RELEASE.mkdir(exist_ok=True)
     for name, write in {"exact-copy": exact_copy, "exports": exports, "joins": joins, "reports": reports, "views": views,
-                        "pipeline": pipeline}.items():
+                        "pipeline": pipeline, "shop": shop}.items():
         archive = RELEASE / f"{name}.tar.zst"
         if archive.exists() or name not in (sys.argv[3:] or [name]):
             continue
