@@ -15,11 +15,6 @@ scrape_configs:
         regex: (kafka_.+avgidle)_percent
         target_label: __name__
         replacement: ${1}percent
-      - {source_labels: [__name__], regex: headwater_follower_fetch_milliseconds, target_label: request, replacement: FetchFollower}
-      - source_labels: [__name__, phase]
-        regex: headwater_follower_fetch_milliseconds;(.+)
-        target_label: __name__
-        replacement: kafka_network_requestmetrics_${1}
       - {action: labelmap, regex: clientId, replacement: clientid}
       - {action: labelmap, regex: clientSoftwareName, replacement: client_software_name}
       - {action: labelmap, regex: clientSoftwareVersion, replacement: client_software_version}

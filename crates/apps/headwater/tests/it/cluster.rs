@@ -319,8 +319,6 @@ fn metrics_have_the_lag_in_partitions_that_the_coordinator_does_not_lead() {
         });
     }
 
-    wait_until("each leader has timed its follower's fetches", || {
-        let name = "headwater_follower_fetch_milliseconds_count";
-        of_all_nodes(name, &[("phase", "totaltimems")]).iter().filter(|it| **it > 0.0).count() == 3
-    });
+    let times = "kafka_network_requestmetrics_totaltimems_count";
+    assert_eq!(of_all_nodes(times, &[("request", "FetchFollower")]).len(), 3);
 }

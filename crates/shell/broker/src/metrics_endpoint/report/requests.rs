@@ -47,9 +47,10 @@ const TIMES: &[(Phase, &str)] = &[
     ),
 ];
 
-/// A Kafka API that has received requests, with its metrics from each core that handled any.
+/// The requests under one value of the label `request`, with the metrics of each core that handled
+/// any.
 struct UsedApi<'a> {
-    key: ApiKey,
+    name: &'static str,
     cores: Vec<&'a ApiMetrics>,
 }
 
@@ -63,47 +64,42 @@ impl UsedApi<'_> {
         self.cores.iter().for_each(|core| core.times[phase as usize].add_to(&mut all));
         all
     }
-
-    /// Kafka's `request` labels for this API. Kafka also splits fetches by sender; here all count
-    /// as consumer fetches.
-    fn names(&self) -> &'static [&'static str] {
-        match self.key {
-            ApiKey::Fetch => &["Fetch", "FetchConsumer"],
-            _ => std::slice::from_ref(&self.key.row().name),
-        }
-    }
 }
 
 /// Writes the request metrics.
 pub fn write(text: &mut Text, metrics: &Metrics, windows: &mut ScrapeWindows<'_>) {
-    let used: Vec<UsedApi<'_>> = ApiKey::rows()
+    let of_clients = |key| metrics.cores.iter().filter_map(move |core| core.requests.of(key));
+    let of_followers =
+        |key| metrics.cores.iter().filter_map(move |core| core.follower_fetches.of(key));
+
+    let mut used: Vec<UsedApi<'_>> = ApiKey::rows()
         .iter()
         .map(|row| UsedApi {
-            key: row.key,
-            cores: metrics
-                .cores
-                .iter()
-                .flat_map(|core| [&core.requests, &core.follower_fetches])
-                .filter_map(|requests| requests.of(row.key))
-                .collect(),
+            name: row.name,
+            cores: of_clients(row.key).chain(of_followers(row.key)).collect(),
         })
         .filter(|used| !used.cores.is_empty())
         .collect();
+    buckets(text, &used);
+
+    // Kafka's metrics count each fetch a second time, by its sender.
+    let by_sender = [
+        UsedApi { name: "FetchConsumer", cores: of_clients(ApiKey::Fetch).collect() },
+        UsedApi { name: "FetchFollower", cores: of_followers(ApiKey::Fetch).collect() },
+    ];
+    used.extend(by_sender.into_iter().filter(|used| !used.cores.is_empty()));
     write_counts(text, &used);
+
     let name = |phase: Phase| format!("kafka_network_requestmetrics_{}", phase.metric());
     for (phase, help) in TIMES {
         let family = name(*phase);
         text.family(&family, Kind::Summary, help);
         for api in &used {
             let all = api.times(*phase);
-            let lately = windows.lately((phase.metric(), i32::from(api.key.code())), &all);
-            api.names()
-                .iter()
-                .for_each(|name| summary(text, &family, &[("request", name)], &lately, &all));
+            let lately = windows.lately((api.name, *phase as i32), &all);
+            summary(text, &family, &[("request", api.name)], &lately, &all);
         }
     }
-    buckets(text, &used);
-    write_follower_fetches(text, metrics, windows);
 
     let unsent = metrics
         .cores
@@ -117,33 +113,16 @@ pub fn write(text: &mut Text, metrics: &Metrics, windows: &mut ScrapeWindows<'_>
     );
 }
 
-/// Writes the times that Kafka labels `FetchFollower`. They have their own family, so that sums over
-/// the label `request` do not count these fetches once more.
-fn write_follower_fetches(text: &mut Text, metrics: &Metrics, windows: &mut ScrapeWindows<'_>) {
-    const NAME: &str = "headwater_follower_fetch_milliseconds";
-    text.family(NAME, Kind::Summary, "Time of followers' fetches, by phase.");
-
-    let key = ApiKey::Fetch;
-    let cores = metrics.cores.iter().filter_map(|core| core.follower_fetches.of(key)).collect();
-    let fetches = UsedApi { key, cores };
-
-    for (phase, _) in TIMES {
-        let all = fetches.times(*phase);
-        let lately = windows.lately((NAME, *phase as i32), &all);
-        summary(text, NAME, &[("phase", phase.metric())], &lately, &all);
-    }
-}
-
 fn write_counts(text: &mut Text, used: &[UsedApi<'_>]) {
     const REQUESTS: &str = "kafka_network_requestmetrics_requests_total";
     text.family(REQUESTS, Kind::Counter, "Requests by API and version.");
     for api in used {
         for version in 0..MAX_VERSIONS {
             let count = api.sum(|core| &core.started[version]);
-            for name in api.names().iter().filter(|_| count > 0) {
+            if count > 0 {
                 text.sample(
                     REQUESTS,
-                    &[("request", name), ("version", &version.to_string())],
+                    &[("request", api.name), ("version", &version.to_string())],
                     count,
                 );
             }
@@ -156,8 +135,8 @@ fn write_counts(text: &mut Text, used: &[UsedApi<'_>]) {
         for code in 0..MAX_CODES {
             let count = api.sum(|core| &core.errors[code]);
             let error = ErrorCode::from_code(code as i16 - 1).name();
-            for name in api.names().iter().filter(|_| count > 0) {
-                text.sample(ERRORS, &[("request", name), ("error", error)], count);
+            if count > 0 {
+                text.sample(ERRORS, &[("request", api.name), ("error", error)], count);
             }
         }
     }
@@ -165,9 +144,7 @@ fn write_counts(text: &mut Text, used: &[UsedApi<'_>]) {
     let mut family = |name: &str, kind, help, value: &dyn Fn(&UsedApi<'_>) -> u64| {
         text.family(name, kind, help);
         for api in used {
-            api.names()
-                .iter()
-                .for_each(|request| text.sample(name, &[("request", request)], value(api)));
+            text.sample(name, &[("request", api.name)], value(api));
         }
     };
 
@@ -215,7 +192,7 @@ fn buckets(text: &mut Text, used: &[UsedApi<'_>]) {
     );
     for api in used {
         let all = api.times(Phase::Total);
-        let request = ("request", api.key.row().name);
+        let request = ("request", api.name);
         for exponent in SHOWN_BUCKETS {
             let bound = ((1_u64 << exponent) as f64 / 1e6).to_string();
             text.sample(&format!("{NAME}_bucket"), &[request, ("le", &bound)], all.below(exponent));

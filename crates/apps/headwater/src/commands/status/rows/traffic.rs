@@ -24,9 +24,9 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
         let name = format!("kafka_server_brokertopicmetrics_{name}_total");
         metrics.rate(&name, |label| label("topic").is_none())
     };
-    // Exclude `FetchConsumer` samples, because consumer fetches are also counted under `Fetch`.
+    // Every fetch is counted under `Fetch`, and again by its sender.
     let once = |label: &dyn Fn(&str) -> Option<String>| {
-        label("request").is_none_or(|it| it != "FetchConsumer")
+        label("request").is_none_or(|it| it != "FetchConsumer" && it != "FetchFollower")
     };
     let error = |label: &dyn Fn(&str) -> Option<String>| {
         once(label) && label("error").is_some_and(|error| error != "NONE")
