@@ -13,9 +13,13 @@ use headwater_base::config::{Definition, Scope};
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::{AlterConfigOp, AlterMode, ApiError, DEAD_LETTER_OWNER};
 use headwater_metadata::{ConfigResource, Configs, ResourceType};
+use headwater_protocol::Request;
 
-use super::ControllerRequest;
 use super::authorization::check_config;
+use super::controller::ControllerChannel;
+use super::dead_letter_access::record_owner;
+use super::forwarding::Forwarder;
+use super::{Close, ControllerRequest, Reply};
 use crate::loggers::{LogLevel, ROOT};
 use crate::shared_server::SharedServer;
 use crate::tls::renewal;
@@ -47,6 +51,60 @@ pub(super) enum AlterKind {
     Incremental,
 }
 
+/// What differs between AlterConfigs and IncrementalAlterConfigs.
+pub(super) trait AlterRequest: Request + 'static {
+    const KIND: AlterKind;
+    type Resource;
+
+    /// The request's resources, and its `validate_only`.
+    fn into_parts(self) -> (Vec<Self::Resource>, bool);
+
+    fn from_parts(resources: Vec<Self::Resource>, validate_only: bool) -> Self;
+
+    fn change(resource: &Self::Resource) -> ResourceChange;
+
+    fn outcomes(response: Self::Response) -> impl Iterator<Item = Outcome>;
+
+    fn response(outcomes: impl Iterator<Item = Outcome>) -> Self::Response;
+
+    /// Submits the changes to this node's controller. Returns one result for each.
+    async fn decide(
+        controller: &ControllerChannel,
+        changes: &[&ResourceChange],
+        mode: AlterMode,
+    ) -> Result<Vec<(ConfigResource, Result<(), ApiError>)>, ApiError>;
+}
+
+pub(super) fn handle<R: AlterRequest>(
+    request: &ControllerRequest<'_>,
+    body: &mut [u8],
+) -> Result<Reply, Close> {
+    let (resources, validate_only) = request.decode::<R>(body)?.into_parts();
+    let controller = request.controller();
+    let forwarder = Forwarder::new(request);
+
+    let mut asked: Vec<ResourceChange> = resources.iter().map(R::change).collect();
+    let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
+    let prepared = prepare(request, R::KIND, mode, &asked);
+    record_owner(request, &mut asked);
+    let passed = R::from_parts(left(resources, &prepared), validate_only);
+
+    Ok(request.answerer.later(async move {
+        let changes = left(&asked, &prepared);
+        let decided = if changes.is_empty() {
+            Vec::new()
+        } else if let Some(response) = forwarder.ask(&passed).await {
+            forwarded_results(&changes, R::outcomes(response))
+        } else {
+            match R::decide(&controller, &changes, mode).await {
+                Ok(results) => results.into_iter().map(|(_, result)| result).collect(),
+                Err(error) => vec![Err(error); changes.len()],
+            }
+        };
+        R::response(outcomes(asked, prepared, decided))
+    }))
+}
+
 fn invalid_request(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRequest, message)
 }
@@ -57,7 +115,7 @@ fn invalid_config(message: impl Into<String>) -> ApiError {
 
 /// Validates and authorizes configuration changes. Returns each resource's result, or `None` if its
 /// change must go to the controller.
-pub(super) fn prepare(
+fn prepare(
     request: &ControllerRequest<'_>,
     style: AlterKind,
     mode: AlterMode,
@@ -104,7 +162,7 @@ pub(super) struct Outcome {
 
 /// Returns the requested configuration changes that [`prepare`] did not already complete or reject
 /// on this node, and that must therefore go to the controller.
-pub(super) fn left<T>(
+fn left<T>(
     asked: impl IntoIterator<Item = T>,
     prepared: &[Option<Result<(), ApiError>>],
 ) -> Vec<T> {
@@ -118,7 +176,7 @@ pub(super) fn left<T>(
 
 /// Finds the result of each forwarded change in the controller's response. Apache Kafka's
 /// controller does not keep the order of the request.
-pub(super) fn forwarded_results(
+fn forwarded_results(
     forwarded: &[&ResourceChange],
     outcomes: impl Iterator<Item = Outcome>,
 ) -> Vec<Result<(), ApiError>> {
@@ -136,7 +194,7 @@ pub(super) fn forwarded_results(
 
 /// Builds the result of each resource's configuration change: from this node's result in `prepared`
 /// if there is one, and otherwise from the controller's in `decided`.
-pub(super) fn outcomes(
+fn outcomes(
     asked: Vec<ResourceChange>,
     prepared: Vec<Option<Result<(), ApiError>>>,
     decided: Vec<Result<(), ApiError>>,

@@ -19,93 +19,77 @@ use headwater_protocol::messages::incremental_alter_configs_response::{
     AlterConfigsResourceResponse, IncrementalAlterConfigsResponse,
 };
 
-use super::config_changes::{
-    AlterKind, Key, Outcome, ResourceChange, forwarded_results, left, outcomes, prepare,
-};
+use super::config_changes::{AlterKind, AlterRequest, Key, Outcome, ResourceChange, handle};
 use super::controller::ControllerChannel;
-use super::dead_letter_access::record_owner;
-use super::forwarding::Forwarder;
-use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
+use super::{ApiHandler, Row};
 
-pub const ROW: Row =
-    Row { key: ApiKey::IncrementalAlterConfigs, decides: ApiHandler::Preprocessed(handle) };
+pub const ROW: Row = Row {
+    key: ApiKey::IncrementalAlterConfigs,
+    decides: ApiHandler::Preprocessed(handle::<IncrementalAlterConfigsRequest>),
+};
 
-fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
-    let message: IncrementalAlterConfigsRequest = request.decode(body)?;
-    let controller = request.controller();
-    let forwarder = Forwarder::new(request);
+impl AlterRequest for IncrementalAlterConfigsRequest {
+    const KIND: AlterKind = AlterKind::Incremental;
+    type Resource = AlterConfigsResource;
 
-    let resource = |resource: AlterConfigsResource| {
-        let keys = resource.configs.into_iter().map(|config| Key {
-            name: config.name,
+    fn into_parts(self) -> (Vec<Self::Resource>, bool) {
+        (self.resources, self.validate_only)
+    }
+
+    fn from_parts(resources: Vec<Self::Resource>, validate_only: bool) -> Self {
+        Self { resources, validate_only }
+    }
+
+    fn change(resource: &Self::Resource) -> ResourceChange {
+        let keys = resource.configs.iter().map(|config| Key {
+            name: config.name.clone(),
             operation: config.config_operation,
-            value: config.value,
+            value: config.value.clone(),
         });
         ResourceChange {
             kind: ResourceType(resource.resource_type),
-            name: resource.resource_name,
+            name: resource.resource_name.clone(),
             keys: keys.collect(),
         }
-    };
-    let mut asked: Vec<ResourceChange> = message.resources.iter().cloned().map(resource).collect();
+    }
 
-    let validate_only = message.validate_only;
-    let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
-    let prepared = prepare(request, AlterKind::Incremental, mode, &asked);
-    record_owner(request, &mut asked);
-
-    Ok(request.answerer.later(async move {
-        let resources = left(message.resources, &prepared);
-        let passed = IncrementalAlterConfigsRequest { resources, validate_only };
-        let changes = left(&asked, &prepared);
-
-        let decided = if changes.is_empty() {
-            Vec::new()
-        } else if let Some(response) = forwarder.ask(&passed).await {
-            let outcomes = response.responses.into_iter().map(|it| Outcome {
-                error_code: it.error_code,
-                error_message: it.error_message,
-                resource_type: it.resource_type,
-                resource_name: it.resource_name,
-            });
-            forwarded_results(&changes, outcomes)
-        } else {
-            decide(&controller, &changes, mode).await
-        };
-
-        let response = |outcome: Outcome| AlterConfigsResourceResponse {
-            error_code: outcome.error_code,
-            error_message: outcome.error_message,
-            resource_type: outcome.resource_type,
-            resource_name: outcome.resource_name,
-        };
-        let responses = outcomes(asked, prepared, decided).map(response).collect();
-        IncrementalAlterConfigsResponse { throttle_time_ms: 0, responses }
-    }))
-}
-
-/// Submits the configuration changes to the controller. Returns one result for each resource.
-async fn decide(
-    controller: &ControllerChannel,
-    asked: &[&ResourceChange],
-    mode: AlterMode,
-) -> Vec<Result<(), ApiError>> {
-    let change = |asked: &&ResourceChange| {
-        let operation = |key: &Key| {
-            let operation = AlterConfigOp::from_code(key.operation)?;
-            Some((key.name.clone(), (operation, key.value.clone())))
-        };
-        Some(ConfigChange {
-            resource: ConfigResource { kind: asked.kind, name: asked.name.as_str().into() },
-            operations: asked.keys.iter().map(operation).collect::<Option<_>>()?,
+    fn outcomes(response: Self::Response) -> impl Iterator<Item = Outcome> {
+        response.responses.into_iter().map(|it| Outcome {
+            error_code: it.error_code,
+            error_message: it.error_message,
+            resource_type: it.resource_type,
+            resource_name: it.resource_name,
         })
-    };
-    // As in Kafka, an unknown operation fails all resources that would go to the controller.
-    let Some(changes) = asked.iter().map(change).collect() else {
-        return vec![Err(ApiError::of(ErrorCode::UnknownServerError)); asked.len()];
-    };
-    match controller.ask(IncrementalAlterConfigs { changes, mode }, None).await {
-        Ok(results) => results.into_iter().map(|(_, result)| result).collect(),
-        Err(error) => vec![Err(error); asked.len()],
+    }
+
+    fn response(outcomes: impl Iterator<Item = Outcome>) -> Self::Response {
+        let responses = outcomes.map(|it| AlterConfigsResourceResponse {
+            error_code: it.error_code,
+            error_message: it.error_message,
+            resource_type: it.resource_type,
+            resource_name: it.resource_name,
+        });
+        IncrementalAlterConfigsResponse { throttle_time_ms: 0, responses: responses.collect() }
+    }
+
+    async fn decide(
+        controller: &ControllerChannel,
+        asked: &[&ResourceChange],
+        mode: AlterMode,
+    ) -> Result<Vec<(ConfigResource, Result<(), ApiError>)>, ApiError> {
+        let change = |asked: &&ResourceChange| {
+            let operation = |key: &Key| {
+                let operation = AlterConfigOp::from_code(key.operation)?;
+                Some((key.name.clone(), (operation, key.value.clone())))
+            };
+            Some(ConfigChange {
+                resource: ConfigResource { kind: asked.kind, name: asked.name.as_str().into() },
+                operations: asked.keys.iter().map(operation).collect::<Option<_>>()?,
+            })
+        };
+        // As in Kafka, an unknown operation fails all resources that would go to the controller.
+        let changes = asked.iter().map(change).collect::<Option<_>>();
+        let changes = changes.ok_or_else(|| ApiError::of(ErrorCode::UnknownServerError))?;
+        controller.ask(IncrementalAlterConfigs { changes, mode }, None).await
     }
 }
