@@ -7,7 +7,6 @@ mod errors;
 mod expression;
 mod layout;
 mod message;
-mod released;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -88,10 +87,8 @@ pub fn run(arguments: &[String]) -> crate::Outcome {
 /// Every generated file by its path below the root, formatted.
 fn generate(root: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
     let mut files = BTreeMap::new();
-    let mut modules = read_modules(&root.join(SPEC))?;
+    let modules = read_modules(&root.join(SPEC))?;
     files.insert(Path::new(CODE).join("api/table.rs"), api::file(&modules[0].messages));
-    let extended = released::split_off_extended(&mut modules[0]);
-    modules.push(extended);
     for module in &modules {
         let folder = Path::new(CODE).join(module.name);
         let mut index = format!("//! {}\n\n{MARK} `spec/{}`.\n\n", module.doc, module.folder);
@@ -142,7 +139,7 @@ fn read_modules(spec: &Path) -> Result<Vec<Module>, String> {
 /// Previously generated files that are no longer generated.
 fn orphans(root: &Path, files: &BTreeMap<PathBuf, String>) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
-    for name in MODULES.iter().map(|(name, ..)| *name).chain([released::EXTENDED]) {
+    for (name, ..) in MODULES {
         let folder = Path::new(CODE).join(name);
         for entry in fs::read_dir(root.join(&folder)).into_iter().flatten().flatten() {
             let path = folder.join(entry.file_name());

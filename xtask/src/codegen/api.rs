@@ -16,7 +16,7 @@ pub fn file(messages: &[Message]) -> String {
          use super::{{ApiRow, BOTH, BROKER, CONTROLLER, row}};\n\n\
          /// The key of an API. Keys 4 to 7 are gone from the protocol.\n\
          #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]\n#[repr(i16)]\n\
-         #[allow(missing_docs)]\npub enum ApiKey {{\n",
+         #[allow(missing_docs)]\n#[non_exhaustive]\npub enum ApiKey {{\n",
         super::MARK
     );
     for request in &requests {

@@ -33,6 +33,7 @@ const HEAD: &str = r#"macro_rules! error_codes {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(i16)]
         #[allow(missing_docs)]
+        #[non_exhaustive]
         pub enum ErrorCode { $($variant = $code,)* }
 
         impl ErrorCode {

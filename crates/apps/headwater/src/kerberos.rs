@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 
-use headwater_base::config::node::Mechanism;
+use headwater_base::config::node::SaslMechanism;
 use headwater_tools::jaas_file::{JaasFile, kafka_opts, system_property};
 
 use crate::failure::Failure;
@@ -38,7 +38,7 @@ pub fn apply_jaas_file(texts: &mut Texts, java_options: &str) -> Result<(), Fail
         }
 
         let Some(file) = JaasFile::read(java_options)? else { break };
-        texts.extend(file.for_listener(&listener, Mechanism::Gssapi)?.map(|it| (setting, it)));
+        texts.extend(file.for_listener(&listener, SaslMechanism::Gssapi)?.map(|it| (setting, it)));
     }
     Ok(())
 }
@@ -58,5 +58,6 @@ fn uses_gssapi(texts: &Texts, listener: &str) -> bool {
     };
 
     // GSSAPI is the default of both settings.
-    mechanisms.is_none_or(|list| list.split(',').any(|it| it.trim() == Mechanism::Gssapi.name()))
+    mechanisms
+        .is_none_or(|list| list.split(',').any(|it| it.trim() == SaslMechanism::Gssapi.name()))
 }

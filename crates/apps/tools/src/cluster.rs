@@ -238,6 +238,7 @@ pub fn exception_class(error: &Error) -> String {
         ErrorKind::Protocol => {
             return "org.apache.kafka.common.protocol.types.SchemaException".to_owned();
         }
+        _ => return "org.apache.kafka.common.KafkaException".to_owned(),
     };
     format!("org.apache.kafka.common.errors.{name}")
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use headwater_base::config::ConfigError;
 use headwater_base::config::jaas::{self, LoginModule};
 use headwater_base::config::kerberos::SERVICE_NAME;
-use headwater_base::config::node::Mechanism;
+use headwater_base::config::node::SaslMechanism;
 use headwater_client::config::Properties;
 
 const SERVER: &str = "KafkaServer";
@@ -30,7 +30,7 @@ pub fn system_property<'a>(java_options: &'a str, name: &str) -> Option<&'a str>
 pub fn uses_gssapi(properties: &Properties) -> bool {
     let text = |key: &str| properties.get(key).map(|it| it.trim().to_ascii_uppercase());
     text("security.protocol").is_some_and(|it| it.starts_with("SASL"))
-        && text("sasl.mechanism").is_none_or(|it| it == Mechanism::Gssapi.name())
+        && text("sasl.mechanism").is_none_or(|it| it == SaslMechanism::Gssapi.name())
 }
 
 /// Adds the section `KafkaClient` to properties that select GSSAPI without `sasl.jaas.config`.
@@ -45,7 +45,7 @@ pub fn complete_client(mut properties: Properties) -> Result<Properties, ConfigE
     let is_explicit =
         properties.contains_key("sasl.mechanism") || properties.contains_key(SERVICE_NAME);
     let module = JaasFile::read(&kafka_opts())
-        .and_then(|file| file.map_or(Ok(None), |file| file.module(CLIENT, Mechanism::Gssapi)));
+        .and_then(|file| file.map_or(Ok(None), |file| file.module(CLIENT, SaslMechanism::Gssapi)));
     let module = if is_explicit { module? } else { module.unwrap_or_default() };
 
     properties.extend(module.map(|it| (KEY.to_owned(), it)));
@@ -78,19 +78,23 @@ impl JaasFile {
     pub fn for_listener(
         &self,
         listener: &str,
-        mechanism: Mechanism,
+        mechanism: SaslMechanism,
     ) -> Result<Option<String>, ConfigError> {
         let own = format!("{listener}.{SERVER}");
         self.module(if self.sections.contains_key(&own) { &own } else { SERVER }, mechanism)
     }
 
-    fn module(&self, section: &str, mechanism: Mechanism) -> Result<Option<String>, ConfigError> {
+    fn module(
+        &self,
+        section: &str,
+        mechanism: SaslMechanism,
+    ) -> Result<Option<String>, ConfigError> {
         let entries = self.sections.get(section).into_iter().flatten();
         let modules: Result<Vec<_>, _> = entries.map(|entry| jaas::parse(entry)).collect();
         let mut modules = modules.map_err(|error| unusable(&self.path, &error))?;
 
         // Other mechanisms' values stay literal, because a password may contain `${`.
-        if mechanism == Mechanism::Gssapi {
+        if mechanism == SaslMechanism::Gssapi {
             for value in modules.iter_mut().flat_map(|module| module.options.values_mut()) {
                 *value = expand_properties(value, &self.java_options);
             }

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use headwater_connect_data::{ConfigDef, settings};
 use headwater_connector_api::{
-    BadRecords, Connector, Context, Durable, FilePath, Flush, Problem, Properties, Result,
+    Connector, Context, Durable, FilePath, Flush, Problem, Properties, PutContext, Result,
     SinkConnector, SinkRecord, SinkTask, async_trait,
 };
 
@@ -113,7 +113,7 @@ fn ignore_unsupported(synced: io::Result<()>) -> io::Result<()> {
 impl SinkTask for BlockingState<Output> {
     /// Appends all records to the file in a single write, so that lines from different tasks do not
     /// interleave.
-    async fn put(&mut self, records: &[SinkRecord], _: &mut BadRecords) -> Result<Durable> {
+    async fn put(&mut self, records: &[SinkRecord], _: &mut PutContext) -> Result<Durable> {
         let mut text = String::new();
         for SinkRecord { record, .. } in records {
             writeln!(text, "{}", record.value.value).expect("a string accepts all text");

@@ -10,7 +10,7 @@ use headwater_connect_data::{
 use headwater_connector_api::suite::{
     Faults, FaultySinkFixture, SinkFixture, check_sink, check_sink_under_faults,
 };
-use headwater_connector_api::{BadRecords, FileAccess, Partition, PutHost, SinkRecord, TopicInfo};
+use headwater_connector_api::{FileAccess, Partition, PutContext, PutHost, SinkRecord, TopicInfo};
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 use serde_json::{Value as Json, json};
 
@@ -197,7 +197,7 @@ async fn put(
         partition: partition.clone(),
         offset,
     });
-    let mut bad = BadRecords::new(true).with_host(Arc::new(HundredRecords));
+    let mut bad = PutContext::new(true).with_host(Arc::new(HundredRecords));
     task.put(&Vec::from_iter(records), &mut bad).await?;
     Ok(bad.iter().map(|(index, _)| index).collect())
 }
@@ -467,7 +467,7 @@ async fn an_id_in_two_partitions_is_a_gap_unless_the_topic_has_grown() -> Result
         task.set_topic(topic(partitions));
         let partition = Partition { topic: "Items".into(), index: 0 };
         let moved = SinkRecord { record: record("1", r#"{"n":2}"#), partition, offset: 7 };
-        task.put(&[moved], &mut BadRecords::new(true).with_host(Arc::new(HundredRecords))).await?;
+        task.put(&[moved], &mut PutContext::new(true).with_host(Arc::new(HundredRecords))).await?;
         let kinds = Vec::from_iter(fixture.context.gaps().into_iter().map(|it| it.gap.kind));
         assert_eq!(kinds, [expected]);
     }
@@ -483,7 +483,7 @@ async fn a_conflict_with_the_version_of_another_tasks_partition_is_a_gap() -> Re
             let partition =
                 Partition { topic: "Items".into(), index: if is_shared { 0 } else { 2 } };
             let first = SinkRecord { record: fixture.record(1), partition, offset: 52 };
-            fixture.task(&[]).await.put(&[first], &mut BadRecords::new(true)).await?;
+            fixture.task(&[]).await.put(&[first], &mut PutContext::new(true)).await?;
 
             let mut task = fixture.task(&[("batch.size", batch_size)]).await;
             put(&mut task, 50, ids.map(|id| fixture.record(id))).await?;

@@ -96,7 +96,7 @@ impl Error {
         match self.0.kind() {
             ConnectErrorKind::Retriable => ErrorKind::Outage,
             ConnectErrorKind::Data => ErrorKind::BadRow,
-            ConnectErrorKind::Config | ConnectErrorKind::Fatal => ErrorKind::Fatal,
+            _ => ErrorKind::Fatal,
         }
     }
 

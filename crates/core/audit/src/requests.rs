@@ -18,6 +18,7 @@ use headwater_protocol::messages::create_delegation_token_request::CreateDelegat
 use headwater_protocol::messages::create_partitions_request::CreatePartitionsRequest;
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use headwater_protocol::messages::delete_acls_request::DeleteAclsRequest;
+use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages::delete_records_request::DeleteRecordsRequest;
 use headwater_protocol::messages::delete_share_group_offsets_request::DeleteShareGroupOffsetsRequest;
 use headwater_protocol::messages::delete_topics_request::DeleteTopicsRequest;
@@ -30,7 +31,6 @@ use headwater_protocol::messages::renew_delegation_token_request::RenewDelegatio
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use headwater_protocol::messages::update_features_request::UpdateFeaturesRequest;
-use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
 
 use crate::changes::{Audited, Change, ChangeList, Changes, Results};
 

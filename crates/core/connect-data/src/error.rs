@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 /// What the worker does about an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum ErrorKind {
     /// An outage. The operation is repeated, and the record never goes to the dead-letter queue.
     Retriable,

@@ -38,7 +38,7 @@ pub use config::{
     Properties, RawValue, Secret, Setting, SettingType, Support, Validator, Verbatim, declare,
 };
 pub use error::{ConnectError, ErrorKind, Result};
-pub use plugin::{Converter, HeaderConverter, Plugin, Predicate, Transform, Written};
+pub use plugin::{Converter, Plugin, Predicate, Transform, Written};
 pub use record::{Header, Record, SchemaAndValue};
 pub use schema::{Field, Logical, Schema, SchemaBuilder, SchemaCache, SchemaType};
 pub use template::{Encoding, StructTemplate};

@@ -28,10 +28,6 @@ pub trait Converter: Send {
     }
 }
 
-/// The trait of header converters. It is the same as for keys and values, although the available
-/// converter classes differ.
-pub use self::Converter as HeaderConverter;
-
 /// A single message transform.
 pub trait Transform: Send {
     /// Transforms a record, or returns `None` to drop it.

@@ -346,12 +346,6 @@ impl Struct {
         self.schema.field_index(name).map(|index| self.value(index))
     }
 
-    /// Returns the field's value, or its default if the value is null, like Java's `Struct.get`.
-    pub fn get_or_default(&self, name: &str) -> Option<&Value> {
-        let index = self.schema.field_index(name)?;
-        Some(self.value(index).or_default(&self.schema.fields()[index].schema))
-    }
-
     pub fn put(&mut self, name: &str, value: impl Into<Value>) -> Result<()> {
         let index = self.schema.field_index(name);
         let index =

@@ -2,7 +2,7 @@
 //! (`GroupCoordinatorShard.deleteGroups`).
 
 use headwater_base::error_code::ErrorCode;
-use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
+use headwater_protocol::messages::delete_groups_response::DeletableGroupResult;
 
 use crate::decision::{Decision, Ticket};
 use crate::record::GroupRecord;

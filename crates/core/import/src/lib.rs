@@ -66,7 +66,7 @@ pub struct Record {
 /// How the exporting cluster read a key or value that has one of its schema ids.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decoding {
-    /// The label of the schema in [`Importer::schemas`]. Exports of release 0.2.0 have none.
+    /// The label of the schema in [`Importer::schemas`]. An export may have none.
     pub label: Option<String>,
     pub json: String,
 }

@@ -64,5 +64,5 @@ pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};
 pub use segment::TimestampOffset;
 pub use segment::integrity::Verification;
-pub use segment::recover::Cut;
+pub use segment::recover::Truncation;
 pub use segment::sync::SyncKind;

@@ -96,11 +96,11 @@ pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
 /// Kafka has no such file and ignores it.
 pub const COMPACTED: &str = "headwater-compacted";
 /// The file in a partition directory with the offset after the last tombstone or transaction marker
-/// that has expired. Kafka and releases up to 0.3.0 ignore it.
+/// that has expired. Apache Kafka ignores it.
 pub const EXPIRED: &str = "headwater-expired";
 /// The name of the manifest file, which lists a log's segments. The `.cleaned` suffix makes Apache
-/// Kafka and older releases delete it when they open the log, so it cannot become stale. Recovery
-/// discards `.swap` files from a `.cleaned` file's offset on, so the name uses the maximum offset.
+/// Kafka delete it when it opens the log, so it cannot become stale. Recovery discards `.swap`
+/// files from a `.cleaned` file's offset on, so the name uses the maximum offset.
 pub const MANIFEST: &str = "09223372036854775807.snapshot.cleaned";
 /// The name prefix of set-aside files, which preserve data that recovery removed from a log. The
 /// names have no suffix that Headwater or Kafka loads at startup, and no dot, because Kafka parses
@@ -220,8 +220,8 @@ fn parse_topic_partition(name: &str) -> Option<TopicPartition> {
 }
 
 /// The name that a partition's directory gets before it is deleted. `unique` is the random part, 32
-/// hexadecimal digits on disk; a long topic name is cut so that the directory's name stays within
-/// 255 bytes.
+/// hexadecimal digits on disk; a long topic name is shortened so that the directory's name stays
+/// within 255 bytes.
 #[must_use]
 pub fn delete_folder_name(partition: &TopicPartition, unique: u128) -> String {
     marked_folder_name(partition, unique, DELETE_FOLDER_SUFFIX)
@@ -236,8 +236,8 @@ pub fn stray_folder_name(partition: &TopicPartition, unique: u128) -> String {
 }
 
 /// The name of a partition's old directory while [its log is replaced](crate::Log::replace_with).
-/// It is a stray's name, so Apache Kafka and earlier releases keep the directory. The checksum
-/// distinguishes long topic names with the same beginning.
+/// It is a stray's name, so Apache Kafka keeps the directory. The checksum distinguishes long topic
+/// names with the same beginning.
 pub(crate) fn replaced_folder_name(partition: &TopicPartition) -> String {
     const PREFIX: u128 = u128::from_be_bytes(*b"replaced log\0\0\0\0");
     stray_folder_name(partition, PREFIX | u128::from(crc32c(partition.topic.as_bytes())))

@@ -19,5 +19,3 @@ pub mod jwt;
 pub mod scram;
 
 pub use exchange::{Credentials, Exchange, ServerAuthError};
-/// The name that earlier releases used for [`ServerAuthError`].
-pub type Distrust = ServerAuthError;

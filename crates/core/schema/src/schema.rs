@@ -117,8 +117,9 @@ impl Schema {
         normalized.unwrap_or_else(|_| self.0.canonical.clone())
     }
 
-    /// The normal form that earlier releases stored. For Protobuf, it does not merge options that
-    /// share a path. An Avro schema has one only if its null namespaces cannot be inherited.
+    /// The first normal form, which stored schemas may have. For Protobuf, it does not merge
+    /// options that share a path. An Avro schema has one only if its null namespaces cannot be
+    /// inherited.
     #[must_use]
     pub fn formerly_normalized(&self) -> Option<String> {
         match &self.0.model {

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use headwater_base::config::node::{Mechanism, SaslMechanism};
+use headwater_base::config::node::SaslMechanism;
 use headwater_metadata::scram::ScramCredential;
 
 use crate::bearer::{self, InvalidToken};
@@ -100,8 +100,8 @@ impl Refusal {
     }
 
     /// Kafka's generic error for every failure that could reveal whether a user exists.
-    pub fn invalid(mechanism: impl Into<Mechanism>, detail: impl Into<String>) -> Self {
-        let name = mechanism.into().name();
+    pub fn invalid(mechanism: SaslMechanism, detail: impl Into<String>) -> Self {
+        let name = mechanism.name();
         let told = format!(
             "Authentication failed during authentication due to invalid credentials with SASL \
              mechanism {name}"
@@ -193,11 +193,17 @@ impl Exchange {
             (State::Refused(refusal), mechanism) => {
                 Err(Refusal::invalid(mechanism, refusal.to_string()))
             }
-            (State::First, mechanism) => {
+            (
+                State::First,
+                mechanism @ (SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512),
+            ) => {
                 let (challenge, answer) =
                     scram::Challenge::new(mechanism, message, credentials, random)?;
                 self.state = State::ScramProof(Box::new(challenge));
                 Ok(Step::Continue(answer))
+            }
+            (State::First, mechanism) => {
+                Err(Refusal::invalid(mechanism, "the mechanism has an exchange of its own"))
             }
             (State::ScramProof(challenge), _) => {
                 let (answer, client) = challenge.check(message)?;

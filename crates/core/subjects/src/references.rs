@@ -97,8 +97,8 @@ impl Registry {
                     .any(|entry| !entry.deleted && &*entry.definition.schema == text)
             };
             let text = schema.normalized();
-            // Use an earlier release's normalized text if that is what is stored, so that producers
-            // still find their schema version.
+            // Use the first normal form if that is what is stored, so that producers still find
+            // their schema version.
             let former = if is_stored(&text) { None } else { schema.formerly_normalized() };
             definition.schema = former.filter(|former| is_stored(former)).unwrap_or(text).into();
             // Reparse the schema, so that paths in error messages refer to the stored text.

@@ -8,8 +8,8 @@ use headwater_log::checkpoint::EpochEntry;
 
 /// The bits of a UUID that hold its version.
 const VERSION_BITS: u128 = 0xF << 76;
-/// Version 8 marks a segment id whose last 32 bits are the checksum of the segment's indexes. The
-/// random ids of Apache Kafka and of release 0.2.0 have version 4.
+/// Version 8 marks a segment id whose last 32 bits are the checksum of the segment's indexes.
+/// Random ids without a checksum, such as Apache Kafka's, have version 4.
 const WITH_CHECKSUM: u128 = 0x8 << 76;
 
 /// The life cycle of a remote segment, in order and with Kafka's codes. A failed copy skips

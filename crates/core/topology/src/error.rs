@@ -7,6 +7,7 @@ pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 /// The errors found when building a topology.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", mistakes.join("\n"))]
+#[non_exhaustive]
 pub struct BuildError {
     /// One message for each error in the topology; never empty.
     pub mistakes: Vec<String>,

@@ -29,6 +29,7 @@ pub struct Progress {
 
 /// What a task has reported for its status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Report {
     /// The snapshot progress set by [`Context::set_progress`].
     pub progress: Option<Progress>,

@@ -57,7 +57,7 @@ pub use numbers::first_inexact_number;
 pub use offsets::{Fields, SourceOffsets};
 pub use plugin::Plugin;
 pub use problem::Problem;
-pub use put::{BadRecords, PutContext, PutHost};
+pub use put::{PutContext, PutHost};
 pub use signals::{Signal, SignalTopic};
 pub use sink::{Flush, SinkConnector, SinkTask};
 pub use sink_record::{Durable, Partition, SinkRecord, TopicInfo};

@@ -13,9 +13,6 @@ use tokio::time::{Instant, sleep};
 use crate::reporter::ReporterRecord;
 use crate::sink_record::{Durable, Partition};
 
-/// An alias of [`PutContext`] for sinks that use it only to report bad records.
-pub type BadRecords = PutContext;
-
 /// The worker's services to a sink task during `put`: checking for a pause or stop request, and
 /// looking up end offsets.
 #[async_trait]

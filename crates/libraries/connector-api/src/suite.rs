@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use headwater_connect_data::Record;
 
 use crate::{
-    BadRecords, Connector, Context, Durable, FileAccess, Flush, Partition, Properties,
+    Connector, Context, Durable, FileAccess, Flush, Partition, Properties, PutContext,
     SinkConnector, SinkRecord, SinkTask, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
 };
 
@@ -138,7 +138,7 @@ pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFi
             Vec::from_iter((201..211).filter(|id| *id != 205)),
             "its neighbours are stored once"
         );
-        let outcome = task.put(&[sink_record(record, 211)], &mut BadRecords::new(false)).await;
+        let outcome = task.put(&[sink_record(record, 211)], &mut PutContext::new(false)).await;
         let error = outcome.expect_err("a bad record that is not tolerated fails the task");
         assert!(!error.is_retriable(), "a bad record is no outage: {error}");
     }
@@ -284,7 +284,7 @@ async fn put_durably(
             offsets.get(&records[0].partition) == Some(&ids.end.cast_signed())
         }
     };
-    let mut bad = BadRecords::new(true);
+    let mut bad = PutContext::new(true);
     if !is_complete(task.put(&records, &mut bad).await.expect("a put succeeds")) {
         let durable = task.flush(Flush::Final).await.expect("a flush succeeds");
         assert!(is_complete(durable), "a final flush makes the fixture's records durable");

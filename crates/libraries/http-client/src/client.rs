@@ -4,9 +4,7 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{
-    Config, ConfigDef, ConfigProblem, ConnectError, Named, Result, Secret, settings,
-};
+use headwater_connect_data::{ConfigProblem, ConnectError, Named, Result, Secret, settings};
 use headwater_macros::boxed;
 use reqwest::header::AUTHORIZATION;
 use reqwest::{Method, Request, RequestBuilder, StatusCode, Url};
@@ -32,22 +30,6 @@ impl Proxy {
     #[must_use]
     pub fn new(url: Url, user: Option<&str>, password: &Secret) -> Self {
         Self { url, credentials: user.map(|user| (user.to_owned(), password.expose().to_owned())) }
-    }
-
-    /// Defines the settings `host`, `port`, `password` and the one named by `user` under `prefix`,
-    /// for a connector that builds its [`ConfigDef`] by hand. A connector that uses [`settings!`]
-    /// nests [`ProxyConfig`] instead.
-    pub fn config_def(prefix: &str, user: &str) -> ConfigDef {
-        ProxyConfig::declaration(user).prefixed(prefix).config_def()
-    }
-
-    /// Returns the proxy, if the settings of [`Self::config_def`] name one.
-    ///
-    /// # Errors
-    /// The host is invalid.
-    pub fn from_config(config: &Config, prefix: &str, user: &str) -> Result<Option<Self>> {
-        let config = ProxyConfig::declaration(user).prefixed(prefix).read(config)?;
-        Ok(config.proxy()?)
     }
 }
 

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{ErrorKind, Properties, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::{Context, FileAccess};
 use headwater_tls::{Acceptor, Identity, Protocols};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -219,11 +219,10 @@ fn with_prefix(prefix: &str, settings: &[(&str, &str)]) -> Properties {
 }
 
 #[test]
-fn a_proxy_is_read_from_an_untyped_config() {
+fn a_proxy_is_read_from_prefixed_settings() {
     let read = |settings: &[(&str, &str)]| {
-        let config =
-            Proxy::config_def("proxy.", "login").parse(&with_prefix("proxy.", settings))?;
-        Proxy::from_config(&config, "proxy.", "login")
+        let declaration = ProxyConfig::declaration("login").prefixed("proxy.");
+        Ok::<_, ConnectError>(declaration.parse(&with_prefix("proxy.", settings))?.proxy()?)
     };
     assert!(read(&[]).expect("valid settings").is_none());
 
@@ -238,11 +237,12 @@ fn a_proxy_is_read_from_an_untyped_config() {
 }
 
 #[test]
-fn tls_is_read_from_an_untyped_config() {
+fn tls_is_read_from_prefixed_settings() {
     let context = Context::new("test", 0, FileAccess::Unrestricted);
     let read = |settings: &[(&str, &str)]| {
-        let config = Tls::config_def("x.").parse(&with_prefix("x.ssl.", settings))?;
-        Tls::from_config(&config, "x.", &context)
+        let config =
+            TlsConfig::declaration().prefixed("x.").parse(&with_prefix("x.ssl.", settings))?;
+        Ok::<_, ConnectError>(Tls::load(&config, &context)?)
     };
     assert!(read(&[]).expect("valid settings").0.checks_names);
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use headwater_base::config::stores::{key_store, trust_store};
-use headwater_connect_data::{Config, ConfigDef, ConfigProblem, Named, Result, Secret, settings};
+use headwater_connect_data::{ConfigProblem, Named, Result, Secret, settings};
 use headwater_connector_api::Context;
 use headwater_tls::{Authorities, ClientTerms, Identity, MAX_STORE_BYTES, Protocols};
 
@@ -88,21 +88,6 @@ impl TlsConfig {
 pub struct Tls(pub(crate) ClientTerms);
 
 impl Tls {
-    /// Defines the settings `{prefix}ssl.*`, for a connector that builds its [`ConfigDef`] by hand.
-    /// A connector that uses [`settings!`] nests [`TlsConfig`] instead.
-    pub fn config_def(prefix: &str) -> ConfigDef {
-        TlsConfig::declaration().prefixed(prefix).config_def()
-    }
-
-    /// Loads the stores that the settings of [`Self::config_def`] name.
-    ///
-    /// # Errors
-    /// Returns a configuration error where [`Self::load`] fails.
-    pub fn from_config(config: &Config, prefix: &str, context: &Context) -> Result<Self> {
-        let config = TlsConfig::declaration().prefixed(prefix).read(config)?;
-        Ok(Self::load(&config, context)?)
-    }
-
     /// Loads the TLS key store and trust store. Their files must be in directories that connectors
     /// are allowed to read.
     ///

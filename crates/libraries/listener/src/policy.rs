@@ -7,6 +7,7 @@ use crate::{Backoff, Failure};
 
 /// The listener's delivery guarantee: at most once, at least once or exactly once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Guarantee {
     /// Offsets are committed before the handler runs, and nothing is retried. A crash skips the
     /// records that were read.

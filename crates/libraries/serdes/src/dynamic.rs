@@ -10,6 +10,7 @@ use crate::{Error, Registration, RegistryClient, ResolvedSchema, Result, topic_s
 
 /// A key or value as JSON.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Decoded {
     /// The decoded data as one line of JSON.
     pub json: String,
@@ -84,6 +85,7 @@ impl Decoded {
 
 /// Where a record names its schema. Deserializers accept both.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum IdPlacement {
     /// The schema id precedes the key or value.
     #[default]

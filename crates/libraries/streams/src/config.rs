@@ -43,6 +43,7 @@ const RESERVED: &[&str] =
 
 /// What happens to an input record that cannot be deserialized or has no valid timestamp.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum BadRecords {
     /// The application commits its progress up to the bad record and then fails. After a restart it
     /// reads the bad record again.

@@ -19,6 +19,9 @@ use crate::machine::member::Step;
 const MIN_REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
+/// With version 0, a new coordinator asks for the task offsets at once. With version 1 it would
+/// assign tasks without them for up to a minute.
+const HEARTBEAT_VERSION: i16 = 0;
 
 /// Runs until the member has left the group or failed.
 pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
@@ -89,8 +92,10 @@ async fn heartbeat(
     request: &StreamsGroupHeartbeatRequest,
 ) -> bool {
     let group = &request.group_id;
-    let outcome =
-        admin.call_once(&Target::Group(group.clone()), request, request_timeout(link)).await;
+    let coordinator = Target::Group(group.clone());
+    let outcome = admin
+        .call_once_up_to(HEARTBEAT_VERSION, &coordinator, request, request_timeout(link))
+        .await;
     let mut member = link.member();
     let now_ms = instance.runtime.now().as_millis();
     let response = match outcome {

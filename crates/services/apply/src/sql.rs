@@ -30,7 +30,7 @@ impl Cluster {
 fn of_this_release<T>(outcome: Result<T>) -> Result<T> {
     found(outcome)?.ok_or_else(|| {
         Error::Refused(
-            "SQL scripts need Headwater's SQL service, of a release after 0.4.0.".to_owned(),
+            "SQL scripts need Headwater's SQL service, of release 0.5.0 or later.".to_owned(),
         )
     })
 }

@@ -41,8 +41,8 @@ pub(crate) fn gives_json(schema: &ResolvedSchema, frame: &Frame<'_>, json: &str)
     prints_json || has_former_form(schema, &codec, record, json)
 }
 
-/// Whether `json` is the record as releases up to 0.4.0 printed it, with some Avro decimals as bytes
-/// and some dates as numbers. Connect's converter has written all schemas with such types.
+/// Whether `json` is the record in the form that stored exports may have, with some Avro decimals
+/// as bytes and some dates as numbers. Connect's converter has written all schemas with such types.
 fn has_former_form(
     schema: &ResolvedSchema,
     codec: &RecordCodec,

@@ -211,9 +211,9 @@ impl RegistryConverter {
         Ok(target)
     }
 
-    /// Confluent's converter and release 0.2.0 register a Protobuf schema without the names of time
-    /// types. That form is used if the subject lacks `text` and cannot get it, because it is
-    /// read-only or the converter only looks schemas up.
+    /// A subject may have a Protobuf schema without the names of time types, which is how
+    /// Confluent's converter registers it. That form is used if the subject lacks `text` and cannot
+    /// get it, because it is read-only or the converter only looks schemas up.
     async fn select_either_form(
         &self,
         topic: &str,

@@ -1,7 +1,7 @@
 //! What a leader tells its followers beyond Kafka's Fetch response.
 //!
 //! Both values travel in the tagged field `snapshot_id`. Only the quorum uses that field, so the
-//! followers of Apache Kafka and of earlier releases ignore it.
+//! followers of Apache Kafka ignore it.
 //!
 //! | the partition's response has | `end_offset` | `epoch` |
 //! |---|---|---|

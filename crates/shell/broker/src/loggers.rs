@@ -8,38 +8,27 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 pub const ROOT: &str = "root";
 
 /// The names of this node's loggers. A logger inherits the level of its parent module, and
-/// ultimately of [`ROOT`]. A storage crate logger without its own level uses that of the broker
-/// crate's logger with the same module path, because administrators and existing log filters treat
-/// the two crates as one.
+/// ultimately of [`ROOT`].
 pub const KNOWN: &[&str] = &[
     "headwater",
     "headwater_broker",
     "headwater_broker::api",
     "headwater_broker::audit_writer",
     "headwater_broker::authorizer",
-    "headwater_broker::cleaner",
     "headwater_broker::client_metrics",
     "headwater_broker::client_quotas",
-    "headwater_broker::committer",
     "headwater_broker::connection",
     "headwater_broker::controller_calls",
     "headwater_broker::coordinator",
-    "headwater_broker::data",
     "headwater_broker::dead_brokers",
-    "headwater_broker::folders",
     "headwater_broker::inter_broker",
     "headwater_broker::live_config",
-    "headwater_broker::log_directory",
     "headwater_broker::logins",
     "headwater_broker::metrics",
     "headwater_broker::metrics_endpoint",
-    "headwater_broker::moves",
     "headwater_broker::node",
-    "headwater_broker::partition",
     "headwater_broker::quorum",
-    "headwater_broker::replicas",
     "headwater_broker::replication",
-    "headwater_broker::room",
     "headwater_broker::schemas_follower",
     "headwater_broker::share",
     "headwater_broker::silent_brokers",
@@ -111,28 +100,14 @@ pub struct LogLevels {
 }
 
 impl LogLevels {
-    /// The log level of each logger that has one set. A level for a `headwater_broker` logger also
-    /// applies to the matching `headwater_storage` logger, unless that has its own.
-    #[must_use]
-    pub fn rules(&self) -> BTreeMap<String, LogLevel> {
-        let of_storage = self.own.iter().filter_map(|(name, level)| {
-            let part = name.strip_prefix("headwater_broker")?;
-            Some((format!("headwater_storage{part}"), *level))
-        });
-        let mut rules: BTreeMap<String, LogLevel> = of_storage.collect();
-        rules.extend(self.own.iter().map(|(name, level)| (name.clone(), *level)));
-        rules
-    }
-
     /// The level that a logger has or inherits.
     #[must_use]
     pub fn effective(&self, logger: &str) -> LogLevel {
         let above = |name: &str| {
             logger.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
         };
-        let rules = self.rules().into_iter();
-        let nearest = rules.filter(|(name, _)| above(name)).max_by_key(|(name, _)| name.len());
-        nearest.map_or(self.root, |(_, level)| level)
+        let nearest = self.own.iter().filter(|(name, _)| above(name));
+        nearest.max_by_key(|(name, _)| name.len()).map_or(self.root, |(_, level)| *level)
     }
 }
 
@@ -220,7 +195,7 @@ mod tests {
         loggers.set(ROOT, Some(LogLevel::Error));
         let all = loggers.all();
         assert_eq!(all["headwater_broker::quorum"], LogLevel::Debug);
-        assert_eq!(all["headwater_storage::partition"], LogLevel::Debug);
+        assert_eq!(all["headwater_storage::partition"], LogLevel::Error);
         assert_eq!((all["headwater"], all[ROOT]), (LogLevel::Error, LogLevel::Error));
         loggers.set("headwater_broker", None);
         assert_eq!(loggers.all()["headwater_broker::quorum"], LogLevel::Error);

@@ -27,7 +27,7 @@ pub(crate) struct TierState {
 impl TierState {
     /// Returns a replica's tiered storage status and problems; `None` if its topic is not tiered.
     pub(crate) fn of(broker: &Broker, partition: &Partition) -> Option<Self> {
-        if !partition.settings().tier.is_enabled {
+        if !partition.settings().topic.tier.is_enabled {
             return None;
         }
         let Some(manager) = &broker.remote else {

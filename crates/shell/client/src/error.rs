@@ -10,6 +10,7 @@ use crate::position::Discontinuity;
 
 /// The kind of an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum ErrorKind {
     /// A broker's response has this error code.
     Api(ErrorCode),

@@ -67,8 +67,7 @@ pub mod admin;
 pub mod config;
 pub mod consumer;
 mod error;
-// The `machine` module is public only because an earlier release exported it; applications do not
-// need it.
+// Public only for this crate's integration tests.
 #[doc(hidden)]
 pub mod machine;
 mod net;

@@ -1,6 +1,6 @@
 //! Collects the brokers' reports of damaged offset ranges and of committed records that were
 //! truncated. The cluster metadata does not show damage, because a damaged replica stays in the
-//! ISR. Apache Kafka and Headwater releases up to 0.1.2 send no such reports.
+//! ISR. Apache Kafka sends no such reports.
 
 use std::collections::BTreeMap;
 use std::fmt;

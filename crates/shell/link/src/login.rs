@@ -8,7 +8,7 @@
 //! | any | the server rejects the client, or fails verification | the connection closes |
 
 use headwater_base::ErrorCode;
-use headwater_base::config::node::Mechanism;
+use headwater_base::config::node::SaslMechanism;
 use headwater_login::Exchange;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use headwater_protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
@@ -53,7 +53,7 @@ impl Login {
             }
             ConnectionCredentials::Gssapi(mut exchange) => {
                 let first = exchange.take_first_message();
-                (Mechanism::Gssapi.name(), AnyExchange::Gssapi(exchange), first)
+                (SaslMechanism::Gssapi.name(), AnyExchange::Gssapi(exchange), first)
             }
         };
 

@@ -115,6 +115,10 @@ pub struct ConnectionMachine {
 const NEGOTIATION: u64 = u64::MAX;
 const LOGIN: u64 = u64::MAX - 1;
 
+/// The version of the first ApiVersions request. Version 5 adds only fields that a link does not
+/// set, and would cost a second round trip with Apache Kafka before 4.4.
+const API_VERSIONS_VERSION: i16 = 4;
+
 impl ConnectionMachine {
     /// Creates the protocol state for a newly opened connection, before version negotiation and
     /// authentication.
@@ -152,7 +156,7 @@ impl ConnectionMachine {
     /// # Errors
     /// When a client id is too long for the protocol.
     pub fn start(&mut self, deadline_ms: u64) -> Result<Outgoing> {
-        self.ask_versions(ApiVersionsRequest::MAX_VERSION, deadline_ms)
+        self.ask_versions(API_VERSIONS_VERSION, deadline_ms)
     }
 
     fn ask_versions(&mut self, version: i16, deadline_ms: u64) -> Result<Outgoing> {
@@ -166,6 +170,7 @@ impl ConnectionMachine {
             ApiVersionsRequest {
                 client_software_name: "headwater".to_owned(),
                 client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
+                ..ApiVersionsRequest::default()
             }
         } else {
             ApiVersionsRequest::default()

@@ -39,8 +39,7 @@ impl Versions {
     }
 
     /// Chooses the highest version of an API that both this client and the node support, within
-    /// `lowest..=highest`. If `highest` is above all known versions, the limit is the request's
-    /// latest version in [`headwater_protocol::messages`].
+    /// `lowest..=highest`.
     ///
     /// # Errors
     /// If there is no common version.
@@ -50,8 +49,6 @@ impl Versions {
             let message = format!("The node does not support {}", shown(row.name));
             return Err(LinkError::new(LinkErrorKind::UnsupportedVersion, message));
         };
-        let highest =
-            if highest > row.max_version { key.max_version_in_messages() } else { highest };
         let ours = row.max_version - i16::from(row.latest_version_unstable);
         let version = ours.min(highest).min(offered_max);
         if version < row.min_version.max(lowest).max(offered_min) {

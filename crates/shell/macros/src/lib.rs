@@ -2,8 +2,8 @@
 //!
 //! Without boxing, rustc compiles an `async fn`'s state machine, and those of all functions that it
 //! awaits, again in every crate that polls it. A `dyn Future` avoids that. `async-trait` and
-//! `async-recursion` also box futures, but they change function signatures, which would break the
-//! client's released API.
+//! `async-recursion` also box futures, but they change function signatures, which would show in the
+//! client's public API.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};

@@ -42,7 +42,7 @@ pub(crate) async fn find_prefix(
     leader: &mut dyn LeaderLog,
 ) -> Result<LogPrefix, RemoteError> {
     let remote_only = leader.remote_only().await.map_err(RemoteError::Leader)?;
-    if remote_only.is_empty() || !partition.settings().tier.is_enabled {
+    if remote_only.is_empty() || !partition.settings().topic.tier.is_enabled {
         return Err(RemoteError::Outdated);
     }
 

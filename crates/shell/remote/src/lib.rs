@@ -107,7 +107,7 @@ impl RemoteLogManager {
     #[must_use]
     pub fn status(&self, partition: &Partition) -> Option<ReplicaStatus> {
         self.replica(partition)
-            .filter(|_| partition.settings().tier.is_enabled)
+            .filter(|_| partition.settings().topic.tier.is_enabled)
             .map(|replica| replica.status())
     }
 

@@ -108,7 +108,7 @@ impl Ownership {
             return Ok(());
         }
 
-        // Apache Kafka and release 0.2.0 write no marker.
+        // A store may have objects but no marker, as Apache Kafka leaves it.
         let uploads = segments.finished().rev().filter(|it| it.broker == broker);
         let manifests =
             uploads.take(PROBES_PER_PARTITION).map(|it| object_key(it, ObjectKind::Manifest));
@@ -133,7 +133,7 @@ async fn find_listed_segment(context: &Context) -> Result<(), RemoteError> {
     let mut failure = None;
     let mut probes = 0;
     for partition in context.storage.partitions.all() {
-        let settings = partition.settings().tier;
+        let settings = partition.settings().topic.tier;
         if probes >= MAX_PROBES || !(settings.is_enabled || settings.deletes_on_disable) {
             continue;
         }

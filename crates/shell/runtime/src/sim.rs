@@ -30,7 +30,7 @@ use crate::process_locals::ProcessLocals;
 use crate::runtime::{Backend, Runtime};
 use crate::simulated::executor::{Entered, Executor};
 use crate::simulated::net::node_ip;
-pub use crate::simulated::steps::{InterleavingCounts, InterleavingCounts as Meetings};
+pub use crate::simulated::steps::InterleavingCounts;
 use crate::simulated::trace::Kind;
 pub use crate::simulated::world::{Node, SimConfig};
 use crate::simulated::world::{NodeState, Power, Shared, SimNode, World};

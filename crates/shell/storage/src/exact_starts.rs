@@ -2,8 +2,8 @@
 //!
 //! A broker checkpoints a log start offset before it deletes the segments below it. A segment that
 //! is missing above that offset is therefore lost, and must not move the log start offset. Apache
-//! Kafka and releases up to 0.2.0 delete segments first, and so does a broker whose disk has no
-//! space for the checkpoint. Their logs start at their first segment instead.
+//! Kafka deletes segments first, and so does a broker whose disk has no space for the checkpoint.
+//! Their logs start at their first segment instead.
 //!
 //! The file has the number of the broker's start (`replicas/rollback.rs`), so any other program
 //! that registers as this broker makes it invalid. A failed checkpoint removes it, which needs no

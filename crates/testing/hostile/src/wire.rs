@@ -106,6 +106,7 @@ pub fn api_versions(stream: &mut impl Socket) -> Result<ApiVersionsResponse, Str
     let request = ApiVersionsRequest {
         client_software_name: "hostile".to_owned(),
         client_software_version: "1".to_owned(),
+        ..ApiVersionsRequest::default()
     };
     call(stream, ApiKey::ApiVersions, 3, &request)
 }

@@ -8,6 +8,7 @@ macro_rules! error_codes {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(i16)]
         #[allow(missing_docs)]
+        #[non_exhaustive]
         pub enum ErrorCode { $($variant = $code,)* }
 
         impl ErrorCode {

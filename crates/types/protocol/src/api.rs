@@ -15,6 +15,7 @@ pub enum Listener {
 
 /// Kafka's definition of one API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct ApiRow {
     /// The API key.
     pub key: ApiKey,
@@ -98,27 +99,6 @@ impl ApiKey {
     pub fn has_version(self, version: i16) -> bool {
         let row = self.row();
         (row.min_version..=row.max_version).contains(&version)
-    }
-
-    /// The highest version of this API's structs in [`crate::messages`]. Later versions are in
-    /// [`crate::messages_4_4`].
-    #[must_use]
-    pub fn max_version_in_messages(self) -> i16 {
-        use crate::{Message, messages as m};
-        match self {
-            Self::ApiVersions => m::api_versions_request::ApiVersionsRequest::MAX_VERSION,
-            Self::TxnOffsetCommit => {
-                m::txn_offset_commit_request::TxnOffsetCommitRequest::MAX_VERSION
-            }
-            Self::DeleteGroups => m::delete_groups_request::DeleteGroupsRequest::MAX_VERSION,
-            Self::StreamsGroupHeartbeat => {
-                m::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest::MAX_VERSION
-            }
-            Self::StreamsGroupDescribe => {
-                m::streams_group_describe_request::StreamsGroupDescribeRequest::MAX_VERSION
-            }
-            _ => self.row().max_version,
-        }
     }
 
     /// The lowest version to advertise.

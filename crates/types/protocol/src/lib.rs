@@ -21,8 +21,6 @@
 //! and which APIs a node serves.
 //!
 //! Non-obvious:
-//! - The structs in [`messages`] keep their fields, so five APIs end there at the versions of Kafka
-//!   4.3. [`messages_4_4`] has all their versions.
 //! - Unknown tagged fields are skipped, not kept. Trailing bytes are left to the caller, see
 //!   [`Reader::remaining`].
 //! - Invalid UTF-8 in strings is read as replacement characters, as in Kafka.
@@ -42,8 +40,6 @@ pub mod header;
 mod message;
 #[allow(missing_docs)]
 pub mod messages;
-#[allow(missing_docs)]
-pub mod messages_4_4;
 #[allow(missing_docs)]
 pub mod metadata;
 #[allow(missing_docs)]

@@ -153,9 +153,9 @@ async fn reassign(
         .iter()
         .any(|it| it.name.topic.starts_with("__") && it.replicas.len() == 1)
     {
-        // Before adding replicas, wait for the coordinators to move records that earlier releases
-        // stored in other internal topic partitions; that works only with one replica. ListGroups
-        // and ListTransactions return once it is done.
+        // Before adding replicas, wait for the coordinators to move records that are stored in the
+        // wrong partition of an internal topic; that works only with one replica. ListGroups and
+        // ListTransactions return once it is done.
         admin.list_groups(&[], &[]).await?;
         admin.list_transactions(&TransactionFilter::default()).await?;
     }

@@ -10,8 +10,8 @@ use crate::data_directory::{AUTHORITY_FILE, LIBRDKAFKA_FILE, TIERED_FILE, TIERED
 use crate::nodes::Running;
 use crate::remote::Endpoint;
 
-/// The feature flags that are enabled in new clusters but not in those created by earlier releases,
-/// each with the group type that it enables.
+/// The feature flags that are enabled in new clusters but that an existing cluster may lack, each
+/// with the group type that it enables.
 pub const GROUP_FEATURES: [(&str, &str); 2] =
     [("share.version", "share groups"), ("streams.version", "streams groups")];
 

@@ -126,9 +126,7 @@ impl Running {
             started: of("started"),
             node_id: of("node.id"),
             roles: of("process.roles"),
-            // Default to `kafka-server-start`: older releases wrote no `command` entry, and wrote
-            // run files only for that command.
-            command: optional("command").unwrap_or_else(|| "kafka-server-start".to_owned()),
+            command: of("command"),
             listeners: list("listeners"),
             kerberos_address: optional("kerberos.address"),
             data: list("log.dirs"),
@@ -327,15 +325,5 @@ mod tests {
 
         assert_eq!(running(&directory).expect("read"), []);
         assert!(directory.join("kdc.pid").exists());
-    }
-
-    #[test]
-    fn a_file_without_a_command_is_of_kafka_server_start() {
-        let entries = BTreeMap::from([("node.id".to_owned(), "3".to_owned())]);
-        let node = Running::of(5, &entries);
-        assert_eq!(
-            (node.command.as_str(), node.node_id.as_str(), node.pid),
-            ("kafka-server-start", "3", 5)
-        );
     }
 }

@@ -128,7 +128,7 @@ fn levels(targets: &Targets) -> LogLevels {
 }
 
 fn targets(levels: &LogLevels) -> Targets {
-    let own = levels.rules().into_iter().map(|(name, level)| (name, filter(level)));
+    let own = levels.own.iter().map(|(name, level)| (name.clone(), filter(*level)));
     Targets::new().with_default(filter(levels.root)).with_targets(own)
 }
 

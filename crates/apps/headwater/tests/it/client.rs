@@ -121,6 +121,7 @@ impl Client {
         let request = ApiVersionsRequest {
             client_software_name: software_name.to_owned(),
             client_software_version: "1".to_owned(),
+            ..ApiVersionsRequest::default()
         };
         let _: ApiVersionsResponse = self.call(ApiKey::ApiVersions, 3, &request);
     }

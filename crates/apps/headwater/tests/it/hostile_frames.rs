@@ -173,6 +173,7 @@ fn p7_unknown_keys_and_versions() {
     let request = ApiVersionsRequest {
         client_software_name: "it".to_owned(),
         client_software_version: "1".to_owned(),
+        ..ApiVersionsRequest::default()
     };
     let answer: ApiVersionsResponse = newer.call(ApiKey::ApiVersions, 4, &request);
     assert_eq!(answer.error_code, 0);

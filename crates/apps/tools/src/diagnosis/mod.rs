@@ -57,11 +57,9 @@ impl Watchdog {
     /// Creates a watchdog for a client with this configuration.
     pub fn new(runtime: &Runtime, config: &ClientConfig, topics: Topics) -> Self {
         let timeout_ms = TIMEOUT.as_secs() * 1_000;
-        let config = ClientConfig {
-            api_timeout_ms: timeout_ms,
-            request_timeout_ms: timeout_ms,
-            ..config.clone()
-        };
+        let mut config = config.clone();
+        config.api_timeout_ms = timeout_ms;
+        config.request_timeout_ms = timeout_ms;
         Self {
             runtime: runtime.clone(),
             config,

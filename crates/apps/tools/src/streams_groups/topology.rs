@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::Admin;
-use headwater_protocol::messages_4_4::streams_group_describe_response::{
+use headwater_protocol::messages::streams_group_describe_response::{
     TopologyDescription, TopologyDescriptionNode,
 };
 

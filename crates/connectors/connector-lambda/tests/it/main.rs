@@ -9,7 +9,7 @@ use headwater_connector_api::suite::{
     Faults, FaultySinkFixture, SinkFixture, check_sink, check_sink_under_faults,
 };
 use headwater_connector_api::{
-    BadRecords, Connector, Context, FileAccess, Partition, Properties, Result, SinkConnector,
+    Connector, Context, FileAccess, Partition, Properties, PutContext, Result, SinkConnector,
     SinkRecord,
 };
 use headwater_connector_lambda::LambdaSink;
@@ -90,7 +90,7 @@ impl Fixture {
         let records: Vec<_> = numbered
             .map(|(record, offset)| SinkRecord { record, partition: partition.clone(), offset })
             .collect();
-        let mut bad = BadRecords::new(true);
+        let mut bad = PutContext::new(true);
         LambdaSink.start(&properties, self.context.clone()).await?.put(&records, &mut bad).await?;
         Ok(bad.iter().map(|(index, message)| (index, message.to_owned())).collect())
     }
@@ -255,7 +255,7 @@ async fn results_and_errors_go_to_the_reporter_topics() {
         partition: partition.clone(),
         offset: 0,
     });
-    let mut put = BadRecords::new(true);
+    let mut put = PutContext::new(true);
     LambdaSink
         .start(&properties, fixture.context.clone())
         .await

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use headwater_connect_data::Result;
 use headwater_connector_api::{
-    BadRecords, Context, Durable, Flush, Partition, SinkRecord, SinkTask, TopicInfo, async_trait,
+    Context, Durable, Flush, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
 
 use super::batch::Batch;
@@ -181,7 +181,7 @@ impl SinkTask for Task {
         self.topic_ids.insert(topic.name, topic.id);
     }
 
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
+    async fn put(&mut self, records: &[SinkRecord], bad: &mut PutContext) -> Result<Durable> {
         let now_ms = jiff::Timestamp::now().as_millisecond();
         self.commit_overdue(now_ms).await?;
         // Validate redelivered records that are already committed to S3 by adding them to a

@@ -3,7 +3,7 @@
 
 use headwater_connect_data::{ErrorKind, Record, SchemaAndValue};
 use headwater_connector_api::suite::{SinkFixture, check_sink};
-use headwater_connector_api::{BadRecords, Durable, Flush, Properties, SinkConnector, TopicInfo};
+use headwater_connector_api::{Durable, Flush, Properties, PutContext, SinkConnector, TopicInfo};
 use headwater_connector_s3::S3Sink;
 
 use crate::mock::{Fault, Mock, State};
@@ -81,7 +81,7 @@ async fn a_request_that_is_repeated_after_a_lost_response_has_no_second_effect()
 async fn a_task_that_has_lost_its_partition_is_fenced() {
     let mock = Mock::start().await;
     let mut zombie = mock.sink(BY_GROUP).await;
-    zombie.put(&items(0..5), &mut BadRecords::new(false)).await.unwrap();
+    zombie.put(&items(0..5), &mut PutContext::new(false)).await.unwrap();
     mock.write(&[], &items(0..3)).await.unwrap();
     let error = zombie.flush(Flush::Final).await.unwrap_err();
     assert!(error.is_retriable() && error.message().starts_with("Another task"), "{error}");
@@ -92,7 +92,7 @@ async fn a_task_that_has_lost_its_partition_is_fenced() {
 async fn a_partition_that_returns_without_a_final_flush_continues_the_other_tasks_commits() {
     let mock = Mock::start().await;
     let mut task = mock.sink(&[("flush.size", "2")]).await;
-    assert_eq!(task.put(&items(0..2), &mut BadRecords::new(false)).await, Ok(Durable::All));
+    assert_eq!(task.put(&items(0..2), &mut PutContext::new(false)).await, Ok(Durable::All));
     mock.write(&[], &items(2..5)).await.unwrap();
     write(&mut *task, &items(4..7)).await.unwrap();
     assert_eq!(mock.restored_ids().await, Vec::from_iter(0..7));
@@ -144,7 +144,7 @@ async fn a_file_whose_upload_lost_its_parts_is_written_again_and_holds_the_offse
     let mut task = mock.sink(BY_GROUP).await;
     let records = items(2..7);
     let held = Ok(Durable::Before([(records[0].partition.clone(), 4)].into()));
-    assert_eq!(task.put(&records, &mut BadRecords::new(false)).await, held);
+    assert_eq!(task.put(&records, &mut PutContext::new(false)).await, held);
     assert_eq!(task.flush(Flush::Final).await, held);
     assert_eq!(mock.stored_ids(), [0, 1, 2, 3, 4, 6, 8]);
 
@@ -183,7 +183,7 @@ async fn a_recreated_topic_stops_the_task_after_the_old_records_are_written() {
     let mut task = mock.sink(&[]).await;
     let mut put = async |id: &str| {
         task.set_topic(TopicInfo { name: "orders".to_owned(), id: id.to_owned(), partitions: 1 });
-        task.put(&items(0..3), &mut BadRecords::new(false)).await
+        task.put(&items(0..3), &mut PutContext::new(false)).await
     };
     put("old").await.unwrap();
     let error = put("new").await.unwrap_err();
@@ -207,7 +207,7 @@ async fn all_partitions_share_one_memory_budget() {
     let mut task = S3Sink.start(&properties, context.clone()).await.unwrap();
     for mut record in items(0..200) {
         record.partition.index = (record.offset % 5) as i32;
-        let durable = task.put(&[record], &mut BadRecords::new(false)).await.unwrap();
+        let durable = task.put(&[record], &mut PutContext::new(false)).await.unwrap();
         assert!(context.report().gauges["buffered_bytes"] <= 8000);
         let Durable::Before(offsets) = durable else { panic!("other partitions have buffers") };
         let stored = mock.stored_ids();
@@ -227,7 +227,7 @@ async fn record_time_rotates_files_and_a_quiet_topic_is_flushed_too() {
     let records = [0, 3_599_999, 3_600_000].map(|id| grouped(id, 0));
     mock.sink(&by_record)
         .await
-        .put(&consumed(0, records), &mut BadRecords::new(false))
+        .put(&consumed(0, records), &mut PutContext::new(false))
         .await
         .unwrap();
     assert_eq!(mock.stored_ids(), [0, 3_599_999]);
@@ -235,7 +235,7 @@ async fn record_time_rotates_files_and_a_quiet_topic_is_flushed_too() {
     for setting in ["rotate.interval.ms", "rotate.schedule.interval.ms"] {
         *mock.state() = State::default();
         let mut task = mock.sink(&[(setting, "5"), by_record[1]]).await;
-        task.put(&items(0..2), &mut BadRecords::new(false)).await.unwrap();
+        task.put(&items(0..2), &mut PutContext::new(false)).await.unwrap();
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
         assert_eq!(
             (task.flush(Flush::Periodic).await, mock.stored_ids()),

@@ -13,7 +13,7 @@ use std::ops::Range;
 
 use headwater_connect_data::{Record, SchemaAndValue, Value};
 use headwater_connector_api::{
-    BadRecords, Context, Durable, FileAccess, Flush, Partition, Properties, Result, SinkConnector,
+    Context, Durable, FileAccess, Flush, Partition, Properties, PutContext, Result, SinkConnector,
     SinkRecord, SinkTask, SourceConnector, SourceOffsets,
 };
 use headwater_connector_s3::{S3Sink, S3Source};
@@ -63,7 +63,7 @@ fn id_of(record: &Record) -> i64 {
 /// Writes records to the sink task and flushes it. Returns the index and error message of each
 /// rejected record.
 async fn write(task: &mut dyn SinkTask, records: &[SinkRecord]) -> Result<Vec<(usize, String)>> {
-    let mut bad = BadRecords::new(true);
+    let mut bad = PutContext::new(true);
     task.put(records, &mut bad).await?;
     assert_eq!(task.flush(Flush::Final).await?, Durable::All);
     Ok(bad.iter().map(|(index, message)| (index, message.to_owned())).collect())

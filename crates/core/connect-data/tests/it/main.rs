@@ -8,4 +8,3 @@ mod seeded;
 mod settings;
 mod templates;
 mod typed_settings;
-mod values;

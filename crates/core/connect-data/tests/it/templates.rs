@@ -59,7 +59,7 @@ fn a_struct_from_a_template_has_the_same_values_bytes_and_errors() {
             };
 
             for Field { name, .. } in schema.fields() {
-                assert_eq!(filled.get_or_default(name), full.get_or_default(name), "seed {seed}");
+                assert_eq!(filled.get(name), full.get(name), "seed {seed}");
 
                 // A change must reach the bytes, and leave the template as it is.
                 let [changed, expected] = [filled.clone(), full.clone()].map(|mut copy| {

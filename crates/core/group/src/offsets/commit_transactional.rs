@@ -9,10 +9,10 @@ use headwater_base::{ProducerEpoch, ProducerId, Uuid};
 use headwater_coordinator::TransactionalWrite;
 use headwater_protocol::group::offset_commit_key::OffsetCommitKey;
 use headwater_protocol::group::offset_commit_value::OffsetCommitValue;
-use headwater_protocol::messages_4_4::txn_offset_commit_request::{
+use headwater_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition,
 };
-use headwater_protocol::messages_4_4::txn_offset_commit_response::{
+use headwater_protocol::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, Subtopology, Topology,
 };
 

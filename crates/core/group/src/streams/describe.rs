@@ -3,7 +3,7 @@
 
 use headwater_metadata::Image;
 use headwater_protocol::group::streams_group_topology_value as stored;
-use headwater_protocol::messages_4_4::streams_group_describe_response as response;
+use headwater_protocol::messages::streams_group_describe_response as response;
 
 use crate::decision::Context;
 use crate::state::Shard;

@@ -2,7 +2,7 @@
 //! (`EndpointToPartitionsManager`).
 
 use headwater_metadata::Image;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_response::{
+use headwater_protocol::messages::streams_group_heartbeat_response::{
     Endpoint, EndpointToPartitions, TopicPartition,
 };
 

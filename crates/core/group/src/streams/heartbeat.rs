@@ -11,10 +11,10 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::group::streams_group_member_metadata_value::{Endpoint, KeyValue};
 use headwater_protocol::messages::create_topics_request::CreatableTopic;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, TaskOffset,
 };
-use headwater_protocol::messages_4_4::streams_group_heartbeat_response::{
+use headwater_protocol::messages::streams_group_heartbeat_response::{
     Status, StreamsGroupHeartbeatResponse, TaskIds,
 };
 

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use headwater_protocol::group::streams_group_target_assignment_metadata_value::StreamsGroupTargetAssignmentMetadataValue;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
+use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
+use headwater_protocol::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
 
 use super::heartbeat::HeartbeatResult;
 use super::update::Update;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::offset_commit_request::OffsetCommitRequest;
 use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
-use headwater_protocol::messages_4_4::txn_offset_commit_request::TxnOffsetCommitRequest;
+use headwater_protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 
 use crate::state::streams::group::StreamsGroup;
 use crate::state::streams::member::Member;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
+use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
 
 use super::target;
 use super::update::Update;

@@ -8,6 +8,7 @@ use headwater_group::{
 use headwater_protocol::messages::consumer_group_describe_response::DescribedGroup as DescribedConsumerGroup;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
+use headwater_protocol::messages::delete_groups_response::DeletableGroupResult;
 use headwater_protocol::messages::describe_groups_response::DescribedGroup;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
@@ -24,9 +25,8 @@ use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponseGroup;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
-use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
-use headwater_protocol::messages_4_4::txn_offset_commit_request::TxnOffsetCommitRequest;
-use headwater_protocol::messages_4_4::txn_offset_commit_response::TxnOffsetCommitResponse;
+use headwater_protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
+use headwater_protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
 
 use crate::world::{Outcome, World};
 

@@ -43,7 +43,7 @@ use headwater_protocol::messages::offset_fetch_request::{
 use headwater_protocol::messages::sync_group_request::{
     SyncGroupRequest, SyncGroupRequestAssignment,
 };
-use headwater_protocol::messages_4_4::txn_offset_commit_request::{
+use headwater_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use headwater_testkit::script::{self, Format};

@@ -10,7 +10,8 @@ use crate::error::LogError;
 use crate::names::META_PROPERTIES;
 
 /// The `version` of a directory whose segments may be incomplete without its
-/// [journal](crate::journal). Releases up to 0.3.0 refuse it, and Apache Kafka's tools read it as 1.
+/// [journal](crate::journal). Builds without a journal refuse it, and Apache Kafka's tools read it
+/// as 1.
 const JOURNAL_VERSION: &str = "01";
 /// The same for a directory without `directory.id`. Apache Kafka cannot read this version, and so
 /// does not replace it with 1 when it adds the id.

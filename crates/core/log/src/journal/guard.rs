@@ -1,8 +1,8 @@
 //! Keeps brokers that cannot replay the journal out of its log directory.
 //!
-//! Earlier releases refuse the version in `meta.properties`. Apache Kafka must accept that version,
-//! because tools such as `kafka-metadata-quorum add-controller` read the file of a running node.
-//! Its broker is stopped by a marker file instead, before it registers or opens a partition:
+//! Builds without a journal refuse the version in `meta.properties`. Apache Kafka must accept that
+//! version, because tools such as `kafka-metadata-quorum add-controller` read the file of a running
+//! node. Its broker is stopped by a marker file instead, before it registers or opens a partition:
 //!
 //! | the log directory        | the marker                      | Kafka's error                |
 //! | has the metadata log     | [`MARKER_IN_METADATA_LOG`]      | the name is not an offset    |

@@ -346,11 +346,11 @@ impl Log {
             reserve: self.config.reserve_bytes.into(),
             limit: self.config.segment_bytes.into(),
         };
-        if let Err((error, cut_failed)) = segment.append(bytes, headers, ahead) {
-            if cut_failed {
+        if let Err((error, truncation_failed)) = segment.append(bytes, headers, ahead) {
+            if truncation_failed {
                 // The rollback failed, so mark the log unusable instead of returning the possibly
                 // transient write error: the end of the file is unknown, even if space is freed.
-                let why = format!("{error}, and the file could not be cut back");
+                let why = format!("{error}, and the file could not be truncated");
                 self.poison(&why);
                 return Err(LogError::Poisoned(why).into());
             }

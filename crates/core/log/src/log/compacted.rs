@@ -77,8 +77,9 @@ impl Log {
     }
 
     /// The offset after the last tombstone or transaction marker that is known to have expired in
-    /// this log, or in one that it was copied from. Apache Kafka and releases up to 0.3.0 remove
-    /// tombstones without advancing it. A truncation does not lower it.
+    /// this log, or in one that it was copied from. Apache Kafka removes tombstones without
+    /// advancing it, and a log without the file `headwater-expired` may have lost some. A
+    /// truncation does not lower it.
     #[must_use]
     pub fn expired_to(&self) -> Offset {
         self.expired_to

@@ -18,7 +18,7 @@ use crate::error::LogError;
 use crate::manifest::Manifest;
 use crate::names::{LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA};
 use crate::producer::ProducerState;
-use crate::segment::recover::{Cut, RecoveryParams};
+use crate::segment::recover::{RecoveryParams, Truncation};
 use crate::sweep::{DirectoryContents, sweep};
 
 /// Maximum size of a text file in a partition directory.
@@ -89,7 +89,7 @@ pub struct RecoveryReport {
     /// Bytes of batches that were read and verified.
     pub scanned_bytes: u64,
     /// The truncations that recovery made.
-    pub cuts: Vec<Cut>,
+    pub truncations: Vec<Truncation>,
     /// Base offsets of the segments that were dropped because earlier data was missing.
     pub dropped_segments: Vec<Offset>,
     /// Files that preserve the data removed by this recovery and earlier ones.
@@ -111,7 +111,7 @@ impl RecoveryReport {
     /// Whether nothing was lost, truncated or rebuilt.
     #[must_use]
     pub fn is_quiet(&self) -> bool {
-        self.cuts.is_empty()
+        self.truncations.is_empty()
             && self.dropped_segments.is_empty()
             && self.rebuilt.is_empty()
             && self.missing_before.is_none()
@@ -121,15 +121,19 @@ impl RecoveryReport {
     #[must_use]
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for cut in &self.cuts {
-            let more = match cut {
-                Cut { beyond_hole: true, .. } => ", and valid batches after a hole",
-                Cut { no_room: true, .. } => ", and no room to keep them",
+        for truncation in &self.truncations {
+            let more = match truncation {
+                Truncation { beyond_hole: true, .. } => ", and valid batches after a hole",
+                Truncation { no_room: true, .. } => ", and no room to keep them",
                 _ => "",
             };
             lines.push(format!(
-                "{}: cut {} bytes at byte {} ({}){more}; the log continues at offset {}",
-                cut.file, cut.bytes, cut.position, cut.found, cut.end_offset
+                "{}: truncated {} bytes at byte {} ({}){more}; the log continues at offset {}",
+                truncation.file,
+                truncation.bytes,
+                truncation.position,
+                truncation.found,
+                truncation.end_offset
             ));
         }
 
@@ -506,7 +510,7 @@ impl Log {
             if found.rebuilt && recovery_point > segment.base() {
                 report.rebuilt.push(segment.path(crate::names::FileKind::Index));
             }
-            report.cuts.extend(found.cut);
+            report.truncations.extend(found.truncation);
             self.set_aside.extend(found.set_aside);
 
             if next_base.is_some() && found.gap {

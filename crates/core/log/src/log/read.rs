@@ -293,9 +293,11 @@ impl ReadPlan {
                 break;
             }
 
-            let cut =
+            let first_excluded =
                 if self.upper < next_base { segment.locate(self.upper, size, mode)? } else { None };
-            let limit = cut.map_or(size, |cut| cut.position).clamp(first.position, readable);
+            let limit = first_excluded
+                .map_or(size, |first_excluded| first_excluded.position)
+                .clamp(first.position, readable);
             let goes_on = self.upper > damage.map_or(next_base, |damage| damage.offsets.start);
             let found = Found { slice: None, available: limit - first.position, goes_on };
             let Some(end) = end(segment, &first, limit, max_bytes, min_one, mode)? else {

@@ -94,7 +94,7 @@ impl Log {
         let last = self.segment_for(offset);
         // Find the truncation point and save the removed batches before changing the log: the
         // lookup may find damage, and the copy may run out of space.
-        let keep = match (self.segments[last].cut_point(offset)?, aside) {
+        let keep = match (self.segments[last].truncation_point(offset)?, aside) {
             // If the truncation removes the whole segment, preserve its data by renaming the file
             // instead of copying it.
             (Some((0, _)), Some(_)) if last == 0 => {
@@ -135,8 +135,8 @@ impl Log {
         self.manifest.remove(self.segments[keep - 1].base()..)?;
 
         // Remove the newest segment first, so that a crash leaves no gap.
-        let cut: Vec<Arc<Segment>> = self.segments[keep..].iter().rev().cloned().collect();
-        for segment in &cut {
+        let removed: Vec<Arc<Segment>> = self.segments[keep..].iter().rev().cloned().collect();
+        for segment in &removed {
             self.discard_segment(segment, aside, now_ms)?;
         }
         Arc::make_mut(&mut self.segments).truncate(keep);

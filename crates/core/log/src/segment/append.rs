@@ -39,9 +39,9 @@ impl Segment {
         if let Err(source) = file.write_at(bytes, position) {
             // Sync the truncation, so that the discarded bytes cannot reappear among later writes
             // after a power loss.
-            let cut = file.truncate(position).and_then(|()| file.sync_data());
+            let truncated = file.truncate(position).and_then(|()| file.sync_data());
             (state.allocated, state.reserved) = (position, 0);
-            return Err((self.failed(FileKind::Log)(source), cut.is_err()));
+            return Err((self.failed(FileKind::Log)(source), truncated.is_err()));
         }
 
         state.size = Some(end);

@@ -36,7 +36,7 @@ use crate::names::FileKind;
 
 /// A truncation of a segment by recovery.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cut {
+pub struct Truncation {
     /// The path of the segment file that recovery truncated, relative to the log directory.
     pub file: String,
     /// Byte position of the truncation: the end of the last complete batch.
@@ -91,7 +91,7 @@ impl RecoveryParams {
 pub(crate) struct Recovered {
     /// The offset after the last batch.
     pub(crate) end_offset: Offset,
-    pub(crate) cut: Option<Cut>,
+    pub(crate) truncation: Option<Truncation>,
     /// The separate file in which recovery saved the bytes that it truncated from the segment, if
     /// any.
     pub(crate) set_aside: Option<SetAside>,
@@ -145,7 +145,7 @@ impl Segment {
         self.check_jump(jump, broken.as_ref(), overlaps)?;
 
         let mut set_aside = None;
-        let (cut, room) = match broken {
+        let (truncation, room) = match broken {
             Some(broken) => {
                 // Check first whether the tail is all zeros, as after preallocation or if the file
                 // length reached the disk before the data. The tail can be a gigabyte, and this
@@ -156,7 +156,7 @@ impl Segment {
                     // bytes can reappear among later appends.
                     (None, len)
                 } else {
-                    let mut cut = self.check_invalid_tail(
+                    let mut truncation = self.check_invalid_tail(
                         &file,
                         task,
                         position..len,
@@ -164,8 +164,9 @@ impl Segment {
                         end_offset,
                         &broken,
                     )?;
-                    set_aside = self.set_tail_aside(&file, position..len, &mut cut, task.now_ms)?;
-                    (Some(cut), position)
+                    set_aside =
+                        self.set_tail_aside(&file, position..len, &mut truncation, task.now_ms)?;
+                    (Some(truncation), position)
                 }
             }
             None => (None, position),
@@ -178,8 +179,9 @@ impl Segment {
 
         Ok(Recovered {
             end_offset,
-            gap: task.lacks_records(end_offset) || cut.as_ref().is_some_and(|cut| cut.beyond_hole),
-            cut,
+            gap: task.lacks_records(end_offset)
+                || truncation.as_ref().is_some_and(|truncation| truncation.beyond_hole),
+            truncation,
             set_aside,
             scanned: position - start,
             // Report an index rebuild only if the offset index now has entries. A short segment's
@@ -310,7 +312,7 @@ impl Segment {
         padding: bool,
         expected: Offset,
         broken: &ScanError,
-    ) -> Result<Cut, LogError> {
+    ) -> Result<Truncation, LogError> {
         let failed = || self.failed(FileKind::Log);
         let Range { start: position, end: len } = tail;
         let follows = if padding {
@@ -346,7 +348,7 @@ impl Segment {
             }
         }
 
-        Ok(Cut {
+        Ok(Truncation {
             file: self.path(FileKind::Log),
             position,
             bytes: len - position,
@@ -363,7 +365,7 @@ impl Segment {
         &self,
         file: &Arc<dyn DiskFile>,
         tail: Range<u64>,
-        cut: &mut Cut,
+        truncation: &mut Truncation,
         now_ms: i64,
     ) -> Result<Option<SetAside>, LogError> {
         match keep_bytes(
@@ -371,10 +373,10 @@ impl Segment {
             &self.dir,
             file,
             tail,
-            (AsideKind::Uncommitted, cut.end_offset, now_ms),
+            (AsideKind::Uncommitted, truncation.end_offset, now_ms),
         ) {
-            Err(error) if error.is_passing() && !cut.beyond_hole => {
-                cut.no_room = true;
+            Err(error) if error.is_passing() && !truncation.beyond_hole => {
+                truncation.no_room = true;
                 Ok(None)
             }
             kept => kept,
@@ -400,17 +402,20 @@ impl Segment {
         self.flush_indexes(state)
     }
 
-    /// Where a truncation to `offset` cuts the file, and the first offset that it removes. `None`
+    /// Where a truncation to `offset` ends the file, and the first offset that it removes. `None`
     /// if it removes nothing.
     ///
     /// Truncation removes the whole batch or damaged range that contains `offset`. It also removes
     /// a damaged range that would be left at the segment's end, because the log end offset is read
     /// from the last batch.
-    pub(crate) fn cut_point(&self, offset: Offset) -> Result<Option<(u64, Offset)>, LogError> {
-        self.cut_point_in(&mut self.lock(), offset)
+    pub(crate) fn truncation_point(
+        &self,
+        offset: Offset,
+    ) -> Result<Option<(u64, Offset)>, LogError> {
+        self.truncation_point_in(&mut self.lock(), offset)
     }
 
-    fn cut_point_in(
+    fn truncation_point_in(
         &self,
         state: &mut State,
         offset: Offset,
@@ -418,19 +423,19 @@ impl Segment {
         let size = self.valid_size(state)?;
         self.load_tail(state, ReadMode::MayWait)?;
         let batch = self.locate_in(state, offset, size, ReadMode::MayWait)?;
-        let mut cut = batch.map(|batch| (batch.position, batch.header.base_offset));
+        let mut truncation = batch.map(|batch| (batch.position, batch.header.base_offset));
         for damage in state.damage.iter().rev() {
-            if damage.bytes.end == cut.map_or(size, |(position, _)| position) {
-                cut = Some((damage.bytes.start, damage.offsets.start));
+            if damage.bytes.end == truncation.map_or(size, |(position, _)| position) {
+                truncation = Some((damage.bytes.start, damage.offsets.start));
             }
         }
-        Ok(cut)
+        Ok(truncation)
     }
 
-    /// Durably truncates the segment at its [`Segment::cut_point`].
+    /// Durably truncates the segment at its [`Segment::truncation_point`].
     pub(crate) fn truncate(&self, offset: Offset) -> Result<(), LogError> {
         let mut state = self.lock();
-        let Some((position, first_cut)) = self.cut_point_in(&mut state, offset)? else {
+        let Some((position, first_removed)) = self.truncation_point_in(&mut state, offset)? else {
             return Ok(());
         };
 
@@ -448,7 +453,7 @@ impl Segment {
         state.max_timestamp = None;
         state.expected.max_timestamp = None;
 
-        let relative = self.relative(first_cut);
+        let relative = self.relative(first_removed);
         if let Some(offsets) = &mut state.offsets {
             let kept = offsets
                 .partition_point(ReadMode::MayWait, |entry| u64::from(entry.position) < position);

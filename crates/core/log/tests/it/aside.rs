@@ -19,7 +19,7 @@ fn whole(disk: &MemDisk, path: &str) -> Vec<u8> {
     read_whole(disk, path, 1 << 20).unwrap().unwrap_or_else(|| panic!("{path} is missing"))
 }
 
-fn cut_end(disk: &MemDisk, path: &str, bytes: u64) {
+fn truncate_end(disk: &MemDisk, path: &str, bytes: u64) {
     let file = disk.open(path, OpenMode::Existing).unwrap();
     file.truncate(file.len().unwrap() - bytes).unwrap();
 }
@@ -39,7 +39,7 @@ fn with_gap(disk: &MemDisk) -> Vec<(i64, i32)> {
     let second = log.segment_bases().nth(1).unwrap();
     let mut left = contents(&log);
     left.retain(|(base, _)| *base != second.0 - 2);
-    cut_end(disk, FIRST, records(2).bytes().len() as u64);
+    truncate_end(disk, FIRST, records(2).bytes().len() as u64);
     left
 }
 
@@ -52,7 +52,10 @@ fn gaps_between_segments_are_attributed_to_compaction_at_any_recovery_point() {
             let context =
                 OpenContext { clean_shutdown, ..OpenContext::unclean(Offset(0), power_lost, NOW) };
             let (log, report) = open(&disk, small(), context);
-            assert!(report.cuts.is_empty() && report.dropped_segments.is_empty(), "{report:?}");
+            assert!(
+                report.truncations.is_empty() && report.dropped_segments.is_empty(),
+                "{report:?}"
+            );
             assert_eq!((contents(&log), report.set_aside), (left, Vec::new()));
         }
     }
@@ -107,7 +110,7 @@ fn a_gap_in_an_uncompacted_log_is_a_loss_and_later_segments_are_set_aside() {
 fn torn(disk: &MemDisk) -> (Log, SetAside, Vec<u8>) {
     drop(filled(disk, LogConfig::default(), 5));
     disk.sync_dir("").unwrap();
-    cut_end(disk, FIRST, 7);
+    truncate_end(disk, FIRST, 7);
     let size = records(2).bytes().len();
     let tail = whole(disk, FIRST)[4 * size..].to_vec();
     // Add unused preallocated space after the torn batch.
@@ -158,7 +161,7 @@ fn set_aside_files_are_reported_at_each_startup_and_deleted_after_a_week() {
 fn a_full_disk_does_not_keep_a_log_with_a_torn_write_from_opening() {
     let disk = MemDisk::new();
     drop(filled(&disk, LogConfig::default(), 5));
-    cut_end(&disk, FIRST, 7);
+    truncate_end(&disk, FIRST, 7);
     let full = Fault {
         kind: FaultKind::Write,
         path: "aside".to_owned(),

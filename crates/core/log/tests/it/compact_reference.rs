@@ -72,7 +72,7 @@ impl Case {
             let (log, report) =
                 Log::open(disk.clone(), "t-0", self.config.clone(), &context).unwrap();
             assert!(
-                report.cuts.is_empty() && report.missing_before.is_none(),
+                report.truncations.is_empty() && report.missing_before.is_none(),
                 "{side} {}",
                 self.seed
             );

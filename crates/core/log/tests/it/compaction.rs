@@ -280,7 +280,7 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
                 "{changes} changes, seed {seed}, {result:?}, {report:?}, {:?}",
                 files(&disk)
             );
-            assert!(report.cuts.is_empty() && report.dropped_segments.is_empty(), "{what}");
+            assert!(report.truncations.is_empty() && report.dropped_segments.is_empty(), "{what}");
             assert_eq!(report.missing_before, None, "{what}");
             assert_eq!(log.log_end_offset(), end, "{what}");
             assert_eq!(table(&log), expected, "{what}");

@@ -29,9 +29,9 @@ fn d1_a_torn_tail_is_truncated_and_reported() {
         let (log, report) =
             open(&copy, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
         assert_eq!(contents(&log).len(), 9, "{cut}");
-        let told = &report.cuts[0];
+        let told = &report.truncations[0];
         assert_eq!((told.position, told.bytes, told.end_offset), (9 * size, cut, Offset(18)));
-        assert!(report.lines()[0].contains("cut"), "{report:?}");
+        assert!(report.lines()[0].contains("truncated"), "{report:?}");
         assert_eq!(copy.open(FIRST, OpenMode::Existing).unwrap().len().unwrap(), 9 * size);
     }
 }
@@ -43,11 +43,11 @@ fn d1_a_flip_in_the_last_batch_is_a_torn_tail() {
     flip(&disk, FIRST, 9 * size + 100);
     let (log, report) =
         open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
-    assert_eq!((contents(&log).len(), report.cuts.len()), (9, 1));
+    assert_eq!((contents(&log).len(), report.truncations.len()), (9, 1));
 }
 
 #[test]
-fn d9_a_flip_in_the_middle_is_not_cut() {
+fn d9_a_flip_in_the_middle_is_not_truncated() {
     for count in [1, 2] {
         let disk = MemDisk::new();
         let mut log = create(&disk, LogConfig::default());
@@ -91,7 +91,7 @@ fn d9_an_offset_that_overlaps_the_next_segment_is_damage() {
 }
 
 #[test]
-fn d9_damage_before_a_later_segment_is_not_cut() {
+fn d9_damage_before_a_later_segment_is_not_truncated() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     for _ in 0..30 {
@@ -116,7 +116,7 @@ fn d9_a_sector_that_a_power_loss_left_out_is_a_torn_tail() {
         open(&copy, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
     let whole = (start / size) as usize;
     assert_eq!(contents(&log).len(), whole);
-    assert!(report.cuts[0].beyond_hole);
+    assert!(report.truncations[0].beyond_hole);
     let context = OpenContext::unclean(Offset(0), false, NOW);
     assert!(
         Log::open(Arc::new(disk.clone()), DIR, LogConfig::default(), &context).is_err(),
@@ -155,7 +155,7 @@ fn d9_a_flipped_bit_is_no_hole_at_any_alignment_whatever_the_values_hold() {
                 flip(&copy, FIRST, begins[0] + at);
                 let context = OpenContext::unclean(Offset(0), true, NOW);
                 let opened = Log::open(Arc::new(copy), DIR, LogConfig::default(), &context);
-                let error = opened.map(|(_, report)| report.cuts).unwrap_err();
+                let error = opened.map(|(_, report)| report.truncations).unwrap_err();
                 assert!(
                     matches!(error, LogError::Corrupt { .. }),
                     "shift {shift}, byte {at}: {error}"
@@ -183,7 +183,7 @@ fn d9_a_lost_last_sector_with_a_single_set_bit_is_a_hole() {
     disk.open(FIRST, OpenMode::Existing).unwrap().write_at(&[0; 2], 512).unwrap();
     let (log, report) =
         open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
-    assert_eq!((log.log_end_offset(), report.cuts.len()), (Offset(0), 1));
+    assert_eq!((log.log_end_offset(), report.truncations.len()), (Offset(0), 1));
 }
 
 #[test]
@@ -204,7 +204,7 @@ fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
             assert_eq!(left, whole[..left.len()], "shift {shift}, sector {sector}: {report:?}");
             assert_eq!(
                 left.len() < whole.len(),
-                !report.cuts.is_empty(),
+                !report.truncations.is_empty(),
                 "shift {shift}, sector {sector}"
             );
             // Recovery must truncate the log unless fewer than eight bytes were zeroed: the first
@@ -238,7 +238,7 @@ fn gaps_that_compaction_left_before_the_recovery_point_lose_nothing() {
             OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
         let (log, report) = open(&disk.fork(), small(), context);
         assert!(
-            report.cuts.is_empty() && report.dropped_segments.is_empty(),
+            report.truncations.is_empty() && report.dropped_segments.is_empty(),
             "{recovery_point}: {report:?}"
         );
         assert_eq!(contents(&log).len(), 28, "{recovery_point}");

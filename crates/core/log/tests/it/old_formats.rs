@@ -80,7 +80,7 @@ fn legacy_segments_are_opened_read_unchanged_and_appended_to() {
         ] {
             let (disk, segment) = disk(magic);
             let (mut log, report) = open(&disk, config(), context);
-            assert!(report.cuts.is_empty() && report.set_aside.is_empty(), "{report:?}");
+            assert!(report.truncations.is_empty() && report.set_aside.is_empty(), "{report:?}");
             assert_eq!((log.log_end_offset(), read_all(&log)), (END, segment.clone()));
             assert_eq!(lines(&log), expected(magic));
             let place = append(&mut log, records(2));
@@ -161,7 +161,10 @@ fn damage_in_legacy_segments_is_distinguished_from_a_torn_tail() {
         let torn = disk.fork();
         torn.open(FIRST, OpenMode::Existing).unwrap().truncate(segment.len() as u64 - 1).unwrap();
         let (log, report) = open(&torn, config(), context);
-        assert_eq!((read_all(&log).len(), report.cuts.len(), report.set_aside.len()), (last, 1, 1));
+        assert_eq!(
+            (read_all(&log).len(), report.truncations.len(), report.set_aside.len()),
+            (last, 1, 1)
+        );
         flip(&disk, FIRST, ends[ends.len() - 3] as u64 + 20);
         assert!(
             Log::open(Arc::new(disk), DIR, config(), &context).is_err(),

@@ -91,7 +91,7 @@ impl Stage {
             "flip" => {
                 flip(&self.disk, &path(arguments[0]), arguments[1].parse().expect("a position"))
             }
-            "cut" => self.cut(arguments),
+            "shorten" => self.shorten(arguments),
             "remove" => self.disk.remove_file(&path(arguments[0])).expect("is there"),
             "truncate" => {
                 let offset = Offset(arguments[0].parse().expect("an offset"));
@@ -195,11 +195,11 @@ impl Stage {
         }
     }
 
-    /// `cut FILE BYTES`: removes BYTES bytes from the end of FILE.
-    fn cut(&mut self, words: &[&str]) {
+    /// `shorten FILE BYTES`: removes BYTES bytes from the end of FILE.
+    fn shorten(&mut self, words: &[&str]) {
         let file = self.disk.open(&path(words[0]), OpenMode::Existing).expect("is there");
         let bytes: u64 = words[1].parse().expect("a number");
-        file.truncate(file.len().expect("has a length") - bytes).expect("cuts");
+        file.truncate(file.len().expect("has a length") - bytes).expect("truncates");
     }
 
     fn deletable(&mut self, words: &[&str]) -> String {

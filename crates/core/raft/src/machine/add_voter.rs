@@ -71,6 +71,7 @@ impl<L: RaftLog> Raft<L> {
         let question = ApiVersionsRequest {
             client_software_name: "headwater".to_owned(),
             client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
+            ..ApiVersionsRequest::default()
         };
         self.send(address, Purpose::Versions(ticket), question);
 

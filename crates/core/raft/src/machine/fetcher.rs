@@ -328,8 +328,8 @@ impl<L: RaftLog> Raft<L> {
         let offset = self.common_end(diverging);
         if offset < self.high_watermark {
             return Err(FetchFailure::Fatal(format!(
-                "the quorum's leader asks to cut the metadata log at offset {offset}, and records \
-                 below {} are committed",
+                "the quorum's leader asks to truncate the metadata log at offset {offset}, and \
+                 records below {} are committed",
                 self.high_watermark
             )));
         }

@@ -18,7 +18,7 @@ pub(crate) enum Form {
     /// The schema text as the registry stores it, but with attributes and aliases sorted, and each
     /// default converted to its field's type.
     Normalized,
-    /// The normalized form of releases up to 0.2.0, in which names can conflict.
+    /// The first normalized form, in which names can conflict. Stored schemas may have it.
     FormerlyNormalized,
     /// The schema as the registry stores it, but with the definitions of referenced types inlined.
     Resolved,

@@ -110,6 +110,7 @@ impl From<String> for Materialized {
 
 /// Which queries a store supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum StoreKind {
     /// One value for each key.
     KeyValue,

@@ -35,7 +35,7 @@ pub(super) const CUT_PREFIX: &str = "headwater:cut:";
 pub const SPLIT_NOTE: &str = "split";
 
 /// The beginning of a warning's entry, whose value is a time. `[code] `, or `[code!] ` for a severe
-/// warning, and then the text follow. Release 0.3.0 wrote only the text.
+/// warning, and then the text follow. A stored entry may have only the text.
 const WARNING_PREFIX: &str = "headwater:warning:";
 /// The limit for a task's warnings, which keeps its metadata within the default
 /// `offset.metadata.max.bytes`. Above it, the oldest ones become [`OTHER_WARNINGS`], the severe

@@ -57,6 +57,7 @@ pub struct CommitOffset {
 
 /// Counters since the task was created, and gauges.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct TaskMetrics {
     /// The number of input records processed.
     pub processed_records: u64,

@@ -324,7 +324,7 @@ mod tests {
         assert!(columns("new", "a").repeats(&columns("old", "a")));
         assert!(!columns("old", "a, b").repeats(&columns("old", "a")));
 
-        // Release 0.3.0 has stored no fingerprints.
+        // A stored gap may have no fingerprint.
         assert!(columns("old", "a").repeats(&gap(kinds::GENERATED_COLUMNS, "old")));
         assert!(!columns("new", "a, b").repeats(&gap(kinds::GENERATED_COLUMNS, "old")));
     }

@@ -93,7 +93,7 @@ impl SinkConnector for List {
 
 #[async_trait]
 impl SinkTask for List {
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
+    async fn put(&mut self, records: &[SinkRecord], bad: &mut PutContext) -> Result<Durable> {
         for (index, record) in records.iter().enumerate() {
             match self.id_of(&record.record) {
                 Some(id) => self.items().push(id),

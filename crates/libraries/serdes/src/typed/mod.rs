@@ -31,6 +31,7 @@ const MAX_OWN_PREFIXES: usize = 16;
 
 /// Which schema a serializer writes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum SchemaSelection {
     /// The Rust type's schema, which is registered if it is new (`auto.register.schemas=true`).
     #[default]

@@ -57,8 +57,8 @@ impl CommitInfo {
         out
     }
 
-    /// Decodes a committed offset's metadata; `None` if a tool, Kafka Streams or an earlier release
-    /// committed it.
+    /// Decodes a committed offset's metadata; `None` if it lacks this entry, as after a commit by a
+    /// tool or by Kafka Streams.
     pub(crate) fn of(committed: &CommittedOffset) -> Option<CommitInfo> {
         CommitInfo::decode(&OffsetMetadata::decode(&committed.metadata)?.extension)
     }

@@ -1,8 +1,7 @@
 //! The records that store gaps among the source offsets.
 //!
-//! To Java workers and to earlier releases they are the offsets of a connector with an empty name,
-//! which cannot exist. A gap has two records, so that a task and an operator never overwrite each
-//! other's change:
+//! To Java workers they are the offsets of a connector with an empty name, which cannot exist. A
+//! gap has two records, so that a task and an operator never overwrite each other's change:
 //!
 //! | Key | Value | Writer |
 //! | --- | --- | --- |

@@ -8,8 +8,8 @@ use std::time::Duration;
 use headwater_connect_data::{ConfigDef, Record, SchemaAndValue, Setting};
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::{
-    BadRecords, Boundary, ConnectError, Connector, Context, Durable, Fields, Flush, Plugin,
-    Problem, Progress, Properties, RecordFailure, Result, SinkConnector, SinkRecord, SinkTask,
+    Boundary, ConnectError, Connector, Context, Durable, Fields, Flush, Plugin, Problem, Progress,
+    Properties, PutContext, RecordFailure, Result, SinkConnector, SinkRecord, SinkTask,
     SourceBatch, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
@@ -300,7 +300,7 @@ impl MemoryTask {
     async fn put_slowly(
         &self,
         records: &[SinkRecord],
-        put: &mut BadRecords,
+        put: &mut PutContext,
         delay: Duration,
     ) -> Result<Durable> {
         for (index, record) in records.iter().enumerate() {
@@ -331,7 +331,7 @@ impl SinkTask for MemoryTask {
         with(&self.properties["name"], |system| system.commits_early)
     }
 
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
+    async fn put(&mut self, records: &[SinkRecord], bad: &mut PutContext) -> Result<Durable> {
         if self.keeps_transactions() {
             bad.confirm_assignment().await?;
         }

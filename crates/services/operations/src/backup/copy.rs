@@ -9,7 +9,7 @@ use headwater_client::config::Properties;
 use headwater_client::{Consumer, ErrorCode, Runtime, TopicPartition};
 use headwater_streams_formats::is_repartition_topic;
 
-use super::cut::Cut;
+use super::consistency_point::ConsistencyPoint;
 use super::outage::offline_partitions;
 use super::records::RecordWriter;
 use super::save::Run;
@@ -45,15 +45,19 @@ impl Job {
 
 impl Run<'_> {
     /// Copies the records that are committed at the backup's consistency point.
-    pub(super) async fn copy(&mut self, cut: &Cut, observer: &mut dyn Observer) -> Result<()> {
+    pub(super) async fn copy(
+        &mut self,
+        point: &ConsistencyPoint,
+        observer: &mut dyn Observer,
+    ) -> Result<()> {
         let mut jobs = Vec::new();
         let mut tails = Vec::new();
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
-            let end = cut.end_offsets[&name];
+            let end = point.end_offsets[&name];
             let log = self.scan(&name);
             let scan = async |first| log.uncommitted(first..end).await;
             let uncommitted =
-                match log.read_retained(cut.stable_offsets[&name].max(start), scan).await {
+                match log.read_retained(point.stable_offsets[&name].max(start), scan).await {
                     Ok(uncommitted) => uncommitted,
                     Err(error) => {
                         self.fail(&name, &error);

@@ -17,11 +17,11 @@ use crate::share_state::{self, Deliveries};
 pub(super) type ShareDeliveries = BTreeMap<TopicPartition, BTreeMap<String, Vec<Deliveries>>>;
 
 impl Run<'_> {
-    /// Reads the state of the share groups with a backlog. This must precede the cut, so that the
-    /// backup has what a consumer wrote for each record that it has finished.
+    /// Reads the state of the share groups with a backlog. This must precede the consistency point,
+    /// so that the backup has what a consumer wrote for each record that it has finished.
     pub(super) async fn read_deliveries(&mut self) -> ShareDeliveries {
         let mut found = ShareDeliveries::new();
-        // The cut reports it if the groups cannot be listed.
+        // The search for the consistency point reports it if the groups cannot be listed.
         let listed = groups::list(self.admin).await.unwrap_or_default();
         for Group { id, .. } in listed.into_keys().filter(|group| group.is_share) {
             if let Err(error) = self.read_group_deliveries(&id, &mut found).await {

@@ -154,7 +154,7 @@ pub(super) fn topic_states(manifest: &Manifest) -> TopicStates {
 
 /// The error for a `--state-of` that precedes all runs.
 pub(super) fn no_earlier_run(manifest: &Manifest) -> Error {
-    let first_ms = manifest.runs.first().map_or(manifest.time_ms, |run| run.cut_ms);
+    let first_ms = manifest.runs.first().map_or(manifest.time_ms, |run| run.point_ms);
     Error::Refused(format!(
         "The backup has no run before that time. The first is --state-of {first_ms}."
     ))
@@ -168,16 +168,16 @@ pub(super) fn name_and_id(selector: &str) -> Option<(&str, Uuid)> {
 }
 
 /// Writes the files with the state that a manifest has, and adds its run to `runs` unless nothing
-/// has changed since the last one. `cut_ms` is when the offsets had been read.
+/// has changed since the last one. `point_ms` is when the offsets had been read.
 pub(super) fn save_run(
     directory: &BackupDirectory,
     manifest: &Manifest,
-    cut_ms: i64,
+    point_ms: i64,
     runs: &mut Vec<SavedRun>,
 ) -> Result<()> {
     let run = SavedRun {
         start_ms: manifest.time_ms,
-        cut_ms,
+        point_ms,
         cluster: directory.write_state(&ClusterState::of(manifest))?,
         topics: directory.write_state(&topic_states(manifest))?,
     };

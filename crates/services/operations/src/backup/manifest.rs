@@ -54,7 +54,8 @@ pub(crate) struct Manifest {
 pub(crate) struct SavedRun {
     pub start_ms: i64,
     /// When the run had read the group offsets and the end offsets.
-    pub cut_ms: i64,
+    #[serde(rename = "cut_ms")]
+    pub point_ms: i64,
     pub cluster: String,
     pub topics: String,
 }

@@ -13,9 +13,9 @@
 pub(crate) mod cluster_state;
 pub(crate) mod commit_metadata;
 mod commit_pause;
+mod consistency_point;
 mod contents;
 mod copy;
-mod cut;
 mod damage;
 mod deliveries;
 mod directory;

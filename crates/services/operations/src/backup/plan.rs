@@ -337,7 +337,7 @@ fn select<'a>(
 ) -> Result<Vec<&'a Topic>> {
     let until_ms = options.until_ms.or(options.state_ms).unwrap_or(i64::MAX);
     let mut chosen = BTreeMap::<&str, &Topic>::new();
-    // Skip Apache Kafka's remote log metadata topic, which earlier releases backed up: it is valid
+    // Skip Apache Kafka's remote log metadata topic, which a stored backup may contain: it is valid
     // only in its own cluster.
     let restorable = || manifest.topics.iter().filter(|topic| topic.name != METADATA_TOPIC);
     for topic in restorable() {

@@ -15,7 +15,7 @@ use headwater_health::PartitionRange;
 use headwater_health::words::things;
 use serde::Serialize;
 
-use super::cut::{self, Cut};
+use super::consistency_point::{self, ConsistencyPoint};
 use super::directory::{BackupDirectory, check_length};
 use super::manifest::{Manifest, Partition, Topic};
 use super::topics::Listing;
@@ -72,7 +72,7 @@ pub async fn backup(
         )));
     }
 
-    // Earlier releases kept only the state of the last run.
+    // A manifest without `runs` has only the state of the last run.
     if manifest.runs.is_empty()
         && let Some(earlier) = directory.committed()?
     {
@@ -95,7 +95,7 @@ pub async fn backup(
         failures: Losses::new(),
         notes: BTreeSet::new(),
         added_records: 0,
-        cut_ms: 0,
+        point_ms: 0,
         saved_at_ms: runtime.now().as_millis(),
     };
 
@@ -145,7 +145,7 @@ pub(super) struct Run<'a> {
     /// earlier copies that they replace.
     pub added_records: i64,
     /// When this round had read the group offsets and the end offsets.
-    cut_ms: i64,
+    point_ms: i64,
     /// When the progress was last saved, on the runtime's clock.
     pub saved_at_ms: u64,
 }
@@ -220,7 +220,9 @@ impl Run<'_> {
             match round.await {
                 Err(Error::Client(error)) => {
                     *self = previous;
-                    doubts.push(format!("The run could not choose a later cut: {error}"));
+                    doubts.push(format!(
+                        "The run could not choose a later consistency point: {error}"
+                    ));
                     break;
                 }
                 outcome => doubts = outcome?,
@@ -272,25 +274,25 @@ impl Run<'_> {
 
         let mut deliveries = self.read_deliveries().await;
         let time_ms = self.runtime.wall_clock_ms();
-        let cut = cut::take(
+        let point = consistency_point::take(
             self.runtime,
             self.admin,
             self.partitions.keys().cloned().collect(),
             &mut self.failures,
         )
         .await;
-        self.cut_ms = self.runtime.wall_clock_ms();
-        self.partitions.retain(|name, _| cut.end_offsets.contains_key(name));
+        self.point_ms = self.runtime.wall_clock_ms();
+        self.partitions.retain(|name, _| point.end_offsets.contains_key(name));
         let has_all_partitions = self.list_topics().await?.has_same_partitions(listing);
 
-        self.store_group_offsets(&cut);
-        self.report_unread_groups(&cut.group_errors);
-        for name in cut.end_offsets.keys() {
+        self.store_group_offsets(&point);
+        self.report_unread_groups(&point.group_errors);
+        for name in point.end_offsets.keys() {
             self.stored(name).share_deliveries = deliveries.remove(name).unwrap_or_default();
         }
 
         let with_tails = self.partitions_with_tails();
-        self.copy(&cut, observer).await?;
+        self.copy(&point, observer).await?;
         earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());
         self.roll_back_failed(with_tails);
         self.finish_restarted(restarted);
@@ -366,16 +368,20 @@ impl Run<'_> {
 
     /// Stores the groups' offsets in the manifest. Groups and partitions that could not be read
     /// keep those of the previous backup.
-    fn store_group_offsets(&mut self, cut: &Cut) {
+    fn store_group_offsets(&mut self, point: &ConsistencyPoint) {
         let unread = BTreeSet::from_iter(
-            cut.groups.iter().filter(|(_, offsets)| offsets.is_none()).map(|(group, _)| &group.id),
+            point
+                .groups
+                .iter()
+                .filter(|(_, offsets)| offsets.is_none())
+                .map(|(group, _)| &group.id),
         );
-        if cut.has_all_groups {
-            cut.end_offsets.keys().for_each(|name| self.stored(name).retain_groups(&unread));
+        if point.has_all_groups {
+            point.end_offsets.keys().for_each(|name| self.stored(name).retain_groups(&unread));
         }
-        for (group, offsets) in &cut.groups {
+        for (group, offsets) in &point.groups {
             for (name, committed) in
-                offsets.iter().flatten().filter(|(name, _)| cut.end_offsets.contains_key(name))
+                offsets.iter().flatten().filter(|(name, _)| point.end_offsets.contains_key(name))
             {
                 self.stored(name).set_offset(group, committed);
             }
@@ -384,7 +390,7 @@ impl Run<'_> {
 
     fn save_history(&mut self) -> Result<()> {
         let mut runs = std::mem::take(&mut self.manifest.runs);
-        history::save_run(self.directory, &self.manifest, self.cut_ms, &mut runs)?;
+        history::save_run(self.directory, &self.manifest, self.point_ms, &mut runs)?;
 
         let forgotten = history::forget_missing(self.directory, &mut runs);
         if forgotten > 0 {

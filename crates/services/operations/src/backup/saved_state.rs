@@ -55,7 +55,7 @@ impl SavedState {
 
         let chosen_ms = options.state_ms.or(options.until_ms);
         let run = match chosen_ms {
-            Some(time_ms) => manifest.runs.iter().rfind(|run| run.cut_ms <= time_ms),
+            Some(time_ms) => manifest.runs.iter().rfind(|run| run.point_ms <= time_ms),
             // A deleted topic has the offsets of the last run that found it. The runs since may
             // have seen a rebuilt cluster, which had lost its ACLs too.
             None => topics
@@ -99,7 +99,7 @@ impl SavedState {
 
         self.notes.push(format!(
             "Group offsets, settings, quotas and ACLs are those of an earlier run: --state-of {}.",
-            run.cut_ms
+            run.point_ms
         ));
     }
 

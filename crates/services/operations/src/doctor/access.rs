@@ -37,7 +37,7 @@ impl Access {
         self.protected_topics.push(protected(Topic, PROTECTED_TOPICS));
         self.has_lenient_subjects |= is(STRICT_SUBJECTS, "false");
 
-        // A broker of an earlier release has no profile, whatever it protects.
+        // A broker without this setting, such as Apache Kafka's, has no profile.
         if value(PROFILE).is_some() {
             self.profiles.push((id.to_owned(), is(PROFILE, SECURED)));
         }

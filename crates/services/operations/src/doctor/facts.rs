@@ -129,7 +129,7 @@ pub(super) struct OpenTransaction {
     pub transactional_id: Option<String>,
 }
 
-/// The stored settings that brokers ignore. Apache Kafka and releases before 0.4.0 report none.
+/// The stored settings that brokers ignore. Apache Kafka reports none.
 #[derive(Clone, Debug, Default)]
 pub(super) struct IgnoredSettings {
     /// The key is the setting's name and the id of its broker, unless it is a cluster-wide default.

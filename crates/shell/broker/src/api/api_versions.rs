@@ -11,8 +11,8 @@ use headwater_base::error_code::ErrorCode;
 use headwater_controller::features;
 use headwater_metadata::Image;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages_4_4::api_versions_request::ApiVersionsRequest;
-use headwater_protocol::messages_4_4::api_versions_response::{
+use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
+use headwater_protocol::messages::api_versions_response::{
     ApiVersion, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
 
@@ -22,7 +22,11 @@ pub const ROW: Row = Row { key: ApiKey::ApiVersions, decides: ApiHandler::Both(h
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ApiVersionsRequest = request.decode(body)?;
-    request.peer.library.identify(request.version, &message.client_software_name);
+    request.peer.library.identify(
+        request.version,
+        &message.client_software_name,
+        &message.client_software_version,
+    );
     if let Err(error) = check(request, &message) {
         let error_code = error.code();
         return Ok(request

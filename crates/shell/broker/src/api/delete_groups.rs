@@ -9,8 +9,8 @@ use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_group::DeleteGroup;
 use headwater_group::share::BeginStateDeletion;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
-use headwater_protocol::messages_4_4::delete_groups_response::{
+use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
+use headwater_protocol::messages::delete_groups_response::{
     DeletableGroupResult, DeleteGroupsResponse,
 };
 

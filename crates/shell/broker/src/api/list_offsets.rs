@@ -108,7 +108,7 @@ async fn look_up_tiered(
     for topic in request.topics.iter().filter(|topic| !denied.contains(&topic.name)) {
         for wanted in &topic.partitions {
             let partition = broker.partition(&topic.name, wanted.partition_index).ok();
-            let Some(partition) = partition.filter(|it| it.settings().tier.is_enabled) else {
+            let Some(partition) = partition.filter(|it| it.settings().topic.tier.is_enabled) else {
                 continue;
             };
 

@@ -10,8 +10,8 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
 use headwater_group::streams::DescribeStreamsGroup;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages_4_4::streams_group_describe_response::{
+use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
+use headwater_protocol::messages::streams_group_describe_response::{
     DescribedGroup, StreamsGroupDescribeResponse,
 };
 

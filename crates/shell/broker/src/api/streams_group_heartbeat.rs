@@ -28,7 +28,7 @@ use headwater_protocol::messages::create_topics_request::{CreatableTopic, Create
 use headwater_protocol::messages::create_topics_response::{
     CreatableTopicResult, CreateTopicsResponse,
 };
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, Topology,
 };
 use headwater_protocol::{Message, Reader, Writer};

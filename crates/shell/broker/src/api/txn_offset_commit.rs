@@ -14,10 +14,10 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, ProducerEpoch, ProducerId, Resource};
 use headwater_group::CommitTransactionalOffsets;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages_4_4::txn_offset_commit_request::{
+use headwater_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestTopic,
 };
-use headwater_protocol::messages_4_4::txn_offset_commit_response::{
+use headwater_protocol::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 use headwater_storage::partition::TransactionalBatch;

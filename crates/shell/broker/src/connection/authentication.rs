@@ -19,15 +19,15 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::config::node::{ListenerLogins, Mechanism, SaslMechanism};
+use headwater_base::config::node::{ListenerLogins, SaslMechanism};
 use headwater_base::{ErrorCode, Principal};
 use headwater_metadata::Image;
 use headwater_metadata::scram::ScramCredential;
+use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use headwater_protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
 use headwater_protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use headwater_protocol::messages::sasl_handshake_response::SaslHandshakeResponse;
-use headwater_protocol::messages_4_4::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::{ApiKey, Message, Reader};
 use headwater_runtime::Tick;
 use headwater_security::acl::Groups;
@@ -216,8 +216,8 @@ impl Login {
         }
         let is_bare = request.answerer.version == 0;
         let exchange = match mechanism {
-            Mechanism::BuiltIn(mechanism) => AnyExchange::BuiltIn(Exchange::new(mechanism)),
-            Mechanism::Gssapi => AnyExchange::AwaitsTicket,
+            SaslMechanism::Gssapi => AnyExchange::AwaitsTicket,
+            _ => AnyExchange::BuiltIn(Exchange::new(mechanism)),
         };
         self.state = State::Exchange { exchange, is_bare };
         Ok(Progress::Answer(answer))
@@ -248,14 +248,14 @@ impl Login {
                 };
                 let step = exchange.step(message, &users, random);
                 self.groups = users.groups.take();
-                (Mechanism::BuiltIn(exchange.mechanism()), step)
+                (exchange.mechanism(), step)
             }
             AnyExchange::AwaitsTicket => {
                 let tickets = &request.server.logins.tickets;
                 return Progress::Verifying(tickets.verify(request.listener, message.to_vec()));
             }
             AnyExchange::Gssapi(exchange) => {
-                (Mechanism::Gssapi, exchange.step(message).map_err(|it| it.refusal()))
+                (SaslMechanism::Gssapi, exchange.step(message).map_err(|it| it.refusal()))
             }
         };
 
@@ -281,19 +281,19 @@ impl Login {
             Err(rejection) => Err(rejection.refusal()),
         };
 
-        self.respond(request, Mechanism::Gssapi, step)
+        self.respond(request, SaslMechanism::Gssapi, step)
     }
 
     fn respond(
         &self,
         request: &LoginRequest<'_>,
-        mechanism: Mechanism,
+        mechanism: SaslMechanism,
         step: Result<Step, Refusal>,
     ) -> Progress {
         let is_bare = self.is_bare();
         let answer = |auth_bytes: Vec<u8>, session_lifetime_ms: i64| {
             // GSSAPI has no final message from the server, whereas PLAIN has an empty one.
-            if is_bare && mechanism == Mechanism::Gssapi && auth_bytes.is_empty() {
+            if is_bare && mechanism == SaslMechanism::Gssapi && auth_bytes.is_empty() {
                 return Response::bytes(Vec::new());
             }
             if is_bare {

@@ -20,7 +20,7 @@ use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGro
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::offset_commit_response::OffsetCommitResponse;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
-use headwater_protocol::messages_4_4::txn_offset_commit_response::TxnOffsetCommitResponse;
+use headwater_protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
 use headwater_storage::partition::Verification;
 use headwater_transaction::{ConfirmLeadership, Outcome, ProducerIdAndEpoch, Refusal, Shard};
 

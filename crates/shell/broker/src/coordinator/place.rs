@@ -14,9 +14,9 @@ pub(super) fn former_place(key: &str, count: i32) -> i32 {
     (string_hash(key) & i32::MAX) % count
 }
 
-/// Earlier builds stored some keys in the wrong coordinator partition. Given the wrong partition,
-/// this returns the correct one, and vice versa. That works because the old hash and the correct
-/// hash add up to 2³¹.
+/// A stored log may have keys in the wrong coordinator partition. Given the wrong partition, this
+/// returns the correct one, and vice versa. That works because the old hash and the correct hash
+/// add up to 2³¹.
 pub(super) fn partner(partition: i32, count: i32) -> i32 {
     ((i32::MAX - partition) % count + 1) % count
 }

@@ -104,8 +104,8 @@ impl CoordinatorService for ShareService {
         self.config.groups().share_coordinator.load_buffer
     }
 
-    /// Returns an empty set. This method is used only to move state that an earlier release wrote
-    /// to the wrong coordinator partition, which never happened to share state.
+    /// Returns an empty set. This method is used only to move state that is stored in the wrong
+    /// coordinator partition, which share state never is.
     fn keys(_: &Shard) -> BTreeSet<Arc<str>> {
         BTreeSet::new()
     }

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use headwater_base::config::kerberos::{KerberosService, Keytab, RULES, TicketSource};
 use headwater_base::config::login::Login;
-use headwater_base::config::node::{Mechanism, NodeConfig};
+use headwater_base::config::node::{NodeConfig, SaslMechanism};
 use headwater_runtime::gssapi::{self, Accepted, Credential, GssError, SecurityContext};
 use headwater_runtime::{IoPool, Runtime};
 use headwater_security::gssapi::{NO_SECURITY_LAYER, is_acceptable_choice};
@@ -70,7 +70,7 @@ impl Rejection {
 
     pub(crate) fn refusal(&self) -> Refusal {
         let detail: String = self.to_string().chars().take(MAX_DETAIL_CHARS).collect();
-        Refusal::invalid(Mechanism::Gssapi, detail)
+        Refusal::invalid(SaslMechanism::Gssapi, detail)
     }
 }
 

@@ -86,7 +86,7 @@ impl Lag {
 
         if self.bounds.is_some_and(|it| offset >= it.high_watermark) {
             // Every record is only in remote storage, so estimate the age from local retention.
-            let retention_ms = replica.settings().tier.local_retention.ms.max(0);
+            let retention_ms = replica.settings().topic.tier.local_retention.ms.max(0);
             self.timestamp_ms = Some(now_ms.saturating_sub(retention_ms));
         } else if let Ok(bytes) = read_replica(replica, offset, 1, true) {
             self.timestamp_ms = first_timestamp(&bytes);

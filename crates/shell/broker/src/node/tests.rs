@@ -80,6 +80,7 @@ fn the_controller_answers_before_there_is_a_leader_and_the_broker_once_it_is_unf
         let request = ApiVersionsRequest {
             client_software_name: "test".to_owned(),
             client_software_version: "1".to_owned(),
+            ..ApiVersionsRequest::default()
         };
         let versions = ask(&controller, 3, &request).await;
         assert_eq!((versions.error_code, versions.finalized_features_epoch), (0, -1));

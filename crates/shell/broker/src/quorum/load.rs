@@ -191,7 +191,8 @@ fn bootstrap(
         return Ok(config.default_bootstrap.clone());
     }
     // Look for the bootstrap records in `bootstrap.checkpoint`, then in the first snapshot, where
-    // Kafka 4.4 writes them (KIP-1170). Earlier releases write only the voters to that snapshot.
+    // Kafka 4.4 writes them (KIP-1170). Headwater and Kafka 4.3 write only the voters to that
+    // snapshot.
     let first_snapshot =
         format!("{}/{}", headwater_raft::METADATA_DIR, SnapshotId::BOOTSTRAP.file_name());
     for path in [BOOTSTRAP_FILE_NAME, first_snapshot.as_str()] {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_base::config::node::Mechanism;
+use headwater_base::config::node::SaslMechanism;
 use headwater_runtime::Tick;
 
 /// The minimum interval between re-authentications
@@ -11,7 +11,7 @@ const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug)]
 pub struct Session {
-    pub(crate) mechanism: Mechanism,
+    pub(crate) mechanism: SaslMechanism,
     /// Whether the client supports re-authentication.
     pub(crate) is_renewable: bool,
     /// The time of the last re-authentication.

@@ -228,7 +228,7 @@ async fn resolve_start(
                 .context
                 .remote
                 .as_ref()
-                .filter(|_| log.settings().tier.is_enabled)
+                .filter(|_| log.settings().topic.tier.is_enabled)
             {
                 Some(remote) => remote.search(&log, TimeQuery::From(since_ms), None).await?,
                 None => {

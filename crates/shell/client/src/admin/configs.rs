@@ -19,6 +19,7 @@ use crate::net::routing::Target;
 /// The type of a configuration resource (`ConfigResource.Type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(i8)]
+#[non_exhaustive]
 pub enum ResourceType {
     /// A topic's configuration.
     Topic = 2,

@@ -136,10 +136,27 @@ impl Admin {
         request: &R,
         timeout: Duration,
     ) -> Result<R::Response> {
+        self.call_once_up_to(R::MAX_VERSION, target, request, timeout).await
+    }
+
+    /// As [`Admin::call_once`], in a version no higher than `highest`.
+    ///
+    /// # Errors
+    /// As [`Admin::call_once`].
+    pub async fn call_once_up_to<R: Request>(
+        &self,
+        highest: i16,
+        target: &Target,
+        request: &R,
+        timeout: Duration,
+    ) -> Result<R::Response> {
         let deadline = self.cluster.now() + timeout;
         let link = self.cluster.route(target, deadline).await?;
-        let response = self
-            .invalidate_target_on_error(target, self.cluster.ask(&link, request, deadline).await)?;
+        let exchange = async {
+            let version = link.ready().await?.pick(R::API, 0, highest)?;
+            self.cluster.exchange(&link, version, request, deadline).await
+        };
+        let response = self.invalidate_target_on_error(target, exchange.await)?;
         if Admin::codes_of(&response).iter().any(|code| code.is_retriable()) {
             self.cluster.lost(target);
         }

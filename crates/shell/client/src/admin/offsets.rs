@@ -18,6 +18,7 @@ use headwater_runtime::Tick;
 
 /// Selects the offset to look up in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum OffsetSpec {
     /// The log start offset.
     Earliest,
@@ -72,6 +73,7 @@ pub enum IsolationLevel {
 
 /// The result of a ListOffsets lookup for one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct ListedOffset {
     /// The offset; −1 if no record has the requested timestamp or a later one.
     pub offset: i64,

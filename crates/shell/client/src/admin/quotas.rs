@@ -17,6 +17,7 @@ use crate::net::routing::Target;
 
 /// The type of a quota entity's component (`ClientQuotaEntity`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
 pub enum QuotaEntityType {
     /// The quota applies to a user.
     User,

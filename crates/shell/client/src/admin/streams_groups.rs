@@ -3,10 +3,10 @@
 
 use headwater_macros::boxed;
 use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages::streams_group_describe_response::DescribedGroup;
+use headwater_protocol::messages::streams_group_describe_response::{
+    DescribedGroup, TopologyDescription,
+};
 use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
-use headwater_protocol::messages_4_4::streams_group_describe_request as extended;
-use headwater_protocol::messages_4_4::streams_group_describe_response::TopologyDescription;
 
 use super::groups::no_answer;
 use super::{Admin, Each};
@@ -29,6 +29,7 @@ impl Admin {
             let request = || StreamsGroupDescribeRequest {
                 group_ids: vec![group.clone()],
                 include_authorized_operations: false,
+                include_topology_description: false,
             };
             let result = self
                 .of_group("describeStreamsGroups", group, request, |response| {
@@ -52,7 +53,7 @@ impl Admin {
         &self,
         group: &str,
     ) -> Result<Option<TopologyDescription>> {
-        let request = || extended::StreamsGroupDescribeRequest {
+        let request = || StreamsGroupDescribeRequest {
             group_ids: vec![group.to_owned()],
             include_authorized_operations: false,
             include_topology_description: true,

@@ -74,6 +74,7 @@ pub struct NewPartitions {
 
 /// One entry in the list of a cluster's topics.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct TopicListing {
     /// The topic name.
     pub name: String,

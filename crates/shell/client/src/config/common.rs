@@ -9,6 +9,7 @@ use crate::machine::backoff::Backoff;
 
 /// What to do when no known broker can be reached (`metadata.recovery.strategy`, KIP-899).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum RecoveryStrategy {
     /// Begin again with the bootstrap servers.
     Rebootstrap,
@@ -19,6 +20,7 @@ pub enum RecoveryStrategy {
 
 /// Settings for connections, metadata and retries.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct ClientConfig {
     /// `bootstrap.servers`, with the security settings selected by `security.protocol`.
     pub bootstrap: Bootstrap,

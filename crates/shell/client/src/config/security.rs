@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use headwater_base::config::ConfigError;
 use headwater_base::config::login::Login;
-use headwater_base::config::node::Mechanism;
+use headwater_base::config::node::SaslMechanism;
 use headwater_base::config::oauth::Settings;
 use headwater_base::config::stores::{key_store, trust_store};
 use headwater_link::CredentialSource;
@@ -71,7 +71,7 @@ fn refused(message: impl Into<String>) -> Error {
 
 fn login(loaded: &Loaded) -> Result<Login> {
     let name = loaded.text("sasl.mechanism").unwrap_or_default();
-    let mechanism = Mechanism::of(name).ok_or_else(|| {
+    let mechanism = SaslMechanism::of(name).ok_or_else(|| {
         refused(format!(
             "sasl.mechanism={name} is not supported by this client, only PLAIN, SCRAM-SHA-256, \
              SCRAM-SHA-512, OAUTHBEARER and GSSAPI"
@@ -80,7 +80,7 @@ fn login(loaded: &Loaded) -> Result<Login> {
     let settings = Settings::new(mechanism, String::new(), |key| Ok(loaded.value(key).clone()))?;
     let login = Login::read(mechanism, &settings)?;
 
-    if mechanism == Mechanism::Gssapi {
+    if mechanism == SaslMechanism::Gssapi {
         gssapi::load().map_err(|error| refused(error.to_string()))?;
     }
     Ok(login)

@@ -10,6 +10,7 @@ use crate::machine::assignor::Assignor;
 /// Where to start without a committed offset, or when the position is out of range
 /// (`auto.offset.reset`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum ResetPolicy {
     /// Resets to the log start offset.
     Earliest,
@@ -23,6 +24,7 @@ pub enum ResetPolicy {
 
 /// The rebalance protocol (`group.protocol`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum GroupProtocol {
     /// All members join, and the group leader assigns the partitions.
     Classic,
@@ -39,6 +41,7 @@ const SHARE_ONLY: &[&str] = &["share.acknowledgement.mode", "share.acquire.mode"
 
 /// The consumer's configuration.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct ConsumerConfig {
     /// Settings common to all clients.
     pub client: ClientConfig,

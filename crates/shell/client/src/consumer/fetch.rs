@@ -16,10 +16,10 @@ use headwater_protocol::{ApiKey, Reader};
 use headwater_runtime::sync::select2;
 
 use super::schedule::{BrokerFetches, Round, Schedule};
-use super::state::Fetched;
 use super::{Core, positions};
 use crate::admin::{IsolationLevel, partition};
 use crate::error::{Error, ErrorKind, Result};
+use crate::machine::decode::BatchReader;
 use crate::machine::metadata::Broker;
 use crate::machine::session::Asked;
 use crate::net::cluster::Topics;
@@ -366,7 +366,7 @@ fn take_partition(
         true => (Arc::new(source[range.clone()].to_vec()), 0..range.len()),
         false => (source.clone(), range),
     };
-    let mut fetched = Fetched::new(source, range, offset, aborted, core.config.check_crcs);
+    let mut fetched = BatchReader::new(source, range, offset, aborted, core.config.check_crcs);
     fetched.topic_id = topic_id;
     it.fetched.push_back(fetched);
 }

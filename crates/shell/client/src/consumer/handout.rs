@@ -1,7 +1,5 @@
 //! Returns fetched records to the application. Positions advance only here.
 
-use std::sync::Arc;
-
 use headwater_records::Scratch;
 
 use super::Core;
@@ -37,7 +35,7 @@ impl Assigned {
     fn advance(
         &mut self,
         budget: &mut PollBudget,
-        mut take: impl FnMut(&mut BatchReader<Arc<Vec<u8>>>, &mut PollBudget) -> Taken,
+        mut take: impl FnMut(&mut BatchReader, &mut PollBudget) -> Taken,
     ) -> Taken {
         let mut total = 0;
         while let Some(fetched) = self.fetched.front_mut().filter(|_| budget.records > 0) {

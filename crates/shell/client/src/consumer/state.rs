@@ -12,9 +12,6 @@ use crate::error::Error;
 use crate::machine::decode::BatchReader;
 use crate::position::Discontinuity;
 
-/// One partition's data from a fetch response.
-pub(super) type Fetched = BatchReader<Arc<Vec<u8>>>;
-
 /// The maximum number of prefetched responses that the consumer buffers per partition.
 pub(super) const AHEAD: usize = 2;
 
@@ -71,7 +68,7 @@ pub(super) struct Assigned {
     pub(super) reset: Option<OffsetSpec>,
     pub(super) paused: bool,
     pub(super) hold: DeferredWork,
-    pub(super) fetched: VecDeque<Fetched>,
+    pub(super) fetched: VecDeque<BatchReader>,
     /// The broker whose fetches include the partition. While one of them is in flight, the partition
     /// is not requested again.
     pub(super) fetched_from: Option<i32>,
@@ -179,7 +176,7 @@ impl Assigned {
         {
             return None;
         }
-        Some(self.fetched.back().map_or(position.offset, Fetched::end))
+        Some(self.fetched.back().map_or(position.offset, BatchReader::end))
     }
 
     /// The next offset to fetch ([`Assigned::fetch_offset`]); `None` until the position has been

@@ -2,9 +2,7 @@
 //! positions.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::fmt::Debug;
-use std::ops::{Deref, Range};
-use std::rc::Rc;
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_base::Uuid;
@@ -41,18 +39,19 @@ pub struct BatchInfo {
     pub size_bytes: usize,
 }
 
-/// A buffer shared by the records decoded from it.
-pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
-    /// The shared handle through which each decoded record keeps its batch's buffer alive.
-    type Source: Clone + Debug;
-
-    /// Wraps this buffer, which holds the uncompressed records of `batch`, in the shared reference
-    /// that each decoded record keeps.
-    fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
-
-    /// Stores the topic id in a batch's shared buffer handle, before the decoded records get their
-    /// copies of it. Does nothing for handle types that keep no topic id.
-    fn set_topic_id(_source: &mut Self::Source, _topic_id: Uuid) {}
+impl BatchInfo {
+    fn of(batch: &BatchView<'_>) -> Self {
+        Self {
+            base_offset: batch.base_offset.0,
+            last_offset: batch.last_offset().0,
+            producer_id: batch.producer_id.0,
+            producer_epoch: batch.producer_epoch.0,
+            base_sequence: batch.base_sequence,
+            is_transactional: batch.is_transactional(),
+            codec: batch.codec().unwrap_or_default(),
+            size_bytes: batch.bytes().len(),
+        }
+    }
 }
 
 /// The bytes and header of one batch, shareable between threads.
@@ -63,49 +62,9 @@ pub struct StoredBatch {
     pub(crate) topic_id: Uuid,
 }
 
-impl Buffer for Arc<Vec<u8>> {
-    type Source = Arc<StoredBatch>;
-
-    fn into_source(self, batch: &BatchView<'_>) -> Arc<StoredBatch> {
-        let info = BatchInfo {
-            base_offset: batch.base_offset.0,
-            last_offset: batch.last_offset().0,
-            producer_id: batch.producer_id.0,
-            producer_epoch: batch.producer_epoch.0,
-            base_sequence: batch.base_sequence,
-            is_transactional: batch.is_transactional(),
-            codec: batch.codec().unwrap_or_default(),
-            size_bytes: batch.bytes().len(),
-        };
-        Arc::new(StoredBatch { bytes: self, info, topic_id: Uuid::ZERO })
-    }
-
-    fn set_topic_id(source: &mut Arc<StoredBatch>, topic_id: Uuid) {
-        if let Some(batch) = Arc::get_mut(source) {
-            batch.topic_id = topic_id;
-        }
-    }
-}
-
-impl Buffer for Rc<Vec<u8>> {
-    type Source = Self;
-
-    fn into_source(self, _: &BatchView<'_>) -> Self {
-        self
-    }
-}
-
-/// A fetched record as the consumer buffers it: a reference into a shared record batch.
-pub(crate) type StoredRecord = RecordSpan<Arc<StoredBatch>>;
-/// A decoded record that refers to an `Rc` buffer and so stays on one thread. This alias is kept
-/// for API compatibility.
-pub type Located = RecordSpan<Rc<Vec<u8>>>;
-/// The single-threaded batch reader, kept for compatibility with the released API.
-pub type Fetched = BatchReader<Rc<Vec<u8>>>;
-
-/// A record as byte ranges in its source buffer.
+/// A fetched record, as byte ranges in a shared batch.
 #[derive(Clone, Debug)]
-pub struct RecordSpan<S> {
+pub struct StoredRecord {
     /// The record's offset.
     pub offset: i64,
     /// The epoch of the leader that wrote the record; −1 if unknown.
@@ -120,33 +79,31 @@ pub struct RecordSpan<S> {
     pub value: Option<Range<usize>>,
     /// The byte ranges of the header names and values in `source`.
     pub headers: Vec<(Range<usize>, Option<Range<usize>>)>,
-    /// The buffer that contains the record.
-    pub source: S,
+    /// The batch that contains the record.
+    pub source: Arc<StoredBatch>,
 }
 
 /// What the records of one batch have in common.
 #[derive(Debug)]
-struct OpenBatch<B: Buffer> {
-    /// The buffer with the uncompressed records.
-    buffer: B,
-    /// The size of `buffer`, or 0 if that is the fetch response.
+struct OpenBatch {
+    /// The size of the bytes in `source`, or 0 if they are the fetch response.
     decompressed_bytes: usize,
-    source: B::Source,
+    source: Arc<StoredBatch>,
     leader_epoch: i32,
     log_append_time: bool,
 }
 
-impl<B: Buffer> OpenBatch<B> {
+impl OpenBatch {
     #[inline(always)]
-    fn span(&self, record: RecordView<'_>) -> RecordSpan<B::Source> {
-        record.to_span(self.source.clone(), self.leader_epoch, self.log_append_time)
+    fn span(&self, record: RecordView<'_>) -> StoredRecord {
+        record.to_span(Arc::clone(&self.source), self.leader_epoch, self.log_append_time)
     }
 }
 
 /// A reader of one partition's data from a fetch response.
 #[derive(Debug)]
-pub struct BatchReader<B: Buffer> {
-    source: B,
+pub struct BatchReader {
+    source: Arc<Vec<u8>>,
     rest: Range<usize>,
     /// The next offset to hand out.
     position: i64,
@@ -158,19 +115,19 @@ pub struct BatchReader<B: Buffer> {
     aborted: Option<VecDeque<(i64, i64)>>,
     aborting: BTreeSet<i64>,
     /// The batch that `index` describes, while it has records that have not been taken.
-    open: Option<OpenBatch<B>>,
+    open: Option<OpenBatch>,
     index: RecordIndex,
     check_crcs: bool,
     /// The id of the fetched topic; zero if the Fetch response has no topic ids.
     pub(crate) topic_id: Uuid,
 }
 
-impl<B: Buffer> BatchReader<B> {
+impl BatchReader {
     /// Reads the batches in `source[range]`, starting at offset `position`. With `aborted`, skips
     /// the records of aborted transactions (`read_committed`).
     #[must_use]
     pub fn new(
-        source: B,
+        source: Arc<Vec<u8>>,
         range: Range<usize>,
         position: i64,
         aborted: Option<Vec<(i64, i64)>>,
@@ -228,7 +185,7 @@ impl<B: Buffer> BatchReader<B> {
         &mut self,
         most: usize,
         scratch: &mut Scratch,
-        out: &mut Vec<RecordSpan<B::Source>>,
+        out: &mut Vec<StoredRecord>,
     ) -> Result<()> {
         self.take_within(&mut PollBudget::new(most, usize::MAX), scratch, out)
     }
@@ -238,7 +195,7 @@ impl<B: Buffer> BatchReader<B> {
         &mut self,
         budget: &mut PollBudget,
         scratch: &mut Scratch,
-        out: &mut Vec<RecordSpan<B::Source>>,
+        out: &mut Vec<StoredRecord>,
     ) -> Result<()> {
         self.take_with(budget, scratch, |batch, records| {
             out.reserve(records.len());
@@ -262,7 +219,7 @@ impl<B: Buffer> BatchReader<B> {
     ///
     /// # Errors
     /// As [`BatchReader::take`].
-    pub fn take_one(&mut self, scratch: &mut Scratch) -> Result<Option<RecordSpan<B::Source>>> {
+    pub fn take_one(&mut self, scratch: &mut Scratch) -> Result<Option<StoredRecord>> {
         let mut taken = None;
         self.take_with(&mut PollBudget::new(1, usize::MAX), scratch, |batch, mut records| {
             taken = records.next().map(|record| batch.span(record));
@@ -274,7 +231,7 @@ impl<B: Buffer> BatchReader<B> {
         &mut self,
         budget: &mut PollBudget,
         scratch: &mut Scratch,
-        mut visit: impl FnMut(&OpenBatch<B>, RecordViews<'_>),
+        mut visit: impl FnMut(&OpenBatch, RecordViews<'_>),
     ) -> Result<()> {
         while budget.records > 0 {
             if let Some(batch) = &self.open {
@@ -283,7 +240,7 @@ impl<B: Buffer> BatchReader<B> {
                     budget.records = self.index.count_within(budget.records, budget.max_bytes);
                 }
 
-                let records = self.index.take(budget.records, &batch.buffer);
+                let records = self.index.take(budget.records, &batch.source.bytes);
                 budget.records -= records.len();
                 visit(batch, records);
                 if self.index.next_offset().is_none() {
@@ -383,12 +340,11 @@ impl<B: Buffer> BatchReader<B> {
 
         let decompressed_bytes = space.len();
         let is_compressed = batch.codec() != Some(Codec::None);
-        let buffer = if is_compressed { B::from(space) } else { self.source.clone() };
-        let mut source = buffer.clone().into_source(batch);
-        B::set_topic_id(&mut source, self.topic_id);
+        let bytes = if is_compressed { Arc::new(space) } else { Arc::clone(&self.source) };
+        let source =
+            Arc::new(StoredBatch { bytes, info: BatchInfo::of(batch), topic_id: self.topic_id });
 
         self.open = Some(OpenBatch {
-            buffer,
             decompressed_bytes,
             source,
             leader_epoch: batch.leader_epoch.0,
@@ -443,7 +399,7 @@ mod tests {
         builder.build()
     }
 
-    fn offsets(fetched: &mut Fetched) -> Vec<i64> {
+    fn offsets(fetched: &mut BatchReader) -> Vec<i64> {
         let mut out = Vec::new();
         fetched.take(usize::MAX >> 1, &mut Scratch::new(), &mut out).unwrap();
         out.iter().map(|record| record.offset).collect()
@@ -460,16 +416,16 @@ mod tests {
             ]
             .concat();
             let range = 7..bytes.len();
-            let mut fetched = Fetched::new(Rc::new(bytes), range, 7, None, true);
+            let mut fetched = BatchReader::new(Arc::new(bytes), range, 7, None, true);
             assert_eq!((fetched.end(), fetched.position()), (22, 7));
             let mut out = Vec::new();
             fetched.take(1, &mut Scratch::new(), &mut out).unwrap();
             assert_eq!((fetched.position(), out.len(), fetched.is_done()), (8, 1, false));
             let record = &out[0];
-            assert_eq!(&record.source[record.value.clone().unwrap()], b"v7");
-            assert_eq!(&record.source[record.key.clone().unwrap()], b"key");
+            assert_eq!(&record.source.bytes[record.value.clone().unwrap()], b"v7");
+            assert_eq!(&record.source.bytes[record.key.clone().unwrap()], b"key");
             assert_eq!(record.headers.len(), 2);
-            assert_eq!(&record.source[record.headers[1].1.clone().unwrap()], b"w");
+            assert_eq!(&record.source.bytes[record.headers[1].1.clone().unwrap()], b"w");
             assert_eq!(offsets(&mut fetched), [8, 20, 21]);
             assert_eq!((fetched.position(), fetched.is_done()), (22, true));
         }
@@ -480,7 +436,7 @@ mod tests {
         for codec in Codec::ALL {
             let bytes = [batch(0, 3, codec, -1), batch(3, 3, codec, -1)].concat();
             let range = 0..bytes.len();
-            let mut fetched = Fetched::new(Rc::new(bytes), range, 0, None, true);
+            let mut fetched = BatchReader::new(Arc::new(bytes), range, 0, None, true);
             let scratch = &mut Scratch::new();
             assert_eq!(fetched.take_one(scratch).unwrap().unwrap().offset, 0);
 
@@ -509,7 +465,7 @@ mod tests {
         commit[12..16].copy_from_slice(&7_i32.to_be_bytes());
         let bytes = [batch(0, 2, Codec::None, 1), commit].concat();
         let range = 0..bytes.len();
-        let mut fetched = Fetched::new(Rc::new(bytes), range, 0, None, true);
+        let mut fetched = BatchReader::new(Arc::new(bytes), range, 0, None, true);
         assert_eq!(offsets(&mut fetched), [0, 1]);
         assert_eq!((fetched.position(), fetched.last_epoch()), (3, Some(7)));
     }
@@ -519,13 +475,13 @@ mod tests {
         let mut bytes = [batch(0, 2, Codec::None, -1), batch(2, 2, Codec::None, -1)].concat();
         *bytes.last_mut().unwrap() ^= 1;
         let range = 0..bytes.len();
-        let source = Rc::new(bytes);
-        let mut fetched = Fetched::new(source.clone(), range.clone(), 0, None, true);
+        let source = Arc::new(bytes);
+        let mut fetched = BatchReader::new(source.clone(), range.clone(), 0, None, true);
         let mut out = Vec::new();
         let error = fetched.take(10, &mut Scratch::new(), &mut out).unwrap_err();
         assert_eq!((error.kind(), out.len(), fetched.position()), (ErrorKind::CorruptRecord, 2, 2));
         assert!(fetched.take(10, &mut Scratch::new(), &mut out).is_err(), "and stays there");
-        let mut trusting = Fetched::new(source, range, 0, None, false);
+        let mut trusting = BatchReader::new(source, range, 0, None, false);
         assert_eq!(offsets(&mut trusting).len(), 4);
     }
 
@@ -540,11 +496,11 @@ mod tests {
             marker(7, 1, ControlType::Commit),
         ]
         .concat();
-        let source = Rc::new(bytes.clone());
+        let source = Arc::new(bytes.clone());
         let range = 0..bytes.len();
-        let mut all = Fetched::new(source.clone(), range.clone(), 0, None, true);
+        let mut all = BatchReader::new(source.clone(), range.clone(), 0, None, true);
         assert_eq!(offsets(&mut all), [0, 1, 2, 3, 6]);
-        let mut committed = Fetched::new(source, range, 0, Some(vec![(1, 0)]), true);
+        let mut committed = BatchReader::new(source, range, 0, Some(vec![(1, 0)]), true);
         assert_eq!(offsets(&mut committed), [2, 3, 6]);
         assert_eq!(committed.position(), 8, "control records count for the position");
     }
@@ -562,7 +518,7 @@ mod tests {
             bytes.truncate(random.between(1, bytes.len() as u64) as usize);
             let range = 0..bytes.len();
             let mut fetched =
-                Fetched::new(Rc::new(bytes), range, 0, Some(Vec::new()), random.chance(2));
+                BatchReader::new(Arc::new(bytes), range, 0, Some(Vec::new()), random.chance(2));
             let mut out = Vec::new();
             let _ = fetched.take(1_000, &mut Scratch::new(), &mut out);
         }

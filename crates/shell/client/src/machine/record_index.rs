@@ -4,10 +4,11 @@
 //! no record. The index owns nothing for a single record, and is reused for the next batch.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use headwater_records::{Records, RecordsError};
 
-use super::decode::RecordSpan;
+use super::decode::{StoredBatch, StoredRecord};
 
 /// The memory addresses of some bytes. Offsets cannot be computed while the parser borrows the
 /// buffer into which it has decompressed a batch.
@@ -193,19 +194,19 @@ impl<'a> RecordView<'a> {
 
     /// The record with a handle that keeps its buffer alive.
     #[inline(always)]
-    pub(super) fn to_span<S>(
+    pub(super) fn to_span(
         self,
-        source: S,
+        source: Arc<StoredBatch>,
         leader_epoch: i32,
         log_append_time: bool,
-    ) -> RecordSpan<S> {
+    ) -> StoredRecord {
         let range = |addresses: Addresses| addresses.within(self.buffer);
         let headers = match self.headers {
             [] => Vec::new(),
             all => all.iter().map(|&(name, value)| (range(name), value.map(range))).collect(),
         };
 
-        RecordSpan {
+        StoredRecord {
             offset: self.entry.offset,
             leader_epoch,
             timestamp: self.entry.timestamp,

@@ -8,6 +8,7 @@ use crate::machine::producer::Limits;
 
 /// How to partition records without an explicit partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Partitioner {
     /// Partitions by the key's hash. Records without a key stick to one partition per batch
     /// (KIP-794).
@@ -18,6 +19,7 @@ pub enum Partitioner {
 
 /// The producer's configuration.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct ProducerConfig {
     /// Settings common to all clients.
     pub client: ClientConfig,

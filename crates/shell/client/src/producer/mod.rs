@@ -100,6 +100,7 @@ impl Record {
 
 /// The partition, offset and timestamp of a written record.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct RecordMetadata {
     /// The topic that the record was written to.
     pub topic: String,

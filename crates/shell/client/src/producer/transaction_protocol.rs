@@ -50,7 +50,9 @@ impl TransactionProtocol {
     }
 
     /// Returns the TxnOffsetCommit versions that this version of the transaction protocol uses.
+    /// Version 6 needs topic ids, and the request has only names.
     pub(super) fn commit_offsets(self) -> RangeInclusive<i16> {
-        self.since(5)
+        let (first, last) = self.since(5).into_inner();
+        first..=last.min(5)
     }
 }

@@ -248,6 +248,7 @@ impl Transaction<'_> {
             TxnOffsetCommitRequestTopic {
                 name,
                 partitions: partitions.into_iter().map(partition).collect(),
+                ..TxnOffsetCommitRequestTopic::default()
             }
         };
         let request = TxnOffsetCommitRequest {
@@ -255,7 +256,7 @@ impl Transaction<'_> {
             group_id: group.group.clone(),
             producer_id: identity.id,
             producer_epoch: identity.epoch,
-            generation_id: group.generation,
+            generation_id_or_member_epoch: group.generation,
             member_id: group.member_id.clone(),
             group_instance_id: group.instance_id.clone(),
             topics: by_topic(offsets.into_iter().collect()).into_iter().map(topic).collect(),

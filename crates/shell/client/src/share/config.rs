@@ -21,6 +21,7 @@ const UNSUPPORTED: &[&str] = &[
 /// What happens to a record that the application has not acknowledged
 /// (`share.acknowledgement.mode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum AcknowledgementMode {
     /// The next poll or commit accepts each delivered record.
     Implicit,
@@ -31,6 +32,7 @@ pub enum AcknowledgementMode {
 /// Whether `max.poll.records` is a strict limit, or may be exceeded to finish a record batch
 /// (`share.acquire.mode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum AcquireMode {
     /// The broker rounds `max.poll.records` up to the end of a record batch.
     BatchOptimized,

@@ -29,7 +29,7 @@ pub(super) struct Undecoded {
 pub(super) struct AcquiredBatches {
     pub topic: Arc<str>,
     pub partition: TopicIdPartition,
-    pub reader: BatchReader<Arc<Vec<u8>>>,
+    pub reader: BatchReader,
     pub ranges: VecDeque<AcquiredRecords>,
 }
 

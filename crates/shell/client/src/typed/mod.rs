@@ -55,6 +55,7 @@ pub struct TypedTopic<K, V> {
 
 /// A record of a typed topic, as it was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct TypedRecord<K, V> {
     /// The record's deserialized key, if it has one.
     pub key: Option<K>,
@@ -83,6 +84,7 @@ pub enum Part {
 /// as consumed, so further reads skip it. To read it again, seek to [`Unreadable::place`] and its
 /// offset.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub struct Unreadable {
     /// Whether it was the record's key or its value that could not be deserialized.
     pub part: Part,

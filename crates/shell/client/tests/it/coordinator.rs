@@ -197,7 +197,11 @@ impl TransactionCoordinator {
                     }
                 };
             let partitions = topic.partitions.into_iter().map(partition).collect();
-            commit::TxnOffsetCommitResponseTopic { name: topic.name, partitions }
+            commit::TxnOffsetCommitResponseTopic {
+                name: topic.name,
+                partitions,
+                ..Default::default()
+            }
         });
         commit::TxnOffsetCommitResponse { topics: topics.collect(), ..Default::default() }
     }

@@ -91,7 +91,7 @@ impl<'a> Copier<'a> {
     }
 
     pub(super) fn may_copy(&self) -> bool {
-        let settings = self.replica.partition.settings().tier;
+        let settings = self.replica.partition.settings().topic.tier;
         settings.is_enabled && !settings.is_copy_disabled
     }
 

@@ -51,7 +51,7 @@ impl<'a> LocalRetention<'a> {
         let expired = self.replica.expired(tiers);
         for span in tiers.remote.spans_from(expired.start) {
             let offsets = span.offsets.start.max(expired.start)..span.offsets.end.min(expired.end);
-            if offsets.is_empty() || !partition.settings().tier.is_enabled {
+            if offsets.is_empty() || !partition.settings().topic.tier.is_enabled {
                 break;
             }
 

@@ -139,7 +139,7 @@ fn start_added(
 ) {
     for partition in context.storage.partitions.all() {
         let seen = (partition.leader_epoch(), partition.settings());
-        if !(seen.1.tier.is_enabled || seen.1.tier.deletes_on_disable)
+        if !(seen.1.topic.tier.is_enabled || seen.1.topic.tier.deletes_on_disable)
             || lock(replicas).contains_key(&partition.id)
         {
             continue;

@@ -29,7 +29,7 @@ pub(super) async fn run(context: Arc<Context>, reader: Arc<Reader>, replica: Arc
 }
 
 async fn check(context: &Context, replica: &Arc<Replica>) -> Result<(), RemoteError> {
-    if !replica.partition.settings().tier.is_enabled {
+    if !replica.partition.settings().topic.tier.is_enabled {
         return Ok(());
     }
     let tiers =
@@ -59,7 +59,7 @@ fn retain(
 ) -> Result<(), LogError> {
     let (Tiers { local, remote, segments, tiered_end }, partition) = (tiers, &replica.partition);
     let uncopied = partition.uncopied(*tiered_end, now_ms)?;
-    replica.set_uncopied(if partition.settings().tier.is_copy_disabled {
+    replica.set_uncopied(if partition.settings().topic.tier.is_copy_disabled {
         Uncopied::default()
     } else {
         uncopied

@@ -122,7 +122,7 @@ impl Transfers<'_> {
     /// Fails if no segment can be copied for that reason.
     async fn check_store(&self, tiers: &Tiers) -> Result<(), RemoteError> {
         let (context, replica) = (self.context, self.replica);
-        if !replica.partition.settings().tier.is_enabled {
+        if !replica.partition.settings().topic.tier.is_enabled {
             return Ok(());
         }
 
@@ -158,7 +158,8 @@ impl Transfers<'_> {
 
         let offset = tiers.local.local_start + -1;
         let span = tiers.remote.span_at(offset).filter(|_| offset >= tiers.local.offsets.start);
-        if let Some(span) = span.filter(|_| self.replica.partition.settings().tier.is_enabled) {
+        if let Some(span) = span.filter(|_| self.replica.partition.settings().topic.tier.is_enabled)
+        {
             let _permit = context.confirmations.acquire(1).await;
             match segments::get(context, &span.segment, ObjectKind::Manifest, None).await {
                 Ok(_) => {}
@@ -178,7 +179,7 @@ impl Transfers<'_> {
 
     async fn delete(&mut self, tiers: &Tiers) -> Result<bool, RemoteError> {
         let needed_from = || {
-            let settings = self.replica.partition.settings().tier;
+            let settings = self.replica.partition.settings().topic.tier;
             if !settings.is_enabled && settings.deletes_on_disable {
                 Offset(i64::MAX)
             } else {
@@ -263,7 +264,7 @@ impl Transfers<'_> {
             if is_urgent && local.is_under_min_isr && uncopied.segments == 0 {
                 partition.roll_for_copy(&local, now_ms)?;
             }
-            let lag = partition.settings().tier.copy_lag;
+            let lag = partition.settings().topic.tier.copy_lag;
             let is_due = lacks_restart_point
                 || is_urgent
                 || policy::is_copy_due(&uncopied, local.last_stable, lag);

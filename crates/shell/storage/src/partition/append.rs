@@ -241,7 +241,7 @@ impl Partition {
         let checked = SCRATCH.with_borrow_mut(|scratch| {
             validate::record_size::check_record_sizes(
                 request,
-                settings.max_record_bytes,
+                settings.topic.max_decompressed_message_bytes,
                 &rules,
                 scratch,
             )?;

@@ -47,7 +47,7 @@ impl FollowError {
 pub enum Unavailable {
     #[error("the log is being moved")]
     Moving,
-    #[error("the log is being cut")]
+    #[error("the log is being truncated")]
     Truncating,
     /// Disk space, file descriptors or memory are exhausted.
     #[error(transparent)]

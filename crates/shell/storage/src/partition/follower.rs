@@ -61,7 +61,7 @@ impl Partition {
     /// log sync if one must complete before the next fetch.
     pub fn following(self: &Arc<Self>, epoch: LeaderEpoch) -> Following {
         let mut state = self.state();
-        if state.check_follows(self, epoch).is_err() || state.is_being_cut() {
+        if state.check_follows(self, epoch).is_err() || state.is_being_truncated() {
             return Following::Ended;
         }
         if self.is_out_of_space() {
@@ -103,7 +103,7 @@ impl Partition {
         let log = &state.log;
         let log_end_offset = log.log_end_offset();
         let is_idle = state.check_follows(self, epoch).is_ok()
-            && !state.is_being_cut()
+            && !state.is_being_truncated()
             && state.lag().is_none_or(|lag| lag == 0)
             && (log.durable_offset() >= log_end_offset || !self.settings.load().acks_on_disk())
             && log.damage().is_empty()
@@ -236,10 +236,10 @@ impl Partition {
         } else if offset <= start && start < end {
             AsideKind::Uncommitted
         } else {
-            return self.cut(epoch, offset, |log| log.truncate_to(offset, now_ms));
+            return self.truncate_with(epoch, offset, |log| log.truncate_to(offset, now_ms));
         };
 
-        self.cut(epoch, offset, |log| {
+        self.truncate_with(epoch, offset, |log| {
             let known = log.set_aside().len();
             log.truncate_and_set_aside(offset, kind, now_ms)?;
 
@@ -270,18 +270,18 @@ impl Partition {
         offset: Offset,
         now_ms: i64,
     ) -> Result<(), FollowError> {
-        self.cut(epoch, offset, |log| log.truncate_fully_and_start_at(offset, now_ms))
+        self.truncate_with(epoch, offset, |log| log.truncate_fully_and_start_at(offset, now_ms))
     }
 
     /// Runs a truncation, and checkpoints the new offsets before any further append.
-    pub(super) fn cut(
+    pub(super) fn truncate_with(
         self: &Arc<Self>,
         epoch: LeaderEpoch,
         offset: Offset,
-        cut: impl FnOnce(&mut Log) -> Result<(), LogError>,
+        truncate: impl FnOnce(&mut Log) -> Result<(), LogError>,
     ) -> Result<(), FollowError> {
         let (_reshaping, _syncing, _cutting) =
-            (self.reshaping(), self.syncing(), lock(&self.cutting));
+            (self.reshaping(), self.syncing(), lock(&self.truncating));
         self.check_not_moving()?;
 
         let mut log = {
@@ -291,14 +291,14 @@ impl Partition {
                 state.verifications.end_all();
             }
 
-            debug_assert!(!state.is_being_cut(), "truncations do not overlap");
-            state.cuts += 1;
+            debug_assert!(!state.is_being_truncated(), "truncations do not overlap");
+            state.truncations += 1;
             state.reconciliation.forget_proof();
             state.rebuilds.cancel();
             state.log.lend(offset)
         };
 
-        let done = cut(&mut log);
+        let done = truncate(&mut log);
         let wakes = {
             let mut state = self.state();
             log.set_config(self.log_config());
@@ -354,7 +354,7 @@ impl State {
         from: Offset,
     ) -> Result<(), FollowError> {
         self.check_follows(partition, epoch)?;
-        if self.is_being_cut() {
+        if self.is_being_truncated() {
             return Err(FollowError::NotNow(Unavailable::Truncating));
         }
         if self.log.log_end_offset() == from { Ok(()) } else { Err(FollowError::Outdated) }
@@ -362,15 +362,15 @@ impl State {
 
     /// Whether a truncation is running. It takes the log out of the partition's lock, so the `log`
     /// field holds a temporary substitute until it ends.
-    pub(super) fn is_being_cut(&self) -> bool {
-        self.cuts % 2 == 1
+    pub(super) fn is_being_truncated(&self) -> bool {
+        self.truncations % 2 == 1
     }
 
     /// Puts the log back into the partition state after a truncation, and fails all waiting
     /// requests with NOT_LEADER_OR_FOLLOWER.
     fn take_back(&mut self, log: Log) -> Wakes {
-        debug_assert!(self.is_being_cut(), "the log was moved out for a truncation");
-        (self.log, self.cuts) = (log, self.cuts + 1);
+        debug_assert!(self.is_being_truncated(), "the log was moved out for a truncation");
+        (self.log, self.truncations) = (log, self.truncations + 1);
         let start = self.log.local_start_offset();
         let end = self.log.log_end_offset();
         self.tiered_end = None;
@@ -477,7 +477,7 @@ mod tests {
             expired_to: None,
         };
         partition
-            .cut(EPOCH, Offset(1), |log| {
+            .truncate_with(EPOCH, Offset(1), |log| {
                 assert!(partition.state.try_lock().is_ok(), "everybody waits for the disk");
                 assert_eq!(partition.read(&request, None).error, ErrorCode::NotLeaderOrFollower);
                 assert!(
@@ -489,7 +489,7 @@ mod tests {
                 assert_eq!(partition.extent(), (Offset(0), Offset(1)));
                 log.truncate_to(Offset(1), 1)
             })
-            .expect("cut");
+            .expect("truncated");
         assert!(matches!(
             partition.following(EPOCH), Following::From(it) if it.log_end_offset == Offset(1)
         ));

@@ -20,7 +20,7 @@ pub struct SegmentScrub {
     inspection: Inspection,
     /// The partition's truncation count when this segment scrub was planned. If the count has
     /// changed since, the scrub's result is outdated.
-    cuts: u64,
+    truncations: u64,
     /// Whether this is a background scrub. False for the inspection after a failed operation, whose
     /// caller may hold locks.
     is_background: bool,
@@ -104,7 +104,7 @@ impl Partition {
         }
         Ok(state.log.plan_scrub(from)?.map(|inspection| SegmentScrub {
             inspection,
-            cuts: state.cuts,
+            truncations: state.truncations,
             is_background: true,
         }))
     }
@@ -126,8 +126,8 @@ impl Partition {
         }
         let found = {
             let mut state = self.state();
-            let is_outdated =
-                state.cuts != scrub.cuts || matches!(stepped, Err(LogError::Replaced(_)));
+            let is_outdated = state.truncations != scrub.truncations
+                || matches!(stepped, Err(LogError::Replaced(_)));
             if is_outdated || state.check_open(self).is_err() {
                 return Ok(0);
             }
@@ -193,7 +193,7 @@ impl Partition {
             state.log.plan_inspection(file).map(|plan| {
                 plan.map(|inspection| SegmentScrub {
                     inspection,
-                    cuts: state.cuts,
+                    truncations: state.truncations,
                     is_background: false,
                 })
             })

@@ -18,7 +18,7 @@ impl Partition {
         let terms = settings.compaction_settings();
         let mut state = self.state();
         state.log.set_config(settings.log_config());
-        state.awaits_remote_log &= settings.tier.is_enabled;
+        state.awaits_remote_log &= settings.topic.tier.is_enabled;
         if matches!(state.role, Role::Leader { .. }) {
             state.log.drop_stale_prefix();
         }

@@ -120,13 +120,13 @@ pub struct Partition {
     /// A lock that is held while a follower truncates its log. The log is moved out of the
     /// partition's state for that time, so this lock keeps the replica from becoming leader until
     /// the log is back.
-    cutting: Mutex<()>,
+    truncating: Mutex<()>,
 }
 
 struct State {
     log: Log,
     /// Incremented before and after each truncation, so it is odd during one.
-    cuts: u64,
+    truncations: u64,
     /// The lowest offset to which the log was truncated since it was last copied for a move between
     /// log directories. The future replica must be truncated to match.
     truncated_to: Option<Offset>,
@@ -154,7 +154,8 @@ struct State {
     /// Whether the metadata lists a replica that is not in the ISR.
     is_under_replicated: bool,
     /// From this offset on, the log's expired offset covers every tombstone that the log lacks.
-    /// Earlier records may have been compacted by Apache Kafka or by a release up to 0.3.0.
+    /// Earlier records may have been compacted without a record of what expired, as Apache Kafka
+    /// does it.
     expiry_known_from: Offset,
     /// Set if this follower has copied its log from the start since the broker started.
     catch_up: Option<CatchUp>,
@@ -230,7 +231,7 @@ impl Partition {
         let state = State {
             expiry_known_from: log.log_end_offset(),
             log,
-            cuts: 0,
+            truncations: 0,
             truncated_to: None,
             tiered_end: None,
             unrepaired_since_ms: None,
@@ -268,7 +269,7 @@ impl Partition {
             batch_search_due: Notify::new(),
             syncing: Mutex::default(),
             reshaping: Mutex::default(),
-            cutting: Mutex::default(),
+            truncating: Mutex::default(),
         });
 
         partition.sync_what_was_found();

@@ -59,12 +59,12 @@ impl Partition {
         last_epoch: Option<LeaderEpoch>,
         max_bytes: u64,
     ) -> Result<Copied, LogError> {
-        let (plan, cuts) = {
+        let (plan, truncations) = {
             let mut state = self.state();
             if state.check_open(self).is_err() {
                 return Ok(Copied::Closed);
             }
-            if state.is_being_cut() {
+            if state.is_being_truncated() {
                 return Ok(Copied::Nothing);
             }
 
@@ -82,7 +82,7 @@ impl Partition {
 
             let end = state.log.log_end_offset();
             match state.log.plan_read(from, end) {
-                Ok(Some(plan)) => (plan.verifying(Verification::ByAge), state.cuts),
+                Ok(Some(plan)) => (plan.verifying(Verification::ByAge), state.truncations),
                 Ok(None) => return Ok(Copied::Nothing),
                 Err(ReadError::OffsetOutOfRange { log_start_offset, .. })
                     if from < log_start_offset =>
@@ -95,7 +95,7 @@ impl Partition {
         };
 
         let copied = self.copy(&plan, max_bytes);
-        if self.state().cuts == cuts { copied } else { Ok(Copied::Nothing) }
+        if self.state().truncations == truncations { copied } else { Ok(Copied::Nothing) }
     }
 
     fn copy(&self, plan: &ReadPlan, max_bytes: u64) -> Result<Copied, LogError> {
@@ -219,7 +219,8 @@ impl State {
     /// returns the diverging epoch as a leader would to a follower. Only replicated logs are ever
     /// truncated.
     fn diverging_epoch(&self, copy: LogEnd) -> Option<LogEnd> {
-        if (self.cuts == 0 && self.is_only_replica()) || copy.offset <= self.log.log_start_offset()
+        if (self.truncations == 0 && self.is_only_replica())
+            || copy.offset <= self.log.log_start_offset()
         {
             return None;
         }

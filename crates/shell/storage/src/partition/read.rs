@@ -193,7 +193,7 @@ impl Partition {
         inspected: &mut bool,
     ) -> Result<Option<PartitionRead>, NotCached> {
         let directory = self.directory();
-        let (mut read, plan, cuts) = {
+        let (mut read, plan, truncations) = {
             let mut state = self.state();
             if let Some(fetch) = park {
                 state.waiters.park(fetch);
@@ -214,7 +214,7 @@ impl Partition {
             if planned.0.unsynced {
                 self.expedite_sync(&mut state);
             }
-            (planned.0, planned.1, state.cuts)
+            (planned.0, planned.1, state.truncations)
         };
 
         // Return without reading the log if the request's size limit is 0 and it does not require
@@ -246,7 +246,7 @@ impl Partition {
             // started.
             Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => None,
             // Retry the read, because the log was truncated since it started.
-            Err(_) if self.state().cuts != cuts => None,
+            Err(_) if self.state().truncations != truncations => None,
             // Return OFFSET_OUT_OF_RANGE, because the segment was deleted, and its file renamed,
             // during the read.
             Err(_) if self.state().log.log_start_offset() > request.from => {

@@ -263,7 +263,7 @@ impl Partition {
         let synced = new.close().and_then(|()| self.checkpoint_log_start());
         synced.map_err(|error| self.disk_failed("a rebuild", error))?;
 
-        self.cut(rebuild.catch_up.epoch, rebuild.end_offset, |log| {
+        self.truncate_with(rebuild.catch_up.epoch, rebuild.end_offset, |log| {
             // If the partition was moved meanwhile, the next fetch starts a rebuild there.
             if !Arc::ptr_eq(directory, &self.directory()) {
                 return Ok(());

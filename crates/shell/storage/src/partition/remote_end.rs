@@ -73,7 +73,7 @@ impl State {
         now_ms: i64,
     ) -> Result<Wakes, LogError> {
         let epoch_start = prefix.offsets.end;
-        self.cuts += 2;
+        self.truncations += 2;
         self.tiered_end = None;
         self.log.restart_after(prefix, now_ms)?;
 

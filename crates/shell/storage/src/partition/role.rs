@@ -67,7 +67,7 @@ impl Partition {
 
         // When becoming leader, wait for any running truncation, because a leader needs the log
         // immediately. A follower need not wait.
-        let _whole = leads.then(|| lock(&self.cutting));
+        let _whole = leads.then(|| lock(&self.truncating));
         let mut state = self.state();
         self.leader_epoch
             .store(if leads { epoch.0 } else { LeaderEpoch::NONE.0 }, Ordering::Release);
@@ -219,7 +219,9 @@ impl State {
         client: LeaderEpoch,
     ) -> Result<(), ErrorCode> {
         match self.role {
-            Role::Follower { epoch, .. } if epoch != LeaderEpoch::NONE && !self.is_being_cut() => {
+            Role::Follower { epoch, .. }
+                if epoch != LeaderEpoch::NONE && !self.is_being_truncated() =>
+            {
                 self.check_open(partition)?;
                 agree(epoch, client)
             }

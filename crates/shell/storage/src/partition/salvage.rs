@@ -59,7 +59,7 @@ impl Partition {
     pub(super) fn ends_in_accepted_loss(&self, from: Offset, fetched: &[u8]) -> bool {
         BatchHeader::parse(fetched).is_ok_and(|it| it.base_offset < from && is_accepted_loss(&it))
             && self.extent().0 < from
-            && !self.settings.load().tier.is_enabled
+            && !self.settings.load().topic.tier.is_enabled
     }
 
     /// Sets aside the records of the `old` log whose loss the leader has accepted.

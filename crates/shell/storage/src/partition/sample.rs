@@ -36,9 +36,7 @@ pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
         overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     let (config, _) = NodeConfig::parse(&BTreeMap::from(texts)).expect("a node's configuration");
     PartitionSettings {
-        max_record_bytes: usize::MAX,
         topic: config.topic_values(&overrides),
-        tier: config.topic_tier(&overrides),
         copied: super::CopiedOffsets::of(&overrides),
         producer_id_expiration_ms: 1_000,
         confirms_sequence_gaps: config.confirms_sequence_gaps(),

@@ -1,6 +1,5 @@
 //! A partition's settings, derived from its topic's configuration.
 
-use headwater_base::config::remote::TopicTierValues;
 use headwater_base::config::{AcksAll, CompressionType, TimestampType, TopicConfigValues};
 use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition, planted};
 use headwater_log::LogConfig;
@@ -20,12 +19,8 @@ const RESERVE_BYTES: u32 = 32 << 20;
 pub struct PartitionSettings {
     /// The topic's effective configuration.
     pub topic: TopicConfigValues,
-    /// The topic's tiered storage settings.
-    pub tier: TopicTierValues,
     /// The offsets that a restore or an exact mirror has written.
     pub copied: CopiedOffsets,
-    /// `max.decompressed.message.bytes` of the topic.
-    pub max_record_bytes: usize,
     /// `producer.id.expiration.ms` of the node.
     pub producer_id_expiration_ms: i64,
     /// `headwater.confirm.sequence.gaps` of the node.
@@ -133,7 +128,7 @@ impl PartitionSettings {
             index_interval_bytes: u32::try_from(topic.index_interval_bytes).unwrap_or(u32::MAX),
             retention_ms: unless_kept(topic.retention_ms),
             retention_bytes: unless_kept(topic.retention_bytes),
-            local_retention: self.tier.is_enabled.then_some(self.tier.local_retention),
+            local_retention: self.topic.tier.is_enabled.then_some(self.topic.tier.local_retention),
             min_compaction_lag_ms: topic.min_compaction_lag_ms,
             max_compaction_lag_ms: topic.max_compaction_lag_ms,
             delete_retention_ms: topic.delete_retention_ms,

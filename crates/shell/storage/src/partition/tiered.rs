@@ -128,7 +128,7 @@ impl State {
     }
 
     pub(super) fn matches(&self, partition: &Partition, view: &LogView) -> bool {
-        self.cuts == view.generation && self.check_open(partition).is_ok()
+        self.truncations == view.generation && self.check_open(partition).is_ok()
     }
 }
 
@@ -137,7 +137,7 @@ impl Partition {
     #[must_use]
     pub fn view(&self) -> Option<LogView> {
         let state = self.state();
-        (state.check_open(self).is_ok() && !state.is_being_cut()).then(|| LogView {
+        (state.check_open(self).is_ok() && !state.is_being_truncated()).then(|| LogView {
             offsets: state.log.log_start_offset()..state.log.log_end_offset(),
             local_start: state.log.local_start_offset(),
             remote_read_end: state.remote_read_end(FetchBound::HighWatermark),
@@ -151,7 +151,7 @@ impl Partition {
             } else {
                 None
             },
-            generation: state.cuts,
+            generation: state.truncations,
         })
     }
 
@@ -281,9 +281,9 @@ impl Partition {
         let wakes =
             if view.is_disk_full { state.commit_copied(tiered_end) } else { Wakes::default() };
         let rolled = match () {
-            () if settings.tier.is_copy_disabled => Ok(()),
+            () if settings.topic.tier.is_copy_disabled => Ok(()),
             () if view.is_disk_full => state.log.roll_if_open_for(intervals.task_ms, now_ms),
-            () => state.roll_if_expired(intervals, settings.tier.local_retention.ms, now_ms),
+            () => state.roll_if_expired(intervals, settings.topic.tier.local_retention.ms, now_ms),
         };
         let awaits_repair = state.awaits_repair(self.now_ms());
         // A disk that has no space for a new segment must still delete the old ones.
@@ -375,7 +375,7 @@ impl Partition {
         if let Some(plan) = plan {
             plan.skipping_missing(state.is_only_replica()).check_markers(&aborted)?;
         }
-        Ok(Some(aborted).filter(|_| !state.is_being_cut()))
+        Ok(Some(aborted).filter(|_| !state.is_being_truncated()))
     }
 
     /// Deletes a follower's local log and restarts it at the first offset after the records that
@@ -402,7 +402,7 @@ impl Partition {
                 .map_err(|error| self.disk_failed("a checkpoint", error))?,
             None => self.restart_as_follower(epoch, start, now_ms)?,
         }
-        self.cut(epoch, prefix.offsets.end, |log| {
+        self.truncate_with(epoch, prefix.offsets.end, |log| {
             if log.is_tiered() { log.restart_after(prefix, now_ms) } else { Ok(()) }
         })
     }

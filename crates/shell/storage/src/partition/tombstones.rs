@@ -63,7 +63,7 @@ impl Partition {
         // Tombstones may have expired before compaction was disabled. A tiered log cannot be
         // fetched from its start.
         let has_expired = leader.expired_to.map(|offset| from < offset);
-        if !has_expired.unwrap_or(topic.cleanup_compact) || settings.tier.is_enabled {
+        if !has_expired.unwrap_or(topic.cleanup_compact) || settings.topic.tier.is_enabled {
             return Ok(false);
         }
         let Ok(first) = BatchHeader::parse(fetched) else { return Ok(false) };

@@ -160,7 +160,7 @@ enum Condition {
 struct Observed {
     role: Role,
     awaits_remote_log: bool,
-    cuts: u64,
+    truncations: u64,
     latest_epoch: Option<LeaderEpoch>,
     log_start: Offset,
     local_start: Offset,
@@ -238,7 +238,7 @@ impl State {
         Observed {
             role: self.role,
             awaits_remote_log: self.awaits_remote_log,
-            cuts: self.cuts,
+            truncations: self.truncations,
             latest_epoch: self.log.latest_epoch(),
             log_start: self.log.log_start_offset(),
             local_start: self.log.local_start_offset(),

@@ -29,9 +29,12 @@ impl Replicas {
             if !settings.acks_on_disk() && partitions.clone().next().is_some() {
                 self.storage.enter_memory_mode().await;
             }
-            let is_tiered = settings.tier.is_enabled;
+            let is_tiered = settings.topic.tier.is_enabled;
             switched.extend(
-                partitions.clone().filter(|it| it.settings().tier.is_enabled != is_tiered).cloned(),
+                partitions
+                    .clone()
+                    .filter(|it| it.settings().topic.tier.is_enabled != is_tiered)
+                    .cloned(),
             );
             reshaped.extend(partitions.filter(|it| it.configure(settings.clone())).cloned());
         }
@@ -95,9 +98,7 @@ impl Replicas {
 
         PartitionSettings {
             topic: node.topic_values(&overrides),
-            tier: node.topic_tier(&overrides),
             copied: CopiedOffsets::of(&overrides),
-            max_record_bytes: node.max_decompressed_message_bytes(&overrides),
             producer_id_expiration_ms: node.producer_id_expiration_ms(),
             confirms_sequence_gaps: node.confirms_sequence_gaps(),
             replica_lag_time_max_ms: node.replica_lag_time_max_ms(),

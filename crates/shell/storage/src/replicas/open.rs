@@ -133,7 +133,7 @@ impl Replicas {
                 // metadata may not show the replica's latest role before the restart.
                 let is_replaceable = is_registered && is_replaceable(state, node);
                 let may_have_remote_log =
-                    has_remote_logs && !is_replicated && settings.tier.is_enabled;
+                    has_remote_logs && !is_replicated && settings.topic.tier.is_enabled;
                 openings.push(Opening {
                     name,
                     id,
@@ -285,7 +285,7 @@ fn open_log(
     let context = OpenContext {
         gapless,
         is_start_exact: known.has_log_start && storage.had_exact_starts(directory.id),
-        was_tiered: settings.tier.deletes_on_disable,
+        was_tiered: settings.topic.tier.deletes_on_disable,
         is_compacted: settings.topic.cleanup_compact,
         ..known.context(Some(id.topic_id), now_ms)
     };

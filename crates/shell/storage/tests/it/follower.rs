@@ -185,7 +185,7 @@ fn a_truncation_is_checkpointed_before_the_next_append() {
         let old = one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1);
         assert!(matches!(old, Err(FollowError::Outdated)), "{old:?}");
 
-        one.partition.truncate_as_follower(LeaderEpoch(3), Offset(3), 1).expect("cut");
+        one.partition.truncate_as_follower(LeaderEpoch(3), Offset(3), 1).expect("truncated");
         assert_eq!(directory.checkpoints.recovery_point(&one.partition.name), Offset(3));
         assert_eq!(
             (high_watermark(&one.partition), position(&one.partition, 3).await.log_end_offset),
@@ -278,7 +278,7 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
 
         // Truncate the transaction's only batch, which ends the open transaction as a transaction
         // marker would.
-        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(1), 1).expect("cut");
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(1), 1).expect("truncated");
 
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
@@ -416,9 +416,9 @@ fn records_below_the_high_watermark_are_set_aside_and_counted() {
         follow(&one.partition, 2);
         append(&one, 2, 0, &fetched(0, &[2; 6]), said(4, 0)).expect("appended");
         position(&one.partition, 2).await;
-        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(4), 1).expect("cut");
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(4), 1).expect("truncated");
         assert!(one.partition.truncated_committed().is_empty(), "nothing was committed there");
-        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(1), 1).expect("cut");
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(1), 1).expect("truncated");
         let [aside] = &one.partition.truncated_committed()[..] else { panic!("one file") };
         assert_eq!(aside.file, "t-0/headwater-truncated-00000000000000000001-1");
         assert_eq!(
@@ -436,7 +436,7 @@ fn a_log_that_would_become_empty_is_set_aside_whatever_its_high_watermark_is() {
     with_one(&[], |one| async move {
         follow(&one.partition, 2);
         append(&one, 2, 0, &fetched(0, &[2; 6]), said(0, 0)).expect("appended");
-        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("cut");
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("truncated");
         let aside = read_whole(&one.disk, "t-0/headwater-aside-00000000000000000000-1", u64::MAX)
             .expect("read");
         assert_eq!(aside, Some(fetched(0, &[2; 6])));

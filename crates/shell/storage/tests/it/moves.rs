@@ -114,7 +114,7 @@ fn a_follower_truncation_also_truncates_the_future_replica() {
         let target = node.storage.data.all().nth(1).cloned().unwrap();
         moves::alter(&node.storage, &partition, &target).await.expect("begun");
         let assignments = node.storage.moves.assignments().await;
-        partition.truncate_as_follower(epoch, Offset(1), 1).expect("cut");
+        partition.truncate_as_follower(epoch, Offset(1), 1).expect("truncated");
         partition
             .append_as_follower(epoch, Offset(1), &fetched(1, &[7, 7, 9]), said(4, 0), 1)
             .expect("appended");

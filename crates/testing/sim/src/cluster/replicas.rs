@@ -153,7 +153,7 @@ impl ObservedPartition {
         let watermark = standing.high_watermark;
         (self.start, self.is_in_memory) =
             (self.start.max(standing.log_start_offset), !replica.settings().acks_on_disk());
-        self.is_tiered = replica.settings().tier.is_enabled;
+        self.is_tiered = replica.settings().topic.tier.is_enabled;
         let highest = self.committed.entry(epoch).or_default();
         *highest = watermark.max(*highest);
 
@@ -291,7 +291,7 @@ impl ObservedPartition {
 /// Returns the replica's local log start offset; `None` if its topic is not tiered or the replica
 /// is offline.
 pub(super) fn tiered_local_start(replica: &Partition) -> Option<Offset> {
-    if replica.settings().tier.is_enabled {
+    if replica.settings().topic.tier.is_enabled {
         replica.view().map(|view| view.local_start)
     } else {
         None
@@ -437,7 +437,7 @@ pub(super) fn look_at_disks(
             });
             // A tiered replica may have deleted the last committed batch locally; accept that if
             // its first segment starts after it.
-            let is_remote = settings.tier.is_enabled
+            let is_remote = settings.topic.tier.is_enabled
                 && disks.iter().any(|disk| first_segment(disk, &name) >= Some(committed));
             require("committed_is_on_disk", is_there || is_remote, || {
                 let files = disks.iter().flat_map(|disk| disk.list(&name).unwrap_or_default());

@@ -7,7 +7,7 @@ pub mod transactions;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::Uuid;
-use headwater_runtime::sim::Meetings;
+use headwater_runtime::sim::InterleavingCounts;
 
 /// A partition, by its topic's id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -286,7 +286,7 @@ pub struct Counts {
     pub tiering_switches: u64,
     /// How often simulated I/O jobs overlapped with other jobs, writes and crashes. It shows how
     /// much concurrency the run has tested.
-    pub meetings: Meetings,
+    pub meetings: InterleavingCounts,
 }
 
 impl Counts {

@@ -245,7 +245,10 @@ fn an_outage_before_the_second_round_keeps_the_records_of_the_first() {
     three.nodes.iter().for_each(Server::kill);
 
     let losses = run.finish(&three).unwrap().losses;
-    assert!(losses.iter().any(|it| it.contains("could not choose a later cut")), "{losses:?}");
+    assert!(
+        losses.iter().any(|it| it.contains("could not choose a later consistency point")),
+        "{losses:?}"
+    );
     assert_eq!(restorable_records(&three, &root), 3 * PARTITIONS as u64);
 }
 

@@ -126,6 +126,7 @@ fn p8_unread_responses_apply_backpressure() {
         let request = ApiVersionsRequest {
             client_software_name: "sim".to_owned(),
             client_software_version: "1".to_owned(),
+            ..ApiVersionsRequest::default()
         };
         let mut frames = Vec::new();
         for _ in 0..REQUESTS {
@@ -159,6 +160,7 @@ fn p2_a_first_request_that_does_not_come_ends_the_connection() {
         let request = ApiVersionsRequest {
             client_software_name: "sim".to_owned(),
             client_software_version: "1".to_owned(),
+            ..ApiVersionsRequest::default()
         };
 
         let mut known = bench.client.connect().await.unwrap();

@@ -167,12 +167,12 @@ fn service_name(settings: &Settings<'_>) -> Result<String, ConfigError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::node::Mechanism;
+    use crate::config::node::SaslMechanism;
 
     const KEYTAB: &str = "useKeyTab=TRUE keyTab=\"file:/a.keytab\" principal=\"a@R\"";
 
     fn read(options: &str, service_name: &str) -> Result<KerberosLogin, ConfigError> {
-        KerberosLogin::read(&Settings::new(Mechanism::Gssapi, String::new(), |key| {
+        KerberosLogin::read(&Settings::new(SaslMechanism::Gssapi, String::new(), |key| {
             Ok(match key {
                 "sasl.jaas.config" => Value::Text(format!("{LOGIN_MODULE} required {options};")),
                 SERVICE_NAME => Value::Text(service_name.to_owned()),

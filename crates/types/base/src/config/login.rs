@@ -4,7 +4,7 @@
 use std::fmt;
 
 use super::kerberos::KerberosLogin;
-use super::node::{Mechanism, SaslMechanism};
+use super::node::SaslMechanism;
 use super::oauth::{BearerLogin, LOGIN_HANDLER, Settings};
 use super::value::ConfigError;
 
@@ -47,10 +47,10 @@ impl Login {
     ///
     /// # Errors
     /// If a setting is missing or unsupported. The message contains no secret.
-    pub fn read(mechanism: Mechanism, settings: &Settings<'_>) -> Result<Self, ConfigError> {
-        let Mechanism::BuiltIn(mechanism) = mechanism else {
+    pub fn read(mechanism: SaslMechanism, settings: &Settings<'_>) -> Result<Self, ConfigError> {
+        if mechanism == SaslMechanism::Gssapi {
             return Ok(Self::Kerberos(Box::new(KerberosLogin::read(settings)?)));
-        };
+        }
         if mechanism == SaslMechanism::OAuthBearer {
             return Ok(Self::Bearer(Box::new(BearerLogin::read(settings)?)));
         }

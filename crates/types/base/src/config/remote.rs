@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::node::NodeConfig;
 pub use super::remote_rules::{TieredConfigError, check_topic_change};
-use super::topic_values::Effective;
 use super::value::Value;
 
 /// The internal topic that lists the remote segments.
@@ -105,30 +104,6 @@ pub struct RemoteLogValues {
 }
 
 impl NodeConfig {
-    /// The tiered storage settings of a topic with these overrides.
-    #[must_use]
-    pub fn topic_tier(&self, overrides: &BTreeMap<String, String>) -> TopicTierValues {
-        let topic = Effective { overrides, node: &|name| self.value(name) };
-        let long_or = |name, unset, fallback| {
-            Some(topic.long(name)).filter(|it| *it != unset).unwrap_or(fallback)
-        };
-        let local_retention = Limits {
-            ms: long_or("local.retention.ms", -2, topic.long("retention.ms")),
-            bytes: long_or("local.retention.bytes", -2, topic.long("retention.bytes")),
-        };
-        TopicTierValues {
-            is_available: self.value(SYSTEM_ENABLE) == Value::Boolean(true),
-            is_enabled: topic.boolean("remote.storage.enable"),
-            is_copy_disabled: topic.boolean("remote.log.copy.disable"),
-            deletes_on_disable: topic.boolean("remote.log.delete.on.disable"),
-            local_retention,
-            copy_lag: Limits {
-                ms: long_or("remote.copy.lag.ms", -1, local_retention.ms),
-                bytes: long_or("remote.copy.lag.bytes", -1, local_retention.bytes),
-            },
-        }
-    }
-
     /// The node's tiered storage settings.
     #[must_use]
     pub fn remote_log(&self) -> RemoteLogValues {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::remote::{Limits, SYSTEM_ENABLE, TopicTierValues};
 use super::topic;
 use super::value::Value;
 use crate::{NodeId, PartitionIndex};
@@ -93,6 +94,7 @@ impl ThrottledReplicas {
 /// named after the settings.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(missing_docs)] // Each field is explained by its row.
+#[non_exhaustive]
 pub struct TopicConfigValues {
     pub cleanup_compact: bool,
     pub cleanup_delete: bool,
@@ -109,6 +111,7 @@ pub struct TopicConfigValues {
     pub index_interval_bytes: i32,
     pub leader_throttled_replicas: ThrottledReplicas,
     pub max_compaction_lag_ms: i64,
+    pub max_decompressed_message_bytes: usize,
     pub max_message_bytes: i32,
     pub message_timestamp_after_max_ms: i64,
     pub message_timestamp_before_max_ms: i64,
@@ -123,6 +126,8 @@ pub struct TopicConfigValues {
     pub segment_index_bytes: i32,
     pub segment_jitter_ms: i64,
     pub segment_ms: i64,
+    /// The settings of tiered storage.
+    pub tier: TopicTierValues,
     pub unclean_leader_election_enable: bool,
 }
 
@@ -162,6 +167,10 @@ impl TopicConfigValues {
             index_interval_bytes: it.int("index.interval.bytes"),
             leader_throttled_replicas: it.throttled("leader.replication.throttled.replicas"),
             max_compaction_lag_ms: it.long("max.compaction.lag.ms"),
+            max_decompressed_message_bytes: usize::try_from(
+                it.int("max.decompressed.message.bytes"),
+            )
+            .unwrap_or(usize::MAX),
             max_message_bytes: it.int("max.message.bytes"),
             message_timestamp_after_max_ms: it.long("message.timestamp.after.max.ms"),
             message_timestamp_before_max_ms: it.long("message.timestamp.before.max.ms"),
@@ -182,23 +191,15 @@ impl TopicConfigValues {
             segment_index_bytes: it.int("segment.index.bytes"),
             segment_jitter_ms: it.long("segment.jitter.ms"),
             segment_ms: it.long("segment.ms"),
+            tier: it.tier(),
             unclean_leader_election_enable: it.boolean("unclean.leader.election.enable"),
         }
     }
 }
 
-impl super::node::NodeConfig {
-    /// `max.decompressed.message.bytes` of a topic with `overrides`.
-    #[must_use]
-    pub fn max_decompressed_message_bytes(&self, overrides: &BTreeMap<String, String>) -> usize {
-        let effective = Effective { overrides, node: &|name| self.value(name) };
-        usize::try_from(effective.int("max.decompressed.message.bytes")).unwrap_or(usize::MAX)
-    }
-}
-
-pub(super) struct Effective<'a> {
-    pub(super) overrides: &'a BTreeMap<String, String>,
-    pub(super) node: &'a dyn Fn(&str) -> Value,
+struct Effective<'a> {
+    overrides: &'a BTreeMap<String, String>,
+    node: &'a dyn Fn(&str) -> Value,
 }
 
 impl Effective<'_> {
@@ -210,7 +211,7 @@ impl Effective<'_> {
         }
     }
 
-    pub(super) fn long(&self, name: &str) -> i64 {
+    fn long(&self, name: &str) -> i64 {
         match self.value(name) {
             Value::Integer(value) => value,
             other => unreachable!("{name} is a number with a default, not {other:?}"),
@@ -221,8 +222,29 @@ impl Effective<'_> {
         i32::try_from(self.long(name)).expect("the value of an int key was parsed as 32 bits")
     }
 
-    pub(super) fn boolean(&self, name: &str) -> bool {
+    fn boolean(&self, name: &str) -> bool {
         self.value(name) == Value::Boolean(true)
+    }
+
+    fn tier(&self) -> TopicTierValues {
+        let long_or = |name, unset, fallback| {
+            Some(self.long(name)).filter(|it| *it != unset).unwrap_or(fallback)
+        };
+        let local_retention = Limits {
+            ms: long_or("local.retention.ms", -2, self.long("retention.ms")),
+            bytes: long_or("local.retention.bytes", -2, self.long("retention.bytes")),
+        };
+        TopicTierValues {
+            is_available: (self.node)(SYSTEM_ENABLE) == Value::Boolean(true),
+            is_enabled: self.boolean("remote.storage.enable"),
+            is_copy_disabled: self.boolean("remote.log.copy.disable"),
+            deletes_on_disable: self.boolean("remote.log.delete.on.disable"),
+            local_retention,
+            copy_lag: Limits {
+                ms: long_or("remote.copy.lag.ms", -1, local_retention.ms),
+                bytes: long_or("remote.copy.lag.bytes", -1, local_retention.bytes),
+            },
+        }
     }
 
     fn text(&self, name: &str) -> String {

@@ -8,6 +8,7 @@ use super::{ApiRow, BOTH, BROKER, CONTROLLER, row};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(i16)]
 #[allow(missing_docs)]
+#[non_exhaustive]
 pub enum ApiKey {
     Produce = 0,
     Fetch = 1,

@@ -1,10 +1,10 @@
-//! `ApiVersionsResponse`: key 18, versions 0 to 4.
+//! `ApiVersionsResponse`: key 18, versions 0 to 5.
 
 // Written by `cargo xtask codegen` from the specification.
 
 use crate::{Reader, Writer, message};
 
-message!(ApiVersionsResponse, "ApiVersionsResponse", 18, 0..=4, 3, error_codes);
+message!(ApiVersionsResponse, "ApiVersionsResponse", 18, 0..=5, 3, error_codes);
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct ApiVersionsResponse {

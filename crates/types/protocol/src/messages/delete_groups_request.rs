@@ -1,11 +1,11 @@
-//! `DeleteGroupsRequest`: key 42, versions 0 to 2.
+//! `DeleteGroupsRequest`: key 42, versions 0 to 3.
 
 // Written by `cargo xtask codegen` from the specification.
 
 use crate::messages::delete_groups_response::DeleteGroupsResponse;
 use crate::{Reader, Writer, message, request};
 
-message!(DeleteGroupsRequest, "DeleteGroupsRequest", 42, 0..=2, 2);
+message!(DeleteGroupsRequest, "DeleteGroupsRequest", 42, 0..=3, 2);
 request!(DeleteGroupsRequest, DeleteGroups, DeleteGroupsResponse);
 
 #[derive(Clone, Debug, Default, PartialEq)]

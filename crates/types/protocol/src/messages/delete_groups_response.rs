@@ -1,10 +1,10 @@
-//! `DeleteGroupsResponse`: key 42, versions 0 to 2.
+//! `DeleteGroupsResponse`: key 42, versions 0 to 3.
 
 // Written by `cargo xtask codegen` from the specification.
 
 use crate::{Reader, Writer, message};
 
-message!(DeleteGroupsResponse, "DeleteGroupsResponse", 42, 0..=2, 2, error_codes);
+message!(DeleteGroupsResponse, "DeleteGroupsResponse", 42, 0..=3, 2, error_codes);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DeleteGroupsResponse {
@@ -47,12 +47,17 @@ impl DeleteGroupsResponse {
 pub struct DeletableGroupResult {
     pub group_id: String,
     pub error_code: i16,
+    pub error_message: Option<String>,
 }
 
 impl DeletableGroupResult {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { group_id: r.string(flex), error_code: r.i16() };
+        let m = Self {
+            group_id: r.string(flex),
+            error_code: r.i16(),
+            error_message: if v >= 3 { r.nullable_string(flex, true) } else { None },
+        };
         if flex {
             r.skip_tags();
         }
@@ -63,6 +68,9 @@ impl DeletableGroupResult {
         let flex = v >= 2;
         w.string(flex, &self.group_id);
         w.i16(self.error_code);
+        if v >= 3 {
+            w.nullable_string(flex, true, self.error_message.as_deref());
+        }
         if flex {
             w.no_tags();
         }

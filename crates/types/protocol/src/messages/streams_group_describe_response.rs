@@ -1,10 +1,10 @@
-//! `StreamsGroupDescribeResponse`: key 89, version 0.
+//! `StreamsGroupDescribeResponse`: key 89, versions 0 to 1.
 
 // Written by `cargo xtask codegen` from the specification.
 
 use crate::{Reader, Writer, message};
 
-message!(StreamsGroupDescribeResponse, "StreamsGroupDescribeResponse", 89, 0..=0, 0, error_codes);
+message!(StreamsGroupDescribeResponse, "StreamsGroupDescribeResponse", 89, 0..=1, 0, error_codes);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StreamsGroupDescribeResponse {
@@ -46,6 +46,9 @@ pub struct DescribedGroup {
     pub topology: Option<Topology>,
     pub members: Vec<Member>,
     pub authorized_operations: i32,
+    pub topology_description: Option<TopologyDescription>,
+    pub topology_description_status: i8,
+    pub assignor_name: Option<String>,
 }
 
 impl Default for DescribedGroup {
@@ -60,6 +63,9 @@ impl Default for DescribedGroup {
             topology: None,
             members: Vec::new(),
             authorized_operations: i32::MIN,
+            topology_description: None,
+            topology_description_status: 0,
+            assignor_name: None,
         }
     }
 }
@@ -76,6 +82,13 @@ impl DescribedGroup {
             topology: r.nullable(true, v, Topology::get),
             members: r.array(true, 28, v, Member::get),
             authorized_operations: r.i32(),
+            topology_description: if v >= 1 {
+                r.nullable(true, v, TopologyDescription::get)
+            } else {
+                None
+            },
+            topology_description_status: if v >= 1 { r.i8() } else { 0 },
+            assignor_name: if v >= 1 { r.nullable_string(true, true) } else { None },
         };
         r.skip_tags();
         m
@@ -91,6 +104,17 @@ impl DescribedGroup {
         w.nullable(true, self.topology.as_ref(), v, Topology::put);
         w.array(true, &self.members, v, Member::put);
         w.i32(self.authorized_operations);
+        if v >= 1 {
+            w.nullable(true, self.topology_description.as_ref(), v, TopologyDescription::put);
+        }
+        w.require(v >= 1 || self.topology_description.is_none(), "TopologyDescription");
+        if v >= 1 {
+            w.i8(self.topology_description_status);
+        }
+        w.require(v >= 1 || self.topology_description_status == 0, "TopologyDescriptionStatus");
+        if v >= 1 {
+            w.nullable_string(true, true, self.assignor_name.as_deref());
+        }
         w.no_tags();
     }
 }
@@ -354,6 +378,110 @@ impl TopicInfo {
         w.i32(self.partitions);
         w.i16(self.replication_factor);
         w.array(true, &self.topic_configs, v, KeyValue::put);
+        w.no_tags();
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TopologyDescription {
+    pub subtopologies: Vec<TopologyDescriptionSubtopology>,
+    pub global_stores: Vec<TopologyDescriptionGlobalStore>,
+}
+
+impl TopologyDescription {
+    pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
+        let m = Self {
+            subtopologies: r.array(true, 3, v, TopologyDescriptionSubtopology::get),
+            global_stores: r.array(true, 15, v, TopologyDescriptionGlobalStore::get),
+        };
+        r.skip_tags();
+        m
+    }
+
+    pub(crate) fn put(&self, w: &mut Writer, v: i16) {
+        w.array(true, &self.subtopologies, v, TopologyDescriptionSubtopology::put);
+        w.array(true, &self.global_stores, v, TopologyDescriptionGlobalStore::put);
+        w.no_tags();
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TopologyDescriptionSubtopology {
+    pub subtopology_id: String,
+    pub nodes: Vec<TopologyDescriptionNode>,
+}
+
+impl TopologyDescriptionSubtopology {
+    pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
+        let m = Self {
+            subtopology_id: r.string(true),
+            nodes: r.array(true, 7, v, TopologyDescriptionNode::get),
+        };
+        r.skip_tags();
+        m
+    }
+
+    pub(crate) fn put(&self, w: &mut Writer, v: i16) {
+        w.string(true, &self.subtopology_id);
+        w.array(true, &self.nodes, v, TopologyDescriptionNode::put);
+        w.no_tags();
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TopologyDescriptionNode {
+    pub name: String,
+    pub node_type: i8,
+    pub source_topics: Vec<String>,
+    pub sink_topic: Option<String>,
+    pub stores: Vec<String>,
+    pub successors: Vec<String>,
+}
+
+impl TopologyDescriptionNode {
+    pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
+        let m = Self {
+            name: r.string(true),
+            node_type: r.i8(),
+            source_topics: r.array(true, 1, v, |r, _| r.string(true)),
+            sink_topic: r.nullable_string(true, true),
+            stores: r.array(true, 1, v, |r, _| r.string(true)),
+            successors: r.array(true, 1, v, |r, _| r.string(true)),
+        };
+        r.skip_tags();
+        m
+    }
+
+    pub(crate) fn put(&self, w: &mut Writer, v: i16) {
+        w.string(true, &self.name);
+        w.i8(self.node_type);
+        w.array(true, &self.source_topics, v, |x, w, _| w.string(true, x));
+        w.nullable_string(true, true, self.sink_topic.as_deref());
+        w.array(true, &self.stores, v, |x, w, _| w.string(true, x));
+        w.array(true, &self.successors, v, |x, w, _| w.string(true, x));
+        w.no_tags();
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TopologyDescriptionGlobalStore {
+    pub source: TopologyDescriptionNode,
+    pub processor: TopologyDescriptionNode,
+}
+
+impl TopologyDescriptionGlobalStore {
+    pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
+        let m = Self {
+            source: TopologyDescriptionNode::get(r, v),
+            processor: TopologyDescriptionNode::get(r, v),
+        };
+        r.skip_tags();
+        m
+    }
+
+    pub(crate) fn put(&self, w: &mut Writer, v: i16) {
+        self.source.put(w, v);
+        self.processor.put(w, v);
         w.no_tags();
     }
 }

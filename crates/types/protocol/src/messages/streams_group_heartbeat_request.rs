@@ -1,11 +1,11 @@
-//! `StreamsGroupHeartbeatRequest`: key 88, version 0.
+//! `StreamsGroupHeartbeatRequest`: key 88, versions 0 to 1.
 
 // Written by `cargo xtask codegen` from the specification.
 
 use crate::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
 use crate::{Reader, Writer, message, request};
 
-message!(StreamsGroupHeartbeatRequest, "StreamsGroupHeartbeatRequest", 88, 0..=0, 0);
+message!(StreamsGroupHeartbeatRequest, "StreamsGroupHeartbeatRequest", 88, 0..=1, 0);
 request!(StreamsGroupHeartbeatRequest, StreamsGroupHeartbeat, StreamsGroupHeartbeatResponse);
 
 #[derive(Clone, Debug, PartialEq)]

@@ -1,10 +1,10 @@
-//! `StreamsGroupHeartbeatResponse`: key 88, version 0.
+//! `StreamsGroupHeartbeatResponse`: key 88, versions 0 to 1.
 
 // Written by `cargo xtask codegen` from the specification.
 
 use crate::{Reader, Writer, message};
 
-message!(StreamsGroupHeartbeatResponse, "StreamsGroupHeartbeatResponse", 88, 0..=0, 0, error_codes);
+message!(StreamsGroupHeartbeatResponse, "StreamsGroupHeartbeatResponse", 88, 0..=1, 0, error_codes);
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct StreamsGroupHeartbeatResponse {
@@ -14,12 +14,14 @@ pub struct StreamsGroupHeartbeatResponse {
     pub member_id: String,
     pub member_epoch: i32,
     pub heartbeat_interval_ms: i32,
-    pub acceptable_recovery_lag: i32,
+    pub acceptable_recovery_lag_legacy: i32,
     pub task_offset_interval_ms: i32,
+    pub acceptable_recovery_lag: i64,
     pub status: Option<Vec<Status>>,
     pub active_tasks: Option<Vec<TaskIds>>,
     pub standby_tasks: Option<Vec<TaskIds>>,
     pub warmup_tasks: Option<Vec<TaskIds>>,
+    pub topology_description_required: bool,
     pub endpoint_information_epoch: i32,
     pub partitions_by_user_endpoint: Option<Vec<EndpointToPartitions>>,
 }
@@ -33,12 +35,14 @@ impl Default for StreamsGroupHeartbeatResponse {
             member_id: String::new(),
             member_epoch: 0,
             heartbeat_interval_ms: 0,
-            acceptable_recovery_lag: 0,
+            acceptable_recovery_lag_legacy: 0,
             task_offset_interval_ms: 0,
+            acceptable_recovery_lag: -1,
             status: Some(Vec::new()),
             active_tasks: None,
             standby_tasks: None,
             warmup_tasks: None,
+            topology_description_required: false,
             endpoint_information_epoch: 0,
             partitions_by_user_endpoint: None,
         }
@@ -54,12 +58,14 @@ impl StreamsGroupHeartbeatResponse {
             member_id: r.string(true),
             member_epoch: r.i32(),
             heartbeat_interval_ms: r.i32(),
-            acceptable_recovery_lag: r.i32(),
+            acceptable_recovery_lag_legacy: if v <= 0 { r.i32() } else { 0 },
             task_offset_interval_ms: r.i32(),
+            acceptable_recovery_lag: if v >= 1 { r.i64() } else { -1 },
             status: r.nullable_array(true, true, 3, v, Status::get),
             active_tasks: r.nullable_array(true, true, 3, v, TaskIds::get),
             standby_tasks: r.nullable_array(true, true, 3, v, TaskIds::get),
             warmup_tasks: r.nullable_array(true, true, 3, v, TaskIds::get),
+            topology_description_required: if v >= 1 { r.bool() } else { false },
             endpoint_information_epoch: r.i32(),
             partitions_by_user_endpoint: r.nullable_array(
                 true,
@@ -80,12 +86,25 @@ impl StreamsGroupHeartbeatResponse {
         w.string(true, &self.member_id);
         w.i32(self.member_epoch);
         w.i32(self.heartbeat_interval_ms);
-        w.i32(self.acceptable_recovery_lag);
+        if v <= 0 {
+            w.i32(self.acceptable_recovery_lag_legacy);
+        }
+        w.require(
+            v <= 0 || self.acceptable_recovery_lag_legacy == 0,
+            "AcceptableRecoveryLagLegacy",
+        );
         w.i32(self.task_offset_interval_ms);
+        if v >= 1 {
+            w.i64(self.acceptable_recovery_lag);
+        }
         w.nullable_array(true, true, self.status.as_deref(), v, Status::put);
         w.nullable_array(true, true, self.active_tasks.as_deref(), v, TaskIds::put);
         w.nullable_array(true, true, self.standby_tasks.as_deref(), v, TaskIds::put);
         w.nullable_array(true, true, self.warmup_tasks.as_deref(), v, TaskIds::put);
+        if v >= 1 {
+            w.bool(self.topology_description_required);
+        }
+        w.require(v >= 1 || !self.topology_description_required, "TopologyDescriptionRequired");
         w.i32(self.endpoint_information_epoch);
         w.nullable_array(
             true,

@@ -1,11 +1,13 @@
-//! `TxnOffsetCommitRequest`: key 28, versions 0 to 5.
+//! `TxnOffsetCommitRequest`: key 28, versions 0 to 6.
 
 // Written by `cargo xtask codegen` from the specification.
+
+use headwater_base::Uuid;
 
 use crate::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
 use crate::{Reader, Writer, message, request};
 
-message!(TxnOffsetCommitRequest, "TxnOffsetCommitRequest", 28, 0..=5, 3);
+message!(TxnOffsetCommitRequest, "TxnOffsetCommitRequest", 28, 0..=6, 3);
 request!(TxnOffsetCommitRequest, TxnOffsetCommit, TxnOffsetCommitResponse);
 
 #[derive(Clone, Debug, PartialEq)]
@@ -14,7 +16,7 @@ pub struct TxnOffsetCommitRequest {
     pub group_id: String,
     pub producer_id: i64,
     pub producer_epoch: i16,
-    pub generation_id: i32,
+    pub generation_id_or_member_epoch: i32,
     pub member_id: String,
     pub group_instance_id: Option<String>,
     pub topics: Vec<TxnOffsetCommitRequestTopic>,
@@ -27,7 +29,7 @@ impl Default for TxnOffsetCommitRequest {
             group_id: String::new(),
             producer_id: 0,
             producer_epoch: 0,
-            generation_id: -1,
+            generation_id_or_member_epoch: -1,
             member_id: String::new(),
             group_instance_id: None,
             topics: Vec::new(),
@@ -43,7 +45,7 @@ impl TxnOffsetCommitRequest {
             group_id: r.string(flex),
             producer_id: r.i64(),
             producer_epoch: r.i16(),
-            generation_id: if v >= 3 { r.i32() } else { -1 },
+            generation_id_or_member_epoch: if v >= 3 { r.i32() } else { -1 },
             member_id: if v >= 3 { r.string(flex) } else { String::new() },
             group_instance_id: if v >= 3 { r.nullable_string(flex, true) } else { None },
             topics: r.array(flex, 3, v, TxnOffsetCommitRequestTopic::get),
@@ -61,9 +63,9 @@ impl TxnOffsetCommitRequest {
         w.i64(self.producer_id);
         w.i16(self.producer_epoch);
         if v >= 3 {
-            w.i32(self.generation_id);
+            w.i32(self.generation_id_or_member_epoch);
         }
-        w.require(v >= 3 || self.generation_id == -1, "GenerationId");
+        w.require(v >= 3 || self.generation_id_or_member_epoch == -1, "GenerationIdOrMemberEpoch");
         if v >= 3 {
             w.string(flex, &self.member_id);
         }
@@ -82,6 +84,7 @@ impl TxnOffsetCommitRequest {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TxnOffsetCommitRequestTopic {
     pub name: String,
+    pub topic_id: Uuid,
     pub partitions: Vec<TxnOffsetCommitRequestPartition>,
 }
 
@@ -89,7 +92,8 @@ impl TxnOffsetCommitRequestTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 3;
         let m = Self {
-            name: r.string(flex),
+            name: if v <= 5 { r.string(flex) } else { String::new() },
+            topic_id: if v >= 6 { r.uuid() } else { Uuid::ZERO },
             partitions: r.array(flex, 14, v, TxnOffsetCommitRequestPartition::get),
         };
         if flex {
@@ -100,7 +104,12 @@ impl TxnOffsetCommitRequestTopic {
 
     pub(crate) fn put(&self, w: &mut Writer, v: i16) {
         let flex = v >= 3;
-        w.string(flex, &self.name);
+        if v <= 5 {
+            w.string(flex, &self.name);
+        }
+        if v >= 6 {
+            w.uuid(self.topic_id);
+        }
         w.array(flex, &self.partitions, v, TxnOffsetCommitRequestPartition::put);
         if flex {
             w.no_tags();

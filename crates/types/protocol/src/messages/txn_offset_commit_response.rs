@@ -1,10 +1,12 @@
-//! `TxnOffsetCommitResponse`: key 28, versions 0 to 5.
+//! `TxnOffsetCommitResponse`: key 28, versions 0 to 6.
 
 // Written by `cargo xtask codegen` from the specification.
 
+use headwater_base::Uuid;
+
 use crate::{Reader, Writer, message};
 
-message!(TxnOffsetCommitResponse, "TxnOffsetCommitResponse", 28, 0..=5, 3, error_codes);
+message!(TxnOffsetCommitResponse, "TxnOffsetCommitResponse", 28, 0..=6, 3, error_codes);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TxnOffsetCommitResponse {
@@ -46,6 +48,7 @@ impl TxnOffsetCommitResponse {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TxnOffsetCommitResponseTopic {
     pub name: String,
+    pub topic_id: Uuid,
     pub partitions: Vec<TxnOffsetCommitResponsePartition>,
 }
 
@@ -53,7 +56,8 @@ impl TxnOffsetCommitResponseTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 3;
         let m = Self {
-            name: r.string(flex),
+            name: if v <= 5 { r.string(flex) } else { String::new() },
+            topic_id: if v >= 6 { r.uuid() } else { Uuid::ZERO },
             partitions: r.array(flex, 6, v, TxnOffsetCommitResponsePartition::get),
         };
         if flex {
@@ -64,7 +68,12 @@ impl TxnOffsetCommitResponseTopic {
 
     pub(crate) fn put(&self, w: &mut Writer, v: i16) {
         let flex = v >= 3;
-        w.string(flex, &self.name);
+        if v <= 5 {
+            w.string(flex, &self.name);
+        }
+        if v >= 6 {
+            w.uuid(self.topic_id);
+        }
         w.array(flex, &self.partitions, v, TxnOffsetCommitResponsePartition::put);
         if flex {
             w.no_tags();

@@ -42,12 +42,8 @@ pub fn for_every_version(mut check: impl FnMut(&Entry, &Message, i16)) {
 #[test]
 fn every_message_is_generated() {
     let messages = messages();
-    // Index the messages by name. The `messages_4_4` definitions come last, so they replace older
-    // ones with the same name.
-    let complete: BTreeMap<&str, &Entry> =
-        registry::ALL.iter().map(|entry| (entry.name, entry)).collect();
-    assert_eq!(messages.len(), complete.len());
-    for entry in complete.values() {
+    assert_eq!(messages.len(), registry::ALL.len());
+    for entry in registry::ALL {
         let valid = messages[entry.name].valid;
         assert_eq!(
             (entry.min_version, entry.max_version),

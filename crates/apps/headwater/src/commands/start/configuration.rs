@@ -73,8 +73,8 @@ pub fn configuration(
         secure::add_super_users(&mut texts);
         let services = Plan::of_node(&texts)?;
 
-        // A directory that an earlier release secured has these names protected, but lacks the
-        // cluster-wide setting for them.
+        // A secured directory has these names protected, even if it lacks the cluster-wide setting
+        // for them.
         state::protect_shared_names(&mut texts);
         protected_names::add_stored(&directory, &mut texts)?;
         secure::accept_sign_on(&services, &mut texts);

@@ -165,7 +165,7 @@ impl Secured {
     }
 
     /// The password of the services' principal. It is derived from the initial user's password, so
-    /// a directory secured by an earlier release needs no new file.
+    /// a secured directory needs no file for it.
     fn services_password(&self) -> String {
         base64::encode_url(&scram::salted_password(
             SaslMechanism::ScramSha256,

@@ -3,7 +3,6 @@
 use headwater_protocol::messages as m;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
 use headwater_protocol::messages::streams_group_topology_description_update_response::StreamsGroupTopologyDescriptionUpdateResponse;
-use headwater_protocol::messages_4_4 as extended;
 use headwater_protocol::{ApiKey, Message, Reader, Records};
 use headwater_records::batches;
 
@@ -109,16 +108,16 @@ pub fn read(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<St
             m::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse,
         >(reader, version),
         ApiKey::StreamsGroupHeartbeat => lines::<
-            extended::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse,
+            m::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse,
         >(reader, version),
         ApiKey::StreamsGroupDescribe => lines::<
-            extended::streams_group_describe_response::StreamsGroupDescribeResponse,
+            m::streams_group_describe_response::StreamsGroupDescribeResponse,
         >(reader, version),
         ApiKey::ConsumerGroupDescribe => lines::<
             m::consumer_group_describe_response::ConsumerGroupDescribeResponse,
         >(reader, version),
         ApiKey::DeleteGroups => {
-            lines::<extended::delete_groups_response::DeleteGroupsResponse>(reader, version)
+            lines::<m::delete_groups_response::DeleteGroupsResponse>(reader, version)
         }
         ApiKey::AddPartitionsToTxn => {
             lines::<m::add_partitions_to_txn_response::AddPartitionsToTxnResponse>(reader, version)
@@ -128,7 +127,7 @@ pub fn read(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<St
         }
         ApiKey::EndTxn => lines::<m::end_txn_response::EndTxnResponse>(reader, version),
         ApiKey::TxnOffsetCommit => {
-            lines::<extended::txn_offset_commit_response::TxnOffsetCommitResponse>(reader, version)
+            lines::<m::txn_offset_commit_response::TxnOffsetCommitResponse>(reader, version)
         }
         ApiKey::WriteTxnMarkers => {
             lines::<m::write_txn_markers_response::WriteTxnMarkersResponse>(reader, version)
@@ -302,7 +301,7 @@ fn describe_producers_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec
 /// Formats an ApiVersions response as lines to compare. Entries are labelled by API key instead of
 /// by position, because Headwater and Kafka support different sets of APIs.
 fn api_versions_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
-    let mut message = extended::api_versions_response::ApiVersionsResponse::decode(reader, version)
+    let mut message = m::api_versions_response::ApiVersionsResponse::decode(reader, version)
         .map_err(|error| error.to_string())?;
     let keys = std::mem::take(&mut message.api_keys);
     let features = std::mem::take(&mut message.supported_features);

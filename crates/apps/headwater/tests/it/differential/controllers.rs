@@ -64,19 +64,15 @@ pub(super) fn quorum() -> DescribeQuorumRequest {
 }
 
 fn cluster(target: &mut Target) {
-    target.ask_each(
-        "ApiVersions",
-        ApiKey::ApiVersions,
-        versions::<ApiVersionsRequest>(),
-        |version| {
-            let named = |text: &str| if version >= 3 { text.to_owned() } else { String::new() };
-            let request = ApiVersionsRequest {
-                client_software_name: named("corpus"),
-                client_software_version: named("1"),
-            };
-            body(&request, version)
-        },
-    );
+    target.ask_each("ApiVersions", ApiKey::ApiVersions, 0..=4, |version| {
+        let named = |text: &str| if version >= 3 { text.to_owned() } else { String::new() };
+        let request = ApiVersionsRequest {
+            client_software_name: named("corpus"),
+            client_software_version: named("1"),
+            ..ApiVersionsRequest::default()
+        };
+        body(&request, version)
+    });
 
     for version in versions::<DescribeClusterRequest>() {
         let types: &[i8] = if version == 0 { &[1] } else { &[0, 1, 2, 3] };

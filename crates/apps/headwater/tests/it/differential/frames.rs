@@ -12,6 +12,7 @@ fn software(name: &str, version: &str) -> ApiVersionsRequest {
     ApiVersionsRequest {
         client_software_name: name.into(),
         client_software_version: version.into(),
+        ..ApiVersionsRequest::default()
     }
 }
 
@@ -68,7 +69,6 @@ fn api_versions(target: &mut Target) {
 /// expects.
 fn expected_node(target: &mut Target) {
     use headwater_protocol::messages::{describe_cluster_request, describe_cluster_response};
-    use headwater_protocol::messages_4_4::api_versions_request::ApiVersionsRequest;
     let cluster: describe_cluster_response::DescribeClusterResponse = target.call(
         ApiKey::DescribeCluster,
         0,

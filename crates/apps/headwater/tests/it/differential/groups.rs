@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;
+use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::heartbeat_response::HeartbeatResponse;
@@ -17,7 +18,6 @@ use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::sync_group_request::{
     SyncGroupRequest, SyncGroupRequestAssignment,
 };
-use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
 
 use super::group_offsets;
 use super::state::versions;

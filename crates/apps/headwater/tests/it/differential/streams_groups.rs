@@ -6,19 +6,19 @@ use std::time::Duration;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::CreateTopicsRequest;
 use headwater_protocol::messages::create_topics_response::CreateTopicsResponse;
+use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use headwater_protocol::messages::streams_group_topology_description_update_request::StreamsGroupTopologyDescriptionUpdateRequest as DescriptionUpdate;
-use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
-use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
+use headwater_protocol::messages::streams_group_heartbeat_request::{
     CopartitionGroup, Endpoint, KeyValue, StreamsGroupHeartbeatRequest as Request, Subtopology,
     TaskIds, TopicInfo, Topology,
 };
-use headwater_protocol::messages_4_4::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse as Response;
+use headwater_protocol::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse as Response;
+use headwater_protocol::messages::streams_group_topology_description_update_request::StreamsGroupTopologyDescriptionUpdateRequest as DescriptionUpdate;
 
 use super::consumer_groups;
 use super::state::creatable;

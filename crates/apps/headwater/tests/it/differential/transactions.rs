@@ -8,7 +8,7 @@ use std::time::Duration;
 use headwater_base::Uuid;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages as m;
-use headwater_protocol::messages_4_4::txn_offset_commit_request::{
+use headwater_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use headwater_protocol::{ApiKey, Message};

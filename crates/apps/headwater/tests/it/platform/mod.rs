@@ -4,8 +4,8 @@
 mod access;
 mod audit;
 mod commands;
-mod earlier_releases;
 mod failover;
+mod names_and_wildcards;
 mod query_rights;
 mod report;
 mod revocation;

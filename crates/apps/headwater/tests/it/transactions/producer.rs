@@ -198,8 +198,11 @@ impl Producer {
             committed_offset: number,
             ..TxnOffsetCommitRequestPartition::default()
         };
-        let topic =
-            TxnOffsetCommitRequestTopic { name: NAME.to_owned(), partitions: vec![partition] };
+        let topic = TxnOffsetCommitRequestTopic {
+            name: NAME.to_owned(),
+            partitions: vec![partition],
+            ..Default::default()
+        };
         let request = TxnOffsetCommitRequest {
             transactional_id: NAME.to_owned(),
             group_id: NAME.to_owned(),

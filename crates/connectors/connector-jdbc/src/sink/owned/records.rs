@@ -33,7 +33,7 @@ impl Conformer {
             return Ok(Some(Self::declared(owned)));
         }
 
-        // A record that release 0.4.0 has written may lack the names of some columns.
+        // A stored record may lack the names of some columns.
         let mut names = ColumnNames::default();
         let declared = owned.columns.iter();
         names.by_field.extend(declared.map(|column| (column.field.clone(), column.name.clone())));

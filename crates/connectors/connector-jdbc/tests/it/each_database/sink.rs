@@ -3,7 +3,7 @@ use headwater_connect_data::{
 };
 use headwater_connector_api::suite::{SinkFixture, check_sink};
 use headwater_connector_api::{
-    BadRecords, Partition, Properties, Result, SinkConnector, SinkRecord, SinkTask, TopicInfo,
+    Partition, Properties, PutContext, Result, SinkConnector, SinkRecord, SinkTask, TopicInfo,
 };
 use headwater_connector_jdbc::{DebeziumJdbcSink, JdbcSink};
 use headwater_database::Dialect;
@@ -63,7 +63,7 @@ fn with_offsets(records: Vec<Record>) -> Vec<SinkRecord> {
 /// Passes records to the sink task with error tolerance enabled, and returns the index and error
 /// message of each record that it rejects.
 async fn try_put(task: &mut dyn SinkTask, records: Vec<Record>) -> Result<Vec<(usize, String)>> {
-    let mut bad = BadRecords::new(true);
+    let mut bad = PutContext::new(true);
     task.put(&with_offsets(records), &mut bad).await?;
     Ok(bad.iter().map(|(index, message)| (index, message.to_owned())).collect())
 }
@@ -179,7 +179,7 @@ async fn the_rows_that_were_committed_before_a_bad_row_are_acknowledged() {
             named("halved", 3, Value::Null),
             named("halved", 4, "d"),
         ]);
-        let mut bad = BadRecords::new(false);
+        let mut bad = PutContext::new(false);
         task.put(&records, &mut bad).await.expect_err("the bad row is not tolerated");
         assert_eq!(database.rows("SELECT name FROM halved ORDER BY name").await, ["a", "b"]);
         assert_eq!(bad.acknowledged(), 2);

@@ -8,7 +8,7 @@ use headwater_protocol::group::streams_group_topology_value::{
     CopartitionGroup, StreamsGroupTopologyValue, Subtopology, TopicConfig, TopicInfo,
 };
 use headwater_protocol::messages::create_topics_request::CreatableTopic;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request as request;
+use headwater_protocol::messages::streams_group_heartbeat_request as request;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Topology {

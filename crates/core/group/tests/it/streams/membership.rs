@@ -9,8 +9,8 @@ use headwater_protocol::messages::join_group_request::{
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::Endpoint;
-use headwater_protocol::messages_4_4::txn_offset_commit_request::{
+use headwater_protocol::messages::streams_group_heartbeat_request::Endpoint;
+use headwater_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 

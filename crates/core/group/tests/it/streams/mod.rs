@@ -15,11 +15,11 @@ use headwater_group::streams::{
     DescribeStreamsGroup, HeartbeatResult, StreamsGroupHeartbeat, check_heartbeat,
 };
 use headwater_group::{Caller, Shard};
-use headwater_protocol::messages_4_4::streams_group_describe_response::DescribedGroup;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_describe_response::DescribedGroup;
+use headwater_protocol::messages::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest as Request, Subtopology, TaskIds, TaskOffset, TopicInfo, Topology,
 };
-use headwater_protocol::messages_4_4::streams_group_heartbeat_response as response;
+use headwater_protocol::messages::streams_group_heartbeat_response as response;
 
 use crate::world::World;
 

@@ -1,7 +1,7 @@
 //! Partition counts of internal topics, co-partitioning, and invalid topologies.
 
 use headwater_base::ErrorCode;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_heartbeat_request::{
     CopartitionGroup, Subtopology,
 };
 

@@ -138,9 +138,8 @@ impl Logical {
         }
     }
 
-    /// Whether this is a decimal for which every JSON string is its bytes. Releases up to 0.4.0
-    /// printed the values of these types so, such as 125.92 as `"10"`, and their files must keep
-    /// their meaning.
+    /// Whether this is a decimal for which every JSON string is its bytes. Stored exports have the
+    /// values of these types in that form, such as 125.92 as `"10"`, and must keep their meaning.
     pub fn reads_strings_as_bytes(self) -> bool {
         matches!(self, Self::Decimal { precision, scale }
             if precision > MAX_QUOTED_PRECISION || !is_within(scale, precision))

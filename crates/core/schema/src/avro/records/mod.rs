@@ -50,7 +50,7 @@ impl AvroSchema {
             .iter()
             .map(|id| &self.nodes[*id])
             .filter(|node| node.cell_types().intersects(Types::NUMBER));
-        // The console's CSV of release 0.4.0 has Debezium's dates and times as numbers.
+        // A stored CSV file of the console may have Debezium's dates and times as numbers.
         let checked = numeric.next().filter(|node| node.properties.get("logicalType").is_some());
         let time = checked.and_then(|node| node.logical).and_then(|logical| match logical {
             Logical::Date | Logical::OfSource(Logical::Date) => Some(TimeField::Date),

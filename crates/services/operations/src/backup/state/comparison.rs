@@ -109,9 +109,9 @@ impl<'a> Comparison<'a> {
         let directory = BackupDirectory::for_reading(root);
         let manifest = directory.manifest()?;
         let chosen_ms = options.state_ms.unwrap_or(i64::MAX);
-        let run = manifest.runs.iter().rfind(|run| run.cut_ms <= chosen_ms);
+        let run = manifest.runs.iter().rfind(|run| run.point_ms <= chosen_ms);
 
-        let time_ms = run.map_or(manifest.time_ms, |run| run.cut_ms);
+        let time_ms = run.map_or(manifest.time_ms, |run| run.point_ms);
         let mut plan = StatePlan { time_ms, ..StatePlan::default() };
         let (cluster, topics) = match run {
             Some(run) if manifest.runs.last() != Some(run) => {

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::offset_commit_request::{
@@ -12,7 +13,6 @@ use headwater_protocol::messages::offset_commit_request::{
 use headwater_protocol::messages::offset_delete_request::{
     OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
-use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
 
 use super::node::{Client, config_with, with_node, with_node_of};
 use super::requests::message;

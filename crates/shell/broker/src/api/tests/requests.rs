@@ -3,20 +3,23 @@
 use headwater_base::Uuid;
 use headwater_metadata::ResourceType;
 use headwater_protocol::messages::push_telemetry_request::PushTelemetryRequest;
+use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
+use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
 use headwater_protocol::messages::{
     add_offsets_to_txn_request as add_offsets, add_partitions_to_txn_request as add_partitions,
     allocate_producer_ids_request as producer_ids, alter_client_quotas_request as alter_quotas,
     alter_configs_request as alter_configs, alter_partition_reassignments_request as reassign,
     alter_partition_request as alter_partition, alter_replica_log_dirs_request as move_replicas,
-    alter_user_scram_credentials_request as alter_scram, assign_replicas_to_dirs_request as assign,
-    broker_heartbeat_request as broker_heartbeat, broker_registration_request as registration,
+    alter_user_scram_credentials_request as alter_scram, api_versions_request as api_versions,
+    assign_replicas_to_dirs_request as assign, broker_heartbeat_request as broker_heartbeat,
+    broker_registration_request as registration,
     consumer_group_describe_request as consumer_describe,
     consumer_group_heartbeat_request as consumer_heartbeat,
     controller_registration_request as controller, create_acls_request as create_acls,
     create_partitions_request as create_partitions, create_topics_request as create_topics,
-    delete_acls_request as delete_acls, delete_records_request as delete_records,
-    delete_topics_request as delete_topics, describe_acls_request as describe_acls,
-    describe_client_quotas_request as describe_quotas,
+    delete_acls_request as delete_acls, delete_groups_request as delete_groups,
+    delete_records_request as delete_records, delete_topics_request as delete_topics,
+    describe_acls_request as describe_acls, describe_client_quotas_request as describe_quotas,
     describe_cluster_request as describe_cluster, describe_configs_request as describe_configs,
     describe_groups_request as describe_groups, describe_log_dirs_request as log_dirs,
     describe_producers_request as producers, describe_quorum_request as quorum,
@@ -36,15 +39,9 @@ use headwater_protocol::messages::{
     produce_request as produce, sasl_authenticate_request as sasl_authenticate,
     sasl_handshake_request as sasl_handshake,
     streams_group_topology_description_update_request as description, sync_group_request as sync,
-    unregister_broker_request as unregister,
+    txn_offset_commit_request as txn_commit, unregister_broker_request as unregister,
     unregister_controller_request as unregister_controller, update_features_request as features,
     write_txn_markers_request as markers,
-};
-use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
-use headwater_protocol::messages_4_4::{
-    api_versions_request as api_versions, delete_groups_request as delete_groups,
-    txn_offset_commit_request as txn_commit,
 };
 use headwater_protocol::{ApiKey, Records};
 use headwater_records::{BatchBuilder, BatchOptions};

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use headwater_base::{AclOperation, ErrorCode, Principal, Resource};
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
-use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
+use headwater_protocol::messages::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, Subtopology, TopicInfo, Topology,
 };
-use headwater_protocol::messages_4_4::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
+use headwater_protocol::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
 
 use super::node::{Client, config_with, with_node, with_node_of};
 use super::requests::message;

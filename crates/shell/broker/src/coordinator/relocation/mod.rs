@@ -1,5 +1,5 @@
-//! Moves groups and transactional ids that earlier builds stored in a different partition than
-//! Apache Kafka computes.
+//! Moves groups and transactional ids that are stored in a different partition than Apache Kafka
+//! computes.
 //!
 //! Coordinator partitions form pairs: the misplaced keys of one belong in the other ([`partner`]).
 //! When a node first loads a partition and has the only replicas of both, it moves those keys in
@@ -56,7 +56,7 @@ enum Stage {
 }
 
 /// Tracks, for each partition of a coordinator's internal topic, the progress of moving groups or
-/// transactional ids that earlier builds stored in the wrong partition.
+/// transactional ids that are stored in the wrong partition.
 pub(super) struct Relocations {
     table: Arc<PartitionTable>,
     stages: Mutex<BTreeMap<i32, Stage>>,
@@ -206,7 +206,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
             };
             let Err(error) = moved else {
                 tracing::info!(
-                    %from, %to, keys = keys.len(), "moved {} of an earlier release", S::CONTENT
+                    %from, %to, keys = keys.len(), "moved {} to the correct partition", S::CONTENT
                 );
                 break;
             };

@@ -1,5 +1,5 @@
 //! Tests moving coordinator records to the correct partitions of their internal topic, on a
-//! simulated node whose logs are written as earlier builds wrote them.
+//! simulated node whose logs have keys in the wrong partitions.
 
 use std::sync::Arc;
 use std::time::Duration;

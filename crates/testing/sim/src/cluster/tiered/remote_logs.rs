@@ -153,7 +153,7 @@ pub(super) fn replay(world: &World) -> Result<Catalog, NotCaughtUp> {
 fn caught_up(world: &World) -> Result<(), NotCaughtUp> {
     let catalog = replay(world)?;
     let open = replicas(&world.servers);
-    open.values().flatten().filter(|(_, it)| it.settings().tier.is_enabled).try_for_each(
+    open.values().flatten().filter(|(_, it)| it.settings().topic.tier.is_enabled).try_for_each(
         |(node, replica)| {
             check_replica(world, &catalog, *node, replica).map_err(|cause| NotCaughtUp::Replica {
                 partition: replica.name.clone(),

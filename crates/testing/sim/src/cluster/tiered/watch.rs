@@ -48,7 +48,9 @@ pub(in crate::cluster) fn look(
         world.count(|counts| counts.remote_read_bytes += bytes - before);
         world.tiers.now_ms = world.tiers.now_ms.max(broker.runtime.wall_clock_ms());
     }
-    for (node, replica) in open.values().flatten().filter(|(_, it)| it.settings().tier.is_enabled) {
+    for (node, replica) in
+        open.values().flatten().filter(|(_, it)| it.settings().topic.tier.is_enabled)
+    {
         let Some(view) = replica.view() else { continue };
         look_at_replica(world, *node, replica, &view).map_err(|it| Violation {
             what: format!("{} on node {node}: {}", replica.name, it.what),

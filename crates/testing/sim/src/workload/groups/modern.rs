@@ -40,6 +40,7 @@ pub(super) async fn is_offered(client: &Client) -> Result<bool, Lost> {
     let request = ApiVersionsRequest {
         client_software_name: "sim".to_owned(),
         client_software_version: "1".to_owned(),
+        ..ApiVersionsRequest::default()
     };
     let answer: ApiVersionsResponse = client.ask(4, &request).await?;
     let key = ApiKey::ConsumerGroupHeartbeat.code();

@@ -164,8 +164,8 @@ impl NodeConfig {
         config
     }
 
-    /// The conflict because of which releases up to 0.3.0 applied none of the stored settings. An
-    /// upgrade must not delete the records that were kept as a result.
+    /// A conflict with which the stored settings may never have been applied. Applying them must
+    /// not delete the records that were kept as a result.
     fn numeric_conflict(
         &self,
         all: &BTreeMap<String, String>,

@@ -1,8 +1,8 @@
 //! Dynamic settings that are stored in the metadata log but cannot be applied.
 //!
-//! The controller stores what a broker forwards, and release 0.3.0 forwarded changes that it had
-//! found invalid. Such a setting falls back to the next level. For a retention setting that could
-//! delete records which the operator meant to keep, so the deletion is suspended instead.
+//! The controller stores what a broker forwards, so a metadata log may hold changes that are
+//! invalid. Such a setting falls back to the next level. For a retention setting that could delete
+//! records which the operator meant to keep, so the deletion is suspended instead.
 
 use std::collections::BTreeMap;
 
@@ -234,7 +234,7 @@ mod tests {
             assert!(node.ignored_settings()[0].error.0.contains("starts to delete"), "{stored}");
 
             let node = file().with_dynamic(&entries(stored), &entries("max.connections=x"));
-            assert_ne!(node.topic_values(&none), unchanged, "0.3.0 has applied {stored}");
+            assert_ne!(node.topic_values(&none), unchanged, "{stored} applies");
         }
 
         let node = file().with_dynamic(&entries("log.cleanup.policy=compact"), &conflict);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::encryption::{self, LinkEncryption};
 use super::listeners::{self, Listeners};
-use super::logins::{self, Mechanism};
+use super::logins::{self, SaslMechanism};
 use super::{Quorum, Roles, Values};
 use crate::config::login::Login;
 use crate::config::value::ConfigError;
@@ -65,7 +65,7 @@ fn login(
     mechanism_key: &str,
 ) -> Result<Login, ConfigError> {
     let by = values.text(mechanism_key);
-    let mechanism = Mechanism::of(&by).ok_or_else(|| {
+    let mechanism = SaslMechanism::of(&by).ok_or_else(|| {
         ConfigError(format!(
             "{mechanism_key} is {by}, which this build does not support: set it to PLAIN, \
              SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI"
@@ -75,8 +75,8 @@ fn login(
     let login = Login::read(mechanism, &logins::settings(values, texts, name, mechanism)?);
     login.map_err(|error| match mechanism {
         // GSSAPI is the default, so the operator may have meant another mechanism.
-        Mechanism::Gssapi => ConfigError(format!("{mechanism_key} is {by}: {error}")),
-        Mechanism::BuiltIn(_) => error,
+        SaslMechanism::Gssapi => ConfigError(format!("{mechanism_key} is {by}: {error}")),
+        _ => error,
     })
 }
 

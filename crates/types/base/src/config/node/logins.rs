@@ -13,8 +13,9 @@ use crate::config::kerberos::{self, KerberosService};
 use crate::config::oauth::{self, LOGIN_HANDLER, SERVER_HANDLER, Settings, Validation};
 use crate::config::value::{ConfigError, Value};
 
-/// A SASL mechanism for passwords or tokens. Kerberos is selected only by `sasl.mechanism=GSSAPI`.
+/// A SASL mechanism.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
 pub enum SaslMechanism {
     /// PLAIN: user name and password in clear text.
     Plain,
@@ -24,10 +25,13 @@ pub enum SaslMechanism {
     ScramSha512,
     /// OAUTHBEARER: a bearer token, usually from an identity provider.
     OAuthBearer,
+    /// GSSAPI: Kerberos, which needs the system's library.
+    Gssapi,
 }
 
 impl SaslMechanism {
-    const ALL: [Self; 4] = [Self::Plain, Self::ScramSha256, Self::ScramSha512, Self::OAuthBearer];
+    const ALL: [Self; 5] =
+        [Self::Plain, Self::ScramSha256, Self::ScramSha512, Self::OAuthBearer, Self::Gssapi];
 
     /// The SASL mechanism's name, such as `SCRAM-SHA-256`.
     #[must_use]
@@ -37,6 +41,7 @@ impl SaslMechanism {
             Self::ScramSha256 => "SCRAM-SHA-256",
             Self::ScramSha512 => "SCRAM-SHA-512",
             Self::OAuthBearer => "OAUTHBEARER",
+            Self::Gssapi => "GSSAPI",
         }
     }
 
@@ -50,7 +55,7 @@ impl SaslMechanism {
     #[must_use]
     pub fn scram_type(self) -> Option<i8> {
         match self {
-            Self::Plain | Self::OAuthBearer => None,
+            Self::Plain | Self::OAuthBearer | Self::Gssapi => None,
             Self::ScramSha256 => Some(1),
             Self::ScramSha512 => Some(2),
         }
@@ -70,50 +75,9 @@ impl SaslMechanism {
             Self::OAuthBearer => {
                 "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
             }
-            _ => "org.apache.kafka.common.security.scram.ScramLoginModule",
-        }
-    }
-}
-
-/// Any supported SASL mechanism. [`SaslMechanism`] is in the released API and cannot grow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Mechanism {
-    /// A mechanism that Headwater implements itself.
-    BuiltIn(SaslMechanism),
-    /// Kerberos, which needs the system's library.
-    Gssapi,
-}
-
-impl From<SaslMechanism> for Mechanism {
-    fn from(mechanism: SaslMechanism) -> Self {
-        Self::BuiltIn(mechanism)
-    }
-}
-
-impl Mechanism {
-    /// Looks up a mechanism by name.
-    #[must_use]
-    pub fn of(name: &str) -> Option<Self> {
-        if name == Self::Gssapi.name() {
-            return Some(Self::Gssapi);
-        }
-        SaslMechanism::of(name).map(Self::BuiltIn)
-    }
-
-    /// The mechanism's name in settings and in SaslHandshake.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::BuiltIn(mechanism) => mechanism.name(),
-            Self::Gssapi => "GSSAPI",
-        }
-    }
-
-    /// The login module class that `sasl.jaas.config` names for this mechanism.
-    #[must_use]
-    pub fn login_module(self) -> &'static str {
-        match self {
-            Self::BuiltIn(mechanism) => mechanism.login_module(),
+            Self::ScramSha256 | Self::ScramSha512 => {
+                "org.apache.kafka.common.security.scram.ScramLoginModule"
+            }
             Self::Gssapi => kerberos::LOGIN_MODULE,
         }
     }
@@ -123,11 +87,11 @@ impl Mechanism {
 #[derive(Clone, PartialEq, Eq)]
 pub struct ListenerLogins {
     /// `sasl.enabled.mechanisms`, in the order in which Kafka reports them.
-    pub mechanisms: Vec<Mechanism>,
+    pub mechanisms: Vec<SaslMechanism>,
     /// `sasl.server.max.receive.size`.
     pub max_receive_bytes: i32,
     /// `connections.max.reauth.ms` of each mechanism that has one.
-    pub max_reauth_ms: BTreeMap<Mechanism, u64>,
+    pub max_reauth_ms: BTreeMap<SaslMechanism, u64>,
     /// Token validation, if OAUTHBEARER is enabled.
     pub bearer: Option<Validation>,
     /// The keytab and the principal mapping rules, if GSSAPI is enabled.
@@ -163,7 +127,7 @@ const OF_MECHANISM: [&str; 2] = ["sasl.jaas.config", "connections.max.reauth.ms"
 pub(super) fn obeys(key: &str) -> bool {
     let of_mechanism = |base: &&str| {
         let mechanism = key.strip_suffix(*base).and_then(|rest| rest.strip_suffix('.'));
-        mechanism.is_some_and(|name| Mechanism::of(&name.to_uppercase()).is_some())
+        mechanism.is_some_and(|name| SaslMechanism::of(&name.to_uppercase()).is_some())
     };
     let of_bearers = oauth::is_own_key(key.strip_prefix("oauthbearer.").unwrap_or(key));
     let of_kerberos = key.strip_prefix("gssapi.").unwrap_or(key).starts_with("sasl.kerberos.");
@@ -202,7 +166,7 @@ pub(super) fn settings<'a>(
     values: &'a Values,
     texts: &'a BTreeMap<String, String>,
     listener: &str,
-    mechanism: Mechanism,
+    mechanism: SaslMechanism,
 ) -> Result<Settings<'a>, ConfigError> {
     let of_listener = format!("listener.name.{}.", listener.to_lowercase());
     let of_mechanism = format!("{of_listener}{}.", mechanism.name().to_lowercase());
@@ -265,7 +229,7 @@ fn of_listener(
         passwords: BTreeMap::new(),
     };
     for name in names {
-        let mechanism = Mechanism::of(name).ok_or_else(|| {
+        let mechanism = SaslMechanism::of(name).ok_or_else(|| {
             ConfigError(format!(
                 "listener {} enables the mechanism {name}, which is not implemented in this build: \
                  set {prefix}sasl.enabled.mechanisms to some of PLAIN, SCRAM-SHA-256, \
@@ -283,11 +247,11 @@ fn of_listener(
 /// are in the cluster metadata.
 fn enable(
     logins: &mut ListenerLogins,
-    mechanism: Mechanism,
+    mechanism: SaslMechanism,
     settings: &Settings<'_>,
 ) -> Result<(), ConfigError> {
     match mechanism {
-        Mechanism::BuiltIn(SaslMechanism::Plain) if settings.module.is_none() => {
+        SaslMechanism::Plain if settings.module.is_none() => {
             let key = settings.name("sasl.jaas.config");
             let class = mechanism.login_module();
             return Err(ConfigError(format!(
@@ -295,14 +259,14 @@ fn enable(
                  required user_NAME=\"PASSWORD\";"
             )));
         }
-        Mechanism::BuiltIn(SaslMechanism::Plain) => {
+        SaslMechanism::Plain => {
             logins.passwords = settings.options("user_").collect();
         }
-        Mechanism::BuiltIn(SaslMechanism::OAuthBearer) => {
+        SaslMechanism::OAuthBearer => {
             logins.bearer = Some(Validation::read(settings)?);
         }
-        Mechanism::BuiltIn(SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512) => {}
-        Mechanism::Gssapi => logins.kerberos = Some(KerberosService::read(settings)?),
+        SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512 => {}
+        SaslMechanism::Gssapi => logins.kerberos = Some(KerberosService::read(settings)?),
     }
     logins.mechanisms.push(mechanism);
     if let ms @ 1.. = settings.unsigned("connections.max.reauth.ms")? {

@@ -45,7 +45,7 @@ pub use ignored::IgnoredSetting;
 pub use journal::{JournalConfig, JournalMode};
 pub use links::{NodeLink, NodeLinks};
 pub use listeners::{Listener, Listeners, SecurityProtocol};
-pub use logins::{ListenerLogins, Mechanism, SaslMechanism};
+pub use logins::{ListenerLogins, SaslMechanism};
 pub use replication::{ReplicaFetchValues, ReplicationQuotaValues};
 pub use rules::Quorum;
 pub use shares::{ShareCoordinatorValues, ShareGroupValues};
@@ -524,12 +524,6 @@ impl NodeConfig {
     #[must_use]
     pub fn broker_heartbeat_interval_ms(&self) -> i64 {
         self.values.long("broker.heartbeat.interval.ms")
-    }
-
-    /// The time without a heartbeat after which a broker's session at the controller expires.
-    #[must_use]
-    pub fn broker_session_timeout_ms(&self) -> i64 {
-        self.values.long("broker.session.timeout.ms")
     }
 
     /// The time without a heartbeat after which the controller should fence this broker. `None` if

@@ -263,10 +263,7 @@ fn sasl_settings_are_read_for_each_listener() {
     let (node, warnings) = with_logins(PLAIN).expect("valid");
     assert_eq!(warnings, Vec::<String>::new());
     let logins = node.logins("SASL_PLAINTEXT").expect("it asks for logins");
-    assert_eq!(
-        logins.mechanisms,
-        [SaslMechanism::Plain, SaslMechanism::ScramSha512].map(Mechanism::from)
-    );
+    assert_eq!(logins.mechanisms, [SaslMechanism::Plain, SaslMechanism::ScramSha512]);
     assert_eq!((logins.password("alice"), logins.password("bob")), (Some("alice-secret"), None));
     assert_eq!(logins.max_receive_bytes, 524_288);
     assert!(node.logins("CONTROLLER").is_none());
@@ -276,7 +273,7 @@ fn sasl_settings_are_read_for_each_listener() {
                sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256";
     let (node, _) = with_logins(own).expect("valid");
     let logins = node.logins("SASL_PLAINTEXT").expect("it asks for logins");
-    assert_eq!(logins.mechanisms, [Mechanism::from(SaslMechanism::ScramSha256)]);
+    assert_eq!(logins.mechanisms, [SaslMechanism::ScramSha256]);
     assert_eq!(logins.max_reauth_ms.get(&logins.mechanisms[0]), Some(&5_000));
 }
 
@@ -493,13 +490,4 @@ fn default_callback_handlers_are_accepted_and_others_rejected() {
     for class in [scram, "org.example.Ldap"] {
         assert!(named("plain", class).is_err_and(|error| error.0.contains(class)), "{class}");
     }
-}
-
-#[test]
-fn the_broker_session_timeout_is_the_configured_value_or_kafkas_default() {
-    let timeout =
-        |settings| combined(settings).expect("valid settings").0.broker_session_timeout_ms();
-
-    assert_eq!(timeout(""), 9000);
-    assert_eq!(timeout("broker.session.timeout.ms=12000"), 12_000);
 }

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use super::PACKAGE;
 use crate::config::jaas::{self, LoginModule};
-use crate::config::node::Mechanism;
+use crate::config::node::SaslMechanism;
 use crate::config::value::{ConfigError, Value};
 
 /// Returns a setting's value, or its default.
@@ -24,7 +24,7 @@ impl<'a> Settings<'a> {
     /// # Errors
     /// A login module that cannot be read, or is not that of the mechanism.
     pub fn new(
-        mechanism: Mechanism,
+        mechanism: SaslMechanism,
         prefix: String,
         values: impl Fn(&str) -> Result<Value, ConfigError> + 'a,
     ) -> Result<Self, ConfigError> {

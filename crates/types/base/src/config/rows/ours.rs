@@ -63,7 +63,7 @@ pub(in crate::config) const NODE: &[Definition] = &[
     long("headwater.log.dir.reserve.bytes", is("-1")).at_least(-1.0).used()
         .doc("Bytes of each log directory's file system that records leave free, for metadata, indexes and deletions; -1 takes 64 MiB, or a twentieth of a small file system."),
     text("headwater.log.journal.enable", is("auto")).check(OneOfAnyCase(&["auto", "true", "false"])).used()
-        .doc("Whether small appends to the partitions of a log directory share the syncs of one journal. With auto, a directory that is new since release 0.4.0 gets one when many partitions wait for small syncs."),
+        .doc("Whether small appends to the partitions of a log directory share the syncs of one journal. With auto, a directory that was created with support for a journal gets one when many partitions wait for small syncs."),
     long("headwater.log.journal.bytes", is("16777216")).between(8192.0, 1073741824.0).used()
         .doc("Size of each log directory's journal. When it is full, the segments are synced and it is emptied."),
     long("headwater.remote.cache.bytes", is("67108864")).at_least(1024.0).used()

@@ -27,7 +27,7 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
 
     let Some(file) = JaasFile::read(java_options)? else { return Ok(()) };
     for (listener, mechanism, setting) in missing {
-        texts.extend(file.for_listener(listener, mechanism.into())?.map(|it| (setting, it)));
+        texts.extend(file.for_listener(listener, mechanism)?.map(|it| (setting, it)));
     }
     Ok(())
 }
@@ -42,5 +42,7 @@ fn mechanisms(texts: &Texts, listener: &str) -> Vec<SaslMechanism> {
         controllers.is_some_and(|all| names(all).any(|name| name.eq_ignore_ascii_case(listener)));
     let as_client = texts.get("sasl.mechanism.controller.protocol").filter(|_| is_controller);
     let all = enabled.into_iter().chain(as_client).flat_map(|list| list.split(','));
-    all.filter_map(|name| SaslMechanism::of(name.trim())).collect()
+    let known = all.filter_map(|name| SaslMechanism::of(name.trim()));
+    // `kerberos.rs` adds the setting of GSSAPI, also outside a container.
+    known.filter(|mechanism| *mechanism != SaslMechanism::Gssapi).collect()
 }

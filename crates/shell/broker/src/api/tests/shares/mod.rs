@@ -7,11 +7,11 @@ mod queue;
 use headwater_base::{AclOperation, ErrorCode, Principal, Resource};
 use headwater_metadata::ResourceType;
 use headwater_protocol::Records;
+use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
 use headwater_protocol::messages::update_features_request::{
     FeatureUpdateKey, UpdateFeaturesRequest,
 };
-use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
 use headwater_records::{Header, Record};
 use headwater_share::AcknowledgeType::{Accept, Reject, Release};
 

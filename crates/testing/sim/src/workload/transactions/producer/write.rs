@@ -223,10 +223,11 @@ impl Producer {
             group_id: group(self.plan.id),
             producer_id: self.identity.0,
             producer_epoch: self.identity.1,
-            generation_id: -1,
+            generation_id_or_member_epoch: -1,
             topics: vec![TxnOffsetCommitRequestTopic {
                 name: self.topic.name.clone(),
                 partitions: vec![partition],
+                ..TxnOffsetCommitRequestTopic::default()
             }],
             ..TxnOffsetCommitRequest::default()
         };

@@ -1,4 +1,5 @@
-//! Tests that the commands, settings and ACLs in the manuals of earlier releases still work.
+//! Names that are also subcommands, Debezium's legacy delete settings, and commands that run with
+//! only wildcard ACLs.
 
 use headwater_testkit::wait_until;
 use serde_json::json;

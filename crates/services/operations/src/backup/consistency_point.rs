@@ -1,5 +1,5 @@
-//! Finds the backup's consistency point, called a *cut*: committed group offsets and partition end
-//! offsets, all read while no transaction is committing.
+//! Finds the backup's consistency point: committed group offsets and partition end offsets, all
+//! read while no transaction is committing.
 //!
 //! A commit writes its markers to the partitions one by one. If every producer's coordinator
 //! reports the same transaction in the same state before and after the offsets are read, and none
@@ -34,7 +34,7 @@ const IDLE_PRODUCER_MS: i64 = 60_000;
 const CONCURRENT_REQUESTS: usize = 64;
 
 #[derive(Default)]
-pub(super) struct Cut {
+pub(super) struct ConsistencyPoint {
     /// Each partition's last stable offset, read before the backup's end offsets were taken. All
     /// transactions below it are therefore complete within the backup.
     pub stable_offsets: BTreeMap<TopicPartition, i64>,
@@ -86,7 +86,7 @@ pub(super) async fn take(
     admin: &Admin,
     partitions: Vec<TopicPartition>,
     losses: &mut Losses,
-) -> Cut {
+) -> ConsistencyPoint {
     let mut search = Search {
         runtime,
         admin,
@@ -97,13 +97,13 @@ pub(super) async fn take(
         has_all_groups: true,
         doubt: None,
     };
-    let cut = search.run().await;
+    let point = search.run().await;
     if let Some(doubt) = search.doubt {
         search
             .losses
             .insert(format!("The backup may have only a part of some transactions: {doubt}"));
     }
-    Cut { group_errors: search.group_errors, ..cut }
+    ConsistencyPoint { group_errors: search.group_errors, ..point }
 }
 
 struct Search<'a> {
@@ -120,7 +120,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    async fn run(&mut self) -> Cut {
+    async fn run(&mut self) -> ConsistencyPoint {
         self.stable_offsets =
             self.list_offsets(self.partitions.clone(), IsolationLevel::ReadCommitted).await;
         let mut transactions = self.all_transactions().await;
@@ -142,7 +142,7 @@ impl Search<'_> {
                 ));
             }
 
-            let Some(mut cut) = self.try_take_cut(&active_ids, &active_groups).await else {
+            let Some(mut point) = self.try_take_point(&active_ids, &active_groups).await else {
                 pause.begin_if_due().await;
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
@@ -170,19 +170,24 @@ impl Search<'_> {
             }
 
             pause.end().await;
-            groups.append(&mut cut.groups);
+            groups.append(&mut point.groups);
             let stable_offsets = std::mem::take(&mut self.stable_offsets);
-            return Cut { stable_offsets, groups, has_all_groups: self.has_all_groups, ..cut };
+            return ConsistencyPoint {
+                stable_offsets,
+                groups,
+                has_all_groups: self.has_all_groups,
+                ..point
+            };
         }
     }
 
     /// Tries once to read a consistent set of offsets; `None` if one of the transactional producers
     /// may have committed meanwhile.
-    async fn try_take_cut(
+    async fn try_take_point(
         &mut self,
         ids: &BTreeSet<String>,
         groups: &BTreeSet<Group>,
-    ) -> Option<Cut> {
+    ) -> Option<ConsistencyPoint> {
         // A leader can be deposed during the search, and its end offset would split the transactions
         // that its successor has. If no broker responds, the lookups below report that.
         let _ = self.admin.confirm_brokers().await;
@@ -192,9 +197,9 @@ impl Search<'_> {
         if is_committing(&before) && self.doubt.is_none() {
             return None;
         }
-        let mut cut = Cut {
+        let mut point = ConsistencyPoint {
             groups: self.groups(Vec::from_iter(groups.iter().cloned())).await,
-            ..Cut::default()
+            ..ConsistencyPoint::default()
         };
         for stage in [Stage::Positions, Stage::Records, Stage::Schemas] {
             let partitions = self
@@ -203,10 +208,11 @@ impl Search<'_> {
                 .filter(|it| Stage::of(&it.topic) == stage)
                 .cloned()
                 .collect();
-            cut.end_offsets
+            point
+                .end_offsets
                 .append(&mut self.list_offsets(partitions, IsolationLevel::ReadUncommitted).await);
         }
-        (self.transactions(&ids).await == before || self.doubt.is_some()).then_some(cut)
+        (self.transactions(&ids).await == before || self.doubt.is_some()).then_some(point)
     }
 
     async fn list_offsets(
