@@ -15,6 +15,7 @@ use headwater_protocol::messages::broker_registration_request::BrokerRegistratio
 use headwater_protocol::messages::broker_registration_response::BrokerRegistrationResponse;
 use headwater_runtime::LineLimit;
 
+use super::older_nodes::check_release;
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
 pub const ROW: Row =
@@ -27,7 +28,8 @@ fn failed(error: ErrorCode) -> BrokerRegistrationResponse {
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     static LINES: LineLimit = LineLimit::new();
     let message: BrokerRegistrationRequest = request.decode(body)?;
-    if let Err(error) = request.check_cluster(AclOperation::ClusterAction) {
+    let checked = request.check_cluster(AclOperation::ClusterAction);
+    if let Err(error) = checked.and_then(|()| check_release(request, message.broker_id)) {
         return Ok(request.answerer.now(&failed(error.code)));
     }
     let broker = message.broker_id;

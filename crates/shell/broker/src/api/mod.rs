@@ -77,6 +77,7 @@ mod offset_commit;
 mod offset_delete;
 mod offset_fetch;
 mod offset_for_leader_epoch;
+mod older_nodes;
 mod ordered_appends;
 mod produce;
 mod raft;

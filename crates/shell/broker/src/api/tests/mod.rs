@@ -11,6 +11,7 @@ mod delegation_tokens;
 mod large_groups;
 mod new_topics;
 pub(crate) mod node;
+mod older_nodes;
 pub(crate) mod requests;
 mod share_requests;
 mod shares;
