@@ -5,6 +5,7 @@ mod functions;
 mod indexes;
 mod managed;
 mod replacement;
+mod upgrade;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::collection::Collection;
 use crate::error::{Condition, Error, Result, suggestion};
-use crate::plan::{PLAN_VERSION, Plan};
+use crate::plan::Plan;
 use crate::types::Type;
 use crate::warning::Warning;
 pub use consistency::Consistency;
@@ -21,6 +22,7 @@ pub use functions::SqlFunction;
 pub use indexes::{Index, IndexColumn};
 pub use managed::{ConnectorPhase, SourceOrSink};
 pub use replacement::{Replacement, Switch};
+pub use upgrade::PLAN_VERSION;
 
 /// A query that runs until it is terminated.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -35,11 +37,9 @@ pub struct PersistentQuery {
     pub owner: Option<String>,
     /// Whether the query runs exactly-once, unless a property or a server setting specifies the
     /// processing guarantee.
-    #[serde(default)]
     pub exactly_once: bool,
-    /// The state of the source and sink topics when the query was created. Empty for queries stored
-    /// in the older plan format 1.
-    #[serde(default)]
+    /// The state of the source and sink topics when the query was created. Empty if its command did
+    /// not record that.
     pub topics: BTreeMap<String, TopicState>,
     /// The warnings of the query's statement that stay true as long as it runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -60,7 +60,9 @@ pub struct TopicState {
 /// A self-contained change to the SQL catalog. Applying it needs no request to the schema registry
 /// or the Kafka cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(try_from = "upgrade::StoredCommand")]
 pub struct Command {
+    /// The format in which it is written, which every server of the catalog must know.
     pub version: u32,
     pub change: Change,
 }
@@ -99,20 +101,8 @@ pub enum Change {
 }
 
 impl From<Change> for Command {
-    /// Gives a change the lowest version that a server needs for it.
     fn from(change: Change) -> Command {
-        let version = match &change {
-            Change::Create { query: Some(query), .. }
-            | Change::Insert(query)
-            | Change::BuildView(query) => query.plan.version(),
-            Change::PutFunction(_) | Change::DropFunction(_) => 4,
-            Change::SwitchView(..)
-            | Change::ReplaceView(..)
-            | Change::PutConnector(..)
-            | Change::DropConnector(_) => 3,
-            _ => 1,
-        };
-        Command { version, change }
+        Command { version: PLAN_VERSION, change }
     }
 }
 
@@ -286,13 +276,6 @@ impl Catalog {
 
     pub(crate) fn check(&self, command: &Command) -> Result<()> {
         let refuse = |message: String| Err(Error::new(message));
-        if command.version > PLAN_VERSION {
-            return refuse(format!(
-                "The command has version {}; this release knows {PLAN_VERSION}. Upgrade it.",
-                command.version
-            ));
-        }
-
         command.query().map_or(Ok(()), |query| self.check_query(query))?;
         self.check_replacements(command)?;
         self.check_connectors(command)?;

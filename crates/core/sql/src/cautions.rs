@@ -22,21 +22,16 @@ impl Catalog {
     /// Advice about the limits of a query's plan, and of the way in which it is chained with
     /// other queries. They name only the query's own sources.
     pub fn cautions(&self, query: &PersistentQuery) -> Vec<Warning> {
-        let mut cautions = Vec::new();
-        if !query.plan.options.source_order {
-            let faults = query.plan.faults_of_earlier_formats();
-            cautions.extend(faults.map(|fault| {
-                WarningCode::OldPlan.with(format!(
-                    "The query was created by an earlier release, so {fault}. {RECREATE}."
-                ))
-            }));
-        }
+        let mut cautions = Vec::from_iter(query.plan.faults_of_format().map(|fault| {
+            WarningCode::OldPlan
+                .with(format!("The query's plan has an earlier format, so {fault}. {RECREATE}."))
+        }));
 
         let pipeline = &query.plan.pipeline;
         let first_delay = pipeline.joins().position(Join::delays_records);
         if let Some(index) = first_delay
             && let Some(effect) =
-                pipeline.effect_of_delays(index + 1, query.plan.options.source_order)
+                pipeline.effect_of_delays(index + 1, query.plan.format().expects_delays())
         {
             cautions.push(WarningCode::TimingDependent.with(format!(
                 "The query's outer join of streams delays each record without a partner. {effect}"
@@ -83,8 +78,8 @@ impl Catalog {
                 format!(
                     "The rows of {name} are not computed in time order, so after a backlog a \
                      record can be joined with a row of another time. Join the stream with the \
-                     original tables, or create the query of {name} again if it is from an \
-                     earlier release."
+                     original tables, or create the query of {name} again if its plan has an \
+                     earlier format."
                 )
             });
         }
@@ -169,7 +164,7 @@ impl Plan {
     /// repartitioned or written by another query.
     fn computes_in_time_order(&self, is_mixed: bool) -> bool {
         let pipeline = &self.pipeline;
-        let can_reorder = self.options.source_order;
+        let can_reorder = self.format().restores_order();
         let steps: Vec<&Step> = pipeline.all().flat_map(|it| &it.steps).collect();
         let regroups = steps.iter().any(|step| match step {
             Step::Aggregate(it) => it.of_table,
@@ -192,11 +187,12 @@ impl Plan {
         })
     }
 
-    /// The faults that a plan of format 1 or 2 has had or still has.
-    fn faults_of_earlier_formats(&self) -> impl Iterator<Item = &'static str> {
-        let pipeline = &self.pipeline;
+    /// The faults that the plan has had or still has, because its format lacks a property.
+    fn faults_of_format(&self) -> impl Iterator<Item = &'static str> {
+        let (pipeline, format) = (&self.pipeline, self.format());
         let aggregate = pipeline.aggregate();
         let is_repartitioned = pipeline.repartitions();
+        let loses_order = is_repartitioned && !format.restores_order();
 
         let joins_tables = (pipeline.joins())
             .any(|join| matches!(join.method, JoinMethod::Tables | JoinMethod::ForeignKey));
@@ -221,33 +217,45 @@ impl Plan {
             pipeline.joins().skip_while(|it| !waits_for_table(it)).count() > 1;
 
         let faults = [
-            (joins_tables, "its join of tables may have kept deleted rows"),
             (
-                aggregate.is_some_and(|it| it.subtracts_doubles()),
+                !format.joins_all_deletions() && joins_tables,
+                "its join of tables may have kept deleted rows",
+            ),
+            (
+                !format.keeps_exact_sums() && aggregate.is_some_and(|it| it.subtracts_doubles()),
                 "its floating-point aggregates keep the rounding errors of updated and deleted rows",
             ),
             (
-                self.options.partitions != Some(1)
+                !format.checks_all_keys()
+                    && self.options.partitions != Some(1)
                     && pipeline.keyed_inputs(true).any(has_object_key),
                 "its joins and lookups by key miss the JSON keys that a connector has written",
             ),
             (
-                retracts_volatile_results(pipeline),
+                !format.stores_volatile_results() && retracts_volatile_results(pipeline),
                 "it may have kept deleted rows of a table, because it reads the clock or a random \
                  number",
             ),
-            (joins_after_waiting, "after a backlog its later joins can get rows of another time"),
-            (has_unchecked_table, "it has a row twice if the source has its key in two partitions"),
             (
-                is_repartitioned && aggregate.is_some_and(|it| it.selects_by_position()),
+                !format.restores_order() && joins_after_waiting,
+                "after a backlog its later joins can get rows of another time",
+            ),
+            (
+                !format.checks_all_keys() && has_unchecked_table,
+                "it has a row twice if the source has its key in two partitions",
+            ),
+            (
+                loses_order && aggregate.is_some_and(|it| it.selects_by_position()),
                 "a backlog may have left wrong values of LATEST_BY_OFFSET or EARLIEST_BY_OFFSET",
             ),
             (
-                is_repartitioned && aggregate.is_some_and(|it| it.lists_by_arrival()),
+                loses_order && aggregate.is_some_and(|it| it.lists_by_arrival()),
                 "the order of its collected values depends on timing",
             ),
             (
-                has_expiring_windows && pipeline.all().any(|it| it.source.timestamp.is_some()),
+                !format.purges_changelogs()
+                    && has_expiring_windows
+                    && pipeline.all().any(|it| it.source.timestamp.is_some()),
                 "its changelog loses the windows whose time is older than their retention",
             ),
         ];
@@ -281,7 +289,7 @@ impl Plan {
         let is_lookup =
             |step: &Step| matches!(step, Step::Join(it) if it.method == JoinMethod::StreamTable);
         let holds_time = steps[..last].iter().any(delays_records)
-            || self.options.source_order && later_steps.iter().any(is_lookup);
+            || self.format().expects_delays() && later_steps.iter().any(is_lookup);
 
         window_wait_ms(&steps[last]).filter(|_| emits_on_close && !has_mixed_input && !holds_time)
     }

@@ -60,16 +60,16 @@ pub struct Capture {
     pub rules: DatabaseRules,
 }
 
-/// The settings of a database on which the result of a query depends. Release 0.4.0 has recorded none.
+/// The settings of a database on which the result of a query depends. A source may have
+/// recorded none.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct DatabaseRules {
     pub time_zone: Option<String>,
     pub default_collation: Option<Collation>,
     /// By name, the enum columns and those with another collation than the default.
     pub column_orders: BTreeMap<String, ColumnOrder>,
     /// By name, the columns with a collation of their own, as the schema of their records names it.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub collation_names: BTreeMap<String, String>,
     /// In the input of a running query that follows collations, the texts whose order it uses.
     #[serde(skip)]

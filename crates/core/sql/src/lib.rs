@@ -11,6 +11,7 @@
 //!
 //! Invariants: replaying the same catalog changes gives the same catalog, without access to a
 //! registry or a broker. A stored query plan keeps its meaning and the names of its state stores.
+//! Only `catalog/upgrade.rs` knows the earlier formats of stored commands.
 //! [`Host::unusable`] decides how to handle a record that cannot be processed. Every statement is
 //! handled within the [`limits`] on a stack of 2 MiB.
 //!
@@ -50,8 +51,8 @@ use std::sync::Arc;
 
 pub use cast::cast;
 pub use catalog::{
-    Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, PersistentQuery,
-    Replacement, SourceOrSink, SqlFunction, Switch, TopicState,
+    Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, PLAN_VERSION,
+    PersistentQuery, Replacement, SourceOrSink, SqlFunction, Switch, TopicState,
 };
 pub use chain::Links;
 pub use collation::{Collation, ColumnOrder};
@@ -71,7 +72,7 @@ pub use parser::{
     without_password,
 };
 pub use plan::index::{IndexScan, KeyRange};
-pub use plan::{PLAN_VERSION, Plan, Tuning};
+pub use plan::{Plan, PlanFormat, Tuning};
 pub use planner::{
     Bounds, CapturedColumn, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared,
     Select, is_altered, processing_log_collection,

@@ -7,6 +7,7 @@
 
 pub(crate) mod clock;
 mod compared;
+mod format;
 pub(crate) mod index;
 mod rank;
 pub(crate) mod view;
@@ -23,40 +24,30 @@ use crate::format::FormatSpec;
 use crate::temporal::DAY_MS;
 use crate::types::Field;
 pub(crate) use compared::ComparedColumns;
+pub use format::PlanFormat;
 pub(crate) use rank::Rank;
-
-/// The format version of stored catalog changes and their query plans. It is increased when a
-/// release starts writing entries that an earlier release could parse but would misinterpret.
-///
-/// Version 2 is that of a command with a plan of format 3, and version 3 is for views, sources
-/// and sinks. Version 4 is for functions, and for the views that release 0.4.0 cannot run. All other
-/// commands still have version 1.
-pub const PLAN_VERSION: u32 = 4;
 
 /// The plan of a persistent query. `Display` explains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
     /// The query's source and steps. The last step produces the value columns of the sink.
-    ///
-    /// Plan format 2 stores this field under a new name, so that a server that does not know
-    /// [`Options`] rejects the plan.
-    #[serde(rename = "pipeline_v2", alias = "pipeline")]
+    #[serde(rename = "pipeline_v2")]
     pub(crate) pipeline: Pipeline,
     /// The stream or table that the query writes; `None` for the query that materializes a SOURCE
     /// table.
     pub sink: Option<Collection>,
-    #[serde(default)]
     pub(crate) options: Options,
 }
 
 /// The options that a replacement of the query must keep, because its internal topics depend on
-/// them. The defaults are those of plan format 1.
+/// them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Options {
     /// The topic that gets the results instead of the sink's, while a view's next query is built.
     #[serde(skip)]
     pub staging_topic: Option<String>,
-    pub watermarks: bool,
+    #[serde(flatten)]
+    pub format: PlanFormat,
     /// The partition count of the repartition topics. It is fixed, so that partitions can be added
     /// to the source topics.
     pub partitions: Option<i32>,
@@ -68,11 +59,6 @@ pub(crate) struct Options {
     /// The sink topic's RETENTION_MS. It also sets the window store's retention if the WINDOW
     /// clause has no RETENTION.
     pub retention_ms: Option<i64>,
-    /// Whether the plan has format 3. It then checks or corrects the partitioning of every table,
-    /// has stores that restore the source order after a repartition, purges the changelogs of its
-    /// windows itself, and keeps exact sums of a table's doubles.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub source_order: bool,
     /// The source topics that other queries wrote when this one was created. Their event time is
     /// derived from those queries' progress.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -235,21 +221,8 @@ impl Aggregate {
 }
 
 impl Plan {
-    /// The lowest [`PLAN_VERSION`] that a server needs for this plan.
-    pub(crate) fn version(&self) -> u32 {
-        if let Some(view) = self.pipeline.view() {
-            view.version()
-        } else if self.options.source_order {
-            2
-        } else {
-            1
-        }
-    }
-
-    /// Whether the query uses event-time watermarks; false if it was first created with plan
-    /// format 1.
-    pub fn uses_watermarks(&self) -> bool {
-        self.options.watermarks
+    pub fn format(&self) -> PlanFormat {
+        self.options.format
     }
 
     /// The retention of the window store from which table scans read; `None` if the statement sets
@@ -260,7 +233,7 @@ impl Plan {
             _ => None,
         })?;
         let retention_ms = self.options.retention_ms.unwrap_or(retention_ms(&window));
-        (self.options.watermarks && window.retention_ms.is_none()).then_some(retention_ms)
+        (self.format().stores_all_rows() && window.retention_ms.is_none()).then_some(retention_ms)
     }
 
     /// Raises the default window retention of the query's state store to at least `retention_ms`;
@@ -318,16 +291,15 @@ impl Plan {
     /// Returns the source topics that must be partitioned by the murmur2 hash of their keys, as
     /// Kafka's default partitioner does.
     pub fn hashed_topics(&self) -> Vec<&str> {
-        // Queries stored in plan format 1 were created without a partitioning check. Require
-        // murmur2 for them only if they repartition records or have a foreign-key join; otherwise
-        // any partitioner works.
+        // A plan without a partitioning check needs murmur2 only if it repartitions records or has a
+        // foreign-key join. Otherwise any partitioner works.
         let is_foreign =
             |step: &Step| matches!(step, Step::Join(join) if join.method == JoinMethod::ForeignKey);
         let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)
             || self.pipeline.steps.iter().any(is_foreign);
         self.pipeline
-            .keyed_inputs(self.options.source_order && self.sink.is_some())
-            .filter(|_| self.options.watermarks || hashes)
+            .keyed_inputs(self.format().checks_all_keys() && self.sink.is_some())
+            .filter(|_| self.format().checks_partitioning() || hashes)
             .map(|source| source.topic.as_str())
             .collect()
     }

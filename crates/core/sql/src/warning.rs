@@ -67,7 +67,7 @@ codes! {
     WriterStopped = "writer-stopped", Advice;
     WindowsWaiting = "windows-waiting", Advice;
     CheckFailed = "check-failed", Advice;
-    /// A warning that was stored without a code, or with the code of a later release.
+    /// A warning that was stored without a code, or with one that this build does not know.
     Other = "other", Advice;
 }
 

@@ -1,7 +1,7 @@
 //! The indexes of views (decision 153).
 //!
-//! An index changes no result, topic or plan. So it is no [`Command`](super::Command), at which a
-//! server of an earlier release would stop.
+//! An index changes no result, topic or plan. So it is no [`Command`](super::Command), and a
+//! server that does not know indexes skips its record.
 
 use std::fmt;
 use std::sync::Arc;

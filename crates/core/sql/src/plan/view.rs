@@ -10,7 +10,7 @@ use super::{Pipeline, Plan, Step};
 use crate::ast::{Direction, JoinKind};
 use crate::collation::{Collation, ColumnOrder};
 use crate::collection::Collection;
-use crate::expr::{Expr, Op, joined, postgres};
+use crate::expr::{Expr, joined};
 use crate::types::Type;
 
 /// The only step of a view's pipeline, whose source is the view's first input.
@@ -27,8 +27,8 @@ pub(crate) struct View {
     pub operators: Vec<Operator>,
     /// Columns in which no two rows of the view are equal, if it has such.
     pub unique_key: Option<Vec<usize>>,
-    /// The types of the query's columns. The view's table has some of them as text.
-    #[serde(default)]
+    /// The types of the query's columns. The view's table has some of them as text. Empty if
+    /// its command did not record them.
     pub column_types: Vec<Type>,
     /// Whether the view may be created over a topic that has lost records.
     pub allows_incomplete_input: bool,
@@ -38,19 +38,16 @@ pub(crate) struct View {
     /// The positions of the timestamps without a time zone that the topic has without `Z`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub local_timestamps: Vec<usize>,
-    /// Whether it reads times, and keeps 24:00. The state of a view of release 0.4.0 has midnight.
+    /// Whether it reads times, and keeps 24:00. Otherwise its state has midnight for that.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_end_of_day: bool,
-    /// Whether it reads or writes an array of times or timestamps, which release 0.4.0 would misread.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub has_time_arrays: bool,
     /// The zone in which its dates and times are computed; `None` for UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
     /// The functions of CREATE FUNCTION whose bodies it has.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub functions: BTreeSet<String>,
-    /// Whether its texts have their database's order. In release 0.4.0 they sorted by their bytes.
+    /// Whether its texts have their database's order. Otherwise they sort by their bytes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub uses_collations: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -225,20 +222,6 @@ impl Operator {
             | Operator::Unnest(input) => std::slice::from_ref(input),
         }
     }
-
-    /// Whether release 0.4.0 would misread the operator, or lacks one of its functions.
-    fn needs_version_4(&self) -> bool {
-        let is_later =
-            |expr: &Expr| matches!(&expr.op, Op::Postgres(name) if postgres::is_of_version_4(name));
-        let exprs = match self {
-            Operator::Clock(..) | Operator::Join(_, Join { max_rows: Some(_), .. }) => return true,
-            Operator::Join(_, join) => join.condition.as_slice(),
-            Operator::Filter(_, condition) => std::slice::from_ref(condition),
-            Operator::Project(_, columns) => columns,
-            _ => &[],
-        };
-        exprs.iter().any(|expr| expr.find(&is_later).is_some())
-    }
 }
 
 impl Matching {
@@ -287,12 +270,6 @@ impl Plan {
 }
 
 impl View {
-    pub(super) fn version(&self) -> u32 {
-        let has_new_types = self.keeps_end_of_day || self.has_time_arrays;
-        let has_new_operators = self.operators.iter().any(Operator::needs_version_4);
-        if has_new_types || has_new_operators || self.has_no_input { 4 } else { 3 }
-    }
-
     /// One of its inputs as it is read. The records must still have the order of the enums,
     /// and the collations.
     pub fn checked_input(&self, input: &Pipeline) -> Pipeline {

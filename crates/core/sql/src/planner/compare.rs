@@ -1,6 +1,6 @@
 //! Decides whether a statement defines what the catalog has, for `headwater apply`.
 //!
-//! A stored plan is never compared with a new one, because a later release may plan the same text
+//! A stored plan is never compared with a new one, because a later planner may plan the same text
 //! in another way. Instead, this planner plans the stored statement and the new one, and compares
 //! those two plans.
 

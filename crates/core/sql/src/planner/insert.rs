@@ -31,7 +31,7 @@ impl Planner<'_> {
             && self
                 .catalog
                 .materializer(&source.name)
-                .is_some_and(|query| query.plan.uses_watermarks())
+                .is_some_and(|query| query.plan.format().stores_all_rows())
         {
             self.host.warn(format!(
                 "The row is written only to the topic {}. A SELECT that reads the state of the \

@@ -30,12 +30,7 @@ fn has_value_dependent_form(source: &Collection) -> bool {
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Collection) -> Result<Options> {
         let topic = self.topics.describe(&first_source.topic)?;
-        Ok(Options {
-            watermarks: true,
-            partitions: topic.map(|it| it.partitions),
-            source_order: true,
-            ..Options::default()
-        })
+        Ok(Options { partitions: topic.map(|it| it.partitions), ..Options::default() })
     }
 
     /// Plans a new persistent query. A source whose partitioning the query would rely on is

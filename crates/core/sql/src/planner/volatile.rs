@@ -25,11 +25,11 @@ fn gives_table(step: &Step, reads_table: bool) -> bool {
     }
 }
 
-/// Whether a table passes a volatile filter, or a volatile step before one with state. A plan of
-/// format 1 or 2 does not store the results of such a step.
+/// Whether a table passes a volatile filter, or a volatile step before one with state. Not every
+/// plan format stores the results of such a step.
 pub(crate) fn retracts_volatile_results(pipeline: &Pipeline) -> bool {
     let mut stored = pipeline.clone();
-    let mut options = Options { source_order: true, ..Options::default() };
+    let mut options = Options::default();
     prepare_persistent(&mut stored, &mut options);
     options.has_replaced_filter || stored != *pipeline
 }
@@ -42,8 +42,7 @@ pub(super) fn prepare_push(pipeline: &mut Pipeline) {
 /// Prepares a persistent query. The steps after the last one with state get no store, because OR
 /// REPLACE can change them. Their filters write a tombstone for each rejected update instead.
 pub(super) fn prepare_persistent(pipeline: &mut Pipeline, options: &mut Options) {
-    // A plan of format 1 or 2 must keep its stores when it is replaced.
-    if options.source_order {
+    if options.format.stores_volatile_results() {
         let has_state =
             |it: &Step| matches!(it, Step::Join(_) | Step::Aggregate(_) | Step::Rank(_));
         let end = pipeline.steps.iter().rposition(has_state).map_or(0, |last| last + 1);

@@ -46,10 +46,10 @@ impl KeyRewriter {
 
 impl Plan {
     /// A rewriter for each topic that the planner has assumed to have the query's own form of keys.
-    /// Plans of earlier formats made no such check, and have a caution instead.
+    /// A plan whose format has no such check gets a caution instead.
     pub fn key_rewriters(&self, host: &Arc<dyn Host>) -> Result<Vec<KeyRewriter>> {
         let sources = self.pipeline.keyed_inputs(self.sink.is_some());
-        let checked = sources.filter(|_| self.options.source_order);
+        let checked = sources.filter(|_| self.format().checks_all_keys());
         checked.filter_map(|source| KeyRewriter::new(source, host).transpose()).collect()
     }
 }

@@ -27,7 +27,9 @@ use crate::expr::Expr;
 use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
-use crate::plan::{ComparedColumns, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
+use crate::plan::{
+    ComparedColumns, KeyEncoding, Options, Pipeline, Plan, PlanFormat, Step, Tuning,
+};
 use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
@@ -75,7 +77,7 @@ impl Plan {
     ) -> Result<Built> {
         let mut builder = Builder::new(application_id, host, self.options.clone(), limits);
         builder.tuning = tuning;
-        if tuning.closes_idle_partitions && self.options.watermarks {
+        if tuning.closes_idle_partitions && self.format().uses_watermarks() {
             builder.graph.always_use_watermarks();
         }
         builder.stores_timestamps = self.is_stateful();
@@ -125,7 +127,8 @@ impl Plan {
                 .iter()
                 .flat_map(|index| &topology.subtopologies()[*index].source_topics);
             sources.all(|topic| {
-                self.options.watermarks && self.hashed_topics().contains(&topic.as_str())
+                self.format().checks_partitioning()
+                    && self.hashed_topics().contains(&topic.as_str())
             })
         };
 
@@ -239,7 +242,7 @@ impl Builder {
         limits: WriteLimits,
     ) -> Builder {
         let mut graph = Graph::new(application_id);
-        if plan.watermarks {
+        if plan.format.uses_watermarks() {
             graph.use_watermarks();
         }
         if let Some(count) = plan.partitions {
@@ -263,7 +266,7 @@ impl Builder {
     }
 
     pub fn for_push(host: &Arc<dyn Host>, partition: Arc<AtomicI32>) -> Builder {
-        let plan = Options { watermarks: true, ..Options::default() };
+        let plan = Options { format: PlanFormat::LOCAL, ..Options::default() };
         Builder { local: Some(partition), ..Builder::new("push", host, plan, WriteLimits::NONE) }
     }
 
@@ -295,7 +298,7 @@ impl Builder {
         if self.local.is_some() {
             options = options.without_changelog();
         }
-        if self.plan.source_order {
+        if self.plan.format.purges_changelogs() {
             options = options.purge_changelog();
         }
         if self.tuning.keeps_versions {
@@ -304,9 +307,9 @@ impl Builder {
         options
     }
 
-    /// See [`Graph::restore_order`]. Plans of earlier formats have no store for it.
+    /// See [`Graph::restore_order`].
     fn restore_order(&mut self, flow: &Flow, is_enabled: bool) -> Flow {
-        if !self.plan.source_order {
+        if !self.plan.format.restores_order() {
             return flow.clone();
         }
         self.graph.restore_order(flow, is_enabled, self.order_store())
@@ -345,8 +348,10 @@ impl Builder {
         let is_mixed = pipeline.repartitions() || !self.plan.followed_topics.is_empty();
         let combines_rows =
             pipeline.steps.iter().any(|it| it.groups() || matches!(it, Step::Join(_)));
-        self.interleaves_tables =
-            self.plan.source_order && is_mixed && combines_rows && pipeline.joins_plain_tables();
+        self.interleaves_tables = self.plan.format.restores_order()
+            && is_mixed
+            && combines_rows
+            && pipeline.joins_plain_tables();
         self.compared = ComparedColumns::of(pipeline, 0..0);
 
         self.first_steps(pipeline, &pipeline.steps)

@@ -1,12 +1,78 @@
-//! Tests the state and the cautions of plans in the current and in the previous format.
+//! Tests the conversion of stored commands, and the state and cautions of each plan format.
 
 use headwater_sql::{Command, Planned, Severity, WriteLimits};
+use serde_json::{Value, json};
 
 use crate::world::{Topic, World};
 
+/// Checks that a command is written with format 4, and with the members that it was read with.
+pub fn assert_written_as_stored(line: &str) {
+    // This member only chose the number of a command's format.
+    let stored = line.replace(r#""has_time_arrays":true,"#, "");
+    let stored: Value = serde_json::from_str(&stored).expect(line);
+
+    let command: Command = serde_json::from_str(line).expect(line);
+    let written = serde_json::to_value(command).expect("a command is JSON");
+    assert_eq!(written, json!({ "version": 4, "change": stored["change"] }));
+}
+
+#[test]
+fn a_replaced_query_is_written_with_the_plan_format_that_it_was_stored_with() {
+    for (script, watermarks, source_order) in [
+        (include_str!("../../testdata/stored-plans-1.txt"), false, Value::Null),
+        (include_str!("../../testdata/stored-plans-2.txt"), true, Value::Null),
+        (include_str!("../../testdata/stored-plans-3.txt"), true, json!(true)),
+    ] {
+        let mut world = World::new();
+        for line in script.lines().filter_map(|line| line.strip_prefix("apply ")).take(3) {
+            world.apply(line).expect(line);
+        }
+        for collection in world.catalog.collections() {
+            let topic = Topic { partitions: 1, records: Vec::new() };
+            world.topics.insert(collection.topic.clone(), topic);
+        }
+
+        let old = world.catalog.materializer("TOTALS").expect("a query");
+        let statement = old.statement.replacen("CREATE", "CREATE OR REPLACE", 1);
+        let Planned::Command(prepared) = world.plan(&statement).expect(&statement) else {
+            panic!("CREATE is a command")
+        };
+        let written = serde_json::to_value(&prepared.command).expect("a command is JSON");
+        let plan = &written["change"]["Create"]["query"]["plan"];
+
+        assert_eq!(written["version"], 4);
+        assert!(plan["pipeline_v2"].is_object(), "{plan}");
+        assert_eq!(plan["options"]["watermarks"], watermarks);
+        assert_eq!(plan["options"]["source_order"], source_order);
+
+        let read: Command = serde_json::from_value(written).expect("a stored command");
+        assert_eq!(read.query().expect("a query").plan.format(), old.plan.format());
+    }
+}
+
+#[test]
+fn a_later_format_is_refused_by_its_number_whatever_its_change_is() {
+    let error = serde_json::from_str::<Command>(r#"{"version":5,"change":{"Rename":[]}}"#);
+    let message = error.expect_err("an unknown format").to_string();
+    assert_eq!(message, "The command has version 5; this release knows 4. Upgrade it.");
+}
+
+#[test]
+fn a_malformed_command_is_refused_and_not_completed() {
+    let line = include_str!("../../testdata/views/stored-clock-command.json");
+    for malformed in [
+        line.replace(r#""options":"#, r#""other":"#),
+        line.replace(r#""CLOCK VALUE""#, r#""CLOCK VALUES""#),
+        r#"{"version":1,"change":{"Insert":7}}"#.to_owned(),
+        r#"{"version":1,"change":{"Insert":{"plan":{"pipeline":[]}}}}"#.to_owned(),
+    ] {
+        assert!(serde_json::from_str::<Command>(&malformed).is_err(), "{malformed}");
+    }
+}
+
 /// Creates a query in plan format 2 or 3. Returns the names of its stores, and its cautions.
 fn create(select: &str, format: u32) -> (Vec<String>, String) {
-    // Release 0.2.0 trusted the partitioning of a table that is not joined.
+    // Plan format 2 trusts the partitioning of a table that is not joined.
     let mut world = World::new();
     world.properties.insert("ksql.source.partitioner".to_owned(), "murmur2".to_owned());
     for statement in [
@@ -24,7 +90,6 @@ fn create(select: &str, format: u32) -> (Vec<String>, String) {
     let Ok(Planned::Command(prepared)) = world.plan(&format!("CREATE TABLE x AS {select};")) else {
         panic!("{select} is refused")
     };
-    assert_eq!(prepared.command.version, 2, "release 0.2.0 must not run the plan");
     let mut stored = serde_json::to_value(&prepared.command).expect("a command is JSON");
     if format == 2 {
         let options = stored["change"]["Create"]["query"]["plan"]["options"].as_object_mut();
@@ -145,11 +210,11 @@ fn a_stored_column_list_is_read_and_written() {
 
     let tables = &catalog.connector("CRM").expect("a source").tables;
     assert!(tables[0].columns == ["id", "Name"] && tables[1].columns.is_empty());
-    assert_eq!(serde_json::to_string(&command).expect("JSON"), line);
+    assert_written_as_stored(line);
 }
 
 #[test]
-fn a_sink_that_an_earlier_release_has_dropped_is_known_only_in_its_cluster() {
+fn a_stored_dropped_sink_is_known_only_in_its_cluster() {
     let mut catalog = headwater_sql::Catalog::default();
     for line in include_str!("../../testdata/views/stored-pipeline.jsonl").lines() {
         catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);

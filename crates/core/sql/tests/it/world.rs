@@ -236,7 +236,8 @@ impl World {
     /// Applies a stored command. A query that it starts reads only the records produced from now
     /// on.
     pub fn apply(&mut self, json: &str) -> Result<(), Error> {
-        let command: Command = serde_json::from_str(json).expect("a stored command");
+        let command: Command =
+            serde_json::from_str(json).map_err(|error| Error::new(error.to_string()))?;
         self.catalog.apply(&command)?;
 
         if let Some(query) = command.query() {

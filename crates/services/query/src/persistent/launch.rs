@@ -134,9 +134,7 @@ async fn write_limits(
     let usable =
         |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
 
-    // Older queries (plan format 1, recognized by their lack of watermarks) do not override the
-    // record size and timestamp limits of their internal topics, so the broker's defaults apply.
-    let has_own_limits = query.plan.uses_watermarks();
+    let has_own_limits = query.plan.format().configures_internal_topics();
     let takes_any_time = has_own_limits
         && (query.plan.sink.is_none() || config("message.timestamp.type") == "LogAppendTime");
 
@@ -177,7 +175,7 @@ fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimit
     let mut settings = Properties::new();
     let mut set =
         |name: &str, value: &dyn ToString| _ = settings.insert(name.to_owned(), value.to_string());
-    if query.plan.uses_watermarks() {
+    if query.plan.format().configures_internal_topics() {
         set("topic.max.message.bytes", &INTERNAL_TOPIC_BYTES);
         set("topic.message.timestamp.after.max.ms", &i64::MAX);
     }
@@ -275,9 +273,10 @@ pub(super) async fn start(
 
     let policy = Policy::of(&properties);
     // Fail the query on a key in the wrong partition unless its error policy is to skip, because
-    // all later results for that key would be wrong. For compatibility, queries stored in the older
-    // plan format 1 only report such keys.
-    let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
+    // all later results for that key would be wrong. A plan without a partitioning check only reports
+    // such keys.
+    let fails_if_misplaced =
+        query.plan.format().checks_partitioning() && !matches!(policy, Policy::Skip);
 
     let pool = server.pool().await?.clone();
     let server = Arc::clone(server);

@@ -190,10 +190,9 @@ impl Read {
             }
 
             // Scan the table's state store only if it has all rows. A SOURCE table's store lags its
-            // topic, and a table created with version 1 of the query plan format can have rows that
-            // are only in its topic.
-            let store_has_all =
-                query.is_some_and(|it| it.plan.sink.is_some() && it.plan.uses_watermarks());
+            // topic.
+            let store_has_all = query
+                .is_some_and(|it| it.plan.sink.is_some() && it.plan.format().stores_all_rows());
             // After a failed lookup in a view, only its store still gives one committed state.
             if store_has_all
                 && (input.bounds.keys.is_none() || source.is_view)

@@ -31,7 +31,7 @@ impl CountDistinct {
         let is_large = self.max_exact < usize::MAX
             && internal::max_size(std::slice::from_ref(value)) > MAX_KEPT_BYTES;
         // Store a large value as its hash, unless the set already has the full value. That is
-        // possible in state written by queries with the older plan format 1.
+        // possible in the state of a query with plan format 1.
         if is_large && !state.as_map().is_some_and(|set| set.contains_key(value)) {
             self.insert_entry(state, &Value::BigInt(hash(value).cast_signed()), &true.into());
         } else {

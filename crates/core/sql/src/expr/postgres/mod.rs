@@ -126,6 +126,8 @@ const WHOLE: &[&str] = &["double -> double", "numeric -> whole"];
 const ROUNDED: &[&str] = &["double -> double", "numeric -> whole", "numeric int -> rounded"];
 const TRIMMED: &[&str] = &["text -> text", "text text -> text"];
 const PADDED: &[&str] = &["text int -> text", "text int text -> text"];
+const NAMED: &[&str] = &["uuid text -> uuid"];
+const SHIFTED: &[&str] = &["int int -> int", "bigint int -> bigint"];
 
 pub(crate) static FUNCTIONS: &[Function] = &[
     strict("=", &[], |args, _| Ok((args[0] == args[1]).into())),
@@ -311,13 +313,6 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("JSONB_CONCAT", &["jsonb jsonb -> jsonb"], json::concatenate),
     strict("JSONB WITHOUT KEY", &["jsonb text -> jsonb"], json::without_key),
     strict("JSONB_STRIP_NULLS", &["jsonb -> jsonb"], json::strip_nulls),
-];
-
-const NAMED: &[&str] = &["uuid text -> uuid"];
-const SHIFTED: &[&str] = &["int int -> int", "bigint int -> bigint"];
-
-/// The functions that release 0.4.0 lacks, so that a plan with one of them has version 4.
-static OF_VERSION_4: &[Function] = &[
     strict("WITH OWN INFINITY", &[], |args, _| Ok(time::with_own_infinity(&args[0]))),
     strict("<<", SHIFTED, |args, _| numbers::shift(args, i32::wrapping_shl, i64::wrapping_shl)),
     strict(">>", SHIFTED, |args, _| numbers::shift(args, i32::wrapping_shr, i64::wrapping_shr)),
@@ -382,15 +377,11 @@ static OF_VERSION_4: &[Function] = &[
 ];
 
 pub(crate) fn all() -> impl Iterator<Item = &'static Function> {
-    FUNCTIONS.iter().chain(OF_VERSION_4)
+    FUNCTIONS.iter()
 }
 
 pub(crate) fn find(name: &str) -> Option<&'static Function> {
     all().find(|function| function.name == name)
-}
-
-pub(crate) fn is_of_version_4(name: &str) -> bool {
-    OF_VERSION_4.iter().any(|function| function.name == name)
 }
 
 /// The value in the column of a clock operator, or its error.

@@ -111,8 +111,8 @@ fn split_properties(properties: &Properties) -> Result<(Properties, OwnPropertie
     Ok((of_topic, own))
 }
 
-/// The positions of the columns that are written without a time zone. Release 0.4.0 has appended
-/// `Z` to them, and the replacement of such a view continues to do so.
+/// The positions of the columns that are written without a time zone. A column that the
+/// replaced view has written with `Z` keeps that form, because the topic has its earlier values.
 fn local_timestamps(names: &[String], types: &[Type], earlier: Option<&Plan>) -> Vec<usize> {
     let had_zone = |name: &String| {
         let columns = earlier.and_then(|plan| plan.sink.as_ref()).map(Collection::row_columns);
@@ -221,11 +221,8 @@ impl Planner<'_> {
             inputs.push(Pipeline { source, used: Vec::new(), steps: Vec::new() });
         }
 
-        let read = Vec::from_iter(inputs.iter().flat_map(used_types));
-        let keeps_end_of_day = read.iter().any(|ty| ty.contains(&|it| *it == Type::Time));
-        let is_time_array = |ty: &Type| matches!(ty, Type::Array(item) if matches!(**item, Type::Time | Type::Timestamp));
-        let written = fields.iter().map(|field| &field.ty);
-        let has_time_arrays = read.into_iter().chain(written).any(|ty| ty.contains(&is_time_array));
+        let keeps_end_of_day =
+            inputs.iter().flat_map(used_types).any(|ty| ty.contains(&|it| *it == Type::Time));
 
         let first = inputs.remove(0);
         let view = View {
@@ -238,7 +235,6 @@ impl Planner<'_> {
             narrowed_columns,
             local_timestamps,
             keeps_end_of_day,
-            has_time_arrays,
             time_zone,
             functions,
             uses_collations,

@@ -54,15 +54,14 @@ impl Builder {
         let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
         let mut aggregation = Aggregation::continuous(aggregate, &self.host, max_state_bytes)?;
         aggregation.trust_guarded_sums(aggregate, later_steps);
-        // The stored states of plan formats 1 and 2 have rounded sums.
-        if aggregate.of_table && (self.plan.source_order || self.local.is_some()) {
+        if aggregate.of_table && (self.plan.format.keeps_exact_sums() || self.local.is_some()) {
             aggregation.keep_exact_sums(aggregate);
         }
         // Waiting for delayed records would hold back all others, so lists keep positions instead.
         let lists_by_position = !aggregate.of_table
             && aggregate.lists_by_arrival()
             && self.delays_records
-            && self.plan.source_order;
+            && self.plan.format.expects_delays();
         if lists_by_position {
             aggregation.keep_positions_in_lists(aggregate, &self.host);
         }
@@ -87,7 +86,7 @@ impl Builder {
         } else {
             let mut input = self.grouped_stream(rows, aggregate);
             if (aggregate.selects_by_position() || lists_by_position)
-                && self.plan.watermarks
+                && self.plan.format.stores_positions()
                 && (self.delays_records || !self.graph.is_in_source_order(&input))
             {
                 input = self.append_positions(&input);
@@ -145,7 +144,7 @@ impl Builder {
         let select =
             Arc::new(move |_: &graph::Value, row: &graph::Value| Some((key_of(row)?, row.clone())));
         let format = AnyFormat::new(Internal);
-        if !self.plan.source_order {
+        if !self.plan.format.restores_order() {
             return Ok(self.graph.regroup(&rows.flow, name, format.clone(), Some(format), select));
         }
 
@@ -197,7 +196,8 @@ impl Builder {
         window: &Window,
         emit_final: bool,
     ) -> Materialized {
-        let serves_queries = self.plan.watermarks && self.local.is_none() && !emit_final;
+        let serves_queries =
+            self.plan.format.stores_all_rows() && self.local.is_none() && !emit_final;
         let default_ms =
             serves_queries.then(|| self.plan.retention_ms.unwrap_or(retention_ms(window)));
         let kept_ms = window.retention_ms.or(default_ms).unwrap_or(0);

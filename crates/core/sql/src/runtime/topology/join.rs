@@ -14,10 +14,11 @@ use crate::temporal::DAY_MS;
 use crate::value::{Row, Value};
 
 impl Builder {
-    /// Whether a joined table must keep its earlier rows. Plans of earlier formats have no store for
-    /// them.
+    /// Whether a joined table must keep its earlier rows.
     pub(super) fn keeps_history(&self, join: &Join) -> bool {
-        join.method == JoinMethod::StreamTable && self.delays_records && self.plan.source_order
+        join.method == JoinMethod::StreamTable
+            && self.delays_records
+            && self.plan.format.expects_delays()
     }
 
     /// Builds the two input streams of a join. If the join's result depends on arrival order,
@@ -36,8 +37,7 @@ impl Builder {
         let mut flows = [&right, left].map(|side| self.storable(&side.flow, side.is_windowed));
         if is_lookup || join.emits_unmatched_at_once() {
             let store = Materialized::new(format!("align-{}", self.names));
-            // Plans of earlier formats have no store for the alignment after a buffered stream.
-            flows = if self.plan.source_order && self.graph.is_buffered(&flows[1]) {
+            flows = if self.plan.format.restores_order() && self.graph.is_buffered(&flows[1]) {
                 self.graph.always_align(flows.each_ref(), is_lookup, store)
             } else {
                 self.graph.align(flows.each_ref(), is_lookup, store)

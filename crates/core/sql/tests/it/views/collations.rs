@@ -164,7 +164,6 @@ fn a_view_of_release_0_4_0_keeps_the_order_of_bytes_when_it_is_replaced() {
 fn other_sort_keys_and_a_new_label_stop_a_view() {
     let world = with_rules(rules("en-US"));
     let json = View::create(&world, "SELECT min(s) FROM t").unwrap().json;
-    assert!(json.starts_with(r#"{"version":4"#));
     let with_other_keys = json.replace(r#"{"String":"en-US"}"#, r#"{"String":"sv-SE"}"#);
     let command: Command = serde_json::from_str(&with_other_keys).unwrap();
     let built =

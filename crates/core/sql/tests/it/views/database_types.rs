@@ -6,6 +6,7 @@ use headwater_sql::{
 
 use super::oracle::{Oracle, sorted};
 use super::view::{View, record, select, world};
+use crate::upgrade::assert_written_as_stored;
 use crate::world::World;
 
 const TABLE: &str = "t (id INT PRIMARY KEY, ip TEXT, net TEXT, span TEXT, store TEXT, x TEXT, \
@@ -222,10 +223,7 @@ fn a_query_of_mysql_that_compares_bytes_is_accepted_with_a_warning() {
 fn stored_orders_of_columns_are_read_and_written() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/views/stored-orders.jsonl");
     let stored = std::fs::read_to_string(path).expect("the fixture");
-    for line in stored.lines() {
-        let command: Command = serde_json::from_str(line).expect(line);
-        assert_eq!(serde_json::to_string(&command).expect("JSON"), line);
-    }
+    stored.lines().for_each(assert_written_as_stored);
 
     let mut view = View::load(&world([], 1), stored.lines().last().expect("a view").to_owned());
     view.send("t", 1, Some(r#"{"c":"::1","s":"ann","v":"Åke"}"#));
@@ -250,7 +248,6 @@ fn a_view_without_an_input_has_its_rows_once_and_ignores_its_topic() {
     let mut expected = rows.clone();
     expected.sort();
     assert_eq!(expected, [r#"{"N":1,"NAME":"low"}"#, r#"{"N":2,"NAME":"high"}"#]);
-    assert!(view.json.contains(r#""version":4"#), "{}", view.json);
 
     view.driver.restart().expect("the changelogs are valid");
     assert_eq!(view.read(), (rows, 0));

@@ -6,6 +6,7 @@ use std::time::Duration;
 use headwater_testkit::script;
 
 use super::view::{View, record, select, world};
+use crate::upgrade::assert_written_as_stored;
 
 const INPUTS: [&str; 2] =
     ["a (id INT PRIMARY KEY, k INT, s VARCHAR)", "b (id INT PRIMARY KEY, k INT, s VARCHAR)"];
@@ -197,15 +198,14 @@ fn a_stored_function_and_stored_collations_are_read_and_written() {
     for line in include_str!("../../../testdata/views/stored-function-and-rules.jsonl").lines() {
         let command: headwater_sql::Command = serde_json::from_str(line).expect(line);
         catalog.apply(&command).expect(line);
-        assert_eq!(serde_json::to_string(&command).expect("JSON"), line);
+        assert_written_as_stored(line);
     }
 }
 
 #[test]
 fn a_stored_view_of_times_is_read_and_written() {
     let line = include_str!("../../../testdata/views/stored-times-command.json").trim_end();
-    let command: headwater_sql::Command = serde_json::from_str(line).expect(line);
-    assert_eq!(serde_json::to_string(&command).expect("JSON"), line);
+    assert_written_as_stored(line);
 }
 
 fn replay_stored(command: &str, recording: &str) {
