@@ -10,7 +10,7 @@ use crate::ast::{Create, Literal, Name, Statement};
 use crate::catalog::{Catalog, Change, PersistentQuery, Replacement};
 use crate::collection::{Collection, Column};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{ENUM, MYSQL_ENUM, REAL, is_timestamp};
+use crate::expr::postgres::{ENUM, MYSQL_ENUM, REAL, TEXTUAL, is_timestamp};
 use crate::format::{WriterSchema, find_field};
 use crate::parser::parse;
 use crate::types::{Field, Type};
@@ -20,10 +20,12 @@ fn can_follow(old: &Type, new: &Type) -> bool {
     old == new
         || (old, new) == (&REAL, &Type::Double)
         || *old == Type::Timestamp && is_timestamp(new)
+        || *old == Type::String && TEXTUAL.contains(new)
+        || matches!(new, Type::Array(item) if TEXTUAL.contains(item))
+            && *old == Type::array(Type::String)
         || matches!(
             (old, new),
             (&ENUM | &MYSQL_ENUM, Type::String)
-                | (Type::String, &ENUM | &MYSQL_ENUM)
                 | (Type::Integer, Type::BigInt)
                 | (Type::Decimal { .. }, Type::Decimal { .. })
         )
@@ -209,7 +211,7 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Whether a view would have another plan if its `input` had no unique key.
+    /// Whether a view would have other operators or another unique key if its `input` had no unique key.
     fn relies_on_unique_key(&self, reader: &PersistentQuery, input: &str) -> bool {
         let Some(view) = reader.plan.sink.as_ref().filter(|it| it.is_view) else { return false };
         let catalog = self.catalog.without_unique_key(input).as_seen_by(&reader.plan);
@@ -217,6 +219,9 @@ impl Planner<'_> {
 
         let planned = self.plan_in_place_of(view, &catalog, create, &reader.statement);
         let query = planned.as_ref().ok().and_then(|it| it.command.query());
-        query.is_none_or(|it| it.plan.pipeline != reader.plan.pipeline)
+        let views = query.and_then(|it| it.plan.pipeline.view()).zip(reader.plan.pipeline.view());
+        views.is_none_or(|(new, old)| {
+            new.operators != old.operators || new.unique_key != old.unique_key
+        })
     }
 }

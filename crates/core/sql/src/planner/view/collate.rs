@@ -40,10 +40,8 @@ const SEARCHES: [&str; 16] = [
 ];
 
 /// What the binding of one query knows about orders.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct Orders {
-    /// Whether the query replaces a view that sorts every text by its bytes.
-    pub keeps_byte_order: bool,
     /// The collation of constants, which is that of the first input's database that has one.
     pub default_collation: Option<Collation>,
     /// For the column of each aggregate function that sorts, how many of its sort arguments must
@@ -67,11 +65,17 @@ enum Key {
     Reversible,
 }
 
-fn nondeterministic(what: impl std::fmt::Display) -> Error {
-    unsupported(format_args!("{what} under a nondeterministic collation. Add COLLATE \"C\""))
+/// The refusal of an operation that would compare the bytes of texts with the order `derived`.
+fn nondeterministic(what: impl std::fmt::Display, derived: &Derived) -> Error {
+    let collation = derived.collation().map_or("", |it| it.mysql_name().unwrap_or(&it.locale));
+    unsupported(format_args!(
+        "{what} under the nondeterministic collation {collation}, for which different texts can be \
+         equal. To compare their bytes, add COLLATE \"C\" to them, or to their column in a subquery \
+         in FROM"
+    ))
 }
 
-/// The warning for a search in a text of MySQL. Release 0.4.0 has accepted it, and so it is not refused.
+/// The warning for a search in a text of MySQL.
 fn inexact_search(function: &str, search: &Expr, derived: &Derived) -> Option<String> {
     let collation = derived.mysql_collation().filter(|name| !name.ends_with("_bin"))?;
     let ignores_case =
@@ -145,7 +149,6 @@ impl Orders {
         let rules = source.capture.as_ref().map(|capture| &capture.rules);
         let default = rules.and_then(|it| it.default_collation.as_ref());
         let default = default.or(view.and_then(|it| it.default_collation.as_ref()));
-        let default = default.filter(|_| !self.keeps_byte_order);
         self.default_collation = self.default_collation.take().or(default.cloned());
 
         for (index, (stored, column)) in source.row_columns().iter().zip(columns).enumerate() {
@@ -153,8 +156,6 @@ impl Orders {
             let mut collation = default.cloned().unwrap_or_else(Collation::bytes);
             let (mut labels, mut opaque_types) = (Labels::default(), BTreeSet::new());
             match order.or(view.and_then(|it| it.column_orders.get(&index))) {
-                Some(ColumnOrder::Collation(own))
-                    if own.is_deterministic && self.keeps_byte_order => {}
                 Some(ColumnOrder::Collation(own)) => collation = own.clone(),
                 Some(ColumnOrder::Labels(own)) => labels.in_order.clone_from(own),
                 Some(ColumnOrder::Opaque(name)) => _ = opaque_types.insert(name.clone()),
@@ -183,14 +184,13 @@ impl Orders {
 
     fn note_order_of(&mut self, derived: &Derived) {
         let is_explicit = matches!(derived.text, Some(Text::Collated(Strength::Explicit, _)));
-        if !is_explicit && !self.keeps_byte_order {
+        if !is_explicit {
             self.ordered_texts.extend(derived.text_origins.iter().cloned());
         }
     }
 
     /// The key of a value; `None` if the value sorts correctly itself.
     fn key(&mut self, value: &Expr, derived: &Derived, kind: Key) -> Result<Option<Expr>> {
-        self.warnings.extend(rare_values::inexact_elements(value, &derived.opaque_types));
         if value.ty == ENUM {
             let labels = derived.labels.as_ref().filter(|it| !it.in_order.is_empty());
             let labels = labels.ok_or_else(|| types::unknown_order(value))?;
@@ -209,7 +209,7 @@ impl Orders {
             return Ok(None);
         } else if derived.text == Some(Text::Conflict) {
             return Err(Error::new(format!(
-                "{value} has several collations. Choose one with COLLATE."
+                "{value} has several collations. Choose one, such as COLLATE \"C\" for bytes."
             )));
         }
 
@@ -219,13 +219,6 @@ impl Orders {
 
         let keys = match Keys::new(locale) {
             _ if collation.is_bytewise() => return Ok(None),
-            _ if let Some(name) = collation.mysql_name().filter(|_| self.keeps_byte_order) => {
-                self.warnings.insert(format!(
-                    "The view has been created by release 0.4.0, so it compares texts by their \
-                     bytes instead of by {name}. To change that, drop it and create it again."
-                ));
-                return Ok(None);
-            }
             Some(keys) => keys,
             None if *is_deterministic || collation.mysql_name().is_some() => {
                 self.warnings.insert(format!(
@@ -249,10 +242,9 @@ impl Orders {
     /// The value by which equal ones are found.
     fn equated(&mut self, value: &Expr, derived: &Derived) -> Result<Expr> {
         self.warnings.extend(rare_values::inexact_equality(value, &derived.opaque_types));
-        self.warnings.extend(rare_values::inexact_elements(value, &derived.opaque_types));
         match derived.is_nondeterministic() {
             true if value.ty.is_nested() => {
-                Err(nondeterministic(format_args!("comparing {value}")))
+                Err(nondeterministic(format_args!("comparing {value}"), derived))
             }
             true => self.compared(value, derived),
             false => Ok(value.clone()),
@@ -263,8 +255,7 @@ impl Orders {
     fn follow_case_rules(&self, expr: &mut Expr, derived: &Derived) {
         let Op::Postgres(name) = &expr.op else { return };
         let name = name.trim_end_matches(" BY RULES");
-        if !["LOWER", "UPPER"].contains(&name) || expr.args[0].ty == CITEXT || self.keeps_byte_order
-        {
+        if !["LOWER", "UPPER"].contains(&name) || expr.args[0].ty == CITEXT {
             return;
         }
 
@@ -293,7 +284,7 @@ impl Orders {
         }
 
         let operands = self.resolve_all(expr.args.iter_mut())?;
-        let mut derived = Derived::merged(&operands);
+        let derived = Derived::merged(&operands);
         let Op::Postgres(name) = expr.op.clone() else { return Ok(derived.within(&expr.ty)) };
 
         // ILIKE has become LIKE of two calls of LOWER, which must have the same rules.
@@ -310,7 +301,7 @@ impl Orders {
             return Ok(Derived { opaque_types, ..Derived::default() });
         }
 
-        self.resolve_rare_values(&name, expr, &mut derived)?;
+        self.resolve_rare_values(&name, expr, &derived)?;
         match name.as_str() {
             "LOWER" | "UPPER" => self.follow_case_rules(expr, &derived),
             "COLLATE" => {
@@ -334,9 +325,10 @@ impl Orders {
                 }
             }
             "=" | "<>" | "IN" | "IS DISTINCT FROM" => {
-                let is_ambiguous = derived.text == Some(Text::Conflict);
-                if is_ambiguous && operands.iter().any(Derived::is_nondeterministic) {
-                    return Err(nondeterministic("a comparison with another collation"));
+                if derived.text == Some(Text::Conflict)
+                    && let Some(loose) = operands.iter().find(|it| it.is_nondeterministic())
+                {
+                    return Err(nondeterministic("a comparison with another collation", loose));
                 }
                 let mixes_addresses = rare_values::mixes_addresses(&derived.opaque_types);
                 for arg in &mut expr.args {
@@ -369,7 +361,7 @@ impl Orders {
                 self.warnings.extend(inexact_search(name, expr, &derived));
             }
             name if SEARCHES.contains(&name) && derived.is_nondeterministic() => {
-                return Err(nondeterministic(expr));
+                return Err(nondeterministic(expr, &derived));
             }
             _ => {}
         }
@@ -381,14 +373,8 @@ impl Orders {
         &mut self,
         name: &str,
         expr: &mut Expr,
-        derived: &mut Derived,
+        derived: &Derived,
     ) -> Result<()> {
-        if !rare_values::ignores_element_type(name, &derived.opaque_types) {
-            self.warnings.extend(rare_values::inexact_elements(expr, &derived.opaque_types));
-        }
-        if !rare_values::keeps_elements(name) {
-            derived.opaque_types.retain(|name| !rare_values::is_read_as_text(name));
-        }
         rare_values::respell_addresses(name, &mut expr.args, &derived.opaque_types);
 
         match name {
@@ -435,22 +421,25 @@ impl Orders {
         Ok(derived)
     }
 
-    /// An equality must not mix collations if a side has been grouped by its own one for the join.
+    /// A side may have been grouped for the join. Its equality must then be that of its groups.
     fn resolve_join(&mut self, join: &mut Join) -> Result<()> {
         let (keys, _) = join.split_conditions();
         for (left, right) in keys[0].iter().zip(&keys[1]) {
             let operands = self.resolve_all([&mut left.clone(), &mut right.clone()])?;
-            let columns = left.columns().into_iter().chain(right.columns());
-            let mut orders = columns.filter_map(|id| self.columns.get(&id));
+            let equality = Derived::merged(&operands);
 
-            if orders.any(Derived::is_nondeterministic)
-                && join.sides.iter().any(groups_rows)
-                && !(operands.iter().all(Derived::is_nondeterministic)
-                    && operands[0].collation() == operands[1].collation())
-            {
-                return Err(unsupported(
-                    "a join of grouped rows on texts with different collations",
-                ));
+            for ((side, key), operand) in join.sides.iter().zip([left, right]).zip(&operands) {
+                let columns = key.columns().into_iter().filter_map(|id| self.columns.get(&id));
+                let is_loose = columns.chain([&equality]).any(Derived::is_nondeterministic);
+                let is_same =
+                    operand.is_nondeterministic() && operand.collation() == equality.collation();
+
+                if is_loose && !is_same && groups_rows(side) {
+                    return Err(unsupported(
+                        "a join of grouped rows on texts with different collations. To compare \
+                         their bytes, add COLLATE \"C\" to both, also where they are grouped",
+                    ));
+                }
             }
         }
         self.resolve_all(&mut join.conditions).map(drop)
@@ -465,31 +454,6 @@ fn groups_rows(relation: &Relation) -> bool {
 impl Binder<'_> {
     /// Applies the orders to the outermost query, after its subqueries have become joins.
     pub fn collate(&mut self, bound: &mut Bound) -> Result<()> {
-        let is_of_mysql = |derived: &Derived| derived.mysql_collation().is_some();
-        let has_mysql = self.orders.columns.values().any(is_of_mysql);
-        let before = has_mysql.then(|| (self.orders.clone(), bound.clone()));
-
-        // Release 0.4.0 has accepted every query of MySQL's texts, and compared their bytes.
-        if let Err(error) = self.collate_query(bound) {
-            let Some(before) = before else { return Err(error) };
-            (self.orders, *bound) = before;
-            for column in self.orders.columns.values_mut().filter(|column| is_of_mysql(column)) {
-                column.text = Some(Text::of_column(Collation::bytes()));
-            }
-
-            self.collate_query(bound)?;
-            self.orders.warnings.insert(format!(
-                "The query compares and sorts texts by their bytes, instead of by MySQL's \
-                 collations. {}",
-                error.message
-            ));
-        }
-
-        take(&mut self.orders.warnings).into_iter().for_each(|text| self.planner.host.warn(text));
-        Ok(())
-    }
-
-    fn collate_query(&mut self, bound: &mut Bound) -> Result<()> {
         self.collate_relation(&mut bound.relation)?;
 
         let default = ColumnOrder::Collation(self.orders.constant_collation());
@@ -505,6 +469,8 @@ impl Binder<'_> {
         if self.is_history() {
             bound.order.iter_mut().try_for_each(|(key, _)| self.orders.resolve_sort_key(key))?;
         }
+
+        take(&mut self.orders.warnings).into_iter().for_each(|text| self.planner.host.warn(text));
         Ok(())
     }
 
@@ -608,8 +574,9 @@ impl Binder<'_> {
         let finds_equal = function.is_distinct || matches!(function.function, Mode(_));
         if finds_equal && function.function == Count {
             args[0] = orders.equated(&args[0], &derived[0])?;
-        } else if finds_equal && values.iter().any(Derived::is_nondeterministic) {
-            return Err(nondeterministic(&*function));
+        } else if finds_equal && let Some(loose) = values.iter().find(|it| it.is_nondeterministic())
+        {
+            return Err(nondeterministic(&*function, loose));
         }
 
         let Some(&[required, all]) = orders.sorted_arguments.get(id) else { return Ok(None) };

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use super::rare_values::is_read_as_text;
 use crate::collation::{Collation, ColumnOrder};
 use crate::expr::postgres::{CHAR, CITEXT, ENUM, MYSQL_ENUM, OPAQUE};
 use crate::types::Type;
@@ -112,10 +111,9 @@ impl Derived {
             self.text_origins.clear();
         }
         self.labels.take_if(|_| !ty.contains(&|it| *it == ENUM));
-        self.opaque_types.retain(|name| {
-            let own = if is_read_as_text(name) { Type::String } else { OPAQUE };
-            ty.contains(&|it| *it == own)
-        });
+        if !ty.contains(&|it| *it == OPAQUE) {
+            self.opaque_types.clear();
+        }
         self
     }
 

@@ -35,7 +35,7 @@ impl Binder<'_> {
         }
 
         let stored = source.row_columns();
-        if let Some(capture) = source.capture.as_ref().filter(|_| !self.orders.keeps_byte_order) {
+        if let Some(capture) = &source.capture {
             for (ty, column) in types.iter_mut().zip(&stored) {
                 let order = capture.rules.column_orders.get(&column.name);
                 *ty = array_type(ty, order).unwrap_or(ty.clone());

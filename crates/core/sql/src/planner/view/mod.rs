@@ -183,11 +183,8 @@ impl Planner<'_> {
         OwnProperties { allows_incomplete_input, names_time_zone, time_zone }: OwnProperties,
         earlier: Option<&Plan>,
     ) -> Result<(Pipeline, Vec<Field>)> {
-        let earlier_view = earlier.and_then(|plan| plan.pipeline.view());
-        let uses_collations = earlier_view.is_none_or(|view| view.uses_collations);
         let mut binder = Binder::new(self, None);
         binder.time_zone.clone_from(&time_zone);
-        binder.orders.keeps_byte_order = !uses_collations;
 
         let Bound { mut relation, mut names, exprs, .. } = binder.statement(&definition.query)?;
         from::rename(&mut names, &definition.columns)?;
@@ -237,7 +234,7 @@ impl Planner<'_> {
             keeps_end_of_day,
             time_zone,
             functions,
-            uses_collations,
+            uses_collations: true,
             default_collation: orders.default_collation,
             column_orders: orders.of_result,
             ordered_enums: orders.ordered_enums,

@@ -182,41 +182,7 @@ pub(super) fn respell_addresses(name: &str, args: &mut [Expr], opaque_types: &BT
     }
 }
 
-/// Whether the elements of an array of this type are plain texts in a view of release 0.4.0, and so
-/// in its replacement.
-pub(super) fn is_read_as_text(type_name: &str) -> bool {
-    ["BPCHAR", "CITEXT"].contains(&type_name)
-}
-
-/// The warning for a use of such elements in `expr` that depends on their type.
-pub(super) fn inexact_elements(expr: &Expr, opaque_types: &BTreeSet<String>) -> Option<String> {
-    let name = opaque_types.iter().find(|name| is_read_as_text(name))?;
-    Some(format!(
-        "{expr} has the elements of a {name}[] as plain texts, in which case and trailing spaces \
-         count. Unnest the array and append ::{} to its elements, or accept this with \
-         COLLATE \"C\".",
-        name.to_lowercase()
-    ))
-}
-
-/// Whether the function `name` has the same result for such elements as for plain texts.
-pub(super) fn ignores_element_type(name: &str, opaque_types: &BTreeSet<String>) -> bool {
-    let of_arrays = ["ARRAY_LENGTH", "ARRAY_LOWER", "ARRAY_TO_STRING", "CARDINALITY", "TO_JSONB"];
-    let of_citext = ["LENGTH", "LOWER", "MD5", "UPPER", "||"];
-    keeps_elements(name)
-        || name == "COLLATE"
-        || of_arrays.contains(&name)
-        || of_citext.contains(&name) && !opaque_types.contains("BPCHAR")
-}
-
-/// Whether the function `name` returns the elements of its argument.
-pub(super) fn keeps_elements(name: &str) -> bool {
-    ["ARRAY ELEMENT", "ARRAY SLICE", "ARRAY_CAT", "CAST", "ONLY ROW", "PADDED ARRAY"]
-        .contains(&name)
-}
-
-/// The warning for an opaque value that can equal one with another text. Release 0.4.0 has accepted
-/// such a comparison, and so it is not refused.
+/// The warning for an opaque value that can equal one with another text.
 pub(super) fn inexact_equality(value: &Expr, opaque_types: &BTreeSet<String>) -> Option<String> {
     // The functions of ranges return the spelling of a column.
     let is_canonical = matches!(&value.op, Op::Postgres(name) if name.starts_with("RANGE "));

@@ -143,21 +143,34 @@ fn the_readers_of_a_view_and_its_constants_have_the_order_of_the_database() {
 }
 
 #[test]
-fn a_view_of_release_0_4_0_keeps_the_order_of_bytes_when_it_is_replaced() {
-    let statement = "MATERIALIZED VIEW v AS SELECT min(s) AS s FROM t";
-    for (is_released, least) in [(true, "ALICE"), (false, "a b")] {
-        let mut world = with_rules(DatabaseRules::default());
-        let json = View::of_statement(&world, &format!("CREATE {statement}")).unwrap().json;
-        let flag = if is_released { r#","uses_collations":true"# } else { "nothing" };
-        world.apply(&json.replace(flag, "")).unwrap();
-        world.topics.entry("V".to_owned()).or_default();
-        declare(&mut world, rules("en-US"));
+fn a_stored_view_keeps_the_order_of_bytes_until_it_is_replaced() {
+    let least = |mut view: View| {
+        (0..NAMES.len()).for_each(|id| view.send("t", id, Some(&row(id))));
+        view.read().0.concat()
+    };
 
-        let mut next =
-            View::of_statement(&world, &format!("CREATE OR REPLACE {statement}")).unwrap();
-        (0..NAMES.len()).for_each(|id| next.send("t", id, Some(&row(id))));
-        assert_eq!(next.read().0, [format!(r#"{{"S":"{least}"}}"#)]);
-    }
+    let statement = "MATERIALIZED VIEW v AS SELECT min(s) AS s FROM t";
+    let mut world = with_rules(DatabaseRules::default());
+    let json = View::of_statement(&world, &format!("CREATE {statement}")).unwrap().json;
+    let stored = json.replace(r#","uses_collations":true"#, "");
+    world.apply(&stored).unwrap();
+    world.topics.entry("V".to_owned()).or_default();
+    declare(&mut world, rules("en-US"));
+
+    let next = View::of_statement(&world, &format!("CREATE OR REPLACE {statement}")).unwrap();
+    assert_eq!(least(View::load(&world, stored)), r#"{"S":"ALICE"}"#);
+    assert_eq!(least(next), r#"{"S":"a b"}"#);
+}
+
+#[test]
+fn a_stored_reader_without_collations_allows_its_input_another_unique_key() {
+    let mut world = with_rules(DatabaseRules::default());
+    world.execute("CREATE MATERIALIZED VIEW w AS SELECT id, s FROM t").unwrap();
+    let json = View::create(&world, "SELECT s FROM w").unwrap().json;
+    world.apply(&json.replace(r#","uses_collations":true"#, "")).unwrap();
+    world.topics.entry("V".to_owned()).or_default();
+
+    world.plan("CREATE OR REPLACE MATERIALIZED VIEW w AS SELECT id / 2 AS id, s FROM t").unwrap();
 }
 
 #[test]

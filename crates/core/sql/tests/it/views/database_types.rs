@@ -168,22 +168,26 @@ fn what_may_differ_from_postgresql_is_refused_or_warns() {
 }
 
 #[test]
-fn the_replacement_of_a_view_of_release_0_4_0_keeps_plain_elements_and_warns() {
+fn the_replacement_of_a_view_with_plain_elements_gives_them_their_types() {
+    let query =
+        "SELECT tags, ips, names, codes, names[1] AS name, 'ann' = ANY (names) AS has FROM t";
+    let plain = View::create(&world([TABLE], 1), query).unwrap().json;
     let mut world = with_collation("");
-    let json = View::create(&world, "SELECT id FROM t").unwrap().json;
-    world.apply(&json.replace(r#","uses_collations":true"#, "")).unwrap();
+    let mut command: serde_json::Value = serde_json::from_str(&plain).unwrap();
+    command["change"]["Create"]["query"]["plan"]["pipeline_v2"]["source"] =
+        serde_json::to_value(world.catalog.collection("T")).unwrap();
+    world.apply(&command.to_string()).unwrap();
     world.topics.entry("V".to_owned()).or_default();
 
-    for (condition, warning) in [
-        ("'ann' = ANY (names)", "CITEXT[] as plain texts"),
-        ("(SELECT max(name) FROM unnest(names) name) IS NULL", "CITEXT[] as plain texts"),
-        ("codes[1] = 'a'", "BPCHAR[] as plain texts"),
-    ] {
-        let statement =
-            format!("CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT id FROM t WHERE {condition}");
-        View::of_statement(&world, &statement).expect(condition);
-        assert!(take_warnings(&world).contains(warning), "{condition}");
-    }
+    let statement = format!("CREATE OR REPLACE MATERIALIZED VIEW v AS {query}");
+    let [old, new] = [View::load(&world, plain), View::of_statement(&world, &statement).unwrap()]
+        .map(|mut view| {
+            view.send("t", 0, Some(&row(0)));
+            view.read().0.concat()
+        });
+    assert!(old.ends_with(r#""HAS":false}"#), "{old}");
+    assert_eq!(new, old.replace("false", "true"));
+    assert_eq!(take_warnings(&world), "");
 }
 
 #[test]
@@ -207,10 +211,48 @@ fn texts_of_mysql_compare_by_their_collation() {
 }
 
 #[test]
+fn what_cannot_follow_a_collation_of_mysql_is_refused_and_the_remedy_compares_bytes() {
+    // `Bob` and `bob ` are equal under the collation. Each `§` gets the remedy.
+    let world = with_collation("utf8mb4_general_ci");
+    for (query, expected) in [
+        ("SELECT string_agg(DISTINCT s§, ',') AS n FROM t", r#""Bob,bob ,Émile""#),
+        ("SELECT array_agg(DISTINCT s§) AS n FROM t", r#"["Bob","bob ","Émile"]"#),
+        ("SELECT mode() WITHIN GROUP (ORDER BY s§ DESC) AS n FROM t WHERE id < 2", r#""bob ""#),
+        ("SELECT count(*) AS n FROM t WHERE ARRAY[s§] = ARRAY['Bob']", "1"),
+        ("SELECT count(*) AS n FROM t a JOIN t b ON a.s§ IS NOT DISTINCT FROM b.s§", "3"),
+        (
+            "SELECT count(*) AS n FROM t a JOIN (SELECT s COLLATE \"en-x-icu\" AS s FROM t) b ON a.s§ = b.s",
+            "3",
+        ),
+        (
+            "SELECT (SELECT count(*) FROM t b WHERE b.names[1]::text§ = a.s§) AS n FROM t a WHERE id = 0",
+            "0",
+        ),
+        (
+            "SELECT (SELECT count(*) FROM t b WHERE b.s < a.s) AS n FROM (SELECT s§ AS s FROM t WHERE id = 1) a",
+            "1",
+        ),
+    ] {
+        let refused = query.replace('§', "");
+        let error = View::create(&world, &refused).err().expect(&refused);
+        assert!(error.message.contains(r#"COLLATE "C""#), "{refused}: {error}");
+        assert!(select(&world, &format!("({refused})"), usize::MAX).is_err(), "{refused}");
+
+        let rows = run(&world, &query.replace('§', r#" COLLATE "C""#)).1;
+        assert_eq!(rows, [format!(r#"{{"N":{expected}}}"#)], "{query}");
+    }
+
+    // The collation of a side without groups does not matter for a key that is no text.
+    let query = "SELECT g.n FROM t JOIN (SELECT id + 3 AS k, count(*) AS n FROM t GROUP BY 1) g ON \
+                 g.k = length(s) WHERE id = 0";
+    assert_eq!(run(&world, query).1, [r#"{"N":1}"#]);
+    assert_eq!(take_warnings(&world), "");
+}
+
+#[test]
 fn a_query_of_mysql_that_compares_bytes_is_accepted_with_a_warning() {
     for (collation, query, warning) in [
         ("utf8mb4_0900_ai_ci", "SELECT id FROM t WHERE s LIKE 'b%'", "distinguishes case"),
-        ("utf8mb4_0900_ai_ci", "SELECT string_agg(DISTINCT s, ',') FROM t", "by their bytes"),
         ("utf8mb4_tr_0900_ai_ci", "SELECT id FROM t WHERE s = 'bob'", "is unknown"),
     ] {
         let world = with_collation(collation);
