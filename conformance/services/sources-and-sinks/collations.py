@@ -77,6 +77,17 @@ def compare_mysql(kind: str, node: Node, database: Server) -> None:
         must(found == expected, f"{collations[index]}: {found} instead of {expected}")
 
 
+def refuse_mysql_bytes(node: Node, database: Server) -> None:
+    query = "SELECT cardinality(array_agg(DISTINCT c2{})) AS n FROM shop.people"
+    for statement in [query, f"CREATE MATERIALIZED VIEW spellings AS {query}"]:
+        node.refuses(f"{statement.format('')};", 'COLLATE "C"')
+
+    remedy = query.format(' COLLATE "C"')
+    node.sql(f"CREATE MATERIALIZED VIEW spellings AS {remedy};")
+    must_become_equal(lambda: rows(node, "SELECT n FROM spellings;"), database.sql("SELECT count(DISTINCT BINARY c2) FROM shop.people"))
+    node.sql("DROP MATERIALIZED VIEW spellings DELETE TOPIC;")
+
+
 def change_mysql_collation(node: Node, database: Server) -> None:
     query = "SELECT count(DISTINCT c2) AS n FROM shop.people"
     node.sql(f"CREATE MATERIALIZED VIEW names AS {query}; CREATE MATERIALIZED VIEW other AS SELECT count(DISTINCT c3) AS n FROM shop.people;")
@@ -91,4 +102,5 @@ def change_mysql_collation(node: Node, database: Server) -> None:
 def run_mysql(kind: str, checks: Checks, work: Path) -> None:
     with SERVERS[kind]() as database, Node(work) as node:
         checks.check(f"texts compare and sort as in {kind}", lambda: compare_mysql(kind, node, database))
+        checks.check(f"what cannot follow a collation of {kind} is refused, and the remedy works", lambda: refuse_mysql_bytes(node, database))
         checks.check(f"another collation in {kind} stops only the views of its column", lambda: change_mysql_collation(node, database))

@@ -22,7 +22,7 @@ pub use reference::{Kind, Reference, ksqldb_reference, postgres_reference};
 
 /// The names under which the plans of materialized views call functions and operators.
 pub fn of_views() -> impl Iterator<Item = &'static str> {
-    crate::expr::postgres::all().map(|function| function.name)
+    crate::expr::postgres::Function::all().map(|function| function.name())
 }
 
 /// The aggregate functions of materialized views.

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::operators::{self, OverflowTest};
-use super::{Expr, Op, postgres};
+use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::builtins::{self, Body, Bound, Call};
 use crate::cast;
@@ -306,10 +306,8 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Array => Kind::Array,
         Op::Map => Kind::Map,
         Op::Struct => Kind::Struct,
-        Op::Postgres(name) => {
-            let function = postgres::find(name)
-                .ok_or_else(|| Error::new(format!("There is no function {name}.")))?;
-            let (body, takes_nulls) = (function.bind(expr)?, function.takes_nulls);
+        Op::Postgres(function) => {
+            let (body, takes_nulls) = (function.bind(expr)?, function.takes_nulls());
             Kind::Call { body, takes_nulls, is_concatenation: false, overflows: None }
         }
         Op::RowNumber { .. } => return Err(Error::new("ROW_NUMBER is not allowed here.")),

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ast::{Arithmetic, Comparison, Direction, Literal};
 use crate::types::Type;
+use postgres::Function;
 
 /// A typed expression, with names resolved to column positions and all type conversions made
 /// explicit.
@@ -62,8 +63,8 @@ pub(crate) enum Op {
     Struct,
     /// A call of any kind of function. A lambda argument is represented by its body.
     Call(String),
-    /// A function or operator of [`postgres::FUNCTIONS`].
-    Postgres(String),
+    /// A function or operator with PostgreSQL's results.
+    Postgres(Function),
     /// ROW_NUMBER, with the arguments of [`ExprKind::RowNumber`](crate::ast::ExprKind::RowNumber).
     /// The planner replaces it by a column.
     RowNumber {
@@ -253,14 +254,17 @@ impl fmt::Display for Expr {
             Op::Cast => write!(f, "CAST({} AS {})", args[0], self.ty),
             Op::Array => write!(f, "ARRAY[{}]", joined(args, ", ")),
             Op::Map | Op::Struct => write!(f, "{}({})", self.ty.base_name(), joined(args, ", ")),
-            Op::Postgres(name) if name == "AS RESULT" => args[0].fmt(f),
-            Op::Postgres(name) if name == "CAST" => write!(f, "CAST({} AS {})", args[0], self.ty),
-            Op::Postgres(name) if !name.starts_with(char::is_alphabetic) => {
-                write!(f, "({})", joined(args, &format!(" {name} ")))
-            }
+            Op::Postgres(Function::AsResult) => args[0].fmt(f),
+            Op::Postgres(Function::Cast) => write!(f, "CAST({} AS {})", args[0], self.ty),
+            Op::Postgres(function) => match function.name() {
+                name if name.starts_with(char::is_alphabetic) => {
+                    write!(f, "{name}({})", joined(args, ", "))
+                }
+                symbol => write!(f, "({})", joined(args, &format!(" {symbol} "))),
+            },
             Op::RowNumber { .. } => f.write_str("ROW_NUMBER()"),
             Op::Call(name) if name == "COUNT" && args.is_empty() => f.write_str("COUNT(*)"),
-            Op::Call(name) | Op::Postgres(name) => write!(f, "{name}({})", joined(args, ", ")),
+            Op::Call(name) => write!(f, "{name}({})", joined(args, ", ")),
         }
     }
 }

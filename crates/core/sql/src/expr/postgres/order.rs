@@ -70,8 +70,7 @@ pub(super) fn prepare_array_key(call: &Expr) -> Result<Bound, ValueError> {
     let element = Expr { ty: array.ty.item_or_self().clone(), ..element.clone() };
     let args = [&[element], constants].concat();
     let function = super::find(name).ok_or_else(|| super::unsupported("function", name))?;
-    let element_key =
-        function.bind(&Expr::new(Op::Postgres(name.to_owned()), Type::Bytes, args))?;
+    let element_key = function.bind(&Expr::new(Op::Postgres(function), Type::Bytes, args))?;
 
     Ok(Box::new(move |args| {
         let items = args[0].as_slice().expect("the planner passes an array");

@@ -3,6 +3,7 @@
 
 use super::binder::{Binder, Context, Prerequisites, SubqueryJoin};
 use super::calls::{json_member, to_jsonb};
+use super::chars;
 use super::operators::operator;
 use super::overloads::no_overload;
 use super::relation::{BoundCall, ColumnId, Relation, columns_of};
@@ -10,7 +11,9 @@ use super::types::{self, boolean, call, case, cast, numeric, typed, unsupported}
 use crate::ast::Direction;
 use crate::ast::view as ast;
 use crate::error::{Error, Result};
-use crate::expr::postgres::{CHAR, CITEXT, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number};
+use crate::expr::postgres::{
+    CHAR, CITEXT, Function, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number,
+};
 use crate::expr::{Expr, joined};
 use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::sortable::ASCENDING;
@@ -35,7 +38,8 @@ pub(super) fn share_order(
     }
 
     let all_args = lists.iter().flat_map(|(_, args)| &args[..2]);
-    let values = all_args.map(|arg| types::args_of("TO_JSONB", arg).map_or(arg, |args| &args[0]));
+    let values =
+        all_args.map(|arg| types::args_of(Function::ToJsonb, arg).map_or(arg, |args| &args[0]));
     let keys = Vec::from_iter(values.filter(|it| !it.columns().is_empty()).cloned());
     for (order, args) in lists {
         let is_sorted = !order.is_empty();
@@ -56,7 +60,7 @@ pub(super) fn share_order(
 /// Orders ties by a value. Text becomes a digest, because a sort key has a lower size limit.
 pub(super) fn tie_breaker(value: &Expr) -> Expr {
     match value.ty {
-        Type::String | CITEXT | JSONB => call("MD5", Type::String, vec![value.clone()]),
+        Type::String | CITEXT | JSONB => call(Function::Md5, Type::String, vec![value.clone()]),
         _ => value.clone(),
     }
 }
@@ -234,7 +238,7 @@ impl Translation<'_, '_> {
                 self.column(AggregateFunction::Max, Type::Boolean, args)
             }
             ("STRING_AGG", [Type::String | CHAR, Type::String]) => {
-                let args = [types::without_padding(args[0].clone()), args[1].clone()];
+                let args = [chars::without_padding(args[0].clone()), args[1].clone()];
                 self.sorted(AggregateFunction::StringAgg, Type::String, &args)
             }
             ("STRING_AGG", [CITEXT, Type::String]) => {
@@ -253,7 +257,7 @@ impl Translation<'_, '_> {
             ("ARRAY_AGG", [Type::Struct(_)]) if !self.is_distinct => self.array(args[0].clone()),
             ("JSON_AGG" | "JSONB_AGG", [_]) => to_jsonb(self.array(to_jsonb(args[0].clone())?)?),
             ("JSON_OBJECT_AGG" | "JSONB_OBJECT_AGG", [_, _]) => {
-                Ok(call("JSONB OF PAIRS", JSONB, vec![self.array(json_member(args)?)?]))
+                Ok(call(Function::JsonbOfPairs, JSONB, vec![self.array(json_member(args)?)?]))
             }
             ("MODE", []) | ("PERCENTILE_CONT" | "PERCENTILE_DISC", [_]) => {
                 self.ordered_set(name, args.first())
@@ -277,13 +281,13 @@ impl Translation<'_, '_> {
             &INTERVAL => {
                 let sums = (1..=3).map(|index| {
                     let part = call(
-                        "INTERVAL PART",
+                        Function::IntervalPart,
                         Type::BigInt,
                         vec![args[0].clone(), types::integer(index)],
                     );
                     cast(self.sum(&[part])?, &Type::BigInt)
                 });
-                Ok(call("INTERVAL OF PARTS", INTERVAL, sums.collect::<Result<_>>()?))
+                Ok(call(Function::IntervalOfParts, INTERVAL, sums.collect::<Result<_>>()?))
             }
             Type::Double | &REAL => self.column(AggregateFunction::Sum, Type::Double, args),
             ty => self.column(
@@ -326,7 +330,7 @@ impl Translation<'_, '_> {
         let has_null = operator("OR", args.iter().cloned().map(types::is_null).collect())?;
         let numbers = case(vec![operator("NOT", vec![has_null])?, types::array(args)]);
         let sums = self.column(AggregateFunction::Moments, Type::Struct(Vec::new()), &[numbers])?;
-        Ok(call("STATISTIC", ty, vec![types::text(name), sums]))
+        Ok(call(Function::Statistic, ty, vec![types::text(name), sums]))
     }
 
     /// A function with WITHIN GROUP.

@@ -1,7 +1,8 @@
 //! Resolves the scalar functions that need more than the choice of an overload.
 
+use super::chars;
 use super::operators::{each, operator, searched_texts};
-use super::overloads::{no_overload, overload};
+use super::overloads::{named, no_overload, overload};
 use super::types::{
     self, call, case, cast, constant_text, is_untyped, text, to_decimal, unsupported,
 };
@@ -10,25 +11,25 @@ use crate::ast::view::CastTarget;
 use crate::error::Result;
 use crate::expr::postgres::cast::{convert, is_supported};
 use crate::expr::postgres::{
-    self, CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, MIN_PADDED_PLACES, OPAQUE, TEXTUAL,
-    TIMESTAMPTZ, is_number, is_timestamp,
+    self, CHAR, CITEXT, ENUM, Function, INTERVAL, JSONB, LOCAL_TIMESTAMP, MIN_PADDED_PLACES,
+    OPAQUE, TEXTUAL, TIMESTAMPTZ, is_number, is_timestamp,
 };
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 use crate::value::Value;
 
 /// Other names of functions.
-const SYNONYMS: [(&str, &str); 10] = [
-    ("ARRAY_UPPER", "ARRAY_LENGTH"),
-    ("JSON_STRIP_NULLS", "JSONB_STRIP_NULLS"),
-    ("JSON_TYPEOF", "JSONB_TYPEOF"),
-    ("LOG10", "LOG"),
-    ("POW", "POWER"),
-    ("CEILING", "CEIL"),
-    ("CHAR_LENGTH", "LENGTH"),
-    ("CHARACTER_LENGTH", "LENGTH"),
-    ("POSITION", "STRPOS"),
-    ("SUBSTRING", "SUBSTR"),
+const SYNONYMS: [(&str, Function); 10] = [
+    ("ARRAY_UPPER", Function::ArrayLength),
+    ("JSON_STRIP_NULLS", Function::JsonbStripNulls),
+    ("JSON_TYPEOF", Function::JsonbTypeof),
+    ("LOG10", Function::Log),
+    ("POW", Function::Power),
+    ("CEILING", Function::Ceil),
+    ("CHAR_LENGTH", Function::Length),
+    ("CHARACTER_LENGTH", Function::Length),
+    ("POSITION", Function::Strpos),
+    ("SUBSTRING", Function::Substr),
 ];
 
 /// The functions that are casts to the type of their name.
@@ -57,24 +58,26 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             Ok(case(vec![is_equal, types::null(&value.ty), value]))
         }
         ("GREATEST" | "LEAST", [_, ..]) => {
-            let ty = types::common_type(&args)?;
+            let (function, ty) = (named(name)?, types::common_type(&args)?);
             let values = each(types::unify(args)?, types::ordered)?;
             if ![CHAR, INTERVAL].contains(&ty) {
-                return Ok(call(name, ty, values));
+                return Ok(call(function, ty, values));
             }
 
             // Equal values of these types can differ, and the first one wins.
             let pairs =
                 values.into_iter().map(|value| Ok([types::sort_key(value.clone())?, value]));
-            Ok(call(&format!("{name} BY KEY"), ty, pairs.collect::<Result<Vec<_>>>()?.concat()))
+            Ok(call(by_key(function), ty, pairs.collect::<Result<Vec<_>>>()?.concat()))
         }
         ("CONCAT", [_, ..]) | ("CONCAT_WS", [Expr { ty: Type::String, .. }, _, ..]) => {
-            Ok(call(name, Type::String, each(args, printed)?))
+            Ok(call(named(name)?, Type::String, each(args, printed)?))
         }
         ("FORMAT", [template, values @ ..]) => format(template, values),
-        ("OCTET_LENGTH", [text]) => overload(name, vec![types::with_padding(text.clone())]),
+        ("OCTET_LENGTH", [text]) => {
+            overload(Function::OctetLength, vec![chars::with_padding(text.clone())])
+        }
         ("ENCODE", [_, format]) => {
-            let call = overload(name, args.clone())?;
+            let call = overload(Function::Encode, args.clone())?;
             evaluate(&call, &[Value::Bytes(Default::default()), constant_pattern(format)?])
                 .map(|_| call)
         }
@@ -92,53 +95,58 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         }
         ("TIMEZONE", [zone, time]) => at_time_zone(zone.clone(), time.clone()),
         ("TO_CHAR", [Expr { ty: postgres::REAL, .. }, _]) => {
-            with_valid_pattern(overload("REAL TO_CHAR", args)?)
+            with_valid_pattern(overload(Function::RealToChar, args)?)
         }
         ("TO_CHAR", [number, _]) if number.ty.is_numeric() => {
-            with_valid_pattern(overload("NUMBER TO_CHAR", args)?)
+            with_valid_pattern(overload(Function::NumberToChar, args)?)
         }
         ("TO_CHAR", [time @ Expr { ty: Type::Time, .. }, format]) if has_no_date(format) => {
             let timestamp = operator("+", vec![cast(text("epoch"), &Type::Date)?, time.clone()])?;
             function(name, vec![timestamp, format.clone()])
         }
         ("DATE_TRUNC", [_, Expr { ty: INTERVAL, .. }]) => {
-            with_valid_pattern(overload("INTERVAL TRUNC", args)?)
+            with_valid_pattern(overload(Function::IntervalTrunc, args)?)
         }
         ("DATE_TRUNC", [unit, time, zone])
             if time.ty == Type::Date || is_timestamp(&time.ty) || is_untyped(time) =>
         {
             let args = vec![zone.clone(), unit.clone(), cast(time.clone(), &TIMESTAMPTZ)?];
-            let call = overload("DATE_TRUNC IN ZONE", args)?;
+            let call = overload(Function::DateTruncInZone, args)?;
             if constant_text(zone).is_some() { with_valid_pattern(call) } else { Ok(call) }
         }
-        ("DATE_TRUNC" | "TO_CHAR", _) => with_valid_pattern(overload(name, args)?),
-        ("TO_TIMESTAMP", [_]) => overload("FROM EPOCH", args),
+        ("DATE_TRUNC" | "TO_CHAR", _) => with_valid_pattern(overload(named(name)?, args)?),
+        ("TO_TIMESTAMP", [_]) => overload(Function::FromEpoch, args),
         ("TO_DATE" | "TO_TIMESTAMP", [_, format]) => {
             // The format must be able to read what it writes.
             let format = constant_pattern(format)?;
-            let written = overload("TO_CHAR", vec![text("epoch"), args[1].clone()])?;
+            let written = overload(Function::ToChar, vec![text("epoch"), args[1].clone()])?;
             let sample = evaluate(&written, &[Value::Timestamp(0), format.clone()])?;
-            let call = overload(name, args)?;
+            let call = overload(named(name)?, args)?;
             evaluate(&call, &[sample, format]).map(|_| call)
         }
         ("SUBSTRING", [_, Expr { ty: Type::String, .. }]) => {
-            operator("[]", vec![overload("REGEXP_MATCH", args)?, types::integer(1)])
+            operator("[]", vec![overload(Function::RegexpMatch, args)?, types::integer(1)])
         }
         ("SUBSTRING", [_, start, ..]) if is_untyped(start) => Err(no_overload(name, &args)),
         ("MAKE_TIMESTAMP", [_, _, _, time @ ..]) => {
-            let date = overload("MAKE_DATE", args[..3].to_vec())?;
-            operator("+", vec![date, overload("MAKE_TIME", time.to_vec())?])
+            let date = overload(Function::MakeDate, args[..3].to_vec())?;
+            operator("+", vec![date, overload(Function::MakeTime, time.to_vec())?])
         }
-        ("NUM_NULLS" | "NUM_NONNULLS", [_, ..]) => Ok(call(name, Type::Integer, args)),
+        ("NUM_NULLS" | "NUM_NONNULLS", [_, ..]) => Ok(call(named(name)?, Type::Integer, args)),
         _ => collection_function(name, args),
     }
+}
+
+/// The form of GREATEST or LEAST that takes a sort key before each value.
+pub(super) fn by_key(extreme: Function) -> Function {
+    if extreme == Function::Least { Function::LeastByKey } else { Function::GreatestByKey }
 }
 
 /// Resolves the functions of arrays and JSON, and then those that need only an overload.
 fn collection_function(name: &str, args: Vec<Expr>) -> Result<Expr> {
     match (name, &args[..]) {
         ("ARRAY_CAT", [_, _]) if let ty @ Type::Array(_) = types::common_type(&args)? => {
-            Ok(call(name, ty, types::unify(args)?))
+            Ok(call(Function::ArrayCat, ty, types::unify(args)?))
         }
         ("ARRAY_APPEND", [array, value]) | ("ARRAY_PREPEND", [value, array])
             if let Type::Array(item) = &array.ty =>
@@ -155,20 +163,20 @@ fn collection_function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             if ![Type::Boolean, CHAR].contains(item) =>
         {
             overload(
-                name,
+                Function::ArrayToString,
                 vec![cast(array.clone(), &Type::array(Type::String))?, separator.clone()],
             )
         }
         ("ARRAY_TO_STRING", [array, separator]) if array.ty == Type::array(CHAR) => {
             // A cast would remove the padding of the elements.
-            let texts = call("ARRAY_CAT", Type::array(Type::String), vec![array.clone()]);
-            overload(name, vec![texts, separator.clone()])
+            let texts = call(Function::ArrayCat, Type::array(Type::String), vec![array.clone()]);
+            overload(Function::ArrayToString, vec![texts, separator.clone()])
         }
         ("ARRAY_POSITION", [array @ Expr { ty: Type::Array(item), .. }, value])
             if [CHAR, CITEXT].contains(item) =>
         {
             let [value, array] = searched_texts(&cast(value.clone(), item)?, array)?;
-            Ok(call(name, Type::Integer, vec![array, value]))
+            Ok(call(Function::ArrayPosition, Type::Integer, vec![array, value]))
         }
         (
             "ARRAY_POSITION" | "ARRAY_REMOVE",
@@ -182,7 +190,7 @@ fn collection_function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             let args =
                 vec![cast(array.clone(), &Type::array(item.clone()))?, cast(value.clone(), &item)?];
             Ok(call(
-                name,
+                named(name)?,
                 if name == "ARRAY_REMOVE" { Type::array(item) } else { Type::Integer },
                 args,
             ))
@@ -191,14 +199,14 @@ fn collection_function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         | ("ROW_TO_JSON", [value @ (Expr { ty: JSONB, .. } | Expr { op: Op::Struct, .. })])
         | ("ARRAY_TO_JSON", [value @ Expr { ty: Type::Array(_), .. }]) => to_jsonb(value.clone()),
         ("JSON_BUILD_ARRAY" | "JSONB_BUILD_ARRAY", _) => {
-            Ok(call("TO_JSONB", JSONB, vec![types::array(each(args, to_jsonb)?)]))
+            Ok(call(Function::ToJsonb, JSONB, vec![types::array(each(args, to_jsonb)?)]))
         }
         ("JSON_BUILD_OBJECT" | "JSONB_BUILD_OBJECT", _) if args.len().is_multiple_of(2) => {
             let members = args.chunks(2).map(json_member).collect::<Result<_>>()?;
-            Ok(call("JSONB OF PAIRS", JSONB, vec![types::array(members)]))
+            Ok(call(Function::JsonbOfPairs, JSONB, vec![types::array(members)]))
         }
         ("JSON_ARRAY_LENGTH" | "JSONB_ARRAY_LENGTH", _) => {
-            overload("CARDINALITY", vec![overload("JSONB ELEMENTS", args)?])
+            overload(Function::Cardinality, vec![overload(Function::JsonbElements, args)?])
         }
         ("JSON_EXTRACT_PATH_TEXT" | "JSONB_EXTRACT_PATH_TEXT", [json, path @ ..]) => {
             operator("#>>", vec![json.clone(), function("ARRAY", path.to_vec())?])
@@ -206,7 +214,10 @@ fn collection_function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("JSON_EXTRACT_PATH" | "JSONB_EXTRACT_PATH", [json, path @ ..]) => {
             operator("#>", vec![json.clone(), function("ARRAY", path.to_vec())?])
         }
-        _ => overload(SYNONYMS.iter().find(|it| it.0 == name).map_or(name, |it| it.1), args),
+        _ if let Some((_, function)) = SYNONYMS.into_iter().find(|it| it.0 == name) => {
+            overload(function, args)
+        }
+        _ => overload(named(name)?, args),
     }
 }
 
@@ -216,17 +227,18 @@ pub(super) fn returned_rows(name: &str, args: &[Expr]) -> Result<Option<Expr>> {
         ("UNNEST", [array @ Expr { ty: Type::Array(_), .. }]) => return Ok(Some(array.clone())),
         ("UNNEST", _) => return Err(no_overload(name, args)),
         ("GENERATE_SUBSCRIPTS", [_, _]) => {
-            let last = overload("ARRAY_LENGTH", args.to_vec())?;
-            return overload("GENERATE_SERIES", vec![types::integer(1), last]).map(Some);
+            let last = overload(Function::ArrayLength, args.to_vec())?;
+            return overload(Function::GenerateSeries, vec![types::integer(1), last]).map(Some);
         }
-        ("GENERATE_SERIES" | "REGEXP_MATCHES", _) => name,
-        ("REGEXP_SPLIT_TO_TABLE", _) => "REGEXP_SPLIT_TO_ARRAY",
-        ("STRING_TO_TABLE", _) => "STRING_TO_ARRAY",
-        ("JSON_ARRAY_ELEMENTS" | "JSONB_ARRAY_ELEMENTS", _) => "JSONB ELEMENTS",
-        ("JSON_ARRAY_ELEMENTS_TEXT" | "JSONB_ARRAY_ELEMENTS_TEXT", _) => "JSONB TEXTS",
-        ("JSON_EACH" | "JSONB_EACH", _) => "JSONB MEMBERS",
-        ("JSON_EACH_TEXT" | "JSONB_EACH_TEXT", _) => "JSONB MEMBER TEXTS",
-        ("JSON_OBJECT_KEYS" | "JSONB_OBJECT_KEYS", _) => "JSONB KEYS",
+        ("GENERATE_SERIES", _) => Function::GenerateSeries,
+        ("REGEXP_MATCHES", _) => Function::RegexpMatches,
+        ("REGEXP_SPLIT_TO_TABLE", _) => Function::RegexpSplitToArray,
+        ("STRING_TO_TABLE", _) => Function::StringToArray,
+        ("JSON_ARRAY_ELEMENTS" | "JSONB_ARRAY_ELEMENTS", _) => Function::JsonbElements,
+        ("JSON_ARRAY_ELEMENTS_TEXT" | "JSONB_ARRAY_ELEMENTS_TEXT", _) => Function::JsonbTexts,
+        ("JSON_EACH" | "JSONB_EACH", _) => Function::JsonbMembers,
+        ("JSON_EACH_TEXT" | "JSONB_EACH_TEXT", _) => Function::JsonbMemberTexts,
+        ("JSON_OBJECT_KEYS" | "JSONB_OBJECT_KEYS", _) => Function::JsonbKeys,
         _ => return Ok(None),
     };
     overload(function, args.to_vec()).map(Some)
@@ -234,12 +246,13 @@ pub(super) fn returned_rows(name: &str, args: &[Expr]) -> Result<Option<Expr>> {
 
 /// An array that is to be unnested, with NULLs for the further elements that `other` has.
 pub(super) fn padded(array: &Expr, other: &Expr) -> Result<Expr> {
-    let mut args = types::args_of("PADDED ARRAY", array).map_or(vec![array.clone()], <[_]>::to_vec);
-    let length = overload("CARDINALITY", vec![other.clone()])?;
+    let mut args =
+        types::args_of(Function::PaddedArray, array).map_or(vec![array.clone()], <[_]>::to_vec);
+    let length = overload(Function::Cardinality, vec![other.clone()])?;
     if !args.contains(&length) {
         args.push(length);
     }
-    Ok(call("PADDED ARRAY", array.ty.clone(), args))
+    Ok(call(Function::PaddedArray, array.ty.clone(), args))
 }
 
 /// A value as CONCAT writes it. A BOOLEAN is `t` or `f`, unlike in its cast.
@@ -247,7 +260,7 @@ fn printed(value: Expr) -> Result<Expr> {
     let is_boolean = value.ty == Type::Boolean;
     let is_captured = [CHAR, OPAQUE].contains(&value.ty);
     let text = if is_captured { types::captured_text(value) } else { cast(value, &Type::String)? };
-    if is_boolean { overload("LEFT", vec![text, types::integer(1)]) } else { Ok(text) }
+    if is_boolean { overload(Function::Left, vec![text, types::integer(1)]) } else { Ok(text) }
 }
 
 /// FORMAT with `%s` and `%%`.
@@ -272,7 +285,7 @@ fn format(template: &Expr, values: &[Expr]) -> Result<Expr> {
 /// The cast of `ROW(…)` to text or to a composite type.
 pub(super) fn cast_row(row: Expr, to: &Type) -> Result<Expr> {
     match to {
-        Type::String => Ok(call("ROW TEXT", Type::String, each(row.args, printed)?)),
+        Type::String => Ok(call(Function::RowText, Type::String, each(row.args, printed)?)),
         Type::Struct(fields) if fields.len() == row.args.len() => {
             let values = row.args.into_iter().zip(fields).map(|(value, it)| cast(value, &it.ty));
             Ok(Expr::new(Op::Struct, to.clone(), values.collect::<Result<_>>()?))
@@ -305,7 +318,7 @@ pub(super) fn to_jsonb(value: Expr) -> Result<Expr> {
                 .map(|item| if value.ty.is_nested() { Type::array(item) } else { item });
             to_jsonb(cast(cast(value, &text)?, &json)?)
         }
-        ty if is_supported(ty, &Type::String) => Ok(call("TO_JSONB", JSONB, vec![value])),
+        ty if is_supported(ty, &Type::String) => Ok(call(Function::ToJsonb, JSONB, vec![value])),
         _ => Err(no_overload("TO_JSONB", &[value])),
     }
 }
@@ -325,11 +338,11 @@ pub(super) fn json_member(pair: &[Expr]) -> Result<Expr> {
 }
 
 pub(super) fn json_text(json: Expr) -> Expr {
-    call("JSONB TEXT", Type::String, vec![json])
+    call(Function::JsonbText, Type::String, vec![json])
 }
 
 pub(super) fn at_time_zone(zone: Expr, time: Expr) -> Result<Expr> {
-    let mut call = overload("TIMEZONE", vec![zone, time])?;
+    let mut call = overload(Function::Timezone, vec![zone, time])?;
     let zone = constant_text(&call.args[0]);
     call.ty = match call.ty {
         TIMESTAMPTZ => LOCAL_TIMESTAMP,
@@ -359,7 +372,7 @@ fn extract(field: &Expr, time: Expr) -> Result<Expr> {
         "millisecond" => 3,
         _ => 0,
     };
-    with_valid_pattern(call("EXTRACT", types::fixed(scale), vec![text(field), time]))
+    with_valid_pattern(call(Function::Extract, types::fixed(scale), vec![text(field), time]))
 }
 
 fn has_no_date(format: &Expr) -> bool {
@@ -374,8 +387,7 @@ fn constant_pattern(pattern: &Expr) -> Result<Value> {
 }
 
 pub(super) fn evaluate(call: &Expr, args: &[Value]) -> Result<Value> {
-    let Op::Postgres(name) = &call.op else { unreachable!("the call has been resolved") };
-    let function = postgres::find(name).expect("the call has been resolved");
+    let Op::Postgres(function) = call.op else { unreachable!("the call has been resolved") };
     Ok(function.bind(call)?(args)?)
 }
 

@@ -14,7 +14,7 @@ use super::relation::{
 use super::types::{self, args_of, call, constant_text, equality, predicate, text};
 use crate::ast::Literal;
 use crate::error::{Error, Result};
-use crate::expr::postgres::{TIMESTAMPTZ, is_timestamp};
+use crate::expr::postgres::{Function, TIMESTAMPTZ, is_timestamp};
 use crate::expr::{Expr, Op};
 use crate::plan::clock::{Clocked, Crossing};
 use crate::types::Type;
@@ -22,13 +22,12 @@ use crate::types::Type;
 /// The column by which [`Clocked::value`] refers to the reading, until it is lowered.
 pub(super) const READING: ColumnId = ColumnId::MAX;
 
-/// The view's clock. No function has this name, so a plan cannot contain it.
 pub(super) fn now() -> Expr {
-    call("NOW", TIMESTAMPTZ, Vec::new())
+    call(Function::Now, TIMESTAMPTZ, Vec::new())
 }
 
 pub(super) fn is_now(expr: &Expr) -> bool {
-    args_of("NOW", expr).is_some()
+    args_of(Function::Now, expr).is_some()
 }
 
 pub(super) fn reads_clock(expr: &Expr) -> bool {
@@ -47,7 +46,8 @@ fn replaced(expr: &Expr, old: &Expr, new: &Expr) -> Expr {
 
 fn continuous(expr: &Expr) -> Error {
     let moves_clock = |part: &Expr| {
-        let added = args_of("ADD INTERVAL", part).or_else(|| args_of("ADD INTERVAL IN ZONE", part));
+        let added = args_of(Function::AddInterval, part)
+            .or_else(|| args_of(Function::AddIntervalInZone, part));
         matches!(added, Some([.., time, interval]) if reads_clock(time) && !interval.columns().is_empty())
     };
     if expr.ty == Type::Boolean && expr.find(&moves_clock).is_some() {
@@ -115,22 +115,28 @@ impl Binder<'_> {
     /// once a day. Returns the condition that hides each of the further elements until its time.
     fn extend_series(&mut self, relation: &mut Relation) -> Option<Expr> {
         let Relation::Unnest(_, element, series) = relation else { return None };
-        args_of("GENERATE_SERIES", series).or_else(|| args_of("SERIES IN ZONE", series))?;
+        args_of(Function::GenerateSeries, series)
+            .or_else(|| args_of(Function::SeriesInZone, series))?;
         let [.., stop, step] = &mut series.args[..] else { return None };
 
-        let written_step = args_of("CAST", step).and_then(|args| constant_text(&args[0]))?;
+        let written_step =
+            args_of(Function::Cast, step).and_then(|args| constant_text(&args[0]))?;
         let is_ascending =
             !written_step.contains('-') && !written_step.to_lowercase().contains("ago");
         if !is_ascending || !is_timestamp(&stop.ty) || !self.changes_continuously(stop) {
             return None;
         }
 
-        let day = overload("DATE_TRUNC", vec![text("day"), stop.clone()]).ok()?;
-        let midnight = overload("ADD INTERVAL", vec![day, text("1 day")]).ok()?;
+        let day = overload(Function::DateTrunc, vec![text("day"), stop.clone()]).ok()?;
+        let midnight = overload(Function::AddInterval, vec![day, text("1 day")]).ok()?;
         if self.changes_continuously(&midnight) {
             return None;
         }
-        Some(call("<=", Type::Boolean, vec![self.column(*element), replace(stop, midnight)]))
+        Some(call(
+            Function::LessOrEqual,
+            Type::Boolean,
+            vec![self.column(*element), replace(stop, midnight)],
+        ))
     }
 
     fn follow_clock_within(&mut self, relation: &mut Relation) -> Result<()> {
@@ -203,18 +209,30 @@ impl Binder<'_> {
 
         let args = expr.args.iter().map(|arg| self.without_comparisons(arg, additions));
         let expr = Expr::new(expr.op.clone(), expr.ty.clone(), args.collect::<Result<_>>()?);
-        let Op::Postgres(name) = &expr.op else { return Ok(expr) };
+        let Op::Postgres(function) = expr.op else { return Ok(expr) };
 
-        let rewritten = match (name.as_str(), &expr.args[..]) {
+        let rewritten = match (function, &expr.args[..]) {
             _ if !reads_clock(&expr) => return Ok(expr),
             _ if let Some(case) = lifted_case(&expr) => case,
-            ("GREATEST" | "LEAST", _) if let Some(case) = chosen_time(name, &expr) => case,
-            ("IN", [value, list @ ..]) => predicate(
+            (Function::Greatest | Function::Least, _)
+                if let Some(case) = chosen_time(function, &expr) =>
+            {
+                case
+            }
+            (Function::In, [value, list @ ..]) => predicate(
                 Op::Or,
                 list.iter().map(|it| equality(value.clone(), it.clone())).collect(),
             ),
-            ("=" | "<>" | "<" | "<=" | ">" | ">=", _) => {
-                return Ok(self.comparison(name, &expr, additions).unwrap_or(expr));
+            (
+                Function::Equal
+                | Function::NotEqual
+                | Function::Less
+                | Function::LessOrEqual
+                | Function::Greater
+                | Function::GreaterOrEqual,
+                _,
+            ) => {
+                return Ok(self.comparison(function, &expr, additions).unwrap_or(expr));
             }
             _ => return Ok(expr),
         };
@@ -223,7 +241,12 @@ impl Binder<'_> {
     }
 
     /// The column for a comparison, if the time at which its result changes can be found.
-    fn comparison(&mut self, name: &str, test: &Expr, additions: &mut Additions) -> Option<Expr> {
+    fn comparison(
+        &mut self,
+        operator: Function,
+        test: &Expr,
+        additions: &mut Additions,
+    ) -> Option<Expr> {
         let side = additions.side_of(test)?;
         let at = test.args.iter().position(reads_clock)?;
         let (timed, other) = (&test.args[at], &test.args[1 - at]);
@@ -232,9 +255,10 @@ impl Binder<'_> {
         }
 
         if reads_only_clock(timed) {
-            let crossing = match (name, at) {
-                ("=" | "<>", _) => Crossing::Equals,
-                (">" | "<=", 0) | ("<" | ">=", 1) => Crossing::Exceeds,
+            let crossing = match (operator, at) {
+                (Function::Equal | Function::NotEqual, _) => Crossing::Equals,
+                (Function::Greater | Function::LessOrEqual, 0)
+                | (Function::Less | Function::GreaterOrEqual, 1) => Crossing::Exceeds,
                 _ => Crossing::Reaches,
             };
             return Some(self.clock_column(timed, test, crossing(other.clone()), side, additions));
@@ -242,14 +266,19 @@ impl Binder<'_> {
 
         // An equality begins to hold at one time, and ends at another.
         let Moving { reading, anchor } = Moving::find(timed)?;
-        let mut column = |name: &str| {
-            let test = call(name, Type::Boolean, test.args.clone());
+        let mut column = |operator: Function| {
+            let test = call(operator, Type::Boolean, test.args.clone());
             self.clock_column(reading, &test, Crossing::Near(anchor.clone()), side, additions)
         };
-        Some(match name {
-            "=" => predicate(Op::And, vec![column("<="), column(">=")]),
-            "<>" => predicate(Op::Or, vec![column("<"), column(">")]),
-            _ => column(name),
+        Some(match operator {
+            Function::Equal => predicate(
+                Op::And,
+                vec![column(Function::LessOrEqual), column(Function::GreaterOrEqual)],
+            ),
+            Function::NotEqual => {
+                predicate(Op::Or, vec![column(Function::Less), column(Function::Greater)])
+            }
+            _ => column(operator),
         })
     }
 
@@ -297,7 +326,7 @@ impl Binder<'_> {
             additions.columns.push((side, id, clocked));
             id
         });
-        call("CLOCK VALUE", value.ty.clone(), vec![self.column(id)])
+        call(Function::ClockValue, value.ty.clone(), vec![self.column(id)])
     }
 }
 
@@ -309,7 +338,7 @@ fn filter_result(rows: &mut Relation, conditions: Vec<Expr>) {
 }
 
 /// GREATEST or LEAST of a row's time and the clock as a CASE, which [`lifted_case`] can take apart.
-fn chosen_time(name: &str, extreme: &Expr) -> Option<Expr> {
+fn chosen_time(function: Function, extreme: &Expr) -> Option<Expr> {
     let [a, b] = &extreme.args[..] else { return None };
     let is_never_null = |time: &Expr| {
         reads_only_clock(time)
@@ -322,11 +351,8 @@ fn chosen_time(name: &str, extreme: &Expr) -> Option<Expr> {
         .into_iter()
         .find(|[own, clock]| !reads_clock(own) && is_never_null(clock) && !is_stepped(clock))?;
 
-    let wins = call(
-        if name == "LEAST" { "<" } else { ">" },
-        Type::Boolean,
-        vec![own.clone(), clock.clone()],
-    );
+    let operator = if function == Function::Least { Function::Less } else { Function::Greater };
+    let wins = call(operator, Type::Boolean, vec![own.clone(), clock.clone()]);
     Some(types::case(vec![wins, own.clone(), clock.clone()]))
 }
 

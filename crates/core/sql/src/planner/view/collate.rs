@@ -7,37 +7,33 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{replace, take};
 
 use super::binder::{Binder, Bound};
+use super::calls::by_key;
 use super::derivation::{Derived, Labels, Strength, Text};
+use super::overloads::TEXT_SEARCHES;
 use super::relation::{Aggregate, BoundCall, ColumnId, Join, Relation, Top};
 use super::types::{self, call, constant_text, text, unsupported};
-use super::{opaque, rare_values};
+use super::{addresses, chars, opaque};
 use crate::collation::{Collation, ColumnOrder, Keys};
 use crate::collection::Collection;
 use crate::error::{Error, Result};
-use crate::expr::postgres::{CHAR, CITEXT, ENUM, OPAQUE};
+use crate::expr::postgres::{CHAR, CITEXT, ENUM, Function, OPAQUE};
 use crate::expr::{Expr, Op};
 use crate::plan::view::{AggregateCall, AggregateFunction, View, WindowFunction};
 use crate::types::Type;
 
-/// The functions that look for equal texts, and do so by their bytes.
-const SEARCHES: [&str; 16] = [
-    "LIKE",
-    "STRPOS",
-    "STARTS_WITH",
-    "REPLACE",
-    "SPLIT_PART",
-    "REGEXP_LIKE",
-    "REGEXP_MATCH",
-    "REGEXP_MATCHES",
-    "REGEXP_REPLACE",
-    "REGEXP_SPLIT_TO_ARRAY",
-    "STRING_TO_ARRAY",
-    "ARRAY_POSITION",
-    "ARRAY_REMOVE",
-    "ARRAY CONTAINS",
-    "IN ARRAY",
-    "&&",
-];
+/// Whether a function looks for equal texts, and does so by their bytes.
+fn is_search(function: Function) -> bool {
+    const OTHERS: [Function; 7] = [
+        Function::StartsWith,
+        Function::StringToArray,
+        Function::ArrayPosition,
+        Function::ArrayRemove,
+        Function::ArrayContains,
+        Function::InArray,
+        Function::ArraysOverlap,
+    ];
+    TEXT_SEARCHES.contains(&function) || OTHERS.contains(&function)
+}
 
 /// What the binding of one query knows about orders.
 #[derive(Default)]
@@ -61,7 +57,7 @@ pub(super) struct Orders {
 #[derive(Clone, Copy, PartialEq)]
 enum Key {
     Comparable,
-    /// The key has its value, which "TEXT OF KEY" returns.
+    /// The key has its value, which [`Function::TextOfKey`] returns.
     Reversible,
 }
 
@@ -76,15 +72,16 @@ fn nondeterministic(what: impl std::fmt::Display, derived: &Derived) -> Error {
 }
 
 /// The warning for a search in a text of MySQL.
-fn inexact_search(function: &str, search: &Expr, derived: &Derived) -> Option<String> {
+fn inexact_search(function: Function, search: &Expr, derived: &Derived) -> Option<String> {
     let collation = derived.mysql_collation().filter(|name| !name.ends_with("_bin"))?;
-    let ignores_case =
-        ["LOWER", "UPPER"].iter().any(|name| types::args_of(name, &search.args[0]).is_some());
+    let ignores_case = matches!(search.args[0].op, Op::Postgres(Function::Lower | Function::Upper));
     let has_no_letters = (search.args.get(1).and_then(constant_text))
         .is_some_and(|pattern| !pattern.contains(char::is_alphabetic));
 
     // MySQL's own REPLACE and SUBSTRING_INDEX search by bytes.
-    let is_exact = ignores_case || has_no_letters || ["REPLACE", "SPLIT_PART"].contains(&function);
+    let is_exact = ignores_case
+        || has_no_letters
+        || [Function::Replace, Function::SplitPart].contains(&function);
     (!is_exact).then(|| {
         format!(
             "{search} distinguishes case and accents, whatever the collation {collation} does. To \
@@ -103,22 +100,26 @@ pub(super) fn collated(value: Expr, name: &str) -> Result<Expr> {
 
     let value = types::typed(value);
     let is_text = matches!(value.ty, Type::String | CHAR);
-    Ok(if is_text { call("COLLATE", value.ty.clone(), vec![value, text(name)]) } else { value })
+    Ok(if is_text {
+        call(Function::Collate, value.ty.clone(), vec![value, text(name)])
+    } else {
+        value
+    })
 }
 
 /// Marks the least or greatest text of a subquery, so that it is compared under its own collation.
 pub(super) fn as_extreme(value: Expr) -> Expr {
     let is_text = matches!(value.ty, Type::String | CHAR);
-    if is_text { call("COLLATE", value.ty.clone(), vec![value]) } else { value }
+    if is_text { call(Function::Collate, value.ty.clone(), vec![value]) } else { value }
 }
 
 pub(super) fn without_collation(value: &Expr) -> &Expr {
-    types::args_of("COLLATE", value).map_or(value, |args| &args[0])
+    types::args_of(Function::Collate, value).map_or(value, |args| &args[0])
 }
 
 fn key_of_text(value: Expr, (locale, keys): (&str, &Keys), has_text: bool) -> Expr {
     let args = vec![value, text(locale), text(&keys.fingerprint())];
-    call(if has_text { "SORT KEY" } else { "COLLATION KEY" }, Type::Bytes, args)
+    call(if has_text { Function::SortKey } else { Function::CollationKey }, Type::Bytes, args)
 }
 
 /// The value by which a reader of `view` sorts `value`, which is the column at `position`. An enum
@@ -140,7 +141,9 @@ pub(super) fn ordered_column(value: Expr, view: &View, position: usize) -> Expr 
 
 /// The text, if `key` is its key under a collation.
 pub(super) fn keyed_text(key: &Expr) -> Option<&Expr> {
-    ["SORT KEY", "COLLATION KEY"].iter().find_map(|name| types::args_of(name, key)?.first())
+    [Function::SortKey, Function::CollationKey]
+        .into_iter()
+        .find_map(|it| types::args_of(it, key)?.first())
 }
 
 impl Orders {
@@ -197,14 +200,18 @@ impl Orders {
             self.ordered_enums.extend(labels.origins.iter().cloned());
 
             let list = serde_json::to_string(&labels.in_order).expect("labels are JSON");
-            return Ok(Some(call("ENUM KEY", Type::Bytes, vec![value.clone(), text(&list)])));
+            return Ok(Some(call(
+                Function::EnumKey,
+                Type::Bytes,
+                vec![value.clone(), text(&list)],
+            )));
         } else if value.ty == CITEXT && kind == Key::Comparable {
             return self.compared(&types::group_key(value.clone()), derived).map(Some);
         } else if value.ty == CITEXT {
             return Err(types::unknown_order(value));
         } else if value.ty == OPAQUE {
             let has_text = kind == Key::Reversible;
-            return rare_values::opaque_key(value, &derived.opaque_types, has_text).map(Some);
+            return opaque::opaque_key(value, &derived.opaque_types, has_text).map(Some);
         } else if !matches!(value.ty, Type::String | CHAR) {
             return Ok(None);
         } else if derived.text == Some(Text::Conflict) {
@@ -241,7 +248,7 @@ impl Orders {
 
     /// The value by which equal ones are found.
     fn equated(&mut self, value: &Expr, derived: &Derived) -> Result<Expr> {
-        self.warnings.extend(rare_values::inexact_equality(value, &derived.opaque_types));
+        self.warnings.extend(opaque::inexact_equality(value, &derived.opaque_types));
         match derived.is_nondeterministic() {
             true if value.ty.is_nested() => {
                 Err(nondeterministic(format_args!("comparing {value}"), derived))
@@ -253,19 +260,24 @@ impl Orders {
 
     /// Gives a call of LOWER or UPPER the rules of a collation. CITEXT has those of its database.
     fn follow_case_rules(&self, expr: &mut Expr, derived: &Derived) {
-        let Op::Postgres(name) = &expr.op else { return };
-        let name = name.trim_end_matches(" BY RULES");
-        if !["LOWER", "UPPER"].contains(&name) || expr.args[0].ty == CITEXT {
+        let (plain, by_rules) = match expr.op {
+            Op::Postgres(Function::Lower | Function::LowerByRules) => {
+                (Function::Lower, Function::LowerByRules)
+            }
+            Op::Postgres(Function::Upper | Function::UpperByRules) => {
+                (Function::Upper, Function::UpperByRules)
+            }
+            _ => return,
+        };
+        if expr.args[0].ty == CITEXT {
             return;
         }
 
         let collation = derived.collation().cloned().unwrap_or_else(|| self.constant_collation());
         let value = expr.args[0].clone();
         *expr = match collation.case_rules() {
-            Some(rules) => {
-                call(&format!("{name} BY RULES"), Type::String, vec![value, text(rules)])
-            }
-            None => call(name, Type::String, vec![value]),
+            Some(rules) => call(by_rules, Type::String, vec![value, text(rules)]),
+            None => call(plain, Type::String, vec![value]),
         };
     }
 
@@ -273,7 +285,7 @@ impl Orders {
     fn resolve(&mut self, expr: &mut Expr) -> Result<Derived> {
         let mut derived = self.resolve_operation(expr)?;
         if *expr.ty.item_or_self() == OPAQUE {
-            rare_values::unify_addresses([expr], &mut derived.opaque_types);
+            addresses::unify_addresses([expr], &mut derived.opaque_types);
         }
         Ok(derived)
     }
@@ -285,26 +297,26 @@ impl Orders {
 
         let operands = self.resolve_all(expr.args.iter_mut())?;
         let derived = Derived::merged(&operands);
-        let Op::Postgres(name) = expr.op.clone() else { return Ok(derived.within(&expr.ty)) };
+        let Op::Postgres(function) = expr.op else { return Ok(derived.within(&expr.ty)) };
 
         // ILIKE has become LIKE of two calls of LOWER, which must have the same rules.
         let is_lowered =
-            |arg: &Expr| matches!(&arg.op, Op::Postgres(it) if it.starts_with("LOWER"));
-        if name == "LIKE" && expr.args.iter().all(is_lowered) {
+            |arg: &Expr| matches!(arg.op, Op::Postgres(Function::Lower | Function::LowerByRules));
+        if function == Function::Like && expr.args.iter().all(is_lowered) {
             expr.args.iter_mut().for_each(|arg| self.follow_case_rules(arg, &derived));
         }
 
-        if name == opaque::AS_OPAQUE {
+        if function == Function::AsOpaque {
             let opaque_types =
                 constant_text(&expr.args[1]).map(str::to_owned).into_iter().collect();
             *expr = expr.args.swap_remove(0);
             return Ok(Derived { opaque_types, ..Derived::default() });
         }
 
-        self.resolve_rare_values(&name, expr, &derived)?;
-        match name.as_str() {
-            "LOWER" | "UPPER" => self.follow_case_rules(expr, &derived),
-            "COLLATE" => {
+        addresses::respell_addresses(function, &mut expr.args, &derived.opaque_types);
+        match function {
+            Function::Lower | Function::Upper => self.follow_case_rules(expr, &derived),
+            Function::Collate => {
                 let text = match expr.args.get(1).and_then(constant_text) {
                     Some(name) => {
                         let collation =
@@ -319,48 +331,51 @@ impl Orders {
                 *expr = expr.args.swap_remove(0);
                 return Ok(Derived { text, ..derived }.within(&expr.ty));
             }
-            "<" | "<=" | ">" | ">=" => {
+            Function::Less
+            | Function::LessOrEqual
+            | Function::Greater
+            | Function::GreaterOrEqual => {
                 for arg in &mut expr.args {
                     *arg = self.compared(arg, &derived)?;
                 }
             }
-            "=" | "<>" | "IN" | "IS DISTINCT FROM" => {
-                if derived.text == Some(Text::Conflict)
-                    && let Some(loose) = operands.iter().find(|it| it.is_nondeterministic())
-                {
-                    return Err(nondeterministic("a comparison with another collation", loose));
-                }
-                let mixes_addresses = rare_values::mixes_addresses(&derived.opaque_types);
-                for arg in &mut expr.args {
-                    *arg = self.equated(arg, &derived)?;
-                    if mixes_addresses && !arg.ty.is_nested() {
-                        *arg = rare_values::address_text(arg.clone());
-                    }
-                }
+            Function::Equal | Function::NotEqual | Function::In | Function::IsDistinctFrom => {
+                self.resolve_equality(expr, &operands, &derived)?;
             }
-            "CAST" if expr.ty == Type::String && derived.opaque_types.contains("INET") => {
-                *expr = rare_values::address_text(expr.args.swap_remove(0));
+            Function::Cast if expr.ty == Type::String && derived.opaque_types.contains("INET") => {
+                *expr = addresses::address_text(expr.args.swap_remove(0));
             }
-            "CAST" if expr.ty == Type::String && derived.opaque_types.contains("HSTORE") => {
+            Function::Cast
+                if expr.ty == Type::String && derived.opaque_types.contains("HSTORE") =>
+            {
                 self.warnings.insert(format!("{expr} is JSON, unlike the text of an HSTORE."));
             }
-            "GREATEST" | "LEAST"
+            Function::Greatest | Function::Least
                 if self.key(&expr.args[0], &derived, Key::Comparable)?.is_some() =>
             {
                 let pairs =
                     expr.args.iter().map(|arg| Ok([self.compared(arg, &derived)?, arg.clone()]));
                 let pairs = pairs.collect::<Result<Vec<_>>>()?.concat();
-                *expr = call(&format!("{name} BY KEY"), expr.ty.clone(), pairs);
+                *expr = call(by_key(function), expr.ty.clone(), pairs);
             }
-            "GREATEST BY KEY" | "LEAST BY KEY" => {
+            Function::GreatestByKey | Function::LeastByKey => {
                 for key in expr.args.iter_mut().step_by(2) {
                     *key = self.compared(key, &derived)?;
                 }
             }
-            name if SEARCHES.contains(&name) && derived.mysql_collation().is_some() => {
-                self.warnings.extend(inexact_search(name, expr, &derived));
+            Function::ArrayKey if expr.args.len() == 1 => self.add_element_key(expr, &derived)?,
+            Function::InArray if expr.args[0].ty == OPAQUE => {
+                self.warnings
+                    .extend(opaque::inexact_equality(&expr.args[0], &derived.opaque_types));
             }
-            name if SEARCHES.contains(&name) && derived.is_nondeterministic() => {
+            Function::AsVarchar => {
+                *expr = expr.args.swap_remove(0);
+                self.warnings.insert(chars::taken_for_varchar(expr));
+            }
+            _ if is_search(function) && derived.mysql_collation().is_some() => {
+                self.warnings.extend(inexact_search(function, expr, &derived));
+            }
+            _ if is_search(function) && derived.is_nondeterministic() => {
                 return Err(nondeterministic(expr, &derived));
             }
             _ => {}
@@ -368,37 +383,36 @@ impl Orders {
         Ok(derived.within(&expr.ty))
     }
 
-    /// The rules for arrays and CHAR(n) in a call of the function `name`.
-    fn resolve_rare_values(
+    fn resolve_equality(
         &mut self,
-        name: &str,
-        expr: &mut Expr,
+        test: &mut Expr,
+        operands: &[Derived],
         derived: &Derived,
     ) -> Result<()> {
-        rare_values::respell_addresses(name, &mut expr.args, &derived.opaque_types);
+        if derived.text == Some(Text::Conflict)
+            && let Some(loose) = operands.iter().find(|it| it.is_nondeterministic())
+        {
+            return Err(nondeterministic("a comparison with another collation", loose));
+        }
 
-        match name {
-            types::AS_VARCHAR => {
-                *expr = expr.args.swap_remove(0);
-                self.warnings.insert(format!(
-                    "The comparison with a CHAR(n) takes {expr} for a VARCHAR, and so ignores its \
-                     trailing spaces. Append ::text or ::varchar to it, whichever type it has."
-                ));
+        let mixes_addresses = addresses::mixes_addresses(&derived.opaque_types);
+        for arg in &mut test.args {
+            *arg = self.equated(arg, derived)?;
+            if mixes_addresses && !arg.ty.is_nested() {
+                *arg = addresses::address_text(arg.clone());
             }
-            "ARRAY KEY" if expr.args.len() == 1 => {
-                let element = types::null(expr.args[0].ty.item_or_self());
-                if let Some(Expr { op: Op::Postgres(function), args, .. }) =
-                    self.key(&element, derived, Key::Comparable)?
-                {
-                    expr.args.push(text(&function));
-                    expr.args.extend(args.into_iter().skip(1));
-                }
-            }
-            "IN ARRAY" if expr.args[0].ty == OPAQUE => {
-                let warning = rare_values::inexact_equality(&expr.args[0], &derived.opaque_types);
-                self.warnings.extend(warning);
-            }
-            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Completes the key of an array with the function that gives its elements their keys.
+    fn add_element_key(&mut self, array_key: &mut Expr, derived: &Derived) -> Result<()> {
+        let element = types::null(array_key.args[0].ty.item_or_self());
+        if let Some(Expr { op: Op::Postgres(function), args, .. }) =
+            self.key(&element, derived, Key::Comparable)?
+        {
+            array_key.args.push(text(function.name()));
+            array_key.args.extend(args.into_iter().skip(1));
         }
         Ok(())
     }
@@ -490,7 +504,7 @@ impl Binder<'_> {
                 for ((id, left), right) in ids.iter().zip(left).zip(right) {
                     let mut derived =
                         Derived::merged(&orders.resolve_all([&mut *left, &mut *right])?);
-                    rare_values::unify_addresses([left, right], &mut derived.opaque_types);
+                    addresses::unify_addresses([left, right], &mut derived.opaque_types);
                     orders.columns.insert(*id, derived.into_column());
                 }
             }
@@ -596,6 +610,6 @@ impl Binder<'_> {
         args[0] = key;
         let ty = replace(&mut function.ty, Type::Bytes);
         let key_id = self.new_column(&self.column(*id).to_string(), &Type::Bytes);
-        Ok(Some((replace(id, key_id), call("TEXT OF KEY", ty, vec![self.column(key_id)]))))
+        Ok(Some((replace(id, key_id), call(Function::TextOfKey, ty, vec![self.column(key_id)]))))
     }
 }

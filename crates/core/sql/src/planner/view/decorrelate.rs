@@ -14,13 +14,15 @@ use super::relation::{
 use super::types::{self, args_of, bigint, boolean, equality, null_safe_equality, unsupported};
 use crate::ast::JoinKind;
 use crate::error::Result;
+use crate::expr::postgres::Function;
 use crate::expr::{Expr, Op};
 use crate::plan::view::{AggregateFunction, Matching};
 
 /// The part of `rows` that has all values of some columns. It leaves out the joins of earlier
 /// subqueries, because each copy of those would double the plan.
 fn origin<'a>(rows: &'a Relation, columns: &ColumnSet) -> &'a Relation {
-    let is_null_safe = |it: &Expr| args_of("=", it).is_some_and(|args| args[0].op == Op::Struct);
+    let is_null_safe =
+        |it: &Expr| args_of(Function::Equal, it).is_some_and(|args| args[0].op == Op::Struct);
     let input = match rows {
         Relation::Filter(input, _) => {
             let found = origin(input, columns);
@@ -46,9 +48,9 @@ fn take_applicable(conditions: &mut Vec<Expr>, [a, b]: [&Relation; 2]) -> Vec<Ex
 
 /// `value IN (a, b)` as `value = ANY (ARRAY[a, b])`.
 fn as_membership(condition: &Expr) -> Option<Expr> {
-    let (value, list) = args_of("IN", condition)?.split_first()?;
+    let (value, list) = args_of(Function::In, condition)?.split_first()?;
     let args = vec![value.clone(), types::array(list.to_vec())];
-    (!value.ty.is_nested()).then(|| types::call("IN ARRAY", condition.ty.clone(), args))
+    (!value.ty.is_nested()).then(|| types::call(Function::InArray, condition.ty.clone(), args))
 }
 
 /// Whether a condition holds for all rows of a partition or for none.

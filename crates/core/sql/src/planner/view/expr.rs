@@ -1,15 +1,18 @@
 //! Binds expressions: it resolves their names, and collects what must be computed before them.
 
 use super::binder::{Binder, Context, Prerequisites};
+use super::chars::convert_char_beside_text;
 use super::operators::operator;
-use super::rare_values::{convert_char_beside_text, real_array};
+use super::reals::real_array;
 use super::relation::position_of;
 use super::types::{self, case, cast, unsupported};
 use super::{calls, clock, collate, generic};
 use crate::ast::Direction;
 use crate::ast::view::{self as ast, CastTarget, ExprKind, QUANTIFIED, SortKey};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{ENUM, JSONB, LOCAL_TIMESTAMP, OPAQUE, TIMESTAMPTZ, is_timestamp};
+use crate::expr::postgres::{
+    ENUM, Function, JSONB, LOCAL_TIMESTAMP, OPAQUE, TIMESTAMPTZ, is_timestamp,
+};
 use crate::expr::{Expr, Op};
 use crate::format::find_field;
 use crate::types::Type;
@@ -29,7 +32,9 @@ pub(super) fn implied_conditions(condition: &Expr) -> Vec<Expr> {
             conditions.extend(first.conjuncts().into_iter().filter(is_shared).cloned());
         }
         conditions.push(match (&conjunct.op, &conjunct.args[..]) {
-            (Op::Not, [test]) if let Some([a, b]) = types::args_of("IS DISTINCT FROM", test) => {
+            (Op::Not, [test])
+                if let Some([a, b]) = types::args_of(Function::IsDistinctFrom, test) =>
+            {
                 types::null_safe_equality(a.clone(), b.clone())
             }
             _ => conjunct.clone(),
@@ -285,7 +290,8 @@ impl Binder<'_> {
             return Ok(self.column(id));
         };
 
-        let first = types::args_of("PADDED ARRAY", unnested).map_or(&*unnested, |args| &args[0]);
+        let first =
+            types::args_of(Function::PaddedArray, unnested).map_or(&*unnested, |args| &args[0]);
         if *first == array {
             return Ok(self.column(*id));
         } else if array.columns().iter().any(|used| [*id, position_of(*id)].contains(used)) {

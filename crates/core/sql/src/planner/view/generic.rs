@@ -11,7 +11,7 @@ use super::types::{args_of, constant_text, integer, is_infinity};
 use crate::ast::view::{self as ast, CastTarget, ExprKind, Parameter};
 use crate::ast::{Literal, Statement};
 use crate::expr::postgres::cast::convert;
-use crate::expr::postgres::{UUID, is_timestamp};
+use crate::expr::postgres::{Function, UUID, is_timestamp};
 use crate::expr::{Expr, Op};
 use crate::plan::Step;
 use crate::plan::view::Operator;
@@ -56,7 +56,7 @@ pub(super) fn mark_parameters(written: &ast::Expr, args: &mut [Expr]) {
 
     for (operand, mut bound) in written.args.iter().zip(args).skip(1) {
         let Some(index) = written_parameter(operand) else { continue };
-        while args_of("CAST", bound).is_some() {
+        while args_of(Function::Cast, bound).is_some() {
             bound = &mut bound.args[0];
         }
         if matches!(bound.op, Op::Literal(Literal::String(_) | Literal::Integer(_))) {
@@ -93,7 +93,7 @@ fn substitute(expr: &mut Expr, parameters: &[Parameter]) -> Option<()> {
     }
 
     expr.args.iter_mut().try_for_each(|arg| substitute(arg, parameters))?;
-    match args_of("CAST", expr).and_then(|args| constant_text(&args[0])) {
+    match args_of(Function::Cast, expr).and_then(|args| constant_text(&args[0])) {
         Some(text) => convert(&text.into(), &Type::String, &expr.ty).ok().map(drop),
         None => Some(()),
     }

@@ -10,31 +10,32 @@ use crate::ast::Comparison;
 use crate::ast::view::Query;
 use crate::collection::Collection;
 use crate::error::Result;
+use crate::expr::postgres::Function;
 use crate::expr::{Expr, Op};
 use crate::plan::view::{Operator, View};
 use crate::plan::{Pipeline, Step};
 use crate::planner::{Bounds, Input, Planner, Select};
 use crate::types::{Field, Type};
 
-const COMPARISONS: [(&str, Op); 6] = [
-    ("=", Op::Compare(Comparison::Equal)),
-    ("<", Op::Compare(Comparison::Less)),
-    ("<=", Op::Compare(Comparison::LessOrEqual)),
-    (">", Op::Compare(Comparison::Greater)),
-    (">=", Op::Compare(Comparison::GreaterOrEqual)),
-    ("IN", Op::In),
+const COMPARISONS: [(Function, Op); 6] = [
+    (Function::Equal, Op::Compare(Comparison::Equal)),
+    (Function::Less, Op::Compare(Comparison::Less)),
+    (Function::LessOrEqual, Op::Compare(Comparison::LessOrEqual)),
+    (Function::Greater, Op::Compare(Comparison::Greater)),
+    (Function::GreaterOrEqual, Op::Compare(Comparison::GreaterOrEqual)),
+    (Function::In, Op::In),
 ];
 
 /// A condition in the form from which [`Bounds`] are derived. Only integers and texts are
 /// converted, because times have another unit there.
 fn for_bounds(condition: &Expr) -> Expr {
     let Ok(converted) = condition.rewrite(&mut |part| {
-        let Op::Postgres(name) = &part.op else { return Ok::<_, Infallible>(None) };
+        let Op::Postgres(function) = part.op else { return Ok::<_, Infallible>(None) };
         let is_plain = part
             .args
             .iter()
             .all(|arg| matches!(arg.ty, Type::Integer | Type::BigInt | Type::String));
-        let known = COMPARISONS.into_iter().find(|it| is_plain && it.0 == name);
+        let known = COMPARISONS.into_iter().find(|it| is_plain && it.0 == function);
         Ok(Some(Expr { op: known.map_or(part.op.clone(), |it| it.1), ..part.clone() }))
     });
     converted
@@ -43,7 +44,7 @@ fn for_bounds(condition: &Expr) -> Expr {
 fn returned((expr, column): (Expr, &Field)) -> Expr {
     let is_converted = matches!(column.ty, Type::Decimal { .. })
         || matches!(column.ty.item_or_self(), Type::Date | Type::Timestamp);
-    if is_converted { call("AS RESULT", column.ty.clone(), vec![expr]) } else { expr }
+    if is_converted { call(Function::AsResult, column.ty.clone(), vec![expr]) } else { expr }
 }
 
 impl Planner<'_> {

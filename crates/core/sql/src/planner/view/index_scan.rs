@@ -13,7 +13,7 @@ use crate::ast::Direction;
 use crate::catalog::Index;
 use crate::expr::eval::{self, Program};
 use crate::expr::postgres::cast::convert;
-use crate::expr::postgres::is_timestamp;
+use crate::expr::postgres::{Function, is_timestamp};
 use crate::expr::{Expr, Op};
 use crate::host::Host;
 use crate::plan::Pipeline;
@@ -78,7 +78,7 @@ fn subject_of_is_not_true(condition: &Expr) -> Option<&Expr> {
         expr.args.first().filter(|_| expr.op == Op::Not)
     }
 
-    match args_of("IS DISTINCT FROM", negated(negated(condition)?)?)? {
+    match args_of(Function::IsDistinctFrom, negated(negated(condition)?)?)? {
         [subject, truth] if *truth == boolean(true) => Some(subject),
         _ => None,
     }
@@ -98,13 +98,13 @@ impl Bounded<'_> {
             (Op::Not, [Expr { op: Op::IsNull, args, .. }]) => {
                 is_null_with(&self.column.value, &args[0]).then(all_but_null)
             }
-            (Op::Postgres(name), [left, right]) => {
-                let (is_lower, is_upper, is_inclusive) = match name.as_str() {
-                    "=" => (true, true, true),
-                    ">" => (true, false, false),
-                    ">=" => (true, false, true),
-                    "<" => (false, true, false),
-                    "<=" => (false, true, true),
+            (Op::Postgres(operator), [left, right]) => {
+                let (is_lower, is_upper, is_inclusive) = match operator {
+                    Function::Equal => (true, true, true),
+                    Function::Greater => (true, false, false),
+                    Function::GreaterOrEqual => (true, false, true),
+                    Function::Less => (false, true, false),
+                    Function::LessOrEqual => (false, true, true),
                     _ => return None,
                 };
                 self.compared(left, right, [is_lower, is_upper], is_inclusive)
@@ -139,7 +139,7 @@ impl Bounded<'_> {
     /// `subject` must be the column, or a cast of it that keeps different values apart and in order.
     fn nearest_value(&self, subject: &Expr, bound: &Expr) -> Option<(Value, bool)> {
         let own = &self.column.value;
-        let is_cast = args_of("CAST", subject).is_some_and(|args| is_same(&args[0], own));
+        let is_cast = args_of(Function::Cast, subject).is_some_and(|args| is_same(&args[0], own));
         if !is_cast && !is_same(subject, own) {
             return None;
         }

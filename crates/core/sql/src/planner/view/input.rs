@@ -2,21 +2,33 @@
 
 use super::binder::Binder;
 use super::index::read_type;
-use super::rare_values::array_type;
 use super::relation::{ColumnSet, Relation};
 use super::scope::{Entry, Scope};
 use super::types::{cast, unsupported};
 use crate::ast::view::{Alias, InputName};
 use crate::ast::{self, Name};
+use crate::collation::ColumnOrder;
 use crate::collection::{Collection, ColumnRole};
 use crate::error::{Error, Result};
-use crate::expr::postgres::TIMESTAMPTZ;
+use crate::expr::postgres::{CHAR, CITEXT, ENUM, OPAQUE, TIMESTAMPTZ};
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
 use crate::parser::schema_of;
 use crate::plan::Pipeline;
 use crate::planner::Planner;
 use crate::planner::query::Mode;
 use crate::types::Type;
+
+/// The type of a captured array whose elements are not plain texts.
+fn array_type(declared: &Type, order: Option<&ColumnOrder>) -> Option<Type> {
+    let element = match order.filter(|_| *declared == Type::array(Type::String))? {
+        ColumnOrder::Labels(_) => ENUM,
+        ColumnOrder::Opaque(name) if name == "BPCHAR" => CHAR,
+        ColumnOrder::Opaque(name) if name == "CITEXT" => CITEXT,
+        ColumnOrder::Opaque(_) => OPAQUE,
+        ColumnOrder::Collation(_) => return None,
+    };
+    Some(Type::array(element))
+}
 
 impl Binder<'_> {
     pub fn input(&mut self, name: &InputName, alias: &Alias) -> Result<(Relation, Scope)> {

@@ -5,8 +5,8 @@
 use super::relation::{ColumnSet, Relation};
 use super::types::{args_of, has_varying_scale, varying_scale};
 use crate::error::Result;
-use crate::expr::Expr;
-use crate::expr::postgres::{JSONB, is_number};
+use crate::expr::postgres::{Function, JSONB, is_number};
+use crate::expr::{Expr, Op};
 use crate::types::Type;
 
 pub(super) fn check(relation: &Relation, exprs: &[Expr]) -> Result<()> {
@@ -28,20 +28,22 @@ fn collect(relation: &Relation, affected: &mut ColumnSet) -> Result<()> {
 
 fn is_affected(expr: &Expr, affected: &ColumnSet) -> Result<bool> {
     // The zeros do not matter for text that becomes a number again.
-    if let Some([text]) = args_of("CAST", expr).filter(|_| is_number(&expr.ty))
-        && let Some([json]) = args_of("JSONB TEXT", text)
+    if let Some([text]) = args_of(Function::Cast, expr).filter(|_| is_number(&expr.ty))
+        && let Some([json]) = args_of(Function::JsonbText, text)
     {
         return is_affected(json, affected).map(|_| false);
     }
 
     let mut is_found = expr.as_column().is_some_and(|id| affected.contains(&id))
-        || args_of("TO_JSONB", expr).is_some_and(|args| args[0].ty.contains(&has_varying_scale));
+        || args_of(Function::ToJsonb, expr)
+            .is_some_and(|args| args[0].ty.contains(&has_varying_scale));
     for arg in &expr.args {
         is_found |= is_affected(arg, affected)?;
     }
 
-    let conversions = ["CAST", "JSONB TEXT", "JSONB TEXTS", "JSONB MEMBER TEXTS"];
-    let is_converted = conversions.iter().any(|name| args_of(name, expr).is_some());
+    let conversions =
+        [Function::Cast, Function::JsonbText, Function::JsonbTexts, Function::JsonbMemberTexts];
+    let is_converted = matches!(expr.op, Op::Postgres(it) if conversions.contains(&it));
     if is_found && is_converted && expr.ty.contains(&|ty| *ty == Type::String) {
         return Err(varying_scale());
     }

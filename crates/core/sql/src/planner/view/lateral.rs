@@ -15,7 +15,7 @@ use crate::ast::view::{
 use crate::ast::{JoinKind, Literal};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
-use crate::expr::postgres::JSONB;
+use crate::expr::postgres::{Function, JSONB};
 use crate::types::Type;
 
 pub(super) fn is_lateral(item: &FromItem) -> bool {
@@ -168,7 +168,7 @@ impl Binder<'_> {
             let json = types::cast(self.expr(json, cx, needs)?, &JSONB)?;
             let is_set = record == "RECORDSET";
             return Ok(vec![if is_set {
-                overload("JSONB ELEMENTS", vec![json])?
+                overload(Function::JsonbElements, vec![json])?
             } else {
                 types::array(vec![json])
             }]);
@@ -200,7 +200,7 @@ impl Binder<'_> {
         let id = self.element_column(&alias.name, &array);
         let element = self.column(id);
         if kind == JoinKind::Left {
-            let length = overload("CARDINALITY", vec![array.clone()])?;
+            let length = overload(Function::Cardinality, vec![array.clone()])?;
             let is_filled = operator(">", vec![length, types::integer(0)])?;
             let padding = types::array(vec![types::null(&element.ty)]);
             array = types::case(vec![is_filled, array, padding]);

@@ -11,7 +11,7 @@ use headwater_topology::Part;
 use super::types::args_of;
 use crate::collection::Collection;
 use crate::expr::postgres::cast::convert;
-use crate::expr::postgres::{CHAR, REAL, TEXTUAL, is_timestamp};
+use crate::expr::postgres::{CHAR, Function, REAL, TEXTUAL, is_timestamp};
 use crate::expr::{Expr, Op, eval};
 use crate::host::Host;
 use crate::plan::view::View;
@@ -98,7 +98,7 @@ impl Column<'_> {
             (Op::IsNull, [subject]) if is_null_with(self.value, subject) => vec![Value::Null],
             (Op::Not, [subject]) if self.is(subject) => vec![false.into()],
             _ if self.is(condition) => vec![true.into()],
-            (Op::Postgres(name), args) => self.compared_values(name, args)?,
+            (Op::Postgres(operator), args) => self.compared_values(*operator, args)?,
             _ => return None,
         };
 
@@ -111,22 +111,24 @@ impl Column<'_> {
         is_same(expr, self.value)
     }
 
-    fn compared_values(&self, operator: &str, args: &[Expr]) -> Option<Vec<Value>> {
+    fn compared_values(&self, operator: Function, args: &[Expr]) -> Option<Vec<Value>> {
         let constant = |expr: &Expr| eval::constant(expr, self.host);
         let (subject, constants) = match (operator, args) {
-            ("=", [value, subject]) if value.columns().is_empty() => {
+            (Function::Equal, [value, subject]) if value.columns().is_empty() => {
                 (subject, vec![constant(value)?])
             }
-            ("=" | "IN", [subject, list @ ..]) => {
+            (Function::Equal | Function::In, [subject, list @ ..]) => {
                 (subject, list.iter().map(constant).collect::<Option<_>>()?)
             }
-            ("IN ARRAY", [subject, array]) => (subject, constant(array)?.as_slice()?.to_vec()),
+            (Function::InArray, [subject, array]) => {
+                (subject, constant(array)?.as_slice()?.to_vec())
+            }
             _ => return None,
         };
 
         // Nothing equals NULL.
         let constants = constants.into_iter().filter(|value| !value.is_null());
-        let column = match args_of("CAST", subject) {
+        let column = match args_of(Function::Cast, subject) {
             Some([column]) if !self.is(subject) => column,
             _ => subject,
         };

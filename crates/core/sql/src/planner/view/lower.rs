@@ -7,6 +7,7 @@ use super::relation::{self, ColumnId, ColumnSet, Relation, columns_of, position_
 use super::types::{self, all_of, unsupported};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
+use crate::expr::postgres::Function;
 use crate::limits::{MAX_ROW_NUMBER, MAX_UNKEYED_JOIN_ROWS, MAX_VIEW_DEPTH, MAX_VIEW_OPERATORS};
 use crate::plan::Pipeline;
 use crate::plan::clock::Clocked;
@@ -174,7 +175,8 @@ impl Lowering<'_> {
         }
 
         let pair = types::structure(self.columns[element..=position].to_vec()).ty;
-        let pairs = types::call("WITH ORDINALITY", Type::array(pair.clone()), vec![array.clone()]);
+        let pairs =
+            types::call(Function::WithOrdinality, Type::array(pair.clone()), vec![array.clone()]);
         let input = self.project(input, vec![pairs], &passed)?;
         let input = self.add(Operator::Unnest(input))?;
 

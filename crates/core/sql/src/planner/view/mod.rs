@@ -4,9 +4,11 @@
 //! turns into the operators of the stored plan. A history query with PostgreSQL's rules has the
 //! same operators.
 
+mod addresses;
 mod aggregates;
 mod binder;
 mod calls;
+mod chars;
 mod clock;
 mod collate;
 mod decorrelate;
@@ -30,7 +32,7 @@ mod operators;
 mod output;
 mod overloads;
 mod precision;
-mod rare_values;
+mod reals;
 mod relation;
 mod scope;
 mod select;

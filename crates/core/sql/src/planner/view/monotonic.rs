@@ -2,7 +2,7 @@
 
 use super::clock::{is_now, reads_clock, reads_only_clock};
 use super::types::{args_of, call, constant_text, integer, text};
-use crate::expr::postgres::{is_number, is_timestamp};
+use crate::expr::postgres::{Function, is_number, is_timestamp};
 use crate::expr::{Expr, Op};
 use crate::temporal::calendar_unit;
 use crate::types::Type;
@@ -18,11 +18,13 @@ pub(super) fn is_stepped(expr: &Expr) -> bool {
     let hides_time = match &expr.op {
         _ if is_now(expr) => return false,
         _ if matches!(expr.ty, Type::Date | Type::Boolean) => true,
-        Op::Postgres(name) => match name.as_str() {
-            "DATE_TRUNC" => is_long(constant(0)),
-            "DATE_TRUNC IN ZONE" => is_long(constant(1)),
-            "EXTRACT" => !["epoch", "minute", "second"].iter().any(|it| constant(0).ends_with(it)),
-            "TO_CHAR" => {
+        Op::Postgres(function) => match function {
+            Function::DateTrunc => is_long(constant(0)),
+            Function::DateTruncInZone => is_long(constant(1)),
+            Function::Extract => {
+                !["epoch", "minute", "second"].iter().any(|it| constant(0).ends_with(it))
+            }
+            Function::ToChar => {
                 let format = constant(1).to_uppercase();
                 !["MI", "SS", "MS", "US", "FF"].iter().any(|it| format.contains(it))
             }
@@ -45,37 +47,50 @@ pub(super) struct Moving<'a> {
 impl Moving<'_> {
     pub fn find(expr: &Expr) -> Option<Moving<'_>> {
         if is_instant(&expr.ty) && reads_only_clock(expr) {
-            let anchor = call("CAST", expr.ty.clone(), vec![text("epoch")]);
+            let anchor = call(Function::Cast, expr.ty.clone(), vec![text("epoch")]);
             return Some(Moving { reading: expr, anchor });
         }
 
-        let Op::Postgres(name) = &expr.op else { return None };
+        let Op::Postgres(function) = expr.op else { return None };
         let mut timed = expr.args.iter().enumerate().filter(|(_, arg)| reads_clock(arg));
         let (Some((at, arg)), None) = (timed.next(), timed.next()) else { return None };
 
         let field = || constant_text(&expr.args[0]).unwrap_or_default();
-        let is_difference = args_of("TIME BETWEEN", arg).is_some();
-        let is_monotonic = match (name.as_str(), at) {
-            ("TIME BETWEEN" | "DAYS BETWEEN", _) => return Moving::difference(&expr.args, at),
+        let is_difference = args_of(Function::TimeBetween, arg).is_some();
+        let is_monotonic = match (function, at) {
+            (Function::TimeBetween | Function::DaysBetween, _) => {
+                return Moving::difference(&expr.args, at);
+            }
             // An age can shrink at the end of a long month, but its years cannot.
-            ("EXTRACT", 1)
-                if let Some(times) = args_of("AGE", arg).filter(|_| field() == "year") =>
+            (Function::Extract, 1)
+                if let Some(times) = args_of(Function::Age, arg).filter(|_| field() == "year") =>
             {
                 let at = times.iter().position(reads_clock)?;
                 return Moving::difference(times, at);
             }
-            ("EXTRACT", 1) if is_difference => ["epoch", "day"].contains(&field()),
-            ("EXTRACT", 1) => is_instant(&arg.ty) && field() == "epoch",
-            ("INTERVAL PART", 0) => is_difference && expr.args[1] == integer(0),
-            ("CAST", 0) => {
+            (Function::Extract, 1) if is_difference => ["epoch", "day"].contains(&field()),
+            (Function::Extract, 1) => is_instant(&arg.ty) && field() == "epoch",
+            (Function::IntervalPart, 0) => is_difference && expr.args[1] == integer(0),
+            (Function::Cast, 0) => {
                 is_number(&arg.ty) && is_number(&expr.ty)
                     || is_instant(&arg.ty) && is_instant(&expr.ty)
             }
             // Adding months goes back at the end of a long month, and local days in a repeated hour.
-            ("ADD INTERVAL", 0) => is_instant(&arg.ty) && has_only_units(&expr.args[1], i64::MAX),
-            ("ADD INTERVAL IN ZONE", 1) => has_only_units(&expr.args[2], HOUR_MS),
-            ("+" | "-" | "*", _)
-            | ("/" | "ADD DAYS" | "UNARY MINUS" | "CEIL" | "FLOOR" | "ROUND" | "TRUNC", 0) => true,
+            (Function::AddInterval, 0) => {
+                is_instant(&arg.ty) && has_only_units(&expr.args[1], i64::MAX)
+            }
+            (Function::AddIntervalInZone, 1) => has_only_units(&expr.args[2], HOUR_MS),
+            (Function::Add | Function::Subtract | Function::Multiply, _)
+            | (
+                Function::Divide
+                | Function::AddDays
+                | Function::UnaryMinus
+                | Function::Ceil
+                | Function::Floor
+                | Function::Round
+                | Function::Trunc,
+                0,
+            ) => true,
             _ => false,
         };
         Moving::find(arg).filter(|_| is_monotonic)
@@ -104,22 +119,25 @@ fn has_only_units(interval: &Expr, max_ms: i64) -> bool {
             && calendar_unit(unit).is_some_and(|(months, ms)| months == 0 && ms <= max_ms)
     };
 
-    let Op::Postgres(name) = &interval.op else { return false };
-    match (name.as_str(), &interval.args[..]) {
-        ("NEGATE INTERVAL" | "MULTIPLY INTERVAL" | "DIVIDE INTERVAL", [inner, ..]) => {
-            has_only_units(inner, max_ms)
-        }
+    let Op::Postgres(function) = interval.op else { return false };
+    match (function, &interval.args[..]) {
+        (
+            Function::NegateInterval | Function::MultiplyInterval | Function::DivideInterval,
+            [inner, ..],
+        ) => has_only_units(inner, max_ms),
         // The first arguments are years, months, weeks and days.
-        ("MAKE_INTERVAL", counts) => {
+        (Function::MakeInterval, counts) => {
             let long_units = if max_ms > HOUR_MS { 2 } else { 4 };
             counts.iter().take(long_units).all(|count| *count == integer(0))
         }
         // This is `(n || ' days')::interval`.
-        ("CAST", [joined]) if let Some([count, unit]) = args_of("||", joined) => {
-            args_of("CAST", count).is_some_and(|args| is_number(&args[0].ty))
+        (Function::Cast, [joined])
+            if let Some([count, unit]) = args_of(Function::Concatenate, joined) =>
+        {
+            args_of(Function::Cast, count).is_some_and(|args| is_number(&args[0].ty))
                 && constant_text(unit).is_some_and(has_short_unit)
         }
-        ("CAST", [constant]) => constant_text(constant).is_some_and(has_short_unit),
+        (Function::Cast, [constant]) => constant_text(constant).is_some_and(has_short_unit),
         _ => false,
     }
 }

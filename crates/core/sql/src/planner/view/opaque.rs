@@ -1,17 +1,17 @@
-//! Resolves the casts, functions and operators of IP addresses and ranges.
+//! Resolves the casts, functions and operators of ranges, and what they share with IP addresses.
 //!
 //! All such values have the type OPAQUE in a plan. So the binder keeps the names that their types
 //! have in PostgreSQL beside the columns, and marks a computed value with the name of its type.
 
 use std::collections::BTreeSet;
 
+use super::addresses::{address_function, address_operator, is_address, mixes_addresses};
 use super::binder::Binder;
 use super::calls::evaluate;
 use super::clock::reads_clock;
 use super::functions::is_implicit;
 use super::operators::operator;
 use super::overloads::no_overload;
-use super::rare_values::mixes_addresses;
 use super::relation::ColumnId;
 use super::types::{
     self, args_of, boolean, call, case, cast, constant_text, is_untyped, text, unsupported,
@@ -19,21 +19,14 @@ use super::types::{
 use crate::ast::Literal;
 use crate::error::{Error, Result};
 use crate::expr::postgres::ranges::bound_type;
-use crate::expr::postgres::{CHAR, CITEXT, OPAQUE};
+use crate::expr::postgres::{CHAR, CITEXT, Function, OPAQUE};
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 use crate::value::Value;
 
-/// The mark of a value with the name of its type. It is removed when the collations are applied.
-pub(super) const AS_OPAQUE: &str = "AS OPAQUE";
-
-pub(super) fn is_address(type_name: &str) -> bool {
-    ["INET", "CIDR"].contains(&type_name)
-}
-
 /// A call whose result has the type `type_name`.
-fn typed_call(name: &str, type_name: &str, args: Vec<Expr>) -> Expr {
-    call(AS_OPAQUE, OPAQUE, vec![call(name, OPAQUE, args), text(type_name)])
+pub(super) fn typed_call(function: Function, type_name: &str, args: Vec<Expr>) -> Expr {
+    call(Function::AsOpaque, OPAQUE, vec![call(function, OPAQUE, args), text(type_name)])
 }
 
 /// The cast of a text, or of another address, to the type `to`.
@@ -48,10 +41,10 @@ pub(super) fn cast_to(value: Expr, to: &str) -> Result<Expr> {
 
     let value = if is_text { cast(value, &Type::String)? } else { value };
     let marked = match to {
-        "INET" => typed_call("ADDRESS AS INET", to, vec![value]),
-        "CIDR" if is_text => typed_call("ADDRESS AS CIDR", to, vec![value]),
-        "CIDR" => typed_call("ADDRESS NETWORK", to, vec![value]),
-        _ => typed_call("RANGE OF TEXT", to, vec![text(to), value]),
+        "INET" => typed_call(Function::AddressAsInet, to, vec![value]),
+        "CIDR" if is_text => typed_call(Function::AddressAsCidr, to, vec![value]),
+        "CIDR" => typed_call(Function::AddressNetwork, to, vec![value]),
+        _ => typed_call(Function::RangeOfText, to, vec![text(to), value]),
     };
 
     // An invalid constant is refused, instead of being reported for each row.
@@ -68,36 +61,45 @@ fn typed_as(value: &Expr, to: &str) -> Result<Expr> {
     if is_untyped(value) { cast_to(value.clone(), to) } else { Ok(value.clone()) }
 }
 
-fn address_function(name: &str, type_name: &str, args: &[Expr]) -> Result<Option<Expr>> {
-    let function = format!("ADDRESS {name}");
-    Ok(Some(match (name, args) {
-        ("HOST", [_]) => call(&function, Type::String, args.to_vec()),
-        ("MASKLEN" | "FAMILY", [_]) => call(&function, Type::Integer, args.to_vec()),
-        ("NETWORK", [_]) => typed_call(&function, "CIDR", args.to_vec()),
-        ("BROADCAST" | "NETMASK" | "HOSTMASK", [_]) => typed_call(&function, "INET", args.to_vec()),
-        ("SET_MASKLEN", [address, length]) if length.ty == Type::Integer || is_untyped(length) => {
-            let args = vec![address.clone(), cast(length.clone(), &Type::Integer)?];
-            let changed = typed_call(&function, "INET", args);
-            if type_name == "CIDR" { cast_to(changed, type_name)? } else { changed }
+/// The sort key of an opaque value, which must be an address.
+pub(super) fn opaque_key(
+    value: &Expr,
+    opaque_types: &BTreeSet<String>,
+    has_text: bool,
+) -> Result<Expr> {
+    match opaque_types.iter().find(|name| !is_address(name)) {
+        Some(name) => {
+            let error = types::unknown_order(value);
+            Err(Error { message: error.message.replacen(OPAQUE.base_name(), name, 1), ..error })
         }
-        _ => return Ok(None),
-    }))
+        None if opaque_types.is_empty() => Err(types::unknown_order(value)),
+        None => Ok(call(
+            Function::AddressKey,
+            Type::Bytes,
+            vec![value.clone(), types::boolean(has_text)],
+        )),
+    }
 }
 
-fn address_operator(name: &str, left: Expr, right: Expr) -> Result<Expr> {
-    let is_within = |inner: &Expr, outer: &Expr| {
-        call("ADDRESS WITHIN", Type::Boolean, vec![inner.clone(), outer.clone()])
+/// The warning for an opaque value that can equal one with another text.
+pub(super) fn inexact_equality(value: &Expr, opaque_types: &BTreeSet<String>) -> Option<String> {
+    // The functions of ranges return the spelling of a column.
+    let is_canonical = matches!(
+        value.op,
+        Op::Postgres(Function::RangeOfText | Function::RangeOfBounds | Function::RangeIntersection)
+    );
+    let is_constant = value.columns().is_empty() && !is_canonical;
+    let has_spellings = |name: &&String| match name.as_str() {
+        "NUMRANGE" | "NUMMULTIRANGE" => true,
+        "HSTORE" | "TSVECTOR" => is_constant,
+        name => is_constant && name.ends_with("RANGE"),
     };
-    let (forward, backward) = (is_within(&left, &right), is_within(&right, &left));
 
-    match name {
-        "<<=" => Ok(forward),
-        ">>=" => Ok(backward),
-        "<<" => operator("AND", vec![forward, operator("NOT", vec![backward])?]),
-        ">>" => operator("AND", vec![backward, operator("NOT", vec![forward])?]),
-        "&&" => operator("OR", vec![forward, backward]),
-        _ => Err(no_overload(name, &[left, right])),
-    }
+    let name = opaque_types.iter().find(has_spellings)?;
+    Some(format!(
+        "Values of the type {name} are compared by their text, so equal ones with other spellings \
+         differ here. To accept this, append ::text to the column."
+    ))
 }
 
 /// Converts a value to the type of a range's bounds. A decimal keeps its scale.
@@ -119,16 +121,16 @@ fn range_of_bounds(type_name: &str, ty: &Type, args: &[Expr]) -> Result<Expr> {
 
     let bound = |value| as_bound(value, ty).ok_or_else(mismatch)?;
     let args = vec![text(type_name), bound(&args[0])?, bound(&args[1])?, brackets];
-    Ok(typed_call("RANGE OF BOUNDS", type_name, args))
+    Ok(typed_call(Function::RangeOfBounds, type_name, args))
 }
 
 fn range_function(name: &str, type_name: &str, range: &Expr) -> Option<Expr> {
     let mut args = vec![text(type_name), range.clone()];
     let (function, ty) = match name {
-        "ISEMPTY" => return Some(call("RANGE IS EMPTY", Type::Boolean, args)),
-        "LOWER" | "UPPER" => ("RANGE BOUND", bound_type(type_name)?),
-        "LOWER_INC" | "UPPER_INC" => ("RANGE INCLUDES BOUND", Type::Boolean),
-        "LOWER_INF" | "UPPER_INF" => ("RANGE IS UNBOUNDED", Type::Boolean),
+        "ISEMPTY" => return Some(call(Function::RangeIsEmpty, Type::Boolean, args)),
+        "LOWER" | "UPPER" => (Function::RangeBound, bound_type(type_name)?),
+        "LOWER_INC" | "UPPER_INC" => (Function::RangeIncludesBound, Type::Boolean),
+        "LOWER_INF" | "UPPER_INF" => (Function::RangeIsUnbounded, Type::Boolean),
         _ => return None,
     };
 
@@ -140,7 +142,7 @@ fn range_function(name: &str, type_name: &str, range: &Expr) -> Option<Expr> {
 fn range_has(type_name: &str, range: &Expr, mut value: Expr) -> Result<Expr> {
     let part = |name: &str| range_function(name, type_name, range).expect("it is a function");
     if value.ty == Type::Date && !reads_clock(&value) {
-        value = call("WITH OWN INFINITY", Type::Date, vec![value]);
+        value = call(Function::WithOwnInfinity, Type::Date, vec![value]);
     }
 
     let mut tests = vec![operator("NOT", vec![part("ISEMPTY")])?];
@@ -156,20 +158,21 @@ fn range_has(type_name: &str, range: &Expr, mut value: Expr) -> Result<Expr> {
     }
 
     let has = operator("AND", tests)?;
-    let is_clock = args_of("NOW", &value).is_some();
+    let is_clock = args_of(Function::Now, &value).is_some();
     Ok(if is_clock { has } else { case(vec![types::is_null(value), types::null(&has.ty), has]) })
 }
 
 fn range_operator(name: &str, type_name: &str, left: Expr, right: Expr) -> Result<Expr> {
     let operands =
         |first: &Expr, second: &Expr| vec![text(type_name), first.clone(), second.clone()];
-    let intersection = || typed_call("RANGE INTERSECTION", type_name, operands(&left, &right));
+    let intersection =
+        || typed_call(Function::RangeIntersection, type_name, operands(&left, &right));
 
     Ok(match name {
-        "@>" => call("RANGE CONTAINS", Type::Boolean, operands(&left, &right)),
-        "<@" => call("RANGE CONTAINS", Type::Boolean, operands(&right, &left)),
-        "<<" => call("RANGE BEFORE", Type::Boolean, operands(&left, &right)),
-        ">>" => call("RANGE BEFORE", Type::Boolean, operands(&right, &left)),
+        "@>" => call(Function::RangeContains, Type::Boolean, operands(&left, &right)),
+        "<@" => call(Function::RangeContains, Type::Boolean, operands(&right, &left)),
+        "<<" => call(Function::RangeBefore, Type::Boolean, operands(&left, &right)),
+        ">>" => call(Function::RangeBefore, Type::Boolean, operands(&right, &left)),
         "*" => intersection(),
         "&&" => {
             let is_empty = range_function("ISEMPTY", type_name, &intersection());
@@ -186,7 +189,7 @@ impl Binder<'_> {
             return None;
         }
 
-        match (value.as_column(), args_of(AS_OPAQUE, value)) {
+        match (value.as_column(), args_of(Function::AsOpaque, value)) {
             (Some(id), _) => self.opaque_types.get(&id).cloned(),
             (_, Some(args)) => constant_text(&args[1]).map(str::to_owned),
             _ => self.common_opaque_type(&value.args),

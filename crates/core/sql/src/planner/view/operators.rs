@@ -1,16 +1,18 @@
 //! Resolves operators for the types of their operands.
 
+use super::addresses::address_comparison;
 use super::calls::{at_time_zone, function, json_text};
-use super::overloads::{no_overload, overload};
-use super::rare_values::{address_comparison, real_array, real_list};
+use super::chars;
+use super::overloads::{named, no_overload, overload};
+use super::reals::{real_array, real_list};
 use super::types::{
     self, args_of, boolean, call, cast, comparable, constant_text, is_untyped, numeric, predicate,
     scale, to_decimal, unsupported,
 };
 use crate::error::Result;
 use crate::expr::postgres::{
-    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, OPAQUE, QUOTIENT_PLACES, REAL, is_number,
-    is_timestamp, regexp,
+    CHAR, CITEXT, ENUM, Function, INTERVAL, JSONB, LOCAL_TIMESTAMP, OPAQUE, QUOTIENT_PLACES, REAL,
+    is_number, is_timestamp, regexp,
 };
 use crate::expr::{Expr, Op};
 use crate::types::Type;
@@ -41,7 +43,7 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
             predicate(Op::And, vec![above, operator("<=", vec![value.clone(), high.clone()])?])
         }
         ("LIKE" | "ILIKE" | "~" | "~*", [text @ Expr { ty: CHAR, .. }, pattern]) => {
-            operator(name, vec![types::with_padding(text.clone()), pattern.clone()])?
+            operator(name, vec![chars::with_padding(text.clone()), pattern.clone()])?
         }
         (
             "LIKE" | "ILIKE" | "~" | "~*",
@@ -50,53 +52,61 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
             let name = if name.ends_with("LIKE") { "ILIKE" } else { "~*" };
             operator(name, each(args, |arg| cast(arg, &Type::String))?)?
         }
-        ("LIKE", _) => overload(name, args)?,
-        ("ILIKE", _) => overload("LIKE", each(args, |arg| overload("LOWER", vec![arg]))?)?,
-        ("~", _) => overload("REGEXP_LIKE", args)?,
-        ("~*", _) => overload("REGEXP_LIKE", [args, vec![types::text("i")]].concat())?,
+        ("LIKE", _) => overload(Function::Like, args)?,
+        ("ILIKE", _) => {
+            overload(Function::Like, each(args, |arg| overload(Function::Lower, vec![arg]))?)?
+        }
+        ("~", _) => overload(Function::RegexpLike, args)?,
+        ("~*", _) => overload(Function::RegexpLike, [args, vec![types::text("i")]].concat())?,
         ("SIMILAR TO", [text, pattern]) => {
             let pattern = constant_text(pattern).ok_or_else(|| no_overload(name, &args))?;
             operator("~", vec![text.clone(), types::text(&regexp::of_similar(pattern))])?
         }
-        ("^", _) => overload("POWER", args)?,
+        ("^", _) => overload(Function::Power, args)?,
         ("AT TIME ZONE", [time, zone]) => at_time_zone(zone.clone(), time.clone())?,
         (
             "@>" | "&&",
             [Expr { ty: Type::Array(_), .. }, _] | [_, Expr { ty: Type::Array(_), .. }],
         ) => {
             let arrays = types::unify(args)?.into_iter().map(types::compared_elements).collect();
-            call(if name == "@>" { "ARRAY CONTAINS" } else { name }, Type::Boolean, arrays)
+            let function =
+                if name == "@>" { Function::ArrayContains } else { Function::ArraysOverlap };
+            call(function, Type::Boolean, arrays)
         }
         ("OF EXTENSION", [value]) => of_extension(value)?,
         ("->" | "?", [store @ Expr { ty: OPAQUE, .. }, key]) => of_hstore(name, store, key)?,
-        ("?|" | "?&", _) => overload(name, args)?,
+        ("?|" | "?&", _) => overload(named(name)?, args)?,
         ("<@", [part, whole]) => operator("@>", vec![whole.clone(), part.clone()])?,
-        ("->" | "#>" | "@>" | "?" | "&&" | "&" | "|" | "<<" | ">>", _) => overload(name, args)?,
-        ("->>" | "#>>", _) => json_text(overload(&name[..2], args)?),
-        ("[]", [array, index]) if is_number(&index.ty) => {
-            overload("ARRAY ELEMENT", vec![array.clone(), cast(index.clone(), &Type::Integer)?])?
+        ("->" | "#>" | "@>" | "?" | "&&" | "&" | "|" | "<<" | ">>", _) => {
+            overload(named(name)?, args)?
         }
-        ("[]", _) => overload("ARRAY ELEMENT", args)?,
-        ("[:]", _) => overload("ARRAY SLICE", args)?,
+        ("->>", _) => json_text(overload(Function::JsonbPart, args)?),
+        ("#>>", _) => json_text(overload(Function::JsonbPath, args)?),
+        ("[]", [array, index]) if is_number(&index.ty) => overload(
+            Function::ArrayElement,
+            vec![array.clone(), cast(index.clone(), &Type::Integer)?],
+        )?,
+        ("[]", _) => overload(Function::ArrayElement, args)?,
+        ("[:]", _) => overload(Function::ArraySlice, args)?,
         ("OVERLAPS" | "<<=" | ">>=", _) => return Err(no_overload(name, &args)),
         ("IN ARRAY", [value, array]) => is_in_array(value, array)?,
         ("||", _) => concatenation(args)?,
-        ("-", [Expr { ty: JSONB, .. }, _]) => overload("JSONB WITHOUT KEY", args)?,
+        ("-", [Expr { ty: JSONB, .. }, _]) => overload(Function::JsonbWithoutKey, args)?,
         ("+", [value]) if is_number(&value.ty) => value.clone(),
         ("+", [_]) => return Err(no_overload(name, &args)),
-        ("-", [Expr { ty: INTERVAL, .. }]) => overload("NEGATE INTERVAL", args)?,
-        ("-", [_]) => overload("UNARY MINUS", args)?,
+        ("-", [Expr { ty: INTERVAL, .. }]) => overload(Function::NegateInterval, args)?,
+        ("-", [_]) => overload(Function::UnaryMinus, args)?,
         ("+" | "-" | "*" | "/" | "%", _) => arithmetic(name, args)?,
         ("<" | "<=" | ">" | ">=", _)
-            if args.iter().any(|it| args_of("AS ENUM", it).is_some())
+            if args.iter().any(|it| args_of(Function::AsEnum, it).is_some())
                 && args.iter().all(|it| it.ty != ENUM) =>
         {
             return Err(unsupported("the order of an enum"));
         }
-        ("<" | "<=" | ">" | ">=", _) => call(name, Type::Boolean, types::sort_keys(args)?),
-        ("IN", _) => comparison(name, real_list(args)?)?,
-        ("= ANY", _) => comparison("IN", real_array(args)?)?,
-        _ => comparison(name, args)?,
+        ("<" | "<=" | ">" | ">=", _) => call(named(name)?, Type::Boolean, types::sort_keys(args)?),
+        ("IN", _) => comparison(Function::In, real_list(args)?)?,
+        ("= ANY", _) => comparison(Function::In, real_array(args)?)?,
+        _ => comparison(named(name)?, args)?,
     })
 }
 
@@ -125,10 +135,10 @@ fn of_hstore(name: &str, store: &Expr, key: &Expr) -> Result<Expr> {
 }
 
 /// An operator that tests for equality.
-fn comparison(name: &str, args: Vec<Expr>) -> Result<Expr> {
-    match address_comparison(name, &args)? {
+fn comparison(function: Function, args: Vec<Expr>) -> Result<Expr> {
+    match address_comparison(function, &args)? {
         Some(test) => Ok(test),
-        None => Ok(call(name, Type::Boolean, comparable(args)?)),
+        None => Ok(call(function, Type::Boolean, comparable(args)?)),
     }
 }
 
@@ -144,12 +154,12 @@ fn concatenation(args: Vec<Expr>) -> Result<Expr> {
         };
         function(name, args)
     } else if has(&[JSONB]) && args.iter().all(|arg| arg.ty == JSONB || is_untyped(arg)) {
-        overload("JSONB_CONCAT", args)
+        overload(Function::JsonbConcat, args)
     } else if has(&[JSONB, OPAQUE]) || !has(&[Type::String, Type::Null, CHAR, CITEXT]) {
         // Text beside a JSONB or an HSTORE may have that type in the database, which merges them.
         Err(no_overload("||", &args))
     } else {
-        Ok(call("||", Type::String, each(args, |arg| cast(arg, &Type::String))?))
+        Ok(call(Function::Concatenate, Type::String, each(args, |arg| cast(arg, &Type::String))?))
     }
 }
 
@@ -164,7 +174,7 @@ fn overlaps(periods: [&Expr; 2]) -> Result<Expr> {
 
     match types::common_type(&times)? {
         ty if is_time(&ty) && ty != INTERVAL => {
-            Ok(call("OVERLAPS", Type::Boolean, types::unify(times)?))
+            Ok(call(Function::Overlaps, Type::Boolean, types::unify(times)?))
         }
         _ => Err(no_overload("OVERLAPS", &times)),
     }
@@ -209,7 +219,7 @@ fn is_in_array(value: &Expr, array: &Expr) -> Result<Expr> {
     } else if let Type::Array(item) = &array.ty
         && ([CHAR, CITEXT].contains(item) || value.ty == CITEXT)
     {
-        return Ok(call("IN ARRAY", Type::Boolean, searched_texts(value, array)?.into()));
+        return Ok(call(Function::InArray, Type::Boolean, searched_texts(value, array)?.into()));
     }
 
     let value = match value.ty {
@@ -228,7 +238,7 @@ fn is_in_array(value: &Expr, array: &Expr) -> Result<Expr> {
 
     let ty = types::operand_type(&operands)?;
     let args = vec![cast(value, &ty)?, cast(array.clone(), &Type::array(ty))?];
-    Ok(call("IN ARRAY", Type::Boolean, args))
+    Ok(call(Function::InArray, Type::Boolean, args))
 }
 
 fn is_time(ty: &Type) -> bool {
@@ -249,18 +259,21 @@ fn time_arithmetic(name: &str, mut args: Vec<Expr>) -> Result<Expr> {
         ("-", &INTERVAL, _) if is_untyped(&right) => {
             time_arithmetic("-", vec![left, cast(right, &INTERVAL)?])
         }
-        ("-", ..) if types::common_type(&args)? == Type::Date => overload("DAYS BETWEEN", args),
-        ("-", ..) => overload("TIME BETWEEN", args),
-        ("+", Type::Date, Type::Integer) => overload("ADD DAYS", args),
-        ("+", Type::Date, Type::Time | &INTERVAL) => {
-            overload("ADD INTERVAL", vec![cast(left, &LOCAL_TIMESTAMP)?, cast(right, &INTERVAL)?])
+        ("-", ..) if types::common_type(&args)? == Type::Date => {
+            overload(Function::DaysBetween, args)
         }
-        ("+", &INTERVAL, _) => overload("ADD INTERVALS", args),
+        ("-", ..) => overload(Function::TimeBetween, args),
+        ("+", Type::Date, Type::Integer) => overload(Function::AddDays, args),
+        ("+", Type::Date, Type::Time | &INTERVAL) => overload(
+            Function::AddInterval,
+            vec![cast(left, &LOCAL_TIMESTAMP)?, cast(right, &INTERVAL)?],
+        ),
+        ("+", &INTERVAL, _) => overload(Function::AddIntervals, args),
         ("+", ty, _) if *ty != Type::Date && (right.ty == INTERVAL || is_untyped(&right)) => {
-            overload("ADD INTERVAL", args)
+            overload(Function::AddInterval, args)
         }
-        ("*", &INTERVAL, _) => overload("MULTIPLY INTERVAL", args),
-        ("/", &INTERVAL, _) => overload("DIVIDE INTERVAL", args),
+        ("*", &INTERVAL, _) => overload(Function::MultiplyInterval, args),
+        ("/", &INTERVAL, _) => overload(Function::DivideInterval, args),
         _ => Err(no_overload(name, &args)),
     }
 }
@@ -279,11 +292,13 @@ fn arithmetic(name: &str, args: Vec<Expr>) -> Result<Expr> {
                 "*" => types::exact_result(left + right, &args),
                 _ => types::exact_result(left.max(right), &args),
             };
-            Ok(call(name, ty, args))
+            Ok(call(named(name)?, ty, args))
         }
         ("%", Type::Double | REAL) => Err(no_overload(name, &args)),
-        (_, REAL) => cast(call(name, Type::Double, types::unify(args)?), &REAL),
-        (_, ty) if ty.is_numeric() => Ok(call(name, ty.clone(), each(args, |arg| cast(arg, &ty))?)),
+        (_, REAL) => cast(call(named(name)?, Type::Double, types::unify(args)?), &REAL),
+        (_, ty) if ty.is_numeric() => {
+            Ok(call(named(name)?, ty.clone(), each(args, |arg| cast(arg, &ty))?))
+        }
         _ => Err(no_overload(name, &args)),
     }
 }

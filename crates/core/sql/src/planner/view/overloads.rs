@@ -5,13 +5,31 @@ use super::types::{self, call, cast, is_untyped, numeric, scale, to_decimal, uns
 use crate::ast::Literal;
 use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::{
-    self, CHAR, CITEXT, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, TIMESTAMPTZ, is_number,
+    self, CHAR, CITEXT, Function, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, TIMESTAMPTZ, is_number,
     is_timestamp,
 };
 use crate::expr::{Expr, Op};
 use crate::types::{Field, Type};
 
-const CITEXT_SEARCHES: [&str; 5] = ["LIKE", "REPLACE", "SPLIT_PART", "STRPOS", "TRANSLATE"];
+/// The functions that look for a part of a text.
+pub(super) const TEXT_SEARCHES: [Function; 9] = [
+    Function::Like,
+    Function::Strpos,
+    Function::Replace,
+    Function::SplitPart,
+    Function::RegexpLike,
+    Function::RegexpMatch,
+    Function::RegexpMatches,
+    Function::RegexpReplace,
+    Function::RegexpSplitToArray,
+];
+
+/// The function or operator that a statement names.
+pub(super) fn named(name: &str) -> Result<Function> {
+    postgres::find(name).ok_or_else(|| {
+        unsupported(format_args!("the function {name}")).with_cause(Condition::UndefinedFunction)
+    })
+}
 
 pub(super) fn no_overload(name: &str, args: &[Expr]) -> Error {
     let types: Vec<_> = args.iter().map(|arg| arg.ty.base_name()).collect();
@@ -80,20 +98,18 @@ fn choose<'a>(signatures: &[&'a str], args: &[Expr]) -> Option<(Vec<Type>, &'a s
     find(false).or_else(|| find(true))
 }
 
-pub(super) fn overload(name: &str, args: Vec<Expr>) -> Result<Expr> {
-    let function = postgres::find(name).ok_or_else(|| {
-        unsupported(format_args!("the function {name}")).with_cause(Condition::UndefinedFunction)
-    })?;
+pub(super) fn overload(function: Function, args: Vec<Expr>) -> Result<Expr> {
+    let name = function.name();
 
     // CITEXT has its own versions of the functions that search, and is a text for the others.
-    let searches = name.starts_with("REGEXP_") || CITEXT_SEARCHES.contains(&name);
+    let searches = TEXT_SEARCHES.contains(&function) || function == Function::Translate;
     let args =
         each(
             args,
             |arg| if arg.ty == CITEXT && !searches { cast(arg, &Type::String) } else { Ok(arg) },
         )?;
     let (parameters, result) =
-        choose(function.signatures, &args).ok_or_else(|| no_overload(name, &args))?;
+        choose(function.signatures(), &args).ok_or_else(|| no_overload(name, &args))?;
 
     // `timestamp` stands for both kinds, of which PostgreSQL prefers that with a time zone.
     let timestamps = Vec::from_iter(args.iter().filter(|arg| is_timestamp(&arg.ty)).cloned());
@@ -126,7 +142,7 @@ pub(super) fn overload(name: &str, args: Vec<Expr>) -> Result<Expr> {
     };
 
     // Binding compiles a constant regular expression, so that an invalid one is refused.
-    let call = call(name, ty, args);
+    let call = call(function, ty, args);
     drop(function.bind(&call)?);
     Ok(call)
 }

@@ -12,6 +12,7 @@ use super::relation::{ColumnId, Relation};
 use super::types::{args_of, call, scale};
 use crate::ast::Literal;
 use crate::collection::Collection;
+use crate::expr::postgres::Function;
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
 use crate::plan::view::{AggregateCall, AggregateFunction, Digits, FrameBound, WindowFunction};
@@ -157,38 +158,47 @@ impl Estimates {
             Op::Case { has_operand: false } => {
                 self.of_any(expr.args.chunks(2).filter_map(<[_]>::last))
             }
-            Op::Postgres(name) => self.of_call(name, &expr.args, scale(&expr.ty)),
+            Op::Postgres(function) => self.of_call(*function, &expr.args, scale(&expr.ty)),
             _ => Digits::UNBOUNDED,
         };
         digits.within(&expr.ty)
     }
 
-    fn of_call(&self, name: &str, args: &[Expr], places: u32) -> Digits {
+    fn of_call(&self, function: Function, args: &[Expr], places: u32) -> Digits {
         let with_whole = |whole| Digits { whole, places };
 
-        match (name, args) {
-            ("CAST", [value]) if scale(&value.ty) <= places => self.of(value),
-            ("ABS" | "UNARY MINUS", [value]) => self.of(value),
-            ("GREATEST" | "LEAST", _) => self.of_any(args),
-            ("+" | "-", _) => self.of_any(args).plus_whole(1),
+        match (function, args) {
+            (Function::Cast, [value]) if scale(&value.ty) <= places => self.of(value),
+            (Function::Abs | Function::UnaryMinus, [value]) => self.of(value),
+            (Function::Greatest | Function::Least, _) => self.of_any(args),
+            (Function::Add | Function::Subtract, _) => self.of_any(args).plus_whole(1),
             // Rounding up can add a digit.
-            ("CAST" | "CEIL" | "FLOOR" | "ROUND" | "TRUNC" | "SQRT", [value, ..]) => {
-                with_whole(self.of(value).whole + 1)
+            (
+                Function::Cast
+                | Function::Ceil
+                | Function::Floor
+                | Function::Round
+                | Function::Trunc
+                | Function::Sqrt,
+                [value, ..],
+            ) => with_whole(self.of(value).whole + 1),
+            (Function::Multiply, [left, right]) => {
+                with_whole(self.of(left).whole + self.of(right).whole)
             }
-            ("*", [left, right]) => with_whole(self.of(left).whole + self.of(right).whole),
-            ("%", [dividend, _]) => with_whole(self.of(dividend).whole),
-            ("/" | "DIV", [dividend, divisor]) => {
-                let average = self.of_average(dividend, divisor).filter(|_| name == "/");
+            (Function::Remainder, [dividend, _]) => with_whole(self.of(dividend).whole),
+            (Function::Divide | Function::Div, [dividend, divisor]) => {
+                let average =
+                    self.of_average(dividend, divisor).filter(|_| function == Function::Divide);
                 average.unwrap_or_else(|| with_whole(self.of(dividend).whole + scale(&divisor.ty)))
             }
-            ("SIGN", _) => with_whole(1),
-            ("EXTRACT", _) => with_whole(EXTRACT_DIGITS),
+            (Function::Sign, _) => with_whole(1),
+            (Function::Extract, _) => with_whole(EXTRACT_DIGITS),
             _ => Digits::UNBOUNDED,
         }
     }
 
     fn of_average(&self, sum: &Expr, count: &Expr) -> Option<Digits> {
-        let count = args_of("CAST", count)?.first()?;
+        let count = args_of(Function::Cast, count)?.first()?;
         self.averages.get(&[sum.as_column()?, count.as_column()?]).copied()
     }
 }
@@ -252,7 +262,7 @@ impl Binder<'_> {
 
             if let Some(scale) = scale {
                 field.ty = Type::decimal(PORTABLE_PRECISION, scale);
-                *expr = call("CAST", field.ty.clone(), vec![expr.clone()]);
+                *expr = call(Function::Cast, field.ty.clone(), vec![expr.clone()]);
                 narrowed.insert(index, digits.within(&field.ty));
             }
         }

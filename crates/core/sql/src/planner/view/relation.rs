@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use super::types::{args_of, group_key};
 use crate::ast::{Direction, JoinKind, Literal};
+use crate::expr::postgres::Function;
 use crate::expr::{Expr, Op};
 use crate::plan::clock::Clocked;
 use crate::plan::view::{AggregateCall, AggregateFunction, Matching, WindowCall, WindowFunction};
@@ -112,12 +113,12 @@ pub(super) fn reads_only(expr: &Expr, columns: &ColumnSet) -> bool {
 
 /// The operands of an equality between two sets of columns, in the order of the sets.
 pub(super) fn equated<'a>(condition: &'a Expr, sides: [&ColumnSet; 2]) -> Option<[&'a Expr; 2]> {
-    one_of_each(args_of("=", condition)?, sides)
+    one_of_each(args_of(Function::Equal, condition)?, sides)
 }
 
 /// The operands of `value = ANY (array)`, if each is of another set of columns.
 pub(super) fn membership<'a>(condition: &'a Expr, sides: [&ColumnSet; 2]) -> Option<[&'a Expr; 2]> {
-    let operands = args_of("IN ARRAY", condition)?;
+    let operands = args_of(Function::InArray, condition)?;
     one_of_each(operands, sides).map(|_| [&operands[0], &operands[1]])
 }
 
@@ -129,7 +130,7 @@ fn one_of_each<'a>(operands: &'a [Expr], sides: [&ColumnSet; 2]) -> Option<[&'a 
 
 /// The column that a condition equates with a constant.
 fn fixed_column(condition: &Expr) -> Option<ColumnId> {
-    let [a, b] = args_of("=", condition)? else { return None };
+    let [a, b] = args_of(Function::Equal, condition)? else { return None };
     [[a, b], [b, a]].into_iter().find(|[_, other]| other.columns().is_empty())?[0].as_column()
 }
 
@@ -298,7 +299,7 @@ impl Aggregate {
         let shown = |(id, key): &(ColumnId, Expr)| {
             let mut minimums =
                 self.calls.iter().filter(|it| it.call.function == AggregateFunction::Min);
-            let collated = args_of("COLLATION KEY", key).map(|args| &args[0]);
+            let collated = args_of(Function::CollationKey, key).map(|args| &args[0]);
             let has_key =
                 |value: &Expr| group_key(value.clone()) == *key || collated == Some(value);
             minimums.find(|it| has_key(&it.args[0])).map_or(*id, |it| it.id)
@@ -366,14 +367,24 @@ impl Join {
 
 /// The highest value of a column that a condition such as `n <= 3` allows.
 fn highest_value(column: ColumnId, condition: &Expr) -> Option<u64> {
-    let Op::Postgres(operator) = &condition.op else { return None };
-    let bound = match (operator.as_str(), &condition.args[..]) {
-        ("=" | "<=" | "<", [value, bound]) if value.as_column() == Some(column) => bound,
-        ("=" | ">=" | ">", [bound, value]) if value.as_column() == Some(column) => bound,
+    let Op::Postgres(operator) = condition.op else { return None };
+    let bound = match (operator, &condition.args[..]) {
+        (Function::Equal | Function::LessOrEqual | Function::Less, [value, bound])
+            if value.as_column() == Some(column) =>
+        {
+            bound
+        }
+        (Function::Equal | Function::GreaterOrEqual | Function::Greater, [bound, value])
+            if value.as_column() == Some(column) =>
+        {
+            bound
+        }
         _ => return None,
     };
 
-    let Op::Literal(Literal::Integer(bound)) = args_of("CAST", bound)?[0].op else { return None };
-    let is_excluded = !operator.contains('=');
+    let Op::Literal(Literal::Integer(bound)) = args_of(Function::Cast, bound)?[0].op else {
+        return None;
+    };
+    let is_excluded = matches!(operator, Function::Less | Function::Greater);
     Some(u64::try_from(i64::from(bound) - i64::from(is_excluded)).unwrap_or(0))
 }

@@ -25,6 +25,7 @@ use crate::ast::Direction;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, Select, SelectItem};
 use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
+use crate::expr::postgres::Function;
 use crate::plan::view::AggregateFunction;
 use crate::sortable::ASCENDING;
 use crate::types::Type;
@@ -438,7 +439,7 @@ fn convert_whole_keys(clauses: &mut Clauses) -> Result<()> {
     for key in clauses.group_by.clone().into_iter().filter(types::mixes_scales) {
         let json = to_jsonb(key.clone())?;
         let text = types::cast(key.clone(), &Type::String).ok();
-        let whole = types::call("TO_JSONB", json.ty.clone(), vec![key]);
+        let whole = types::call(Function::ToJsonb, json.ty.clone(), vec![key]);
 
         for expr in clauses.results() {
             *expr = expr.rewrite(&mut |part| match text.as_ref() == Some(part) {

@@ -8,6 +8,7 @@ use super::relation::{Aggregate, ColumnId, ColumnSet, Relation};
 use super::types::{self, bigint, boolean, integer, null};
 use crate::ast::view::{self as ast, Query, SetOperator};
 use crate::error::{Condition, Error, Result};
+use crate::expr::postgres::Function;
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_VALUES_COLUMNS;
 use crate::plan::view::{AggregateCall, AggregateFunction};
@@ -93,7 +94,7 @@ impl Binder<'_> {
     }
 
     fn repeated(&mut self, rows: Relation, count: Expr) -> Result<Relation> {
-        let series = overload("GENERATE_SERIES", vec![bigint(1), count])?;
+        let series = overload(Function::GenerateSeries, vec![bigint(1), count])?;
         Ok(Relation::Unnest(Box::new(rows), self.element_column("COPY", &series), series))
     }
 

@@ -8,6 +8,7 @@ use super::relation::{BoundCall, INNER, LEFT, Relation, columns_of, equated};
 use super::types::{self, boolean, is_null, typed, unsupported};
 use crate::ast::view::{self as ast, ExprKind, Query, SubqueryKind};
 use crate::error::{Condition, Error, Result};
+use crate::expr::postgres::Function;
 use crate::expr::{Expr, Op};
 use crate::plan::view::{AggregateCall, AggregateFunction, Matching};
 use crate::sortable::ASCENDING;
@@ -266,7 +267,7 @@ impl Binder<'_> {
                 let call = AggregateCall { function, is_distinct: false, ty };
                 self.aggregate_column(call, vec![arg], &mut calls)
             });
-            value = types::call("ONLY ROW", ty, results.into());
+            value = types::call(Function::OnlyRow, ty, results.into());
             relation = self.for_each_outer_row(relation, &mut correlation, calls);
         }
 

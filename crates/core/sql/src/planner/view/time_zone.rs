@@ -7,7 +7,7 @@ use super::calls::at_time_zone;
 use super::relation::Relation;
 use super::types::{self, call, constant_text, text, unsupported};
 use crate::error::{Error, Result};
-use crate::expr::postgres::{LOCAL_TIMESTAMP, TIMESTAMPTZ};
+use crate::expr::postgres::{Function, LOCAL_TIMESTAMP, TIMESTAMPTZ};
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 
@@ -36,49 +36,67 @@ fn has_instant(ty: &Type) -> bool {
 
 fn in_zone(expr: &Expr, zone: &str) -> Result<Expr> {
     let args = expr.args.iter().map(|arg| in_zone(arg, zone)).collect::<Result<Vec<_>>>()?;
-    let Op::Postgres(name) = &expr.op else {
+    let Op::Postgres(function) = expr.op else {
         return Ok(Expr::new(expr.op.clone(), expr.ty.clone(), args));
     };
 
-    let zoned =
-        |name: &str, ty: Type, args: &[Expr]| call(name, ty, [&[text(zone)], args].concat());
-    let local = |time: &Expr| zoned("IN ZONE", LOCAL_TIMESTAMP, std::slice::from_ref(time));
-    let instant = |time: Expr| zoned("IN ZONE", TIMESTAMPTZ, &[time]);
+    let zoned = |function: Function, ty: Type, args: &[Expr]| {
+        call(function, ty, [&[text(zone)], args].concat())
+    };
+    let local = |time: &Expr| zoned(Function::InZone, LOCAL_TIMESTAMP, std::slice::from_ref(time));
+    let instant = |time: Expr| zoned(Function::InZone, TIMESTAMPTZ, &[time]);
     let ty = expr.ty.clone();
     let is_instant = |arg: &Expr| arg.ty == TIMESTAMPTZ;
 
-    Ok(match (name.as_str(), &args[..]) {
-        ("CAST", [time]) if is_instant(time) && ty == Type::String => {
-            zoned("TEXT IN ZONE", ty, &args)
+    Ok(match (function, &args[..]) {
+        (Function::Cast, [time]) if is_instant(time) && ty == Type::String => {
+            zoned(Function::TextInZone, ty, &args)
         }
-        ("CAST", [time]) if is_instant(time) => types::cast(local(time), &ty)?,
-        ("CAST", [value]) if ty == TIMESTAMPTZ => match value.ty {
+        (Function::Cast, [time]) if is_instant(time) => types::cast(local(time), &ty)?,
+        (Function::Cast, [value]) if ty == TIMESTAMPTZ => match value.ty {
             Type::Date | LOCAL_TIMESTAMP => instant(types::cast(value.clone(), &LOCAL_TIMESTAMP)?),
-            Type::Timestamp => call(name, ty, args),
-            _ => zoned("PARSE IN ZONE", ty, &args),
+            Type::Timestamp => call(function, ty, args),
+            _ => zoned(Function::ParseInZone, ty, &args),
         },
-        ("ADD INTERVAL", [time, _]) if is_instant(time) => zoned("ADD INTERVAL IN ZONE", ty, &args),
-        ("DATE_TRUNC", [_, time]) if is_instant(time) => zoned("DATE_TRUNC IN ZONE", ty, &args),
-        ("GENERATE_SERIES", [time, ..]) if is_instant(time) => zoned("SERIES IN ZONE", ty, &args),
-        ("EXTRACT", [field, _]) if constant_text(field) == Some("epoch") => call(name, ty, args),
-        ("EXTRACT" | "TO_CHAR" | "AGE", _) if args.iter().any(is_instant) => {
+        (Function::AddInterval, [time, _]) if is_instant(time) => {
+            zoned(Function::AddIntervalInZone, ty, &args)
+        }
+        (Function::DateTrunc, [_, time]) if is_instant(time) => {
+            zoned(Function::DateTruncInZone, ty, &args)
+        }
+        (Function::GenerateSeries, [time, ..]) if is_instant(time) => {
+            zoned(Function::SeriesInZone, ty, &args)
+        }
+        (Function::Extract, [field, _]) if constant_text(field) == Some("epoch") => {
+            call(function, ty, args)
+        }
+        (Function::Extract | Function::ToChar | Function::Age, _)
+            if args.iter().any(is_instant) =>
+        {
             let args =
                 args.iter().map(|arg| if is_instant(arg) { local(arg) } else { arg.clone() });
-            call(name, ty, args.collect())
+            call(function, ty, args.collect())
         }
-        ("RANGE OF TEXT", [name, written])
+        (Function::RangeOfText, [name, written])
             if constant_text(name) == Some("TSTZRANGE") && written.ty == Type::String =>
         {
             return Err(unsupported("a cast from text to TSTZRANGE in a view with a TIME_ZONE"));
         }
-        ("TO_TIMESTAMP", _) => instant(call(name, LOCAL_TIMESTAMP, args)),
-        ("CAST" | "TO_JSONB" | "ADD INTERVAL" | "DATE_TRUNC" | "GENERATE_SERIES", _)
-        | ("EXTRACT" | "TO_CHAR" | "AGE", _)
+        (Function::ToTimestamp, _) => instant(call(function, LOCAL_TIMESTAMP, args)),
+        (
+            Function::Cast
+            | Function::ToJsonb
+            | Function::AddInterval
+            | Function::DateTrunc
+            | Function::GenerateSeries,
+            _,
+        )
+        | (Function::Extract | Function::ToChar | Function::Age, _)
             if has_instant(&ty) || args.iter().any(|arg| has_instant(&arg.ty)) =>
         {
             return Err(unsupported(format_args!("{expr} in a view with a TIME_ZONE")));
         }
-        _ => call(name, ty, args),
+        _ => call(function, ty, args),
     })
 }
 

@@ -11,8 +11,8 @@ use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::cast::{convert, is_supported};
 pub(super) use crate::expr::postgres::constant_text;
 use crate::expr::postgres::{
-    CHAR, CITEXT, ENUM, INTERVAL, JSONB, LOCAL_TIMESTAMP, MYSQL_ENUM, OPAQUE, REAL, TIMESTAMPTZ,
-    UUID, is_number, is_timestamp, refusal,
+    CHAR, CITEXT, ENUM, Function, INTERVAL, JSONB, LOCAL_TIMESTAMP, MYSQL_ENUM, OPAQUE, REAL,
+    TIMESTAMPTZ, UUID, is_number, is_timestamp, refusal,
 };
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
@@ -20,10 +20,6 @@ use crate::types::{Field, Type};
 
 /// The scale of a double or text that is cast to NUMERIC without a precision.
 const CONVERTED_SCALE: u32 = 40;
-
-/// Marks a text beside a CHAR(n) that is taken for a VARCHAR. The mark becomes a warning when the
-/// collations are applied.
-pub(super) const AS_VARCHAR: &str = "AS VARCHAR";
 
 pub(super) fn unsupported(what: impl std::fmt::Display) -> Error {
     Error::new(refusal(what)).with_cause(Condition::Unsupported)
@@ -48,13 +44,13 @@ pub(super) fn scale(ty: &Type) -> u32 {
     ty.digits().map_or(0, |(_, scale)| scale)
 }
 
-pub(super) fn call(name: &str, ty: Type, args: Vec<Expr>) -> Expr {
-    Expr::new(Op::Postgres(name.to_owned()), ty, args)
+pub(super) fn call(function: Function, ty: Type, args: Vec<Expr>) -> Expr {
+    Expr::new(Op::Postgres(function), ty, args)
 }
 
-/// The arguments, if the expression calls the function `name`.
-pub(super) fn args_of<'a>(name: &str, expr: &'a Expr) -> Option<&'a [Expr]> {
-    matches!(&expr.op, Op::Postgres(own) if own == name).then_some(&expr.args)
+/// The arguments, if the expression calls `function`.
+pub(super) fn args_of(function: Function, expr: &Expr) -> Option<&[Expr]> {
+    (expr.op == Op::Postgres(function)).then_some(&expr.args)
 }
 
 pub(super) fn predicate(op: Op, args: Vec<Expr>) -> Expr {
@@ -62,7 +58,7 @@ pub(super) fn predicate(op: Op, args: Vec<Expr>) -> Expr {
 }
 
 pub(super) fn equality(left: Expr, right: Expr) -> Expr {
-    call("=", Type::Boolean, vec![left, right])
+    call(Function::Equal, Type::Boolean, vec![left, right])
 }
 
 /// IS NOT DISTINCT FROM as a join's key. A struct is never NULL, so a NULL inside it has a match.
@@ -180,7 +176,7 @@ pub(super) fn mixes_scales(value: &Expr) -> bool {
 /// Converts each result of a value that [`mixes_scales`] from the scale that it has in PostgreSQL.
 pub(super) fn convert_branches(mut value: Expr, convert: fn(Expr) -> Result<Expr>) -> Result<Expr> {
     for result in value.args.chunks_mut(2).filter_map(<[_]>::last_mut) {
-        let own = match args_of("CAST", result) {
+        let own = match args_of(Function::Cast, result) {
             Some([number]) if number.ty.digits().is_some() => number.clone(),
             _ if result.op == Op::Literal(Literal::Null) => null(&Type::Integer),
             _ => result.clone(),
@@ -218,7 +214,7 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
                 && ![Type::Boolean, CHAR, OPAQUE].contains(item) =>
         {
             return Ok(call(
-                "ARRAY TEXT",
+                Function::ArrayText,
                 Type::String,
                 vec![cast(value, &Type::array(Type::String))?],
             ));
@@ -241,29 +237,20 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
     if let Some(text) = constant_text(&value) {
         convert(&text.into(), &Type::String, to)?;
     }
-    Ok(call("CAST", to.clone(), vec![value]))
+    Ok(call(Function::Cast, to.clone(), vec![value]))
 }
 
 /// Converts the arguments that are MySQL's enums to text, as its operators and functions do.
 pub(super) fn mysql_enums_as_text(args: Vec<Expr>) -> Vec<Expr> {
-    let convert =
-        |arg: Expr| if arg.ty == MYSQL_ENUM { call("CAST", Type::String, vec![arg]) } else { arg };
+    let convert = |arg: Expr| {
+        if arg.ty == MYSQL_ENUM { call(Function::Cast, Type::String, vec![arg]) } else { arg }
+    };
     args.into_iter().map(convert).collect()
-}
-
-/// Converts a CHAR(n) to text as PostgreSQL does without a cast, which removes its padding.
-pub(super) fn without_padding(value: Expr) -> Expr {
-    if value.ty == CHAR { call("CAST", Type::String, vec![value]) } else { value }
-}
-
-/// Converts a CHAR(n) to text for the few functions that see its padding, such as LIKE.
-pub(super) fn with_padding(value: Expr) -> Expr {
-    if value.ty == CHAR { captured_text(value) } else { value }
 }
 
 /// The text that a value has in its table, which its cast to text may change.
 pub(super) fn captured_text(value: Expr) -> Expr {
-    call("||", Type::String, vec![value, text("")])
+    call(Function::Concatenate, Type::String, vec![value, text("")])
 }
 
 /// Whether an array is a constant, or has only constants without a type.
@@ -274,7 +261,7 @@ fn has_only_constants(array: &Expr) -> bool {
 pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
     match target {
         CastTarget::Type(Type::String) if constant_text(&value).is_some() => {
-            Ok(call("CAST", Type::String, vec![value]))
+            Ok(call(Function::Cast, Type::String, vec![value]))
         }
         CastTarget::Type(ty) => cast(value, ty),
         CastTarget::Numeric => to_decimal(value),
@@ -282,10 +269,10 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
             Err(unsupported("a cast from BOOLEAN to SMALLINT"))
         }
         CastTarget::SmallInt => {
-            Ok(call("AS SMALLINT", Type::Integer, vec![cast(value, &Type::Integer)?]))
+            Ok(call(Function::AsSmallint, Type::Integer, vec![cast(value, &Type::Integer)?]))
         }
         CastTarget::Qualified if is_untyped(&value) => {
-            Ok(call("AS ENUM", Type::String, vec![value]))
+            Ok(call(Function::AsEnum, Type::String, vec![value]))
         }
         CastTarget::Array(item) if let CastTarget::Type(item) = &**item => {
             cast(value, &Type::array(item.clone()))
@@ -299,7 +286,7 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
             cast(value, &Type::array(ENUM))
         }
         CastTarget::Rounded(ty, places) => {
-            Ok(call("ROUND TIMESTAMP", ty.clone(), vec![cast(value, ty)?, integer(*places)]))
+            Ok(call(Function::RoundTimestamp, ty.clone(), vec![cast(value, ty)?, integer(*places)]))
         }
         CastTarget::Qualified if value.ty == ENUM => Ok(value),
         CastTarget::Array(item) if value.op == Op::Array || constant_text(&value) == Some("{}") => {
@@ -320,11 +307,11 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
         CastTarget::Custom(name) => Err(unsupported(format_args!("a cast to {name}"))),
         CastTarget::Char(length) => {
             let args = vec![cast(value, &Type::String)?, integer(*length)];
-            cast(call("RPAD", Type::String, args), &CHAR)
+            cast(call(Function::Rpad, Type::String, args), &CHAR)
         }
         CastTarget::Varchar(length) => {
             let args = vec![cast(value, &Type::String)?, constant(&Literal::Integer(*length))?];
-            Ok(call("LEFT", Type::String, args))
+            Ok(call(Function::Left, Type::String, args))
         }
     }
 }
@@ -441,7 +428,7 @@ pub(super) fn sort_keys(values: Vec<Expr>) -> Result<Vec<Expr>> {
 
     let key = |array: Expr| match array.ty.item_or_self() {
         &OPAQUE => Err(unknown_order(&array)),
-        _ => Ok(call("ARRAY KEY", Type::Bytes, vec![array])),
+        _ => Ok(call(Function::ArrayKey, Type::Bytes, vec![array])),
     };
     comparable(values)?.into_iter().map(key).collect()
 }
@@ -454,13 +441,14 @@ pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
 
     let convert = |value: Expr| {
         let may_be_text = ignores_padding && value.ty == Type::String && !is_untyped(&value);
-        let value = if may_be_text { call(AS_VARCHAR, Type::String, vec![value]) } else { value };
+        let value =
+            if may_be_text { call(Function::AsVarchar, Type::String, vec![value]) } else { value };
 
         let value = cast(value, &ty)?;
         Ok(match ty {
             INTERVAL | CITEXT => group_key(value),
-            Type::Date if has_infinity => call("WITH OWN INFINITY", Type::Date, vec![value]),
-            JSONB => call("JSONB WITHOUT ZEROS", Type::String, vec![value]),
+            Type::Date if has_infinity => call(Function::WithOwnInfinity, Type::Date, vec![value]),
+            JSONB => call(Function::JsonbWithoutZeros, Type::String, vec![value]),
             Type::Array(ref item)
                 if is_number(item)
                     || is_timestamp(item)
@@ -481,15 +469,15 @@ pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
 /// An array whose elements are equal if those of `array` are in PostgreSQL.
 pub(super) fn compared_elements(array: Expr) -> Expr {
     match *array.ty.item_or_self() {
-        CITEXT => call("LOWER ELEMENTS", Type::array(Type::String), vec![array]),
-        CHAR => call("CAST", Type::array(Type::String), vec![array]),
+        CITEXT => call(Function::LowerElements, Type::array(Type::String), vec![array]),
+        CHAR => call(Function::Cast, Type::array(Type::String), vec![array]),
         _ => array,
     }
 }
 
 /// Whether a value is the constant `infinity` or `-infinity`, with or without a cast.
 pub(super) fn is_infinity(value: &Expr) -> bool {
-    let constant = args_of("CAST", value).map_or(value, |args| &args[0]);
+    let constant = args_of(Function::Cast, value).map_or(value, |args| &args[0]);
     constant_text(constant).is_some_and(|text| text.trim_ascii().ends_with("infinity"))
 }
 
@@ -501,8 +489,8 @@ pub(super) fn sort_key(value: Expr) -> Result<Expr> {
 /// The value by which rows are grouped. Equal CITEXT or INTERVAL values can have different texts.
 pub(super) fn group_key(value: Expr) -> Expr {
     match value.ty {
-        INTERVAL => call("INTERVAL PART", numeric(0), vec![value, integer(0)]),
-        CITEXT => call("LOWER", Type::String, vec![value]),
+        INTERVAL => call(Function::IntervalPart, numeric(0), vec![value, integer(0)]),
+        CITEXT => call(Function::Lower, Type::String, vec![value]),
         Type::Array(ref item) if **item == CITEXT => compared_elements(value),
         _ => value,
     }
