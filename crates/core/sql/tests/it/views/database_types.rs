@@ -229,7 +229,7 @@ fn what_cannot_follow_a_collation_of_mysql_is_refused_and_the_remedy_compares_by
             "0",
         ),
         (
-            "SELECT (SELECT count(*) FROM t b WHERE b.s < a.s) AS n FROM (SELECT s§ AS s FROM t WHERE id = 1) a",
+            "SELECT (SELECT count(*) FROM t b WHERE b.s§ < a.s) AS n FROM (SELECT s§ AS s FROM t WHERE id = 1) a",
             "1",
         ),
     ] {
