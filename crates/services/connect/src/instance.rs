@@ -248,6 +248,7 @@ impl Instance {
             match open.await {
                 Ok(mut worker) => {
                     worker.url = self.context.advertised_url();
+                    worker.release = self.context.release();
                     return Arc::new(worker);
                 }
                 Err(error)

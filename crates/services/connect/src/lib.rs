@@ -6,7 +6,7 @@
 //! | `rest/` | Kafka Connect's REST API; `instance.rs` starts the worker at its first use |
 //! | `config/` | a connector's settings: variables, validation, secrets |
 //! | `store/` | the config, status and offsets topics, and the offsets file; gaps are stored with the offsets |
-//! | `group/` | membership and the incremental assignment of tasks |
+//! | `group/` | membership, the incremental assignment of tasks, and the workers' releases |
 //! | `worker.rs`, `lifecycle.rs` | the worker's shared state, and the order in which it starts and stops |
 //! | `herder.rs` | starts and stops tasks until they match the configurations and the assignment |
 //! | `leader.rs` | task configurations, and fencing earlier tasks |

@@ -10,6 +10,7 @@ use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::gaps::GapLedger;
 use headwater_host::DefaultSessionTimeout;
 use headwater_host::platform::provisioning::OWNER_CLUSTER;
+use headwater_host::platform::releases::Release;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -67,6 +68,7 @@ pub(crate) struct Worker {
     pub id: String,
     /// The URL of this worker's REST API; empty if the worker has none.
     pub url: String,
+    pub release: Release,
     pub base: BaseConfig,
     pub admin: SharedAdmin,
     /// A separate thread for the tasks' producers and consumers, so that their load does not delay
@@ -145,6 +147,7 @@ impl Worker {
         let worker = Self {
             id,
             url: String::new(),
+            release: Release::CURRENT,
             admin,
             task_thread,
             configs: ConfigStore::new(configs, config.config_transactional_id()),

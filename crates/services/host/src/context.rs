@@ -13,6 +13,7 @@ use headwater_base::AclOperation;
 use headwater_base::config::host_port::HostPort;
 use headwater_client::config::Properties;
 use headwater_macros::boxed;
+use headwater_platform::releases::Release;
 use headwater_platform::{Report, ServiceReport, has_connector_errors};
 use headwater_runtime::metrics::text::Text;
 use tokio::sync::{OnceCell, broadcast};
@@ -23,6 +24,7 @@ use crate::authentication::Authenticator;
 use crate::caller::{Caller, Resource};
 use crate::clients::Clients;
 use crate::error::HttpError;
+use crate::gate::PeerLists;
 use crate::metrics::Metrics;
 use crate::peers::Peers;
 use crate::reports::{self, Reporters};
@@ -62,6 +64,7 @@ pub(crate) struct Common {
     pub(crate) prefixes: Vec<(&'static str, &'static str)>,
     pub(crate) metrics: Metrics,
     pub(crate) reporters: Reporters,
+    pub(crate) peer_lists: PeerLists,
     pub(crate) base_path: String,
     pub(crate) scheme: &'static str,
     pub(crate) advertised: HostPort,
@@ -98,6 +101,7 @@ pub struct Context {
     pub(crate) prefix: &'static str,
     pub(crate) settings: Arc<Settings>,
     pub(crate) clients: Clients,
+    pub(crate) release: Release,
     pub(crate) common: Arc<Common>,
 }
 
@@ -216,6 +220,13 @@ impl Context {
     #[must_use]
     pub fn own_authorization(&self) -> Option<HeaderValue> {
         self.common.own_authorization.clone()
+    }
+
+    /// The caller as which background work runs code that is written for requests. It may do
+    /// everything, and has the service's own clients.
+    #[must_use]
+    pub fn own_caller(&self) -> Caller {
+        Caller::anonymous(self.clients.clone())
     }
 
     /// The HTTP client for requests to other instances.

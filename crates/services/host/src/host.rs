@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use headwater_client::shared::BaseConfig;
 use headwater_client::{ErrorCode, Target};
+use headwater_platform::releases::Release;
 use tokio::runtime::Runtime;
 use tokio::sync::OnceCell;
 
@@ -16,6 +17,7 @@ use crate::clients::{Clients, metadata_request};
 use crate::config::{Config, Options};
 use crate::context::{Common, Context, StoredWork};
 use crate::error::StartError;
+use crate::gate::PeerLists;
 use crate::http::builtin;
 use crate::http::connections::Server;
 use crate::http::request::Handler;
@@ -134,6 +136,7 @@ impl Host {
                 .collect(),
             metrics: Metrics::default(),
             reporters: Reporters::default(),
+            peer_lists: PeerLists::default(),
             base_path: base_path::normalize(&config.host),
             scheme: config.scheme(),
             advertised: listeners.advertised(config),
@@ -231,6 +234,7 @@ fn start_services(config: &Config, base: &BaseConfig, common: &Arc<Common>) -> V
         prefix: config.prefix(service),
         settings: Arc::new(settings.clone()),
         clients: Clients::new(base, service.name),
+        release: Release::CURRENT,
         common: Arc::clone(common),
     };
     let host = builtin::mount(config, context(&builtin::HOST, &config.host));

@@ -2,7 +2,8 @@
 //!
 //! A service is defined by a [`Service`], whose `start` turns a [`Context`] into an axum `Router`.
 //! The host owns the rest: the tokio runtime, named tasks and their shutdown, settings, HTTP, TLS,
-//! authentication, request limits, `/health`, `/metrics` and `/platform`.
+//! authentication, request limits, `/health`, `/metrics`, `/platform`, and the gate for new stored
+//! formats ([`Context::require_format_level`]).
 //!
 //! ```no_run
 //! use axum::routing::get;
@@ -50,6 +51,7 @@ mod config;
 mod context;
 mod cookies;
 mod error;
+mod gate;
 mod host;
 mod http;
 mod listener;

@@ -324,6 +324,12 @@ pub struct WorkerInfo {
     pub version: &'static str,
 }
 
+/// The release in a [`WorkerInfo`]; `None` for that of a Java worker.
+#[must_use]
+pub fn worker_release(info: &serde_json::Value) -> Option<&str> {
+    info["commit"].as_str()?.strip_prefix("headwater-")
+}
+
 /// The response body of Kafka Connect's `GET /health`.
 #[derive(Debug, Serialize)]
 pub struct WorkerHealth {

@@ -8,6 +8,7 @@
 //! | `visibility.rs` | the part of a report that a caller may see |
 //! | `connect.rs`, `provisioning.rs`, `prune.rs`, `verification.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
 //! | `definition.rs` | the bodies with which `headwater apply` compares SQL scripts with the catalog |
+//! | `releases.rs` | what SQL servers and Connect workers announce, and the rule that decides which stored formats may be written |
 //! | `json.rs` | conversions between bodies and JSON values, and the shared error body |
 //! | `connectors.rs` | the jobs and problems that follow from connectors' statuses |
 //! | `typescript.rs` | a test that generates the console's TypeScript types |
@@ -22,6 +23,7 @@ pub mod json;
 mod problem;
 pub mod provisioning;
 pub mod prune;
+pub mod releases;
 mod report;
 pub mod sql;
 #[cfg(test)]

@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+/// The resource of Connect that lists the workers of its group as [`Peer`](crate::releases::Peer)s.
+pub const WORKERS_PATH: &str = "/provisioning/workers";
+
 /// The connector setting with the token that marks what the connector creates in its database.
 pub const OWNER: &str = "headwater.owner";
 /// The connector setting with the id of the only Kafka cluster in which the connector runs.

@@ -2,6 +2,7 @@
 //! broker refuses a mixed group.
 
 mod assignor;
+pub(crate) mod peers;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -12,6 +13,7 @@ use headwater_client::messages::describe_groups_response::DescribedGroup;
 use headwater_client::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_client::shared::{Generation, GroupEvent, GroupMember, MemberMetadata, SharedAdmin};
 use headwater_client::{Error, ErrorCode, Result, Target};
+use headwater_host::platform::releases::Role;
 use jiff::Timestamp;
 use tokio::time::{Instant, sleep};
 
@@ -48,7 +50,7 @@ impl<'a> Membership<'a> {
         let builder = worker
             .base
             .group_member(worker.config.text("group.id"), PROTOCOL_TYPE)
-            .client_id("headwater-connect");
+            .client_id(&worker.release.announcement(Role::ConnectWorker, &worker.id));
         let member = builder
             .protocol(PROTOCOL, encode(&own))
             .session_timeout(worker.session_timeout(interval))

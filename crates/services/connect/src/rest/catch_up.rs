@@ -31,7 +31,7 @@ pub(super) async fn serve(
     request: Parts,
     body: Bytes,
 ) -> Result<Response> {
-    // The status 404 tells SQL that a worker lacks this resource, so a missing connector gets another.
+    // SQL repeats the request after 409, as it must while a connector is being created.
     let missing =
         |name: &str| HttpError::new(StatusCode::CONFLICT, connector_not_found(name).message);
     let (worker, _) = find(&instance, &name, missing).await?;

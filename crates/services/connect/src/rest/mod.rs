@@ -26,9 +26,12 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{delete, get, post, put};
+use headwater_host::platform::provisioning::WORKERS_PATH;
+use headwater_host::platform::releases::Role;
 use headwater_host::{AclOperation, Caller, HttpError, Resource};
 use serde_json::Value;
 
+use crate::group;
 use crate::instance::Instance;
 use crate::store::configs::StoredConnector;
 use crate::worker::Worker;
@@ -38,6 +41,7 @@ type Result<T, E = HttpError> = std::result::Result<T, E>;
 
 pub(crate) fn router(instance: Arc<Instance>) -> Router {
     instance.context.add_report("connect", &instance, report::collect);
+    instance.context.add_peer_list(Role::ConnectWorker, &instance, group::peers::list);
     let routes = [
         ("/health", get(admin::health)),
         ("/admin/loggers", get(admin::loggers)),
@@ -75,6 +79,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connectors/{name}/fence", put(internal)),
         ("/connectors/{name}/tasks/{task}/status", get(status::task)),
         ("/connectors/{name}/tasks/{task}/restart", post(status::restart_task)),
+        ("/provisioning/workers", get(provisioning::workers)),
         ("/provisioning/source", post(provisioning::source)),
         ("/provisioning/sink", post(provisioning::sink)),
         ("/provisioning/connectors/{name}", delete(provisioning::remove)),
@@ -108,7 +113,8 @@ async fn authorize(
 ) -> Result<Response> {
     let path = path.as_str().trim_end_matches('/');
     let is_read = [Method::GET, Method::HEAD].contains(request.method());
-    let is_public = path.is_empty() || path == "/health" || path.starts_with("/connector-plugins");
+    let is_public =
+        ["", "/health", WORKERS_PATH].contains(&path) || path.starts_with("/connector-plugins");
     let is_list = path == "/connectors" && !parameters.all("expand").any(|it| it == "info");
     let is_status =
         is_list || ["/status", "/topics", "/gaps"].iter().any(|end| path.ends_with(end));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::Path;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::{Extension, Json};
 use headwater_client::shared::LogEntry;
 use headwater_connect_data::{ConnectError, Properties};
@@ -20,6 +20,7 @@ use headwater_host::platform::json::{from_object, to_sorted};
 use headwater_host::platform::provisioning::{
     ExclusionRequest, OWNER, Plan, SinkRequest, SourceRequest,
 };
+use headwater_host::platform::releases::Peer;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -44,6 +45,12 @@ const REMOVAL_RETRY_TIME: Duration = Duration::from_secs(5);
 const REMOVAL_PAUSE: Duration = Duration::from_millis(200);
 
 type PlanResponse = (Option<Extension<Effect>>, Json<Plan>);
+
+/// Any user may read it, because SQL asks before a statement of any user writes a new format.
+pub(super) async fn workers(instance: State, headers: HeaderMap) -> Json<Vec<Peer>> {
+    let caller = headers.get(header::AUTHORIZATION).cloned();
+    Json(crate::group::peers::list(instance.0, caller).await)
+}
 
 pub(super) async fn source(instance: State, body: Bytes) -> Result<PlanResponse> {
     let request: SourceRequest = parse(&body)?;

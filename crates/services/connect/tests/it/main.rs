@@ -8,6 +8,7 @@ mod errors;
 mod gaps;
 mod lifecycle;
 mod recovery;
+mod releases;
 mod safety;
 mod sinks;
 mod sources;
