@@ -10,6 +10,7 @@ import binlog_source
 import collations
 import column_lists
 import column_types
+import converted
 import damaged_topics
 import domains
 import entrances
@@ -44,6 +45,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "mariadb": partial(binlog_source.run, "mariadb"),
     "kills": recovery.kills,
     "restore": recovery.restore,
+    "converted": converted.run,
     "released": released.run,
     "hidden": hidden_changes.run,
     "polling": application.run_polling,

@@ -8,6 +8,7 @@ import shutil
 from collections.abc import Callable
 from pathlib import Path
 
+from converted import has_collations
 from shop import WAIT_S, REVENUE, Node, Shop
 
 from harness.paths import HEADWATER
@@ -69,31 +70,13 @@ def only_another_producer_is_reported(node: Node, shop: Shop) -> None:
     sinks_equal_the_database(shop)
 
 
-def one_statement_gives_whole_transactions(node: Node, shop: Shop) -> None:
-    explain = "EXPLAIN CREATE MATERIALIZED VIEW other AS SELECT * FROM leaders;"
-    statement = "ALTER SOURCE SHOP ENABLE WHOLE TRANSACTIONS"
-    node.shows(explain, statement)
-    must("-cuts" not in node.sql("SHOW ALL TOPICS;"), "the upgrade alone has created a cut topic")
-
-    output = node.sql(f"{statement}; {statement};")
-    must("has not reached" not in output, f"the statement has not waited for the views: {output}")
-    node.shows(explain, "Consistency: whole transactions of the source SHOP")
+def the_upgrade_gives_whole_transactions(node: Node, shop: Shop) -> None:
+    node.shows("EXPLAIN CREATE MATERIALIZED VIEW other AS SELECT * FROM leaders;", "Consistency: whole transactions of the source SHOP")
+    eventually(lambda: must(has_collations(node), "the catalog has no collations"), WAIT_S, 0.5)
     shop.sql("UPDATE orders SET total = total + 2 WHERE id > 9")
     node.sql("".join(f"REFRESH MATERIALIZED VIEW {name};" for name in VIEWS))
     sinks_equal_the_database(shop)
     node.must_become_healthy()
-
-
-def the_release_reads_what_this_build_has_added(node: Node, shop: Shop) -> None:
-    node.sql("CREATE MATERIALIZED VIEW added AS SELECT id FROM orders; SELECT count(*) FROM added; DROP MATERIALIZED VIEW added DELETE TOPIC;")
-    for binary in [os.environ["RELEASED_BINARY"], HEADWATER]:
-        node.stop()
-        node.command[0] = binary
-        node.start()
-        shop.sql("UPDATE orders SET total = total + 3 WHERE id > 11")
-        sinks_equal_the_database(shop)
-    must("not a command" not in node.said(), "the release warns of a record of the catalog")
-    node.sql("".join(f"REFRESH MATERIALIZED VIEW {name};" for name in VIEWS))
 
 
 def the_changelogs_restore_the_state(node: Node, shop: Shop) -> None:
@@ -121,7 +104,7 @@ def drop_removes_what_the_release_created(node: Node, shop: Shop) -> None:
 
 
 STEPS: list[Callable[[Node, Shop], None]] = [the_release_creates_a_pipeline, this_build_continues_after_a_kill, only_another_producer_is_reported,
-                                             one_statement_gives_whole_transactions, the_release_reads_what_this_build_has_added, the_changelogs_restore_the_state,
+                                             the_upgrade_gives_whole_transactions, the_changelogs_restore_the_state,
                                              the_replaced_view_is_replaced_again, drop_removes_what_the_release_created]
 
 

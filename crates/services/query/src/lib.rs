@@ -9,14 +9,14 @@
 //! | `postgres/` | the PostgreSQL entrance: connections, transactions, prepared statements and cursors |
 //! | `present.rs` | a statement's result as messages and tables |
 //! | `statements/` | one statement: authorization, its effects, and its result |
-//! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect |
+//! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect, and the conversion of stored ones |
 //! | `statements/definition/` | compares the scripts of `headwater apply` with the catalog, and exports it |
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
 //! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, indexes, replacement and cleanup |
 //! | `persistent/freshness/` | whether a view is building, current, behind or stopped, and the waits of SELECT and REFRESH |
 //! | `topics/` | creates topics, inspects their settings, offsets and damage, and reads and samples ranges |
 //! | `engine/` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
-//! | `server/` | the state that all requests share, including the running queries |
+//! | `server/` | the state that all requests share, including the running queries; `peers.rs` announces this server and finds the others |
 //! | `catalog/` | streams, tables, types and plans, following the catalog topic |
 //! | `catalog/owners/` | the user who created each of them; pauses or reports a query, source or sink whose owner has lost a right |
 //! | `diagnostics/` | the policy for records that a query cannot use, their log, and the counts of warnings |
@@ -24,9 +24,10 @@
 //! | `ksql/` | the results of statements, and the other bodies of ksqlDB's resources |
 //!
 //! **Invariants.** A SQL command takes effect only on the catalog version against which it was
-//! planned and authorized. A transient query reads with its caller's credentials, and no faster
+//! planned and authorized, and is written only if all running servers and Connect workers read its
+//! version. A transient query reads with its caller's credentials, and no faster
 //! than the client reads the response. Only persistent queries access users' topics as the
-//! services' principal. No topic is created before the first command. When hosted with other
+//! services' principal. No topic or group is created before the first command. When hosted with other
 //! services, the SQL service starts no connection or thread before its first request.
 //!
 //! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka
@@ -59,7 +60,8 @@ use catalog::{CatalogLog, owners};
 use ksql::{DELIMITED, V1_JSON};
 use persistent::freshness::builds;
 use persistent::{cleanup, replacement, sink_denials};
-use server::Server;
+use server::{Server, peers};
+use statements::conversion;
 
 /// The definition of the SQL service.
 pub const SQL: Service = Service {
@@ -105,6 +107,10 @@ fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
     server
         .context
         .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(server), states, stop));
+    server.context.spawn("peers", |stop| peers::run(Arc::clone(server), Arc::clone(log), stop));
+    server
+        .context
+        .spawn("conversion", |stop| conversion::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("builds", |stop| builds::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
 }

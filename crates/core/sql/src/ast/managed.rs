@@ -60,7 +60,6 @@ pub enum ManageAction {
     },
     /// Ends the gap with this id, and changes no data.
     Acknowledge(String),
-    EnableWholeTransactions,
     SetUrl(DatabaseUrl),
     SetPaused(bool),
     Adopt,

@@ -23,10 +23,8 @@ pub enum Consistency<'a> {
     },
     /// The view reads nothing, or only other such views. Its rows fit every state of a database.
     WithoutInput,
-    /// The view can show part of a transaction, because this source was created by release 0.4.0.
-    SourceWithoutCuts(&'a SourceOrSink),
     SeveralSources,
-    /// An input is neither a captured table nor a view of those.
+    /// An input is neither a table of a source that writes cuts nor a view of those.
     OtherInput,
     Partitioned,
 }
@@ -70,8 +68,7 @@ impl Catalog {
 
                     upstream.insert(input.topic.clone(), writer);
                     match &known[&*writer.id] {
-                        Consistency::WholeTransactions { source, .. }
-                        | Consistency::SourceWithoutCuts(source) => *source,
+                        Consistency::WholeTransactions { source, .. } => *source,
                         Consistency::SeveralSources => return Consistency::SeveralSources,
                         _ => return Consistency::OtherInput,
                     }
@@ -85,7 +82,7 @@ impl Catalog {
             [source] if source.writes_cuts => {
                 Consistency::WholeTransactions { source, upstream, independent }
             }
-            [source] => Consistency::SourceWithoutCuts(source),
+            [_] => Consistency::OtherInput,
             [] => Consistency::WithoutInput,
             _ => Consistency::SeveralSources,
         }
@@ -100,20 +97,12 @@ impl fmt::Display for Consistency<'_> {
             Self::WholeTransactions { source, .. } => {
                 write!(out, "Consistency: whole transactions of the source {}", source.name)
             }
-            Self::SourceWithoutCuts(SourceOrSink { name, .. }) => write!(
-                out,
-                "{EVENTUAL} the source is of release 0.4.0. For whole transactions, run ALTER \
-                 SOURCE {name} ENABLE WHOLE TRANSACTIONS"
-            ),
             Self::WithoutInput => {
                 write!(out, "Consistency: independent of all data, because the view reads no table")
             }
             Self::SeveralSources => write!(out, "{EVENTUAL} the view reads several sources"),
             Self::OtherInput => {
-                write!(
-                    out,
-                    "{EVENTUAL} an input is neither a source's table nor a view with whole transactions"
-                )
+                write!(out, "{EVENTUAL} an input does not have the whole transactions of a source")
             }
             Self::Partitioned => write!(
                 out,

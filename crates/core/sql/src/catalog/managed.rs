@@ -27,7 +27,8 @@ pub struct SourceOrSink {
     pub database: String,
     /// A source's tables, or the one table of a sink.
     pub tables: Vec<TableMapping>,
-    /// Whether the source writes cuts, with which its views show only whole transactions.
+    /// Whether the source writes cuts, with which its views show only whole transactions. A
+    /// server converts a stored source that does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub writes_cuts: bool,
 }

@@ -54,12 +54,11 @@ impl Cursor<'_, '_> {
 
     pub(super) fn alter_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
         type Rule = fn(&mut Cursor<'_, '_>) -> Result<ManageAction>;
-        const OF_SOURCES: [(&str, Rule); 5] = [
+        const OF_SOURCES: [(&str, Rule); 4] = [
             ("ADD", |it| it.table_list(Cursor::source_table).map(ManageAction::AddTables)),
             ("DROP", |it| it.drop_tables()),
             ("REFRESH", |_| Ok(ManageAction::Refresh)),
             ("REPAIR", |it| it.repair_source()),
-            ("ENABLE WHOLE TRANSACTIONS", |_| Ok(ManageAction::EnableWholeTransactions)),
         ];
         const OF_SINKS: [(&str, Rule); 1] =
             [("REPAIR", |_| Ok(ManageAction::Repair { gap: None, is_forced: false }))];

@@ -241,7 +241,7 @@ fn the_stored_views_of_a_source_get_whole_transactions_with_its_cuts() {
 
     let stored = include_str!("../../testdata/views/stored-pipeline.jsonl");
     stored.lines().take(3).for_each(|line| apply(&mut world, line));
-    assert!(consistency(&world, "REVENUE").ends_with("SHOP ENABLE WHOLE TRANSACTIONS"));
+    assert!(consistency(&world, "REVENUE").starts_with("Consistency: eventual, because an input"));
 
     apply(&mut world, include_str!("../../testdata/views/stored-cuts.jsonl"));
     assert_eq!(
@@ -270,12 +270,12 @@ fn the_stored_views_of_a_source_get_whole_transactions_with_its_cuts() {
         ("V1", "SELECT total FROM revenue UNION SELECT total FROM orders", "whole transactions of"),
         ("V2", "SELECT total FROM v1 UNION SELECT total FROM sales", "several sources"),
         ("V3", "SELECT * FROM v2", "several sources"),
-        ("V4", "SELECT total FROM v1 UNION SELECT id FROM plain", "neither"),
+        ("V4", "SELECT total FROM v1 UNION SELECT id FROM plain", "an input does not have"),
         ("V5", "SELECT id FROM wide", "each partition of the view at a commit of its own"),
         ("V6", "VALUES (1), (2)", "independent of all data"),
         ("V7", "SELECT column1 AS n FROM v6", "independent of all data"),
         ("V8", "SELECT total FROM orders JOIN v7 ON id = n", "whole transactions of"),
-        ("V9", "SELECT id FROM plain JOIN v7 ON id = n", "neither"),
+        ("V9", "SELECT id FROM plain JOIN v7 ON id = n", "an input does not have"),
     ] {
         world.execute(&format!("CREATE MATERIALIZED VIEW {view} AS {query};")).expect(query);
         assert!(consistency(&world, view).contains(expected), "{query}");

@@ -206,12 +206,6 @@ impl OffsetMetadata {
         self.entries(CUT_PREFIX).any(|(name, number)| name == SPLIT_NOTE && number != 0)
     }
 
-    /// Whether the task follows cuts, and has committed at one.
-    #[doc(hidden)]
-    pub fn is_at_cut(&self) -> bool {
-        self.entries(CUT_PREFIX).any(|entry| entry == (SPLIT_NOTE, 0))
-    }
-
     /// The task's counters that are above zero. Each name ends with the task's partition.
     #[doc(hidden)]
     pub fn counters(&self) -> impl Iterator<Item = (&str, u64)> {

@@ -1,6 +1,6 @@
 //! The damage of a persistent query that a user has accepted, so that it raises no alarm.
 //!
-//! It is a record of the catalog topic, but no command, so a server of an earlier release skips it.
+//! It is a record of the catalog topic, but no command.
 
 use std::collections::BTreeMap;
 

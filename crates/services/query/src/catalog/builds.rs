@@ -1,18 +1,17 @@
 //! The views and captured tables that have not had a complete result yet.
 //!
 //! A command begins a build, and a [`BuildEnd`] ends it. That is a record of the catalog topic, but
-//! no command. To release 0.4.0 it looks like a command whose sequence number is taken, which a
-//! server skips without a warning.
+//! no command.
 
 use std::collections::BTreeMap;
 
 use headwater_sql::{Change, Collection};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// By the name of a view or table, the sequence number of the command that created it.
 pub(crate) type Builds = BTreeMap<String, u64>;
 
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize)]
 pub(crate) struct BuildEnd {
     /// The name of the view or table.
     pub built: String,
@@ -21,15 +20,6 @@ pub(crate) struct BuildEnd {
 }
 
 impl BuildEnd {
-    /// The record's value, with the fields that a command needs.
-    pub(super) fn encode(&self) -> Vec<u8> {
-        let value = serde_json::json!({
-            "built": self.built, "sequence": self.sequence,
-            "nonce": 0, "user": "", "commandId": "", "message": "", "statement": "", "command": {},
-        });
-        value.to_string().into_bytes()
-    }
-
     pub(super) fn apply(&self, builds: &mut Builds) {
         if builds.get(&self.built) == Some(&self.sequence) {
             builds.remove(&self.built);

@@ -1,7 +1,6 @@
 //! CREATE INDEX and DROP INDEX in the catalog topic.
 //!
-//! Their records are no commands, so a server of an earlier release skips them, and goes on
-//! applying the later statements.
+//! Their records are no commands, so they take no sequence number.
 
 use headwater_sql::{Catalog, Index};
 use serde::{Deserialize, Serialize};

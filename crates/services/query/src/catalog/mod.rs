@@ -12,11 +12,13 @@ pub(crate) mod owners;
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use axum::http::HeaderValue;
 use headwater_client::shared::{LogEntry, TopicLog};
-use headwater_host::Context;
+use headwater_host::platform::releases::Refusal;
+use headwater_host::{Context, HttpError};
 use headwater_sql::{Catalog, Change, Command};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -27,6 +29,7 @@ use crate::catalog::builds::{BuildEnd, Builds};
 use crate::catalog::indexes::IndexRecord;
 use crate::catalog::owners::{Owner, OwnerUpdate, Owners};
 use crate::failure::{Failure, Result};
+use crate::mutex::lock;
 
 /// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so
 /// that the error response can name the cause.
@@ -101,6 +104,15 @@ impl Entry {
             command,
         })
     }
+
+    /// The command's version in the topic, which a conversion at load does not change.
+    fn stored_version(&self) -> u32 {
+        #[derive(Deserialize)]
+        struct Versioned {
+            version: u32,
+        }
+        serde_json::from_str::<Versioned>(self.command.get()).map_or(0, |it| it.version)
+    }
 }
 
 /// The user and the catalog sequence number of the command that created a persistent query.
@@ -122,6 +134,8 @@ pub(crate) struct State {
     /// The nonce of each applied catalog command, by sequence number. A writer compares it with its
     /// own to learn whether its command took effect.
     nonces: Vec<u64>,
+    /// The highest version with which an applied command is stored.
+    pub format_level: u32,
     /// The creating user, command sequence number and restart count of each persistent query, by
     /// query id.
     pub origins: BTreeMap<String, Origin>,
@@ -210,6 +224,7 @@ impl State {
     }
 
     fn note(&mut self, command: &Command, entry: Entry) {
+        self.format_level = self.format_level.max(entry.stored_version());
         let Entry { sequence, user, .. } = entry;
         let ended = self.origins.extract_if(.., |id, _| self.catalog.query(id).is_none());
         self.terminated.extend(ended.map(|(id, origin)| application(origin.sequence, &id)));
@@ -254,7 +269,10 @@ impl State {
 }
 
 pub(crate) struct CatalogLog {
+    context: Context,
     log: TopicLog,
+    /// Set while a server of an unsupported release runs.
+    refusal: Mutex<Option<Refusal>>,
     state: watch::Receiver<Arc<State>>,
     /// A lock that lets this server write one catalog change at a time, so that only changes from
     /// different servers can conflict.
@@ -277,7 +295,13 @@ impl CatalogLog {
                 Arc::make_mut(state).apply(record.value.as_deref().unwrap_or_default())
             });
         });
-        Ok(CatalogLog { log: log.await?, state, turn: tokio::sync::Mutex::default() })
+        Ok(CatalogLog {
+            context: context.clone(),
+            log: log.await?,
+            refusal: Mutex::default(),
+            state,
+            turn: tokio::sync::Mutex::default(),
+        })
     }
 
     pub(crate) fn subscribe(&self) -> watch::Receiver<Arc<State>> {
@@ -313,7 +337,8 @@ impl CatalogLog {
 
     pub(crate) async fn end_build(&self, end: &BuildEnd) -> Result<()> {
         let key = format!("built-{}-{}", end.sequence, end.built);
-        self.log.write(LogEntry::put(key, end.encode())).await?;
+        let value = serde_json::to_vec(end).expect("it has only string keys");
+        self.log.write(LogEntry::put(key, value)).await?;
         Ok(())
     }
 
@@ -333,12 +358,41 @@ impl CatalogLog {
         Ok(())
     }
 
+    pub(crate) fn set_refusal(&self, refusal: Option<Refusal>) {
+        let earlier = std::mem::replace(&mut *lock(&self.refusal), refusal.clone());
+        if let Some(reason) = refusal.filter(|it| earlier.as_ref() != Some(it)) {
+            tracing::error!(%reason, "this server refuses to change the SQL catalog");
+        }
+    }
+
+    /// The gate of every command (decision 163). `caller` has the credentials of its statement.
+    pub(crate) async fn admit(
+        &self,
+        format_level: u32,
+        caller: Option<&HeaderValue>,
+    ) -> Result<()> {
+        let refusal = lock(&self.refusal).clone();
+        if let Some(refusal) = refusal {
+            return Err(HttpError::from(refusal).into());
+        }
+
+        // A server that does not read the catalog's level has already stopped to follow it.
+        if format_level > self.current().format_level {
+            self.context.require_format_level(format_level, caller).await?;
+        }
+        Ok(())
+    }
+
     /// Appends the entry that `decide` derives from the latest state, and returns its sequence
     /// number. It decides again if another change comes first.
-    pub(crate) async fn update(&self, decide: impl Fn(&State) -> Result<Entry>) -> Result<u64> {
+    pub(crate) async fn update(
+        &self,
+        caller: Option<&HeaderValue>,
+        decide: impl Fn(&State) -> Result<Entry>,
+    ) -> Result<u64> {
         for _ in 0..MAX_ATTEMPTS {
             let entry = decide(&*self.complete().await?)?;
-            if self.append(&entry).await? {
+            if self.append(&entry, caller).await? {
                 return Ok(entry.sequence);
             }
         }
@@ -347,7 +401,8 @@ impl CatalogLog {
 
     /// Appends a catalog change to the catalog topic. Returns false if a concurrent change took its
     /// sequence number first, so that it has no effect.
-    pub(crate) async fn append(&self, entry: &Entry) -> Result<bool> {
+    pub(crate) async fn append(&self, entry: &Entry, caller: Option<&HeaderValue>) -> Result<bool> {
+        self.admit(entry.stored_version(), caller).await?;
         let value = serde_json::to_vec(entry).expect("an entry has only string keys");
         self.log
             .write(LogEntry::put(format!("{}-{:016x}", entry.sequence, entry.nonce), value))
@@ -398,13 +453,14 @@ mod tests {
         let building = |stored: &str| Vec::from_iter(replay(stored.lines()).builds.into_keys());
 
         assert_eq!(building(stored), ["TOTALS"]);
-        let end = BuildEnd { built: "ORDERS".to_owned(), sequence: 0 }.encode();
-        let end = String::from_utf8(end).expect("JSON is text");
-        assert!(stored.lines().any(|line| line == end), "{end}");
-        assert!(serde_json::from_str::<Entry>(&end).is_ok(), "release 0.4.0 would warn");
+        let end = stored.lines().find(|line| line.contains(r#""built":"ORDERS""#)).expect("an end");
+        let written = BuildEnd { built: "ORDERS".to_owned(), sequence: 0 };
+        let written = serde_json::to_string(&written).expect("it has only string keys");
+        assert_eq!(written, r#"{"built":"ORDERS","sequence":0}"#);
+        assert_eq!(building(&stored.replace(end, &written)), ["TOTALS"]);
 
         let of_earlier_table =
-            stored.replace(&end, &end.replace(r#""sequence":0"#, r#""sequence":9"#));
+            stored.replace(end, &end.replace(r#""sequence":0"#, r#""sequence":9"#));
         assert_eq!(building(&of_earlier_table), ["ORDERS", "TOTALS"]);
         assert!(building(&stored.replace(r#""beginsBuilds":true,"#, "")).is_empty());
     }
@@ -419,7 +475,7 @@ mod tests {
         assert_eq!((&*index.name, index.id, index.is_unique), ("SECOND", u64::MAX, true));
         assert_eq!(index.columns[0].to_string(), "N DESC NULLS LAST");
 
-        // Release 0.4.0 skips what is no command.
+        // The records of indexes are no commands.
         assert_eq!(state.sequence(), 3);
         assert!(stored.into_iter().all(|line| serde_json::from_str::<Entry>(line).is_err()));
     }

@@ -24,7 +24,7 @@ use crate::ksql::{
     InfoResponse, InsertArguments, SUCCESS, ServerInfo, V1_JSON,
 };
 use crate::persistent::freshness::catch_up;
-use crate::persistent::{report, views};
+use crate::persistent::report;
 use crate::present;
 use crate::server::{Call, Server};
 use crate::statements::definition::{self, export::export};
@@ -57,9 +57,9 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route("/definition", get(async |call: Call| export(&call).await.map(Json)))
         .route("/definition/plan", post(plan_definition))
         .route("/definition/apply", post(apply_definition))
-        .route(views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
+        // Servers that announce no release ask for this before they create a view.
+        .route("/ksql/command-version", get(async || Json(headwater_sql::PLAN_VERSION)))
         .route(pull::STORE_PATH, post(pull::serve))
-        .route(pull::PAGE_PATH, post(pull::serve_page))
         .route(catch_up::DRAIN_PATH, post(catch_up::serve_drain))
         .route(snapshot::OPEN_PATH, post(snapshot::serve_open))
         .route(snapshot::READ_PATH, post(snapshot::serve_read))

@@ -2,15 +2,11 @@
 //! database end (decision 152).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use headwater_client::ErrorCode;
 use headwater_sql::{Consistency, NewTopic, PersistentQuery, SourceOrSink};
 use headwater_streams::CutTopics;
-use headwater_streams::topology::OffsetMetadata;
-use tokio::time::{Instant, sleep, timeout_at};
 
-use super::offsets::committed;
 use crate::catalog::State;
 use crate::failure::Result;
 use crate::server::Server;
@@ -23,8 +19,6 @@ const TOPIC_SETTINGS: [(&str, &str); 4] = [
     ("retention.bytes", "16777216"),
     ("segment.bytes", "8388608"),
 ];
-
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The cut topics of a view's query, each without the prefix of the service's topics.
 #[derive(PartialEq)]
@@ -107,36 +101,4 @@ pub(crate) async fn delete_source_topic(server: &Server, source: &SourceOrSink) 
         Err(error) if !error.is(ErrorCode::UnknownTopicOrPartition) => Err(error.into()),
         _ => Ok(()),
     }
-}
-
-/// Waits until the running views with whole transactions of `source` have committed at a cut.
-/// Returns the names of those that have not by `deadline`.
-pub(crate) async fn await_whole_commits<'a>(
-    server: &Server,
-    state: &'a State,
-    source: &SourceOrSink,
-    deadline: Instant,
-) -> Vec<&'a str> {
-    let mut late = Vec::new();
-    for query in state.catalog.queries().filter(|query| query.is_active()) {
-        let follows = CutLinks::of(state, query).is_some_and(|it| it.source == of_source(source));
-        let Some(view) = query.plan.sink.as_ref().filter(|_| follows) else { continue };
-
-        let application = state.application(&query.id);
-        let until_whole = async {
-            while !is_at_cut(server, &application).await {
-                sleep(POLL_INTERVAL).await;
-            }
-        };
-
-        // Each view is asked once, also after the deadline.
-        let deadline = deadline.max(Instant::now() + POLL_INTERVAL);
-        late.extend(timeout_at(deadline, until_whole).await.err().map(|_| view.name.as_str()));
-    }
-    late
-}
-
-async fn is_at_cut(server: &Server, application: &str) -> bool {
-    let offsets = committed(server, application).await.unwrap_or_default();
-    offsets.values().filter_map(|it| OffsetMetadata::decode(&it.metadata)).any(|it| it.is_at_cut())
 }

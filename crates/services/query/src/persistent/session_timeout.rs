@@ -18,9 +18,6 @@ const BROKER_MINIMUMS: [&str; 2] =
 
 const SHORT_TIMEOUT_MS: u64 = 6_000;
 const SHORT_INTERVAL_MS: u64 = 1_000;
-/// The values to try if the brokers refuse the short ones and their minimums are unknown. Nodes
-/// that `headwater start` of release 0.4.0 runs accept them.
-const FALLBACK_MS: [u64; 2] = [10_000, 2_000];
 
 /// The `config_source` code in a DescribeConfigs response for a value that is set on the group
 /// itself.
@@ -80,14 +77,7 @@ async fn set(admin: &SharedAdmin, id: String) -> Result<()> {
 
     let interval_ms = SHORT_INTERVAL_MS.max(min_interval_ms.unwrap_or(0));
     let interval_ms = current[1].value_ms.map_or(interval_ms, |now_ms| now_ms.min(interval_ms));
-    let change = async move |admin: &Admin| {
-        let outcome = alter(admin, group.clone(), Some([timeout_ms, interval_ms])).await;
-        if outcome.is_err() && min_timeout_ms.is_none() {
-            return alter(admin, group, Some(FALLBACK_MS)).await;
-        }
-        outcome
-    };
-    admin.run(change).await?
+    admin.run(async move |admin| alter(admin, group, Some([timeout_ms, interval_ms])).await).await?
 }
 
 async fn has_members(admin: &Admin, id: String) -> Result<bool> {

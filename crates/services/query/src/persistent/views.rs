@@ -1,30 +1,25 @@
 //! What a materialized view needs beyond other persistent queries: the checks before its creation,
 //! and the report of the rows that it cannot compute.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use axum::http::{Method, StatusCode};
-use futures_util::future::join_all;
 use headwater_client::ErrorCode;
 use headwater_sql::{
-    Collection, CollectionKind, Format, Host, NewTopic, PLAN_VERSION, PersistentQuery, Prepared,
-    Type, ViewFailures, WarningCode,
+    Collection, CollectionKind, Format, Host, NewTopic, PersistentQuery, Prepared, Type,
+    ViewFailures, WarningCode,
 };
 use tokio::time::timeout;
 
 use crate::catalog::State;
 use crate::diagnostics::warnings::QueryWarning;
 use crate::failure::{Failure, Result};
-use crate::server::{Call, Server, address};
+use crate::server::{Call, Server};
 use crate::topics::offsets::ranges;
 use crate::topics::scan::newest_record;
 use crate::topics::table_topics::old_results;
 use crate::topics::topic_settings::TopicSettings;
 use crate::topics::{damage, new_topics};
 
-/// The internal HTTP path at which a server gives the highest command version that it can apply.
-pub(crate) const VERSION_PATH: &str = "/ksql/command-version";
 /// Kafka's default of `delete.retention.ms`.
 const DEFAULT_TOMBSTONE_RETENTION_MS: &str = "86400000";
 const CHECK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -44,7 +39,6 @@ pub(crate) async fn check_creation(
         require_complete(&call.server, query, input).await?;
     }
 
-    check_servers(call, state, host).await?;
     match &query.plan.sink {
         Some(sink) if prepared.create_topic.is_none() && query.replacement.is_none() => {
             use_existing_topic(call, &sink.topic).await
@@ -174,60 +168,6 @@ async fn use_existing_topic(call: &Call, topic: &str) -> Result<()> {
         Err(_) if is_compacted => Ok(()),
         outcome => outcome,
     }
-}
-
-/// Refuses a command that would block the catalog of a running server. Servers know each other
-/// as members of their queries' groups.
-pub(crate) async fn check_servers(call: &Call, state: &State, host: &dyn Host) -> Result<()> {
-    let context = &call.server.context;
-    let active = state.catalog.queries().filter(|query| !query.paused);
-    let groups: Vec<_> = active.map(|it| call.server.name(&state.application(&it.id))).collect();
-    let admin = context.clients().admin()?;
-    let groups = admin.run(async move |admin| admin.describe_streams_groups(&groups).await).await?;
-
-    let members = groups.into_iter().flat_map(|(_, group)| group).flat_map(|group| group.members);
-    let endpoints = members.filter_map(|member| member.user_endpoint);
-    let mut addresses: BTreeSet<_> = endpoints.map(|it| address(&it.host, it.port)).collect();
-    if addresses.is_empty() {
-        addresses = idle_servers(call).await;
-    }
-    addresses.remove(&context.advertised_address().to_string());
-
-    for address in addresses {
-        let url = format!("{}://{address}{VERSION_PATH}", context.scheme());
-        match timeout(CHECK_TIMEOUT, call.send(Method::GET, &url, None)).await {
-            Ok(Ok((StatusCode::OK, known))) if known.as_u64() >= Some(PLAN_VERSION.into()) => {}
-            Ok(Ok((StatusCode::OK | StatusCode::NOT_FOUND, _))) => {
-                return Err(Failure::statement(format!(
-                    "The SQL server {address} is of an earlier release. Upgrade it before you \
-                     create a materialized view, a source or a sink."
-                )));
-            }
-            _ => host.warn(format!(
-                "The SQL server {address} has not given its version. If it is of an earlier \
-                 release, it applies no further statement until it is upgraded."
-            )),
-        }
-    }
-    Ok(())
-}
-
-/// The other SQL servers of this catalog whose processes also run Connect or the registry. Without a
-/// query, a server of an earlier release leaves no other trace in the cluster.
-async fn idle_servers(call: &Call) -> BTreeSet<String> {
-    let context = &call.server.context;
-    let report = timeout(CHECK_TIMEOUT, context.other_reports()).await.unwrap_or_default();
-    let mut candidates =
-        BTreeSet::from_iter(report.services.into_iter().flat_map(|it| it.instances));
-    candidates.remove(&context.advertised_address().to_string());
-
-    let checks = candidates.into_iter().map(|address| async move {
-        let url = format!("{}://{address}/info", context.scheme());
-        let (_, info) =
-            timeout(CHECK_TIMEOUT, call.send(Method::GET, &url, None)).await.ok()?.ok()?;
-        (info["KsqlServerInfo"]["ksqlServiceId"] == call.server.service_id).then_some(address)
-    });
-    join_all(checks).await.into_iter().flatten().collect()
 }
 
 /// The warning about the rows that a view cannot compute now. It ends when those rows change.

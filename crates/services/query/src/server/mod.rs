@@ -2,6 +2,7 @@
 
 pub(crate) mod connector_statuses;
 mod instances;
+pub(crate) mod peers;
 pub(crate) mod recent;
 pub(crate) mod snapshots;
 pub(crate) mod split_commits;
@@ -18,6 +19,7 @@ use axum::http::request::Parts;
 use axum::http::{Extensions, HeaderValue, Method, Request, StatusCode, header};
 use headwater_client::shared::SharedProducer;
 use headwater_host::metrics_text::{Kind, Text};
+use headwater_host::platform::releases::Role;
 use headwater_host::{AclOperation, Caller, Context, Login, Resource};
 use headwater_streams::Pool;
 use serde_json::Value;
@@ -165,6 +167,7 @@ impl Server {
             false => server.context.spawn("resume", resume),
         }
 
+        server.context.add_peer_list(Role::SqlServer, &server, peers::list);
         server.context.add_metrics(move |text| {
             measured.upgrade().iter().for_each(|server| server.write_metrics(text))
         });
@@ -323,10 +326,19 @@ impl FromRequestParts<Arc<Server>> for Call {
 impl Call {
     /// A statement of a connection whose user has logged in once.
     pub(crate) fn of_login(server: &Arc<Server>, login: &Login) -> Call {
+        Call::new(server, login.caller.clone(), login.authorization.clone())
+    }
+
+    /// Background work that runs as the services' principal.
+    pub(crate) fn of_services(server: &Arc<Server>) -> Call {
+        Call::new(server, server.context.own_caller(), server.context.own_authorization())
+    }
+
+    fn new(server: &Arc<Server>, caller: Caller, authorization: Option<HeaderValue>) -> Call {
         Call {
             server: Arc::clone(server),
-            caller: login.caller.clone(),
-            authorization: login.authorization.clone(),
+            caller,
+            authorization,
             received_at: Instant::now(),
             extensions: Extensions::new(),
             is_read_only: false,

@@ -77,6 +77,7 @@ impl Execution<'_> {
         self.call.require_writable()?;
         let log = self.call.server.catalog().await?;
         let turn = log.turn.lock().await;
+        let caller = self.call.authorization.as_ref();
 
         for _ in 0..MAX_ATTEMPTS {
             let state = log.complete().await?;
@@ -106,6 +107,8 @@ impl Execution<'_> {
                 None => None,
             };
 
+            // The gate is also asked now, so that a refused statement creates nothing.
+            log.admit(prepared.command.version, caller).await?;
             crate::persistent::views::check_creation(self.call, &state, &prepared, &*self.host)
                 .await?;
             self.prepare(&state, &after, &prepared).await?;
@@ -129,7 +132,7 @@ impl Execution<'_> {
                 statement: self.text.to_owned(),
                 ..Entry::new(&state, command_id(self.statement), &prepared.command)?
             };
-            if !log.append(&entry).await? {
+            if !log.append(&entry, caller).await? {
                 continue;
             }
 

@@ -36,6 +36,7 @@ use crate::ksql::entity::{Entity, StatementResult, Warning};
 use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
+pub(crate) use managed::conversion;
 pub(crate) use names::visible_statement;
 pub(crate) use prepared::Plans;
 

@@ -118,7 +118,10 @@ impl Execution<'_> {
             if let Some(error) = instance.filter(|it| it.is_error_permanent).and_then(|it| it.error)
             {
                 let command = Change::Terminate(Some(id.to_owned())).into();
-                log.update(|state| Entry::new(state, command_id(self.statement), &command)).await?;
+                log.update(self.call.authorization.as_ref(), |state| {
+                    Entry::new(state, command_id(self.statement), &command)
+                })
+                .await?;
                 return Err(Failure::statement(format!(
                     "The view is unchanged, because its new query has failed: {error}"
                 )));

@@ -25,9 +25,8 @@ use crate::failure::{Failure, Result};
 use crate::server::{Call, address};
 use snapshot::{StoreScan, TableSnapshot};
 
-/// The internal HTTP paths through which one SQL server reads another server's state stores.
+/// The internal HTTP path at which one SQL server looks up a key in another server's state store.
 pub(crate) const STORE_PATH: &str = "/ksql/store";
-pub(crate) const PAGE_PATH: &str = "/ksql/store/page";
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 const PAGE_BYTES: usize = 256 << 10;
 /// The maximum number of key lookups in one pull query. A key counts once for each partition that
@@ -45,14 +44,6 @@ pub(crate) struct Lookup {
     /// The partition to query; by default the one that the key hashes to.
     #[serde(default)]
     partition: Option<i32>,
-}
-
-#[derive(Serialize, Deserialize)]
-pub(crate) struct PageRequest {
-    table: String,
-    partition: i32,
-    cursor: Vec<u8>,
-    max_bytes: usize,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -247,14 +238,6 @@ impl Table {
         Some(found)
     }
 
-    fn page_here(&self, request: &PageRequest) -> Option<Page<RawRecord>> {
-        let page = tokio::task::block_in_place(|| {
-            self.reader.page(request.partition, &request.cursor, request.max_bytes.min(PAGE_BYTES))
-        })
-        .ok()?;
-        Some(Page { records: records(&self.store, &page.entries)?, next: page.next })
-    }
-
     pub(super) async fn scan(self, call: &Call) -> Option<StoreScan> {
         Some(TableSnapshot::open(call, &self, |_| true).await?.scan())
     }
@@ -268,15 +251,4 @@ fn absent() -> Failure {
 pub(crate) async fn serve(call: Call, Json(lookup): Json<Lookup>) -> Result<Json<Vec<WireRecord>>> {
     let table = Table::authorized(&call, &lookup.table).await?;
     Ok(Json(to_wire(table.find_here(&lookup).await.ok_or_else(absent)?)))
-}
-
-/// Serves one page of another server's scan of a local state store, at [`PAGE_PATH`]. Only
-/// releases up to 0.4.0 scan without a snapshot.
-pub(crate) async fn serve_page(
-    call: Call,
-    Json(request): Json<PageRequest>,
-) -> Result<Json<Page<WireRecord>>> {
-    let Page { records, next } =
-        Table::authorized(&call, &request.table).await?.page_here(&request).ok_or_else(absent)?;
-    Ok(Json(Page { records: to_wire(records), next }))
 }

@@ -24,5 +24,6 @@ mod table_topics;
 mod tables;
 mod transient;
 mod unusable;
+mod upgrades;
 mod views;
 mod warnings;

@@ -59,7 +59,8 @@ fn a_query_starts_at_its_statement_survives_bad_records_and_restarts_and_leaves_
         || topics(&broker),
         ["_headwater-sql-default_-catalog", "default_ksql_processing_log", "orders"],
     );
-    assert_eq!(block_on(admin(&broker).list_groups()).unwrap(), []);
+    let groups = block_on(admin(&broker).list_groups()).unwrap();
+    assert_eq!(Vec::from_iter(groups.iter().map(|it| &it.id)), ["_headwater-sql-default_-servers"]);
 }
 
 #[test]

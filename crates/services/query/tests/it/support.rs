@@ -8,7 +8,7 @@ use axum::http::Request;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::Record;
 use headwater_client::shared::{SharedAdmin, SharedProducer};
-use headwater_host::{Host, Options, Peers};
+use headwater_host::{Host, Options, Peers, Service};
 use headwater_query::SQL;
 use headwater_registry::REGISTRY;
 use headwater_serdes::block_on;
@@ -102,6 +102,11 @@ pub struct Reply<'a> {
 
 impl Server {
     pub fn open(options: &Options) -> Server {
+        Server::of(&SQL, options)
+    }
+
+    /// `sql` is a variant of the SQL service.
+    pub fn of(sql: &'static Service, options: &Options) -> Server {
         let directory = TempDir::new("sql");
         let options = options.clone().set("headwater.services.dir", directory.to_str().unwrap());
         let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -111,9 +116,13 @@ impl Server {
             .unwrap();
         Server {
             runtime,
-            host: Host::open(&[&SQL, &REGISTRY], &options).unwrap(),
+            host: Host::open(&[sql, &REGISTRY], &options).unwrap(),
             _directory: directory,
         }
+    }
+
+    pub fn address(&self) -> &str {
+        self.host.url().split_once("://").unwrap().1
     }
 
     pub fn client(&self) -> Client<'_> {

@@ -132,7 +132,7 @@ pub(super) const ROWS: &[Suite] = &[
                       failovers-postgresql failovers-mysql stopped-postgresql stopped-mysql \
                       stopped-mariadb columns-postgresql columns-mysql columns-mariadb \
                       remedies-postgresql remedies-mysql remedies-mariadb polling retained hidden \
-                      damage kills restore",
+                      damage kills restore converted",
             },
         }],
         ..DEFAULTS

@@ -208,7 +208,7 @@ impl Switcher {
             }
 
             let command_id = format!("table/`{}`/switch", self.view.name);
-            if log.append(&Entry::new(&state, command_id, &command)?).await? {
+            if log.append(&Entry::new(&state, command_id, &command)?, None).await? {
                 return Ok(true);
             }
         }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use axum::http::{Method, StatusCode};
+use axum::http::Method;
 use headwater_host::platform::connect::ConnectorStatus;
 use headwater_host::platform::provisioning::CatchUp;
 use tokio::time::{sleep, timeout};
@@ -44,8 +44,6 @@ impl Connector<'_> {
         let path = format!("/provisioning{}", path(&name, "/catch-up?repairs=false"));
         loop {
             match request(self.call, Method::POST, &path, None).await {
-                // A worker of an earlier release cannot tell.
-                Err(failure) if failure.status() == StatusCode::NOT_FOUND => return Ok(()),
                 Ok(body) if parse::<CatchUp>(&body)?.has_caught_up => return Ok(()),
                 _ => sleep(POLL_INTERVAL).await,
             }

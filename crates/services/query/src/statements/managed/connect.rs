@@ -5,26 +5,31 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use headwater_client::ErrorCode;
+use headwater_host::HttpError;
 use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{
     ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest, TableColumns,
 };
-use headwater_sql::SourceOrSink;
+use headwater_host::platform::releases::Need;
 use headwater_sql::ast::{DatabaseUrl, TableMapping};
+use headwater_sql::{Command, SourceOrSink};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::columns::table_name;
+use super::put;
 use crate::failure::{Failure, Result};
-use crate::server::Call;
+use crate::server::{Call, peers};
 use crate::statements::connectors::{parse, path, request};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a statement waits for a task to start, or to get new settings.
 const TASK_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a statement waits to learn the releases of workers whose group is rebalancing.
+const REBALANCE_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) type Settings = BTreeMap<String, String>;
 
@@ -72,6 +77,9 @@ impl Connector<'_> {
         tables: &[TableMapping],
         columns: Vec<TableColumns>,
     ) -> Result<Plan> {
+        // An unsupported worker ignores a column list, and would write every column.
+        let has_list = columns.iter().any(|table| !table.listed.is_empty());
+        self.require_workers(if has_list { Need::Supported } else { Need::NoneTooOld }).await?;
         self.plan(to_sorted(&SourceRequest {
             connector: self.managed.connector_name(),
             owner: self.managed.token.clone(),
@@ -89,6 +97,7 @@ impl Connector<'_> {
         topic: &str,
         rows: Rows,
     ) -> Result<Plan> {
+        self.require_workers(Need::NoneTooOld).await?;
         self.plan(to_sorted(&SinkRequest {
             connector: self.managed.connector_name(),
             owner: self.managed.token.clone(),
@@ -100,6 +109,31 @@ impl Connector<'_> {
         .await
     }
 
+    /// A plan precedes each change of the settings, so no worker gets settings that it would ignore.
+    async fn require_workers(&self, need: Need) -> Result<()> {
+        // Without a Connect, the remedy is a setting.
+        let server = &self.call.server;
+        server.connect_url()?;
+
+        // The gate of commands asks no worker before the first source or sink, or at a level that the
+        // catalog already has.
+        let command = Command::from(put(self.managed, Vec::new()));
+        let level = command.version.max(server.catalog().await?.current().format_level);
+        let is_new = level > server.context.release().common_level;
+        let need = if is_new { Need::FormatLevel(level) } else { need };
+
+        let deadline = Instant::now() + REBALANCE_TIMEOUT;
+        loop {
+            let workers = peers::workers(server, self.call.authorization.as_ref()).await;
+            match need.check(&workers) {
+                Err(refusal) if refusal.is_temporary() && Instant::now() < deadline => {
+                    sleep(POLL_INTERVAL).await;
+                }
+                outcome => return Ok(outcome.map_err(HttpError::from)?),
+            }
+        }
+    }
+
     async fn plan(&self, body: Value) -> Result<Plan> {
         let kind = self.managed.kind;
         match request(self.call, Method::POST, &format!("/provisioning/{kind}"), Some(body)).await {
@@ -109,7 +143,7 @@ impl Connector<'_> {
                     Failure::statement(failure.message)
                 }
                 StatusCode::NOT_FOUND => Failure::statement(format!(
-                    "{} A {kind} needs its connector, and Headwater's Connect of this release.",
+                    "{} A {kind} needs its connector, and Headwater's Connect.",
                     failure.message
                 )),
                 _ => failure,

@@ -7,19 +7,17 @@ mod backlog;
 mod columns;
 mod compare;
 mod connect;
+pub(crate) mod conversion;
 mod gaps;
 mod omitted_fields;
 mod sink;
 mod source;
 mod status;
 
-use std::time::Duration;
-
 use headwater_host::platform::provisioning::{ADOPTION, CUT_TOPIC, OWNER_CLUSTER, OWNER_DENIED};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement};
 use headwater_sql::{Change, Collection, Command, ConnectorPhase, Host as _, SourceOrSink};
-use tokio::time::Instant;
 
 use super::change::command_id;
 use super::{Execution, redacted_text, unknown, warning};
@@ -32,9 +30,6 @@ use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::cuts;
 use crate::topics::topic_settings::require_deletable;
 use connect::{Connector, Settings};
-
-/// How long ENABLE WHOLE TRANSACTIONS waits for the views.
-const ENABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a SourceOrSink> {
     match state.catalog.connector(&name.text) {
@@ -132,7 +127,6 @@ impl Execution<'_> {
                 self.repair(state, existing()?, gap.as_deref(), *is_forced).await
             }
             ManageAction::Acknowledge(gap) => self.acknowledge_gap(existing()?, gap).await,
-            ManageAction::EnableWholeTransactions => self.enable_cuts(existing()?).await,
             ManageAction::SetUrl(url) => self.set_url(state, existing()?, url).await,
             ManageAction::SetPaused(paused) => self.set_paused(existing()?, *paused).await,
             ManageAction::Adopt => self.adopt(existing()?).await,
@@ -216,7 +210,7 @@ impl Execution<'_> {
 
         let log = self.call.server.catalog().await?;
         let _turn = log.turn.lock().await;
-        log.update(entry).await
+        log.update(self.call.authorization.as_ref(), entry).await
     }
 
     async fn store_phase(&self, managed: &SourceOrSink, phase: ConnectorPhase) -> Result<u64> {
@@ -243,7 +237,6 @@ impl Execution<'_> {
             return Ok(known.clone());
         }
 
-        crate::persistent::views::check_servers(self.call, state, &*self.host).await?;
         Ok(SourceOrSink {
             name: name.text.clone(),
             kind,
@@ -306,7 +299,7 @@ impl Execution<'_> {
         let connector = self.connector(managed);
         connector.require_own().await?;
 
-        let plan = match managed.kind {
+        let mut plan = match managed.kind {
             ConnectorKind::Source => connector.plan_source(Some(url), &[], Vec::new()).await?,
             ConnectorKind::Sink => {
                 let input = state.catalog.require(&managed.tables[0].sql_name)?;
@@ -329,6 +322,10 @@ impl Execution<'_> {
             )));
         }
 
+        // Another server may have converted the source since the plan, and that must not be undone.
+        if managed.kind == ConnectorKind::Source && !managed.writes_cuts {
+            plan.config.extend(self.prepare_cuts(managed).await?);
+        }
         connector.put(&plan.config).await?;
         plan.notes.into_iter().for_each(|note| self.host.warn(note));
         if is_moved {
@@ -342,32 +339,6 @@ impl Execution<'_> {
     async fn prepare_cuts(&self, source: &SourceOrSink) -> Result<Settings> {
         let topic = cuts::create_source_topic(&self.call.server, source).await?;
         Ok([(CUT_TOPIC.to_owned(), topic)].into())
-    }
-
-    /// Gives the views of a source of release 0.4.0 whole transactions. They restart when the
-    /// catalog has the change, and continue with their state.
-    async fn enable_cuts(&self, source: &SourceOrSink) -> Result<Entity> {
-        self.require_adopted(source).await?;
-        require_ready(source)?;
-
-        let connector = self.connector(source);
-        connector.require_own().await?;
-        connector.patch(&self.prepare_cuts(source).await?).await?;
-
-        if !source.writes_cuts {
-            let new = SourceOrSink { writes_cuts: true, ..source.clone() };
-            self.store(&source.name, Some(source), put(&new, Vec::new())).await?;
-        }
-
-        let state = self.call.state().await?;
-        let deadline = self.wait_until.min(Instant::now() + ENABLE_TIMEOUT);
-        for view in cuts::await_whole_commits(&self.call.server, &state, source, deadline).await {
-            self.host.warn(format!(
-                "The view {view} has not reached the end of a transaction yet. It has the guarantee \
-                 once REFRESH MATERIALIZED VIEW has returned."
-            ));
-        }
-        self.completed("Altered", source).await
     }
 
     async fn set_paused(&self, managed: &SourceOrSink, paused: bool) -> Result<Entity> {

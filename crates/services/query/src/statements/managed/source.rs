@@ -9,7 +9,7 @@ use headwater_host::platform::provisioning::{ExclusionRequest, Plan, TableColumn
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{DatabaseUrl, Name, TableMapping, default_sql_name};
 use headwater_sql::{
-    Capture, Collection, ConnectorPhase, Host as _, NewTopic, Planner, SourceOrSink,
+    Capture, Collection, Command, ConnectorPhase, Host as _, NewTopic, Planner, SourceOrSink,
 };
 use tokio::time::timeout;
 
@@ -42,7 +42,11 @@ const COLUMN_SETTINGS: [&str; 2] = ["column.exclude.list", "headwater.captured.c
 
 /// The request for each table's columns. Without `sets_lists`, the connector keeps its lists, in
 /// which a migration may have left a column that no longer exists.
-fn column_requests(state: &State, tables: &[TableMapping], sets_lists: bool) -> Vec<TableColumns> {
+pub(super) fn column_requests(
+    state: &State,
+    tables: &[TableMapping],
+    sets_lists: bool,
+) -> Vec<TableColumns> {
     let request = |table: &TableMapping| {
         let declared =
             state.catalog.collection(&table.sql_name).into_iter().flat_map(|it| &it.columns);
@@ -52,22 +56,6 @@ fn column_requests(state: &State, tables: &[TableMapping], sets_lists: bool) -> 
         }
     };
     tables.iter().map(request).collect()
-}
-
-/// A worker of an earlier release ignores the lists, and would capture every column.
-fn require_listed_columns(requested: &[TableMapping], plan: &Plan) -> Result<()> {
-    for (table, found) in
-        requested.iter().zip(&plan.tables).filter(|(it, _)| !it.columns.is_empty())
-    {
-        let is_listed =
-            |name: &str| table.columns.iter().any(|it| it.to_lowercase() == name.to_lowercase());
-        if !found.columns.iter().all(|column| is_listed(&column.name)) {
-            return Err(Failure::statement(
-                "A column list needs Headwater's Connect of this release.",
-            ));
-        }
-    }
-    Ok(())
 }
 
 fn is_same_table(left: &TableMapping, right: &TableMapping) -> bool {
@@ -256,7 +244,10 @@ impl Execution<'_> {
 
     pub(super) async fn refresh(&self, state: &State, source: &SourceOrSink) -> Result<Entity> {
         let failure = match self.refresh_tables(state, source, &source.tables).await {
-            Ok(()) => return self.completed("Refreshed", source).await,
+            Ok(()) => {
+                self.enable_missing_cuts(source).await?;
+                return self.completed("Refreshed", source).await;
+            }
             Err(failure) => failure,
         };
 
@@ -295,7 +286,7 @@ impl Execution<'_> {
 
     /// Stores the columns that these tables have now. If they have changed, it first waits for the
     /// source to pass their migration.
-    async fn redeclare(
+    pub(super) async fn redeclare(
         &self,
         state: &State,
         source: &SourceOrSink,
@@ -426,11 +417,13 @@ impl Execution<'_> {
         requested: &[TableMapping],
         plan: &mut Plan,
     ) -> Result<Vec<Collection>> {
-        require_listed_columns(requested, plan)?;
         let tables = self.declare(state, source, requested, plan).await?;
         self.authorize_topics(source.kind, tables.iter().collect()).await?;
+        let command = Command::from(put(source, tables.clone()));
         let mut after = state.catalog.clone();
-        after.apply(&put(source, tables.clone()).into())?;
+        after.apply(&command)?;
+        let log = self.call.server.catalog().await?;
+        log.admit(command.version, self.call.authorization.as_ref()).await?;
 
         let mut topics = Vec::new();
         for table in &tables {
