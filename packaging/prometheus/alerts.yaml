@@ -115,6 +115,11 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: '{{ or $labels.subject "a connector" }} waits for its external system or for a worker'}
+      - alert: HeadwaterSourceStopped
+        expr: max without (instance) (headwater_services_problems{kind="source-stopped"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a source" }} has stopped, so its tables and views are out of date'}
       - alert: HeadwaterConnectorGap
         expr: max without (instance) (headwater_services_problems{kind="connector-gap"}) > 0
         labels: {severity: warning}

@@ -1,15 +1,33 @@
-"""A SELECT waits for snapshots and new views, and REFRESH for the database. No result is polled for."""
+"""A SELECT waits for snapshots and new views, and REFRESH for the database. No result is polled for, but reports are."""
+import json
 import re
+import subprocess
+import urllib.request
 from pathlib import Path
 
 from shop import WAIT_S, Node, Shop
 
+from harness.ports import free_port
 from harness.results import Checks, eventually, must
+from harness.services import OPENER
 
 ROWS = 5000
 # How many times a slow view repeats each row.
 COPIES = 10
 TOTALS = "SELECT count(*) AS n, sum(total) AS total FROM orders"
+RESUME = "ALTER SOURCE SHOP RESUME"
+
+
+class NodeWithPort(Node):
+    def __init__(self, directory: Path) -> None:
+        super().__init__(directory)
+        self.postgresql_port = free_port()
+        self.command.append(f"--override=headwater.sql.postgresql.listener={self.postgresql_port}")
+
+    def fetch(self, path: str, body: object = None) -> str:
+        request = urllib.request.Request(self.url + path, json.dumps(body).encode() if body else None, {"Content-Type": "application/json"})
+        with OPENER.open(request, timeout=WAIT_S) as response:
+            return str(response.read().decode())
 
 
 def must_give(node: Node, statements: str, row: str) -> None:
@@ -39,16 +57,63 @@ def refresh_includes_the_last_commit(node: Node, shop: Shop) -> None:
         must_give(node, "REFRESH MATERIALIZED VIEW copy; SELECT n FROM copy;", str(ROWS - deleted))
 
 
-def a_paused_source_is_reported(node: Node, shop: Shop) -> None:
-    cause = "The source SHOP is paused."
-    node.sql("ALTER SOURCE shop PAUSE;")
-    node.shows("SELECT * FROM copy;", f"The rows of COPY may be out of date. {cause}")
-    node.shows("SELECT count(*) FROM orders;", cause)
-    node.shows("SHOW VIEWS;", "STOPPED")
-    node.refuses("REFRESH MATERIALIZED VIEW copy;", cause)
+def entrances(node: NodeWithPort, shop: Shop) -> dict[str, str]:
+    """What each entrance says about the pipeline."""
+    select = "SELECT * FROM copy;"
+    psql = [shop.program("psql"), "-X", f"postgresql://postgres@127.0.0.1:{node.postgresql_port}/postgres", "-c", select]
+    services = ["--services-url", node.url]
+    said = {
+        "SHOW SOURCES": node.sql("SHOW SOURCES;"),
+        "SHOW VIEWS": node.sql("SHOW VIEWS;"),
+        "SELECT over HTTP": node.fetch("/query-stream", {"sql": select}),
+        "SELECT over the port": subprocess.run(psql, capture_output=True, text=True, timeout=WAIT_S, check=True).stderr,
+        "status": node.headwater("status", "--services", *services),
+        "doctor": node.headwater("doctor", "--interval-s", "0", *services),
+        "the console": str(json.loads(node.fetch("/api/overview"))["problems"]),
+    }
+    return {entrance: " ".join(text.split()) for entrance, text in said.items()}
 
+
+def alerts(node: NodeWithPort) -> list[tuple[str, str]]:
+    """The kind and the subject of each problem in the metrics."""
+    return re.findall(r'^headwater_services_problems{kind="([^"]*)".*subject="([^"]*)"} [1-9]', node.fetch("/metrics"), re.MULTILINE)
+
+
+def a_healthy_pipeline_raises_nothing(node: NodeWithPort, shop: Shop) -> None:
+    def look() -> None:
+        said = entrances(node, shop)
+        for entrance, text in said.items():
+            must(not re.search("The source|out of date|warning|STOPPED|BEHIND|BUILDING", text, re.IGNORECASE), f"{entrance} says: {text}")
+        must("RUNNING" in said["SHOW SOURCES"] and "CURRENT" in said["SHOW VIEWS"] and said["the console"] == "[]", str(said))
+        must(not alerts(node), f"the metrics have {alerts(node)}")
+
+    # The services reuse a report for some seconds.
+    eventually(look, WAIT_S, 1)
+
+
+def a_paused_source_has_the_same_words_at_every_entrance(node: NodeWithPort, shop: Shop) -> None:
+    words = "The source SHOP is paused"
+
+    def look() -> None:
+        said = entrances(node, shop)
+        for entrance, text in said.items():
+            must(words in text, f"{entrance} says: {text}")
+        for entrance in "SHOW SOURCES", "status", "doctor", "the console":
+            must(f"run {RESUME}." in said[entrance], f"{entrance} lacks the remedy: {said[entrance]}")
+        must(alerts(node) == [("source-stopped", "connector shop")], f"the metrics have {alerts(node)}")
+
+    node.sql("ALTER SOURCE shop PAUSE;")
+    eventually(look, WAIT_S, 1)
+    node.shows("SELECT * FROM copy;", f"The rows of COPY may be out of date. {words}.")
+    node.shows("SELECT count(*) FROM orders;", words)
+    node.shows("SHOW VIEWS;", "STOPPED")
+    node.refuses("REFRESH MATERIALIZED VIEW copy;", words)
+
+
+def the_remedy_ends_the_pause_at_every_entrance(node: NodeWithPort, shop: Shop) -> None:
     shop.sql("DELETE FROM orders WHERE id > 10")
-    must_give(node, "ALTER SOURCE shop RESUME; REFRESH MATERIALIZED VIEW copy; SELECT n FROM copy;", "7")
+    must_give(node, f"{RESUME}; REFRESH MATERIALIZED VIEW copy; SELECT n FROM copy;", "7")
+    a_healthy_pipeline_raises_nothing(node, shop)
     node.must_not_have_warned()
 
 
@@ -83,11 +148,12 @@ def a_gap_is_reported_for_its_table(node: Node, shop: Shop) -> None:
     must_give(node, "REFRESH MATERIALIZED VIEW copy; SELECT n FROM copy;", "7")
 
 
-STEPS = [the_first_select_is_complete, an_added_table_is_complete, refresh_includes_the_last_commit, a_paused_source_is_reported,
+STEPS = [the_first_select_is_complete, an_added_table_is_complete, refresh_includes_the_last_commit, a_healthy_pipeline_raises_nothing,
+         a_paused_source_has_the_same_words_at_every_entrance, the_remedy_ends_the_pause_at_every_entrance,
          a_view_that_lags_behind_the_repair_of_a_gap_warns, a_gap_is_reported_for_its_table]
 
 
 def run(checks: Checks, work: Path) -> None:
-    with Shop() as shop, Node(work) as node:
+    with Shop() as shop, NodeWithPort(work) as node:
         for step in STEPS:
             checks.check(step.__name__.replace("_", " "), step, node, shop)

@@ -35,6 +35,11 @@ def findings(node: Node) -> list[str]:
     return [finding["check"] for finding in json.JSONDecoder().raw_decode(output)[0]["findings"]]
 
 
+def must_find(node: Node, *checks: str) -> None:
+    """The services reuse a report for some seconds."""
+    eventually(lambda: must((found := findings(node)) == list(checks), f"doctor finds {found}"), WAIT_S, 1)
+
+
 def a_paused_source_reports_its_log(node: Node, shop: Shop) -> None:
     shop.create_pipeline(node)
     must(not findings(node), "a healthy source has a finding")
@@ -43,7 +48,7 @@ def a_paused_source_reports_its_log(node: Node, shop: Shop) -> None:
     node.shows("SHOW SOURCES;", "PAUSED")
     write_log(shop, 6)
     must_report(node, 80 * MIB, 112 * MIB)
-    must(findings(node) == ["retained-log"], "doctor does not report the log")
+    must_find(node, "source-stopped", "retained-log")
 
 
 def a_source_without_a_task_reports_its_log(node: Node, shop: Shop) -> None:
@@ -51,7 +56,7 @@ def a_source_without_a_task_reports_its_log(node: Node, shop: Shop) -> None:
     node.shows("SHOW SOURCES;", "STOPPED")
     write_log(shop, 3)
     must_report(node, 128 * MIB, 160 * MIB)
-    must(findings(node) == ["retained-log"], "doctor does not report the log")
+    must_find(node, "source-stopped", "retained-log")
 
 
 def a_resumed_source_releases_its_log(node: Node, shop: Shop) -> None:
@@ -63,7 +68,7 @@ def a_resumed_source_releases_its_log(node: Node, shop: Shop) -> None:
     node.sql("ALTER SOURCE shop RESUME;")
     eventually(released, WAIT_S, 1)
     must_report(node, 0, 16 * MIB)
-    must(not findings(node), "the finding stays")
+    must_find(node)
 
 
 def run(checks: Checks, work: Path) -> None:

@@ -37,6 +37,8 @@ pub struct Report {
     pub gauges: BTreeMap<&'static str, i64>,
     /// The messages of the task's latest open gaps, and then those added by [`Context::warn`].
     pub warnings: Vec<String>,
+    /// How many of the `warnings` are those of gaps.
+    pub gap_warnings: usize,
 }
 
 /// A connector's or task's access to the worker; cheap to clone.
@@ -298,7 +300,7 @@ impl Context {
         let hidden = gaps.len().saturating_sub(MAX_SHOWN);
         let mut warnings = Vec::from_iter(gaps[hidden..].iter().map(|it| it.gap.message()));
         warnings.extend(self.warnings().shown(hidden as u64));
-        Report { warnings, ..self.lock().clone() }
+        Report { warnings, gap_warnings: gaps.len() - hidden, ..self.lock().clone() }
     }
 
     fn warnings(&self) -> MutexGuard<'_, Warnings> {

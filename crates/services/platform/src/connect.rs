@@ -91,6 +91,12 @@ pub struct RunStatus {
 }
 
 impl RunStatus {
+    /// The warnings without those that repeat the connector's `gaps`, unless these are unknown.
+    pub fn warnings_besides(&self, gaps: &[ConnectorGap]) -> &[String] {
+        let repeated = self.details.gap_warnings.filter(|_| !gaps.is_empty()).unwrap_or(0);
+        self.details.warnings.get(repeated..).unwrap_or_default()
+    }
+
     /// Iterates over the message lines of the status's error trace, omitting Java stack frames.
     pub fn causes(&self) -> impl Iterator<Item = &str> {
         self.trace.iter().flat_map(|trace| trace.lines()).filter(|line| !line.starts_with('\t'))
@@ -132,6 +138,9 @@ pub struct RunDetails {
     pub gauges: BTreeMap<String, i64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// How many of the first warnings are the texts of open gaps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gap_warnings: Option<usize>,
     /// The record at which a sink task has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failed_record: Option<RecordLocation>,

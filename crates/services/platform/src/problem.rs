@@ -71,6 +71,7 @@ pub enum ProblemKind {
     ConnectorFailed,
     QueryFailed,
     QueryDenied,
+    SourceStopped,
     ConnectorGap,
     ConnectorRetrying,
     ConnectorUnassigned,
@@ -91,11 +92,12 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 19] = [
         Self::ServiceFailed,
         Self::ConnectorFailed,
         Self::QueryFailed,
         Self::QueryDenied,
+        Self::SourceStopped,
         Self::ConnectorGap,
         Self::ConnectorRetrying,
         Self::ConnectorUnassigned,
@@ -120,6 +122,7 @@ impl ProblemKind {
             Self::ConnectorFailed => "connector-failed",
             Self::QueryFailed => "query-failed",
             Self::QueryDenied => "query-denied",
+            Self::SourceStopped => "source-stopped",
             Self::ConnectorGap => "connector-gap",
             Self::ConnectorRetrying => "connector-retrying",
             Self::ConnectorUnassigned => "connector-unassigned",
@@ -209,6 +212,12 @@ impl Problem {
     ) -> Self {
         let noun = if count == 1 { "record" } else { "records" };
         Self::new(kind, subject, &format!("has skipped {count} {noun}"), detail)
+    }
+
+    /// Gives the subject another name in the title, such as the one that it has in SQL.
+    #[must_use]
+    pub fn named(self, name: &str, predicate: &str) -> Self {
+        Self { title: format!("{name} {predicate}").replace(char::is_control, " "), ..self }
     }
 
     #[must_use]

@@ -126,7 +126,7 @@ pub struct RunningQuery {
     pub statement: String,
     /// The query's state on this server.
     #[cfg_attr(test, ts(type = "'RUNNING' | 'PAUSED' | 'ERROR'"))]
-    pub state: &'static str,
+    pub state: QueryState,
     pub error: Option<String>,
     pub created_by: String,
     pub group: String,
@@ -148,13 +148,22 @@ pub struct RunningQuery {
     pub freshness: Option<Freshness>,
 }
 
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum QueryState {
+    #[default]
+    Running,
+    Paused,
+    Error,
+}
+
 /// Whether a materialized view follows its inputs. It is derived from all the queries and sources
 /// from which the view is computed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Freshness {
     pub state: FreshnessState,
-    /// Why the view is not current.
+    /// Why the view is not current, or which of its sources is not checked.
     pub cause: Option<String>,
 }
 

@@ -44,6 +44,11 @@ impl Failure {
         Failure::new(BAD_STATEMENT, message)
     }
 
+    pub(crate) fn of_connect_response(error: serde_json::Error) -> Failure {
+        let message = format!("Kafka Connect sent an unexpected response: {error}");
+        Failure::http(StatusCode::BAD_GATEWAY, message)
+    }
+
     pub(crate) fn unavailable(message: impl Into<String>) -> Failure {
         Failure::http(StatusCode::SERVICE_UNAVAILABLE, message)
     }

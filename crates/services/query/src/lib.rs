@@ -12,14 +12,15 @@
 //! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect, and the conversion of stored ones |
 //! | `statements/definition/` | compares the scripts of `headwater apply` with the catalog, and exports it |
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
-//! | `persistent/` | one instance of the Streams library for each persistent query or view: its checks, warnings, indexes, replacement and cleanup |
-//! | `persistent/freshness/` | whether a view is building, current, behind or stopped, and the waits of SELECT and REFRESH |
-//! | `topics/` | creates topics, inspects their settings, offsets and damage, and reads and samples ranges |
+//! | `health/` | what keeps a pipeline from being current and exact: facts, findings, and their words at each entrance |
+//! | `sink_denials.rs` | pauses a sink while a DENY applies to its owner |
+//! | `persistent/` | the life cycle of persistent queries and views: their checks, instances of the Streams library, builds, indexes, replacement and cleanup |
+//! | `topics/` | creates topics, inspects their settings and offsets, and reads and samples ranges |
 //! | `engine/` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `server/` | the state that all requests share, including the running queries; `peers.rs` announces this server and finds the others |
 //! | `catalog/` | streams, tables, types and plans, following the catalog topic |
-//! | `catalog/owners/` | the user who created each of them; pauses or reports a query, source or sink whose owner has lost a right |
-//! | `diagnostics/` | the policy for records that a query cannot use, their log, and the counts of warnings |
+//! | `catalog/owners/` | the user who created each of them; their rights, and the queries that a DENY pauses |
+//! | `diagnostics/` | the policy for records that a query cannot use, their log, and the counted and stored warnings |
 //! | `properties.rs`, `settings.rs`, `failure.rs` | a query's properties, the service's settings, and errors |
 //! | `ksql/` | the results of statements, and the other bodies of ksqlDB's resources |
 //!
@@ -37,6 +38,7 @@ mod catalog;
 mod diagnostics;
 mod engine;
 mod failure;
+mod health;
 mod http;
 mod ksql;
 mod mutex;
@@ -47,6 +49,7 @@ mod properties;
 mod server;
 mod settings;
 pub mod shell;
+mod sink_denials;
 mod statements;
 mod topics;
 mod transient;
@@ -58,8 +61,7 @@ use headwater_host::platform::sql as api;
 
 use catalog::{CatalogLog, owners};
 use ksql::{DELIMITED, V1_JSON};
-use persistent::freshness::builds;
-use persistent::{cleanup, replacement, sink_denials};
+use persistent::{builds, cleanup, replacement};
 use server::{Server, peers};
 use statements::conversion;
 

@@ -41,6 +41,11 @@ fn table(output: &mut Output, titles: &[&str], rows: Vec<Vec<Value>>) {
     output.event(&ScriptEvent::End(String::new()));
 }
 
+/// The name that a state has in JSON.
+fn name_of(state: impl serde::Serialize) -> String {
+    serde_json::json!(state).as_str().unwrap_or_default().to_owned()
+}
+
 /// Converts a value to a single-line table cell. An absent value becomes an empty string.
 fn cell(value: &(impl Clone + Into<Value>)) -> Value {
     match value.clone().into() {
@@ -152,7 +157,7 @@ fn queries(output: &mut Output, queries: &[QuerySummary]) {
         [
             cell(&it.id),
             cell(&it.query_type),
-            cell(&it.state),
+            cell(&name_of(it.state)),
             cell(&it.lag),
             cell(&it.sinks.first().cloned()),
             cell(&it.query_string),
@@ -165,7 +170,7 @@ fn query(output: &mut Output, query: &QueryDescription) {
     if let Some(status) = &query.status {
         let all = [
             ("Query", query.id.clone()),
-            ("State", status.state.to_owned()),
+            ("State", name_of(status.state)),
             (
                 "Error",
                 Vec::from_iter(query.query_errors.iter().map(|it| &*it.error_message)).join(", "),
@@ -215,7 +220,7 @@ fn managed_sources(output: &mut Output, sources: &[ManagedStatus]) {
             cell(&it.name),
             cell(&it.database),
             cell(&tables),
-            cell(&it.state),
+            cell(&name_of(it.state)),
             cell(&snapshot_progress(it)),
             cell(&it.delay_ms),
             cell(&it.gaps.len()),
@@ -233,7 +238,7 @@ fn managed_sinks(output: &mut Output, sinks: &[ManagedStatus]) {
             cell(&it.tables[0].name),
             cell(&it.database),
             cell(&it.tables[0].database_table),
-            cell(&it.state),
+            cell(&name_of(it.state)),
             cell(&it.lag),
             cell(&it.gaps.len()),
             cell(&it.created_by),
@@ -262,7 +267,7 @@ fn managed(
     let all = [
         ("Connector", status.connector.clone()),
         ("Database", status.database.clone()),
-        ("State", status.state.to_owned()),
+        ("State", name_of(status.state)),
         ("Snapshot", snapshot_progress(status)),
         ("Delay", or_empty(status.delay_ms.map(|ms| format!("{ms} ms")))),
         ("Lag", or_empty(status.lag)),

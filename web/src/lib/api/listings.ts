@@ -32,6 +32,8 @@ export interface ManagedStatus {
   lag: number | null
   gaps: ConnectorGap[]
   problems: string[]
+  /** The codes of its own problems. */
+  codes?: string[]
 }
 
 export interface TableSummary {

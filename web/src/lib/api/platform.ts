@@ -99,7 +99,7 @@ record: RecordLocation | null, };
 /**
  * The kinds of problems in a platform status report, ordered from most to least urgent.
  */
-export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "query-denied" | "connector-gap" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "query-inexact" | "query-waiting" | "query-owner-removed" | "topic-damaged" | "connector-denied" | "connector-owner-removed" | "group-stuck" | "group-behind" | "dead-letters" | "other";
+export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "query-denied" | "source-stopped" | "connector-gap" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "query-inexact" | "query-waiting" | "query-owner-removed" | "topic-damaged" | "connector-denied" | "connector-owner-removed" | "group-stuck" | "group-behind" | "dead-letters" | "other";
 
 export type Severity = "warning" | "critical";
 
@@ -180,6 +180,10 @@ id?: number | null, state: RunState, trace?: string | null, version: string | nu
  * any.
  */
 retrying?: string | null, progress?: RunProgress | null, gauges?: { [key in string]: number }, warnings?: Array<string>,
+/**
+ * How many of the first warnings are the texts of open gaps.
+ */
+gap_warnings?: number | null,
 /**
  * The record at which a sink task has failed.
  */
@@ -313,7 +317,7 @@ freshness?: Freshness, };
  */
 export type Freshness = { state: FreshnessState,
 /**
- * Why the view is not current.
+ * Why the view is not current, or which of its sources is not checked.
  */
 cause: string | null, };
 

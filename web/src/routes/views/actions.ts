@@ -31,13 +31,12 @@ function ofManaged({ kind, name, status, writes }: Managed, objects: Objects, fr
   const drop = { id: 'drop', label: 'Drop', forbidden: forbidden ?? usedBy(objects.dependantsOf(writes)) }
   const [addTables, dropTables] = [form('add-tables', 'Add tables'), form('drop-tables', 'Drop tables')]
 
-  // The status has the statement that a copied or an incomplete object needs only in its problems.
-  const needs = (words: string) => status.problems.some(problem => problem.includes(`${name} ${words}`))
+  const has = (code: string) => status.codes?.includes(code)
   if (status.state === 'MISSING') return [drop]
-  if (needs('was copied from another cluster'))
+  if (has('copied'))
     return [alter('ADOPT', 'Adopt', `This cluster takes over the ${kind}. Stop it in the former cluster first.`), drop]
   if (status.state === 'INCOMPLETE')
-    return [...(needs('ADD TABLES') ? [addTables] : []), ...(needs('DROP TABLES') ? [dropTables] : []), drop]
+    return [...(has('unfinished-addition') ? [addTables] : []), ...(has('unfinished-removal') ? [dropTables] : []), drop]
 
   const whilePaused =
     kind === 'source'
@@ -53,7 +52,7 @@ function ofManaged({ kind, name, status, writes }: Managed, objects: Objects, fr
     ['PAUSED', 'STOPPED', 'FAILED'].includes(status.state) ? resume : alter('PAUSE', 'Pause', whilePaused),
     ...(kind === 'source' ? ofSource : []),
     form('set-url', 'Change the URL'),
-    ...(needs('ADOPT') ? [alter('ADOPT', 'Adopt', `You become the owner of the ${kind}.`)] : []),
+    ...(has('owner-denied') || has('owner-removed') ? [alter('ADOPT', 'Adopt', `You become the owner of the ${kind}.`)] : []),
     drop,
   ]
 }

@@ -28,7 +28,7 @@ export interface Dependant {
 type Listed<Name extends keyof typeof listings> = Awaited<ReturnType<(typeof listings)[Name]>>
 
 const TONES: Record<string, string> = { RUNNING: 'ok', RETRYING: 'warn', INCOMPLETE: 'warn', FAILED: 'bad', MISSING: 'bad' }
-const MANAGED_FIELDS = 'name connector database tables state snapshot delayMs retainedBytes lag gaps problems'.split(' ')
+const MANAGED_FIELDS = 'name connector database tables state snapshot delayMs retainedBytes lag gaps problems codes'.split(' ')
 const VIEW_FIELDS = 'type name topic keyFormat valueFormat isWindowed freshness'.split(' ')
 const WARNING_FIELD = /warning|damage|problem/i
 
@@ -55,19 +55,17 @@ export function furtherFields(listed: object, known: string[]): Pick<Common, 'wa
   }
 }
 
-/** The server begins a warning about one object with its name or with the id of its query. */
-function warningsAbout(names: string[], all: ListingWarning[]): ListingWarning[] {
-  return names.flatMap(name =>
-    all
-      .filter(({ message, queryId }) => queryId === name || message.startsWith(`${name}: `))
-      .map(warning => ({ ...warning, message: warning.message.replace(`${name}: `, '') })),
+/** The server begins a warning about a query with its id. */
+function warningsAbout(ids: string[], all: ListingWarning[]): ListingWarning[] {
+  return ids.flatMap(id =>
+    all.filter(({ queryId }) => queryId === id).map(warning => ({ ...warning, message: warning.message.replace(`${id}: `, '') })),
   )
 }
 
 const distinct = (warnings: ListingWarning[]) =>
   warnings.filter(({ message }, index) => warnings.findIndex(other => other.message === message) === index)
 
-function managed(kind: Managed['kind'], status: ManagedStatus, listed: ListingWarning[]): Managed {
+function managed(kind: Managed['kind'], status: ManagedStatus): Managed {
   const { name, state, snapshot, tables, problems } = status
   const further = furtherFields(status, MANAGED_FIELDS)
   return {
@@ -77,7 +75,7 @@ function managed(kind: Managed['kind'], status: ManagedStatus, listed: ListingWa
     // The last delay of a source that does not run says nothing about its present one.
     delayMs: state === 'RUNNING' ? status.delayMs : null,
     state: { text: state.toLowerCase(), tone: TONES[state] ?? 'muted', cause: snapshot && describeProgress(snapshot) },
-    warnings: distinct([...problems.map(message => ({ message })), ...warningsAbout([name], listed), ...further.warnings]),
+    warnings: distinct([...problems.map(message => ({ message })), ...further.warnings]),
     reads: kind === 'sink' ? tables.map(table => table.name) : [],
     writes: kind === 'source' ? tables : [],
     facts: further.facts,
@@ -88,6 +86,7 @@ function view(summary: TableSummary, { queries, warnings }: Listed<'views'>): Vi
   const { name, freshness } = summary
   const writers = queries.filter(query => query.sinks.includes(name))
   const query = writers.find(writer => writer.freshness)
+  const ids = writers.map(writer => writer.id)
   const further = furtherFields(summary, VIEW_FIELDS)
   const errors = writers.flatMap(writer => writer.queryErrors).map(error => ({ message: error.errorMessage }))
   const facts = { Guarantee: query?.guarantee, 'Created by': query?.createdBy, ...Object.fromEntries(further.facts) }
@@ -101,7 +100,7 @@ function view(summary: TableSummary, { queries, warnings }: Listed<'views'>): Vi
     state: freshness
       ? describeFreshness(freshness)
       : { text: 'switching', tone: 'muted', cause: 'Its replacement is being published.' },
-    warnings: distinct([...errors, ...warningsAbout([name, ...writers.map(writer => writer.id)], warnings), ...further.warnings]),
+    warnings: distinct([...errors, ...warningsAbout(ids, warnings), ...further.warnings]),
     reads: [...new Set(writers.flatMap(writer => writer.sources))],
     writes: [summary],
     facts: Object.entries(facts).filter((fact): fact is [string, string] => !!fact[1]),
@@ -109,15 +108,14 @@ function view(summary: TableSummary, { queries, warnings }: Listed<'views'>): Vi
 }
 
 export function indexObjects(connectors: Listed<'connectors'> | undefined, listed: Listed<'views'> | undefined) {
-  const sources = connectors?.sources.map(status => managed('source', status, connectors.warnings)) ?? []
-  const sinks = connectors?.sinks.map(status => managed('sink', status, connectors.warnings)) ?? []
+  const sources = connectors?.sources.map(status => managed('source', status)) ?? []
+  const sinks = connectors?.sinks.map(status => managed('sink', status)) ?? []
   const views = listed?.views.map(summary => view(summary, listed)) ?? []
   const all: SqlObject[] = [...sources, ...views, ...sinks]
   const writers = new Map(all.flatMap(object => object.writes.map(({ name }) => [name, object])))
 
   const otherQueries = listed?.queries.filter(query => !query.sinks.some(name => writers.has(name))) ?? []
   const readers = [...all, ...otherQueries.map(query => ({ kind: 'query' as const, name: query.id, reads: query.sources }))]
-  const isAboutOne = ({ message, queryId }: ListingWarning) => queryId || all.some(({ name }) => message.startsWith(`${name}: `))
 
   return {
     sources,
@@ -125,7 +123,7 @@ export function indexObjects(connectors: Listed<'connectors'> | undefined, liste
     sinks,
     all,
     /** The warnings that are about no single object. */
-    warnings: distinct([...(connectors?.warnings ?? []), ...(listed?.warnings ?? [])].filter(warning => !isAboutOne(warning))),
+    warnings: distinct([...(connectors?.warnings ?? []), ...(listed?.warnings ?? [])].filter(warning => !warning.queryId)),
     find: (kind: string, name: string) => all.find(object => object.kind === kind && object.name === name),
     /** The source or view that writes a table. */
     writerOf: (table: string) => writers.get(table),

@@ -84,12 +84,9 @@ test('a replacement keeps the schema, the columns, the properties and the settin
 test('further fields of a listing become facts and warnings', () => {
   const known = { name: 'S', state: 'NEW', tables: [], gaps: [], problems: ['slow'] } as unknown as ManagedStatus
   const source = { ...known, createdBy: 'ann', damage: ['lost rows', 'slow'], unset: null }
-  const { sources, warnings } = indexObjects(
-    { sources: [source], sinks: [], warnings: [{ message: 'S: denied' }, { message: 'late' }] },
-    undefined,
-  )
+  const { sources, warnings } = indexObjects({ sources: [source], sinks: [], warnings: [{ message: 'late' }] }, undefined)
 
   expect(sources[0].facts).toEqual([['Created by', 'ann']])
-  expect(sources[0].warnings.map(warning => warning.message)).toEqual(['slow', 'denied', 'lost rows'])
+  expect(sources[0].warnings.map(warning => warning.message)).toEqual(['slow', 'lost rows'])
   expect(warnings).toEqual([{ message: 'late' }])
 })

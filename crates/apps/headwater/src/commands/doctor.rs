@@ -225,6 +225,7 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         ProblemKind::ServiceFailed | ProblemKind::Other => "Check the log of the services.",
         ProblemKind::ConnectorFailed => "Remove the cause, and restart the connector.",
         ProblemKind::QueryFailed => "Remove the cause, and RESUME the query.",
+        ProblemKind::SourceStopped => "Until then, its tables and their views are out of date.",
         ProblemKind::ConnectorGap => {
             "Repair the data, or acknowledge the gap. The connector's status has the commands."
         }

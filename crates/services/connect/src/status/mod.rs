@@ -172,6 +172,7 @@ impl LiveStatus {
                 .map(|(name, value)| (name.to_owned(), value))
                 .collect(),
             warnings,
+            gap_warnings: Some(report.gap_warnings).filter(|count| *count > 0),
             failed_record: live.failed_record.clone().filter(|_| live.state == RunState::Failed),
             skipped_record: live.skipped_record.clone(),
             ..RunDetails::default()

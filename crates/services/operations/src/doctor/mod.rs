@@ -55,6 +55,7 @@ const ADVISORY_CHECKS: &[&str] = &[
     "host-acls",
     "ignored-setting",
     "retained-log",
+    "source-stopped",
     "topic-damaged",
     "unenforced-delete-protection",
     "unprotected-shared-names",

@@ -180,7 +180,7 @@ impl State {
         )
     }
 
-    fn apply(&mut self, value: &[u8]) {
+    pub(crate) fn apply(&mut self, value: &[u8]) {
         if let Ok(update) = serde_json::from_slice(value) {
             return self.owners.update(update);
         }

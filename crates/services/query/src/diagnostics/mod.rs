@@ -2,5 +2,6 @@
 //! its results.
 
 pub(crate) mod processing_log;
+pub(crate) mod stored_warnings;
 pub(crate) mod unusable;
 pub(crate) mod warnings;

@@ -19,12 +19,12 @@ use serde_json::value::RawValue;
 
 use crate::api::{ScriptEvent, SessionState, Statements};
 use crate::failure::{Failure, Result};
+use crate::health::report;
 use crate::ksql::{
     CloseQuery, CommandStatus, CommandStatuses, DELIMITED, Health, HealthCheck, HealthDetails,
     InfoResponse, InsertArguments, SUCCESS, ServerInfo, V1_JSON,
 };
-use crate::persistent::freshness::catch_up;
-use crate::persistent::report;
+use crate::persistent::catch_up;
 use crate::present;
 use crate::server::{Call, Server};
 use crate::statements::definition::{self, export::export};

@@ -7,7 +7,7 @@ use headwater_sql::{Column, ColumnRole, Field, Type};
 use serde::Serialize;
 
 use super::EmptyList;
-use crate::api::Freshness;
+use crate::api::{Freshness, QueryState};
 
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -173,8 +173,8 @@ pub(crate) struct QuerySummary {
     pub id: String,
     pub query_string: String,
     pub query_type: &'static str,
-    pub state: &'static str,
-    pub status_count: BTreeMap<&'static str, u32>,
+    pub state: QueryState,
+    pub status_count: BTreeMap<QueryState, u32>,
     pub sinks: Vec<String>,
     pub sink_kafka_topics: Vec<String>,
     pub skipped_records: Option<u64>,
@@ -205,7 +205,7 @@ pub(crate) struct QueryDescription {
     pub sinks: Vec<String>,
     pub overridden_properties: BTreeMap<String, String>,
     pub topology: &'static str,
-    pub ksql_host_query_status: BTreeMap<String, &'static str>,
+    pub ksql_host_query_status: BTreeMap<String, QueryState>,
     pub query_errors: Vec<QueryError>,
     pub tasks_metadata: EmptyList,
     /// The query's runtime status; absent when EXPLAIN describes a statement that is not running.
@@ -216,7 +216,7 @@ pub(crate) struct QueryDescription {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct QueryStatus {
-    pub state: &'static str,
+    pub state: QueryState,
     pub consumer_group_id: String,
     /// For EXPLAIN, the records that an inner join with a table has dropped, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,6 +1,6 @@
 //! Entities: the results of statements other than queries, as `/ksql` returns them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_host::platform::connect::{BasicRunStatus, ConnectorStatus, RunProgress};
 use headwater_host::platform::gaps::ConnectorGap;
@@ -149,6 +149,21 @@ pub(crate) enum Entity {
     },
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub(crate) enum ManagedState {
+    /// Its last statement has not completed.
+    Incomplete,
+    /// Connect does not have its connector.
+    Missing,
+    Failed,
+    Paused,
+    Stopped,
+    Retrying,
+    Running,
+    Starting,
+}
+
 /// The state of a source or sink.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -157,7 +172,7 @@ pub(crate) struct ManagedStatus {
     pub connector: String,
     pub database: String,
     pub tables: Vec<ManagedTable>,
-    pub state: &'static str,
+    pub state: ManagedState,
     /// The progress of a running snapshot.
     pub snapshot: Option<RunProgress>,
     /// The time from the last change's commit in the database until the source read it.
@@ -168,6 +183,8 @@ pub(crate) struct ManagedStatus {
     pub lag: Option<i64>,
     pub gaps: Vec<ConnectorGap>,
     pub problems: Vec<String>,
+    /// The codes of its own problems, for programs.
+    pub codes: BTreeSet<&'static str>,
     /// The user who has created or last adopted it.
     pub created_by: Option<String>,
 }

@@ -25,7 +25,7 @@ pub(crate) fn guarantee(server: &Server, query: &PersistentQuery) -> &'static st
     if is_exactly_once(server, query) { EXACTLY_ONCE } else { "at_least_once" }
 }
 
-pub(super) fn is_exactly_once(server: &Server, query: &PersistentQuery) -> bool {
+pub(crate) fn is_exactly_once(server: &Server, query: &PersistentQuery) -> bool {
     explicit_exactly_once(server, query).unwrap_or(query.exactly_once)
 }
 

@@ -4,8 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::ErrorCode;
+use headwater_client::admin::CommittedOffset;
 use headwater_sql::{Consistency, NewTopic, PersistentQuery, SourceOrSink};
 use headwater_streams::CutTopics;
+use headwater_streams::topology::OffsetMetadata;
 
 use crate::catalog::State;
 use crate::failure::Result;
@@ -36,6 +38,16 @@ fn of_source(source: &SourceOrSink) -> String {
 /// It is deleted with the other topics of the query.
 fn of_query(state: &State, query: &PersistentQuery) -> String {
     format!("{}-cuts", state.application(&query.id))
+}
+
+/// Whether `query` is that of a view with whole transactions.
+pub(crate) fn follows_cuts(state: &State, query: &PersistentQuery) -> bool {
+    query.plan.is_view()
+        && matches!(state.catalog.consistency(&query.plan), Consistency::WholeTransactions { .. })
+}
+
+pub(crate) fn is_between_cuts(offset: &CommittedOffset) -> bool {
+    OffsetMetadata::decode(&offset.metadata).is_some_and(|metadata| metadata.is_between_cuts())
 }
 
 impl CutLinks {

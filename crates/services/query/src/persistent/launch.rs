@@ -10,7 +10,8 @@ use headwater_streams::topology::{Cause, UnusableRecord};
 use headwater_streams::{BadRecords, Connect as _, ErrorKind, Running};
 
 use super::chain::Chain;
-use super::{guarantee, offsets, stored_warnings};
+use super::{guarantee, offsets};
+use crate::diagnostics::stored_warnings;
 use crate::diagnostics::unusable::{Policy, dead_letter_topic};
 use crate::engine::QueryHost;
 use crate::failure::Failure;
@@ -112,11 +113,11 @@ impl From<headwater_streams::Error> for QueryError {
     }
 }
 
-pub(super) fn number(properties: &Properties, name: &str) -> Option<usize> {
+pub(crate) fn number(properties: &Properties, name: &str) -> Option<usize> {
     properties.get(&format!("{STREAMS}{name}"))?.parse().ok()
 }
 
-pub(super) fn closes_idle_partitions(properties: &Properties) -> bool {
+pub(crate) fn closes_idle_partitions(properties: &Properties) -> bool {
     properties.get(IDLE_ENABLE).is_some_and(|it| it == "true")
 }
 

@@ -1,24 +1,20 @@
 //! Runs the persistent queries in the SQL catalog. Every server runs an instance of each query, and
 //! the query's streams group distributes the partitions among them.
 
+pub(crate) mod builds;
+pub(crate) mod catch_up;
+pub(crate) mod cautions;
 mod chain;
 pub(crate) mod cleanup;
 mod creation;
 pub(crate) mod cuts;
-mod damage;
-mod foreign_records;
-pub(crate) mod freshness;
 mod indexes;
 mod launch;
+pub(crate) mod lineage;
 pub(crate) mod offsets;
 pub(crate) mod replacement;
-pub(crate) mod report;
 mod session_timeout;
-pub(crate) mod sink_denials;
-mod stored_warnings;
 pub(crate) mod views;
-pub(crate) mod waits;
-pub(crate) mod warnings;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,11 +30,10 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::server::Server;
 use chain::Chain;
-pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
-pub(crate) use launch::staging_topic;
+pub(crate) use creation::{complete, guarantee, is_exactly_once, longer_topic_retention_ms};
 use launch::{QueryError, start};
+pub(crate) use launch::{closes_idle_partitions, number, staging_topic};
 pub(crate) use offsets::commit_start_offsets;
-pub(crate) use stored_warnings::StoredWarnings;
 
 /// The minimum and maximum delay before a failed query is restarted. The delay doubles with each
 /// retry.

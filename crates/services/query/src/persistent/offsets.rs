@@ -17,7 +17,7 @@ use crate::catalog::State;
 use crate::failure::Result;
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
-use crate::topics::offsets::{Range, partitions, ranges, skip_earlier_results};
+use crate::topics::offsets::{partitions, ranges, skip_earlier_results};
 
 /// How often the offsets of inactive queries are committed again, so that they do not expire. This
 /// interval plus the commit interval of idle tasks must not exceed the lowest possible
@@ -75,7 +75,7 @@ pub(crate) async fn commit_start_offsets(
 
 /// If a topic was restored with its offsets from the one on which a query was created, returns the
 /// offset up to which each of that topic's partitions was restored.
-pub(super) async fn restored_ends(
+pub(crate) async fn restored_ends(
     server: &Server,
     query: &PersistentQuery,
     topic: &str,
@@ -202,31 +202,6 @@ pub(crate) async fn progress(
     let ungrouped_rows = left_out(&committed).ungrouped_rows;
     let skipped_records = headwater_streams::unusable_records(committed.values()) + ungrouped_rows;
     Ok(Progress { lag, skipped_records, ungrouped_rows })
-}
-
-/// The end offsets of everything that a query reads, including its repartition topics.
-pub(crate) async fn input_ends(server: &Server, application: &str) -> Result<Vec<Range>> {
-    let admin = server.context.clients().admin()?;
-    let committed = committed(server, application).await?;
-    let topics: BTreeSet<String> = committed.into_keys().map(|it| it.topic).collect();
-
-    let mut ends = Vec::new();
-    for topic in topics {
-        ends.extend(ranges(&admin, &topic).await?);
-    }
-    Ok(ends)
-}
-
-/// Whether a query has committed all input before these [`input_ends`].
-pub(crate) async fn has_reached(
-    server: &Server,
-    application: &str,
-    ends: &[Range],
-) -> Result<bool> {
-    let committed = committed(server, application).await?;
-    Ok(ends.iter().all(|range| {
-        committed.get(&range.partition).map_or(0, |it| it.offset).max(range.start) >= range.end
-    }))
 }
 
 /// Commits the offsets of paused and failed queries again, because those of a group without members

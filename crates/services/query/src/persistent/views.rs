@@ -1,28 +1,19 @@
-//! What a materialized view needs beyond other persistent queries: the checks before its creation,
-//! and the report of the rows that it cannot compute.
+//! The checks before the creation of a materialized view.
 
-use std::time::Duration;
-
-use headwater_client::ErrorCode;
 use headwater_sql::{
     Collection, CollectionKind, Format, Host, NewTopic, PersistentQuery, Prepared, Type,
-    ViewFailures, WarningCode,
 };
-use tokio::time::timeout;
 
 use crate::catalog::State;
-use crate::diagnostics::warnings::QueryWarning;
 use crate::failure::{Failure, Result};
 use crate::server::{Call, Server};
+use crate::topics::new_topics;
 use crate::topics::offsets::ranges;
-use crate::topics::scan::newest_record;
 use crate::topics::table_topics::old_results;
 use crate::topics::topic_settings::TopicSettings;
-use crate::topics::{damage, new_topics};
 
 /// Kafka's default of `delete.retention.ms`.
 const DEFAULT_TOMBSTONE_RETENTION_MS: &str = "86400000";
-const CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Refuses a view that would not equal its query. It runs before anything is created.
 pub(crate) async fn check_creation(
@@ -114,7 +105,7 @@ async fn require_unused(server: &Server, topic: &str) -> Result<()> {
 /// Compacts the topic of a view that is being replaced, if another tool has changed or recreated it.
 async fn restore_settings(call: &Call, topic: &str, host: &dyn Host) -> Result<()> {
     let settings = TopicSettings::read(&call.server, topic).await?;
-    if settings.is_some_and(|settings| !damage::keeps_rows(&settings)) {
+    if settings.is_some_and(|settings| !settings.keeps_rows()) {
         let admin = call.caller.clients().admin()?;
         host.warn(match new_topics::configure(&admin, topic, &NewTopic::table_configs()).await {
             Ok(()) => format!("The topic {topic} has cleanup.policy=compact again."),
@@ -170,77 +161,3 @@ async fn use_existing_topic(call: &Call, topic: &str) -> Result<()> {
     }
 }
 
-/// The warning about the rows that a view cannot compute now. It ends when those rows change.
-pub(crate) async fn failed_rows(
-    server: &Server,
-    state: &State,
-    query: &PersistentQuery,
-) -> Result<Option<QueryWarning>> {
-    let Some(view) = query.plan.sink.as_ref().filter(|sink| sink.is_view) else { return Ok(None) };
-    let clients = server.context.clients();
-    let topic = ViewFailures::topic(&server.name(&state.application(&query.id)));
-    match clients.admin()?.describe_topic(&topic).await {
-        // The view creates the topic before it reads its first record.
-        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(None),
-        described => drop(described?),
-    }
-
-    let Some(record) = newest_record(clients, &topic).await? else { return Ok(None) };
-    let failures = ViewFailures::decode(&record.value.unwrap_or_default());
-    Ok(failures.map_err(headwater_sql::Error::from)?.map(|ViewFailures { count, example }| {
-        let warning = WarningCode::RowNotComputed.with(format!(
-            "The view {} leaves out the rows that it cannot compute, now {count}. One fails at \
-             {example}. The processing log has the reason and the row's values.",
-            view.name
-        ));
-        QueryWarning { incident: record.timestamp, ..warning.into() }
-    }))
-}
-
-/// The query of a view, and those of the views from which it is computed.
-pub(crate) fn with_upstream_views<'a>(
-    state: &'a State,
-    query: &'a PersistentQuery,
-) -> Vec<&'a PersistentQuery> {
-    let mut views = Vec::<&PersistentQuery>::new();
-    let mut waiting = vec![query];
-    while let Some(view) = waiting.pop() {
-        if view.plan.is_view() && views.iter().all(|it| it.id != view.id) {
-            views.push(view);
-            let inputs = view.plan.sources();
-            waiting.extend(inputs.iter().filter_map(|it| state.catalog.materializer(&it.name)));
-        }
-    }
-    views
-}
-
-async fn lacks_rows(server: &Server, state: &State, query: &PersistentQuery) -> Result<bool> {
-    for view in with_upstream_views(state, query) {
-        if failed_rows(server, state, view).await?.is_some() {
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
-/// Warns the reader of a view that leaves out rows. The reader may not be allowed to see the view's
-/// expressions.
-pub(crate) async fn warn_reader(
-    server: &Server,
-    state: &State,
-    query: &PersistentQuery,
-    host: &dyn Host,
-) {
-    let name = query.owner.as_deref().unwrap_or_default();
-    match timeout(CHECK_TIMEOUT, lacks_rows(server, state, query)).await {
-        Ok(Ok(false)) => {}
-        Ok(Ok(true)) => {
-            host.warn(format!(
-                "{name} or a view that it reads cannot compute some rows. See SHOW QUERIES."
-            ));
-        }
-        _ => {
-            host.warn(format!("It could not be checked whether {name} has computed all its rows."))
-        }
-    }
-}

@@ -20,7 +20,7 @@ use super::startup::Identity;
 use crate::api::ScriptEvent;
 use crate::catalog::State;
 use crate::engine::SharedSchemas;
-use crate::persistent::freshness::readers;
+use crate::health::readers;
 use crate::present::{Presenter, present};
 use crate::server::recent::RecentChecks;
 use crate::server::{Call, Server};

@@ -1,16 +1,14 @@
 //! The state that all requests share, and what a handler knows of its request.
 
-pub(crate) mod connector_statuses;
 mod instances;
 pub(crate) mod peers;
 pub(crate) mod recent;
 pub(crate) mod snapshots;
-pub(crate) mod split_commits;
-mod topic_checks;
 pub(crate) mod transient_queries;
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -19,6 +17,7 @@ use axum::http::request::Parts;
 use axum::http::{Extensions, HeaderValue, Method, Request, StatusCode, header};
 use headwater_client::shared::SharedProducer;
 use headwater_host::metrics_text::{Kind, Text};
+use headwater_host::platform::json::error_message;
 use headwater_host::platform::releases::Role;
 use headwater_host::{AclOperation, Caller, Context, Login, Resource};
 use headwater_streams::Pool;
@@ -30,11 +29,9 @@ use crate::catalog::owners::acls::Denials;
 use crate::catalog::{CatalogLog, State};
 use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
-use connector_statuses::ConnectorStatuses;
 use instances::Instances;
-use recent::{Check, RecentChecks};
+use recent::RecentChecks;
 use snapshots::Leases;
-use topic_checks::TopicChecks;
 use transient_queries::TransientQueries;
 
 /// The HTTP request header that makes the server reject statements that change anything. A
@@ -59,56 +56,12 @@ pub(crate) struct Server {
     pub denials: Arc<Denials>,
     /// By the name of a sink, why this server could not pause it or end its pause.
     pub sink_pause_errors: Mutex<BTreeMap<String, String>>,
-    pub topic_checks: TopicChecks,
     pub transient: TransientQueries,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
     pub leases: Leases,
-    pub connector_statuses: ConnectorStatuses,
-    whole_commits: split_commits::WholeCommits,
-    /// By the applications of a view's lineage, how far they have passed the gaps that have ended.
-    pub gap_progress: Mutex<BTreeMap<Vec<String>, Arc<GapProgress>>>,
-    /// By the application of a view's query, the search for other producers' records in its topic.
-    pub record_searches: Mutex<BTreeMap<String, Arc<RecordSearch>>>,
-}
-
-#[derive(Default)]
-pub(crate) struct GapProgress {
-    /// The revisions of the gaps.
-    pub revisions: Vec<i64>,
-    /// How many queries of the lineage have passed them.
-    pub passed: AtomicUsize,
-    /// Held by the task that waits for the others.
-    pub turn: Arc<tokio::sync::Mutex<()>>,
-}
-
-#[derive(Default)]
-pub(crate) struct RecordSearch {
-    /// A running search holds the lock.
-    pub progress: Arc<tokio::sync::Mutex<SearchProgress>>,
-    /// The partition and the offset of the first record of another producer.
-    pub found: OnceLock<(i32, i64)>,
-}
-
-#[derive(Default)]
-pub(crate) struct SearchProgress {
-    /// The id of the topic that is searched.
-    pub topic_id: String,
-    /// The offset at which each partition's search continues.
-    pub positions: Vec<i64>,
-    /// The partitions of a copied topic in which the view's own records have not begun yet.
-    pub copied: BTreeSet<usize>,
-    /// The writers of recent transactions, by their producer ids.
-    pub writers: BTreeMap<i64, RecordWriter>,
-}
-
-/// Who has written a record of a view's topic.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RecordWriter {
-    Own,
-    Foreign,
-    /// No coordinator lists the producer id. A view's own ids expire and are replaced too.
-    Unknown,
+    /// What `health` keeps between requests. Its type is private to that module.
+    pub health: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
 /// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
@@ -138,15 +91,11 @@ impl Server {
             connector_turn: tokio::sync::Mutex::default(),
             denials: Arc::default(),
             sink_pause_errors: Mutex::default(),
-            topic_checks: TopicChecks::default(),
             transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
             leases: Leases::default(),
-            connector_statuses: ConnectorStatuses::default(),
-            whole_commits: split_commits::WholeCommits::default(),
-            gap_progress: Mutex::default(),
-            record_searches: Mutex::default(),
+            health: OnceLock::new(),
             service_id,
             context,
         });
@@ -232,6 +181,36 @@ impl Server {
         url.ok_or_else(|| {
             Failure::statement("There is no Kafka Connect. Set headwater.sql.connect.url.")
         })
+    }
+
+    /// The credentials with which this server asks about sources: those of the services, so that a
+    /// reader of a view needs no right on the cluster, or else the caller's.
+    pub(crate) fn connect_authorization(
+        &self,
+        caller: Option<&HeaderValue>,
+    ) -> Option<HeaderValue> {
+        self.context.own_authorization().or_else(|| caller.cloned())
+    }
+
+    /// Sends a request to Kafka Connect, and fails unless it succeeds.
+    pub(crate) async fn ask_connect(
+        &self,
+        authorization: Option<&HeaderValue>,
+        method: Method,
+        path: &str,
+        body: Option<Value>,
+    ) -> Result<Value> {
+        let url = format!("{}{path}", self.connect_url()?);
+        let (status, body) = self.send_as(authorization, method, &url, body).await?;
+        if status.is_success() {
+            return Ok(body);
+        }
+
+        // The client would take Connect's 401 for a failed authentication at the SQL service.
+        let status =
+            if status == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { status };
+        let message = error_message(&body).unwrap_or_else(|| status.as_str().to_owned());
+        Err(Failure::http(status, format!("Kafka Connect: {message}")))
     }
 
     /// Sends an HTTP request to another service or query server.
@@ -379,10 +358,9 @@ impl Call {
 
     pub(crate) async fn require(&self, operation: AclOperation, topic: &str) -> Result<()> {
         let recent = self.extensions.get::<RecentChecks>();
-        let check = || Check::Right(operation.code(), topic.to_owned());
-        if !recent.is_some_and(|recent| recent.has_passed(&check())) {
+        if !recent.is_some_and(|recent| recent.has_passed(operation, topic)) {
             self.caller.require(operation, Resource::Topic(topic)).await?;
-            recent.inspect(|recent| recent.note_passed(check()));
+            recent.inspect(|recent| recent.note_passed(operation, topic));
         }
         Ok(())
     }

@@ -4,25 +4,20 @@
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
 
+use headwater_host::AclOperation;
+
 use crate::mutex::lock;
 
-#[derive(PartialEq, Eq, Hash)]
-pub(crate) enum Check {
-    /// The caller has the ACL operation with this code on this topic.
-    Right(i8, String),
-    /// The view of the query with this id has computed all its rows.
-    HasAllRows(String),
-}
-
+/// The code of each ACL operation that the caller may do, with its topic.
 #[derive(Clone, Default)]
-pub(crate) struct RecentChecks(Arc<Mutex<HashSet<Check>>>);
+pub(crate) struct RecentChecks(Arc<Mutex<HashSet<(i8, String)>>>);
 
 impl RecentChecks {
-    pub(crate) fn has_passed(&self, check: &Check) -> bool {
-        lock(&self.0).contains(check)
+    pub(crate) fn has_passed(&self, operation: AclOperation, topic: &str) -> bool {
+        lock(&self.0).contains(&(operation.code(), topic.to_owned()))
     }
 
-    pub(crate) fn note_passed(&self, check: Check) {
-        lock(&self.0).insert(check);
+    pub(crate) fn note_passed(&self, operation: AclOperation, topic: &str) {
+        lock(&self.0).insert((operation.code(), topic.to_owned()));
     }
 }

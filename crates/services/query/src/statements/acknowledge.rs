@@ -1,18 +1,13 @@
 //! ACKNOWLEDGE, which ends the alarm about the damage that a persistent query has reported so far.
 
-use std::time::Duration;
-
 use headwater_host::AclOperation;
-use tokio::time::Instant;
 
 use super::{Execution, inspect, warning};
 use crate::catalog::State;
 use crate::failure::Result;
+use crate::health::listings;
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
-use crate::persistent::warnings;
-
-const REGISTRY_WAIT: Duration = Duration::from_secs(5);
 
 impl Execution<'_> {
     pub(super) async fn acknowledge(&self, state: &State, id: &str) -> Result<Entity> {
@@ -31,8 +26,7 @@ impl Execution<'_> {
             call.require(AclOperation::Write, &table.topic).await?;
         }
 
-        let deadline = Instant::now() + REGISTRY_WAIT;
-        let damage = warnings::open_damage(&call.server, state, query, deadline).await?;
+        let damage = listings::open_damage(call, state, query).await?;
         if damage.is_empty() {
             return Ok(warning(format!("{} has no damage to acknowledge.", query.id)));
         }

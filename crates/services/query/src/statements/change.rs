@@ -140,7 +140,7 @@ impl Execution<'_> {
             if let Some(query) = prepared.command.query() {
                 let catalogs = [&state.catalog, &after];
                 for warning in
-                    persistent::warnings::of_statement(&self.call.server, catalogs, query)
+                    persistent::cautions::of_statement(&self.call.server, catalogs, query)
                 {
                     self.host.warn(warning);
                 }

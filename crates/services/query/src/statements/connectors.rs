@@ -5,7 +5,7 @@ use axum::http::{Method, StatusCode};
 use headwater_host::platform::connect::{
     self, ActiveTopics, BasicRunStatus, ConnectorInfo, CreateConnector, PluginInfo,
 };
-use headwater_host::platform::json::{error_message, from_object, to_sorted};
+use headwater_host::platform::json::{from_object, to_sorted};
 use headwater_sql::ast::Listing;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -24,23 +24,7 @@ pub(super) async fn request(
     path: &str,
     body: Option<Value>,
 ) -> Result<Value> {
-    let url = call.server.connect_url()?;
-    match call.send(method, &format!("{url}{path}"), body).await? {
-        (status, body) if status.is_success() => Ok(body),
-        (status, body) => {
-            // Map Connect's 401 to 403, because the client would treat a 401 as an authentication
-            // failure at the SQL service.
-            let status =
-                if status == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { status };
-            Err(Failure::http(
-                status,
-                format!(
-                    "Kafka Connect: {}",
-                    error_message(&body).as_deref().unwrap_or(status.as_str())
-                ),
-            ))
-        }
-    }
+    call.server.ask_connect(call.authorization.as_ref(), method, path, body).await
 }
 
 /// Gets a Connect REST resource that contains connector settings. Returns null on HTTP 403, because
@@ -57,12 +41,7 @@ pub(super) fn path(name: &str, resource: &str) -> String {
 }
 
 pub(super) fn parse<T: DeserializeOwned>(body: &Value) -> Result<T> {
-    T::deserialize(body).map_err(|error| {
-        Failure::http(
-            StatusCode::BAD_GATEWAY,
-            format!("Kafka Connect sent an unexpected response: {error}"),
-        )
-    })
+    T::deserialize(body).map_err(Failure::of_connect_response)
 }
 
 /// The connector's class; empty for a caller who may not read its settings.

@@ -1,10 +1,9 @@
 //! Executes SHOW, DESCRIBE and EXPLAIN. Their results omit streams, tables and queries that use a
 //! topic which the caller is not authorized to describe.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
@@ -14,23 +13,23 @@ use headwater_sql::{
 
 use super::names::visible_statement;
 use super::{Session, functions, indexes, unknown};
-use crate::api::{Freshness, Names, RunningQuery, SourceNames};
+use crate::api::{Names, QueryState, RunningQuery, SourceNames};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
+use crate::health::listings;
 use crate::ksql::description::{
     CustomType, FieldInfo, QueryDescription, QueryError, QueryStatus, QuerySummary,
     SourceDescription, SourceSummary,
 };
-use crate::ksql::entity::{Entity, Property, TopicSummary, Variable, Warning, WarningSubject};
-use crate::persistent::freshness;
+use crate::ksql::entity::{Entity, Property, TopicSummary, Variable, Warning};
 use crate::persistent::offsets::{committed, left_out};
 use crate::server::Call;
 use crate::{persistent, properties};
 
 /// The total time that a listing of queries waits for the offsets from which their lag is computed.
 const LAG_TIMEOUT: Duration = Duration::from_secs(5);
-/// The same for the offsets from which the warnings about them are derived.
-const WARNINGS_TIMEOUT: Duration = Duration::from_secs(2);
+/// The same for the offsets that have the count of unmatched records.
+const OFFSETS_TIMEOUT: Duration = Duration::from_secs(2);
 
 fn kind_name(kind: CollectionKind) -> &'static str {
     if kind == CollectionKind::Table { "TABLE" } else { "STREAM" }
@@ -72,20 +71,17 @@ fn visible_queries<'a>(state: &'a State, visible: &BTreeSet<String>) -> Vec<&'a 
 }
 
 fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery {
-    let application = state.application(&query.id);
-    let error = call.server.query_error(&application, &query.id).filter(|_| !query.paused);
-
     RunningQuery {
         id: query.id.clone(),
         statement: query.statement.clone(),
-        state: if query.paused { "PAUSED" } else { error.as_ref().map_or("RUNNING", |_| "ERROR") },
-        error: error.or_else(|| state.denied.get(&query.id).cloned()),
+        state: listings::query_state(&call.server, state, query),
+        error: None,
         created_by: state
             .origins
             .get(&query.id)
             .map(|origin| origin.user.clone())
             .unwrap_or_default(),
-        group: call.server.name(&application),
+        group: call.server.name(&state.application(&query.id)),
         view: (query.plan.sink.as_ref())
             .filter(|sink| sink.is_view && query.replacement.is_none())
             .map(|view| spelled(&view.name, false)),
@@ -105,25 +101,12 @@ fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -
     }
 }
 
-async fn freshness_of(
-    call: &Call,
-    state: &State,
-    queries: &[&PersistentQuery],
-) -> Result<BTreeMap<String, Freshness>> {
-    if !queries.iter().any(|query| query.plan.is_view()) {
-        return Ok(BTreeMap::new());
-    }
-    let visible = call.visible_topics(state).await?;
-    Ok(freshness::of_views(&call.server, state, queries, call.authorization.as_ref(), &visible)
-        .await)
-}
-
 async fn with_lag(
     call: &Call,
     state: &State,
     queries: &[&PersistentQuery],
 ) -> Result<Vec<RunningQuery>> {
-    let mut freshness = freshness_of(call, state, queries).await?;
+    let mut freshness = listings::freshness(call, state, queries).await;
     let deadline = tokio::time::Instant::now() + LAG_TIMEOUT;
     let mut all = Vec::new();
     for query in queries {
@@ -137,24 +120,12 @@ async fn with_lag(
         all.push(RunningQuery {
             lag,
             skipped_records,
+            error: listings::query_error(call, state, query).await,
             freshness: freshness.remove(&query.id),
             ..describe_running_query(call, state, query)
         });
     }
-    withhold_errors(call, &mut all).await;
     Ok(all)
-}
-
-/// Replaces the errors of the queries whose sources the caller may not read, because an error can
-/// quote a record.
-async fn withhold_errors(call: &Call, queries: &mut [RunningQuery]) {
-    for query in queries.iter_mut().filter(|query| query.state == "ERROR") {
-        let topics = Vec::from_iter(query.source_topics.iter().map(String::as_str));
-        let allowed = call.caller.may_on_topics(AclOperation::Read, &topics).await;
-        if !allowed.is_ok_and(|allowed| !allowed.contains(&false)) {
-            query.error = Some(headwater_host::platform::NEEDS_READ.to_owned());
-        }
-    }
 }
 
 pub(crate) async fn running_queries(call: &Call) -> Result<Vec<RunningQuery>> {
@@ -169,36 +140,9 @@ pub(super) async fn query_warnings(
     state: &State,
     id: Option<&str>,
 ) -> Result<Vec<Warning>> {
-    let visible = visible_queries(state, &call.visible_topics(state).await?);
-    let deadline = tokio::time::Instant::now() + WARNINGS_TIMEOUT;
-
-    // The queries are checked concurrently, so that a slow check does not use up the others' time.
-    let selected = visible.iter().filter(|it| id.is_none_or(|id| it.id.eq_ignore_ascii_case(id)));
-    let selected = Vec::from_iter(selected.copied());
-    let checks = selected
-        .iter()
-        .map(|query| persistent::warnings::current(&call.server, state, query, &visible, deadline));
-    let found = join_all(checks).await;
-
-    let mut warnings = Vec::new();
-    for (query, found) in selected.iter().zip(found) {
-        warnings.extend(found.iter().map(|it| Warning {
-            message: format!("{}: {it}", query.id),
-            about: Some(WarningSubject {
-                query_id: query.id.clone(),
-                code: it.code,
-                severity: it.code.severity(),
-                acknowledged: it.is_acknowledged,
-            }),
-        }));
-    }
-
-    if tokio::time::Instant::now() >= deadline {
-        warnings.push(
-            "A check has timed out, so warnings can be missing or outdated.".to_owned().into(),
-        );
-    }
-    Ok(warnings)
+    let mut queries = visible_queries(state, &call.visible_topics(state).await?);
+    queries.retain(|query| id.is_none_or(|id| query.id.eq_ignore_ascii_case(id)));
+    Ok(listings::query_warnings(call, state, &queries).await)
 }
 
 fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummary {
@@ -305,8 +249,8 @@ async fn queries(call: &Call, state: &State, extended: bool) -> Result<Entity> {
             id,
             query_string: query.statement,
             query_type: if query.is_push { "PUSH" } else { "PULL" },
-            state: "RUNNING",
-            status_count: [("RUNNING", 1)].into(),
+            state: QueryState::Running,
+            status_count: [(QueryState::Running, 1)].into(),
             skipped_records: Some(query.skipped_records.load(std::sync::atomic::Ordering::Relaxed)),
             ..QuerySummary::default()
         });
@@ -351,7 +295,7 @@ async fn views(call: &Call, state: &State) -> Result<Vec<SourceSummary>> {
 
     let query_of = |view: &SourceSummary| state.catalog.materializer(&view.name);
     let queries = Vec::from_iter(views.iter().filter_map(query_of));
-    let mut freshness = freshness_of(call, state, &queries).await?;
+    let mut freshness = listings::freshness(call, state, &queries).await;
     for view in &mut views {
         view.freshness = query_of(view).and_then(|query| freshness.remove(&query.id));
     }
@@ -542,7 +486,7 @@ pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Resul
     let mut description = query_description(call, state, query, &running[0]);
 
     let application = state.application(&query.id);
-    let offsets = tokio::time::timeout(WARNINGS_TIMEOUT, committed(&call.server, &application));
+    let offsets = tokio::time::timeout(OFFSETS_TIMEOUT, committed(&call.server, &application));
     if let (Some(status), Ok(Ok(offsets))) = (&mut description.status, offsets.await) {
         status.unmatched_records = Some(left_out(&offsets).unmatched_records).filter(|it| *it > 0);
     }

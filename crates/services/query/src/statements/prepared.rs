@@ -11,7 +11,7 @@ use super::{Executed, Execution, Session, audit, transient_id};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
-use crate::persistent::freshness::readers;
+use crate::health::readers;
 use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::Query;

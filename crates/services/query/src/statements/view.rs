@@ -15,9 +15,9 @@ use super::change::command_id;
 use super::{Execution, unknown};
 use crate::catalog::{Entry, State};
 use crate::failure::{Failure, Result};
+use crate::health::readers;
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
-use crate::persistent::freshness::readers;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 

@@ -1,6 +1,5 @@
 //! Creates, inspects and reads the topics of streams, tables and views.
 
-pub(crate) mod damage;
 pub(crate) mod keys;
 pub(crate) mod new_topics;
 pub(crate) mod offsets;

@@ -47,6 +47,11 @@ impl TopicSettings {
         self.retention_ms().or(self.limit("retention.bytes")).is_some()
     }
 
+    /// Whether the topic keeps the last record of each key, and only that.
+    pub(crate) fn keeps_rows(&self) -> bool {
+        self.has_policy("compact") && !self.expires_records()
+    }
+
     /// How long compaction keeps a tombstone; `None` if the topic is not compacted.
     pub(crate) fn tombstone_retention_ms(&self) -> Option<i64> {
         self.get("delete.retention.ms").parse().ok().filter(|_| self.has_policy("compact"))

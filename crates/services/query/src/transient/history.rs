@@ -10,12 +10,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_sql::{
-    Bounds, CollectionKind, ErrorKind, Host as _, Input, Next, PersistentQuery, ResultRow, Run,
-    Select, WarningCode,
+    Bounds, CollectionKind, ErrorKind, Host as _, Input, Next, ResultRow, Run, Select, WarningCode,
 };
 use headwater_streams::topology::{InputRecord, RawRecord};
 use tokio::task::block_in_place;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::decode::ParallelDecoder;
 use super::pull::Table;
@@ -23,16 +22,14 @@ use super::pull::index::IndexRead;
 use super::pull::snapshot::StoreScan;
 use super::steps::Steps;
 use super::{Header, MAX_ROW_BYTES, RowSink, Survey, length, row_bytes};
+use crate::api::QueryState;
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
+use crate::health::{listings, readers};
 use crate::mutex::lock;
-use crate::persistent::freshness::readers;
-use crate::persistent::offsets::committed;
-use crate::persistent::{StoredWarnings, longer_topic_retention_ms, waits};
-use crate::server::recent::{Check, RecentChecks};
-use crate::server::{Call, Server};
-use crate::topics::damage;
+use crate::persistent::longer_topic_retention_ms;
+use crate::server::Call;
 use crate::topics::offsets::{self, Range};
 use crate::topics::scan::Scan;
 use crate::topics::table_topics::expired_rows;
@@ -53,57 +50,6 @@ pub(super) enum Read {
     Found(Vec<(i32, RawRecord)>),
     Store(Box<StoreScan>),
     Index(Box<IndexRead>),
-}
-
-/// Warns about a query that writes `input`. A lookup by key only considers this server's
-/// counts, because a request for the query's offsets would take longer than the lookup.
-async fn warn_of_writer(
-    server: &Server,
-    state: &State,
-    writer: &PersistentQuery,
-    input: &Input,
-    host: &QueryHost,
-) {
-    const COORDINATOR_WAIT: Duration = Duration::from_secs(1);
-
-    let application = state.application(&writer.id);
-    let mut has_counted =
-        server.persistent.get(&application).is_some_and(|it| it.warning_counts.total() > 0);
-    if input.bounds.keys.is_none()
-        && input.index.is_none()
-        && let Ok(Ok(offsets)) = timeout(COORDINATOR_WAIT, committed(server, &application)).await
-    {
-        has_counted |= StoredWarnings::of(&offsets).has_counted();
-        if let Some(warning) = waits::awaited_clock(server, &offsets, writer) {
-            host.warn(warning.message);
-        }
-    }
-
-    if has_counted {
-        host.warn(format!(
-            "A query that writes {} has warnings about its results. See SHOW QUERIES.",
-            input.source.name
-        ));
-    }
-}
-
-/// Warns if the view of `writer` leaves out rows, unless the connection has just found it complete.
-async fn warn_of_missing_rows(
-    call: &Call,
-    state: &State,
-    writer: &PersistentQuery,
-    host: &QueryHost,
-) {
-    let recent = call.extensions.get::<RecentChecks>();
-    let check = Check::HasAllRows(writer.id.clone());
-    if recent.is_some_and(|recent| recent.has_passed(&check)) {
-        return;
-    }
-
-    crate::persistent::views::warn_reader(&call.server, state, writer, host).await;
-    if let Some(recent) = recent.filter(|_| lock(&host.diagnostics).warnings.is_empty()) {
-        recent.note_passed(check);
-    }
 }
 
 /// An input that has the rows of both `first` and `second`, which read the same table. Each use of
@@ -161,17 +107,7 @@ impl Read {
         host: &Arc<QueryHost>,
     ) -> Result<Read> {
         let source = &input.source;
-        for writer in state.catalog.writers(&source.name) {
-            warn_of_writer(&call.server, state, writer, input, host).await;
-            warn_of_missing_rows(call, state, writer, host).await;
-        }
-
-        if source.kind == CollectionKind::Table {
-            readers::warn(call, state, source, &**host).await;
-            if let Some(damage) = damage::recent(&call.server, state, source).await {
-                host.warn(damage);
-            }
-        }
+        readers::warn(call, state, input, &**host).await;
 
         // A paused query's instance takes a moment to stop, and its state must not hide the pause.
         let query = state
@@ -211,23 +147,11 @@ impl Read {
             }
         }
 
-        let is_stopped = query.is_some_and(|it| {
-            it.paused
-                || call
-                    .server
-                    .persistent
-                    .get(&state.application(&it.id))
-                    .is_some_and(|it| it.error.is_some())
-        });
-        if is_stopped && source.window.is_some() {
+        let is_stopped = |it| listings::query_state(&call.server, state, it) != QueryState::Running;
+        if source.window.is_some() && query.is_some_and(is_stopped) {
             host.warn(format!(
                 "The query of {} is not running. The rows come from its topic, whose retention may \
                  have removed windows.",
-                source.name
-            ));
-        } else if is_stopped && query.is_some_and(|it| it.plan.sink.is_some()) {
-            host.warn(format!(
-                "The query of {} is not running, so the rows may be out of date. See SHOW QUERIES.",
                 source.name
             ));
         }

@@ -107,7 +107,10 @@ fn a_stop_upstream_is_reported_everywhere() {
         warnings_of(&fixture, "SELECT * FROM sums;"),
         json!([format!("The rows of SUMS may be out of date. {cause} See SHOW QUERIES.")])
     );
-    assert!(warnings_of(&fixture, "SELECT * FROM ranks;").to_string().contains("is not running"));
+    assert_eq!(
+        warnings_of(&fixture, "SELECT * FROM ranks;"),
+        json!(["The rows of RANKS may be out of date. Its query is paused. See SHOW QUERIES."])
+    );
 
     let client = fixture.server.client();
     client.refused("REFRESH MATERIALIZED VIEW sums;", 40001, &cause);

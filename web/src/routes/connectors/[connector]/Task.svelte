@@ -9,8 +9,8 @@
 
   let { title, run, gaps = [] }: { title: string; run: RunStatus; gaps?: ConnectorGap[] } = $props()
   const { text, tone, cause } = $derived(describeRun(run))
-  // The warnings repeat the gaps, which the page shows separately.
-  const warnings = $derived((run.warnings ?? []).filter(warning => !gaps.some(gap => warning.startsWith(gap.cause))))
+  // The first warnings repeat the gaps, which the page shows separately.
+  const warnings = $derived((run.warnings ?? []).slice(gaps.length ? (run.gap_warnings ?? 0) : 0))
 </script>
 
 <li class="stack">

@@ -132,13 +132,7 @@ fn notes(run: &RunStatus, gaps: &[ConnectorGap]) -> Vec<String> {
             }
             _ => format!("{description}: {done}"),
         });
-    let is_gap = |warning: &str| gaps.iter().any(|gap| warning.starts_with(&gap.cause));
-    let warnings = run
-        .details
-        .warnings
-        .iter()
-        .filter(|warning| !is_gap(warning))
-        .map(|warning| format!("warning: {warning}"));
+    let warnings = run.warnings_besides(gaps).iter().map(|warning| format!("warning: {warning}"));
     run.causes()
         .map(str::to_owned)
         .chain(retrying)
@@ -185,7 +179,7 @@ mod tests {
             "name": "my shop",
             "type": "source",
             "connector": {"state": "RUNNING"},
-            "tasks": [{"id": 0, "state": "RUNNING", "warnings": warnings}],
+            "tasks": [{"id": 0, "state": "RUNNING", "warnings": warnings, "gap_warnings": 1}],
             "gaps": [gap],
         });
         let shown = status(&serde_json::from_value(body).expect("a status"), None);

@@ -12,12 +12,10 @@ use headwater_client::admin::{
     AclBinding, AclBindingFilter, AclPermissionType, AclResourceType, ConfigResource, PatternType,
     ResourceType,
 };
-use headwater_host::platform::{Problem, ProblemKind, Subject};
 use headwater_host::{AclOperation, CancellationToken, Context, TaskResult};
-use headwater_sql::PersistentQuery;
 use tokio::sync::watch;
 
-use crate::catalog::owners::acls::{Denials, Needs, covers, owned_queries};
+use crate::catalog::owners::acls::{Denials, Needs, covers, owned_connectors, owned_queries};
 use crate::catalog::{CatalogLog, State};
 use crate::failure::Result;
 
@@ -133,55 +131,22 @@ pub(super) async fn topic_acls(
     }
 }
 
-/// Reports the queries that a DENY pauses, and those whose owner has lost a credential or a right.
-pub(crate) async fn problems(
-    context: &Context,
-    state: &State,
-    subject: fn(&PersistentQuery) -> Subject,
-) -> Result<Vec<Problem>> {
-    let mut problems = Vec::new();
-    let mut running = Vec::new();
-    for it in owned_queries(state).filter(|_| context.authenticates()) {
-        if let Some(reason) = state.denied.get(&it.query.id) {
-            let predicate = "is paused, because its owner is denied";
-            problems.push(Problem::new(
-                ProblemKind::QueryDenied,
-                &subject(it.query),
-                predicate,
-                reason,
-            ));
-        } else if !it.query.paused && it.needs.can_be_lost() {
-            running.push(it);
-        }
-    }
-    if running.is_empty() {
-        return Ok(problems);
-    }
-
-    let grants = Grants::read(context).await?;
-    for it in running {
-        let Some(loss) = grants.loss(&it.needs) else { continue };
-        let detail = format!("{loss} The query keeps running. {}", it.takeover_advice());
-        let predicate = "has an owner who could no longer create it";
-        problems.push(Problem::new(
-            ProblemKind::QueryOwnerRemoved,
-            &subject(it.query),
-            predicate,
-            &detail,
-        ));
-    }
-    Ok(problems)
-}
-
 /// The users and the ALLOW ACLs, as far as the services may read them.
-pub(super) struct Grants {
+#[derive(Default)]
+pub(crate) struct Grants {
     users: Option<Vec<String>>,
     allows: Option<Vec<AclBinding>>,
     allows_everyone: bool,
 }
 
 impl Grants {
-    pub(super) async fn read(context: &Context) -> Result<Grants> {
+    pub(crate) async fn read(context: &Context, state: &State) -> Result<Grants> {
+        let of_queries = owned_queries(state).map(|owned| owned.needs);
+        let of_connectors = owned_connectors(state).map(|owned| owned.needs);
+        if !of_queries.chain(of_connectors).any(|needs| needs.can_be_lost()) {
+            return Ok(Grants::default());
+        }
+
         let admin = context.clients().admin()?;
         let users =
             admin.run(async |admin| admin.describe_user_scram_credentials(&[]).await).await?;
@@ -193,7 +158,7 @@ impl Grants {
     }
 
     /// The sentence about a credential or a right that an owner has lost.
-    pub(super) fn loss(&self, needs: &Needs<'_>) -> Option<String> {
+    pub(crate) fn loss(&self, needs: &Needs<'_>) -> Option<String> {
         let user = needs.user;
         if needs.owner.is_scram_user
             && self.users.as_ref().is_some_and(|users| users.iter().all(|name| name != user))

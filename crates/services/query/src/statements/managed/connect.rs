@@ -40,11 +40,7 @@ struct Task {
 }
 
 pub(super) fn missing_connector(managed: &SourceOrSink) -> String {
-    format!(
-        "The connector {} is not in Connect. DROP the {}, and create it again.",
-        managed.connector_name(),
-        managed.kind
-    )
+    crate::health::explain(managed, crate::health::Code::Missing)
 }
 
 pub(super) struct Connector<'a> {

@@ -25,6 +25,7 @@ use crate::catalog::owners::{self, Owner};
 use crate::catalog::{Entry, State};
 use crate::engine::random;
 use crate::failure::{Failure, Result};
+use crate::health;
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::cuts;
@@ -81,14 +82,6 @@ fn require_same_definition(state: &State, new: &SourceOrSink) -> Result<()> {
         }
         _ => Ok(()),
     }
-}
-
-fn adoption_advice(SourceOrSink { kind, name, .. }: &SourceOrSink) -> String {
-    format!(
-        "The {kind} {name} was copied from another cluster, so it is paused. When it no longer \
-         runs there, run ALTER {} {name} ADOPT.",
-        kind.keyword()
-    )
 }
 
 impl Execution<'_> {
@@ -160,7 +153,7 @@ impl Execution<'_> {
     async fn require_adopted(&self, managed: &SourceOrSink) -> Result<()> {
         match managed.cluster_id == self.cluster_id().await? {
             true => Ok(()),
-            false => Err(Failure::statement(adoption_advice(managed))),
+            false => Err(Failure::statement(health::explain(managed, health::Code::Copied))),
         }
     }
 

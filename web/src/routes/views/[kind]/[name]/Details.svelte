@@ -29,7 +29,7 @@
   let { object }: { object: SqlObject } = $props()
 
   /** The problems of the services' report that the state, the warnings and the gaps do not show already. */
-  const isFurther = (kind: string) => !/-(failed|retrying|gap|inexact|waiting)$/.test(kind)
+  const isFurther = (kind: string) => !/-(failed|stopped|retrying|gap|inexact|waiting)$/.test(kind)
 
   const frame = useFrame()
   const context = useViews()

@@ -3,18 +3,18 @@
 
 use std::collections::BTreeMap;
 
+use headwater_client::admin::CommittedOffset;
 use headwater_sql::WarningCode;
 use headwater_streams::topology::{CommittedWarning, OffsetMetadata};
 
-use super::offsets::CommittedOffsets;
-use crate::diagnostics::warnings::{QueryWarning, WarningCounts};
+use super::warnings::{QueryWarning, WarningCounts};
 
 /// The time of a warning whose occurrences are not counted, such as one about ksqlDB's rules for
 /// NULL.
 const UNCOUNTED: i64 = -1;
 
 /// The warnings of this server's instance of a query, for its next commit.
-pub(super) fn to_commit(counts: &WarningCounts) -> Vec<CommittedWarning> {
+pub(crate) fn to_commit(counts: &WarningCounts) -> Vec<CommittedWarning> {
     let committed = |warning: QueryWarning| CommittedWarning {
         code: warning.code.name().to_owned(),
         is_severe: warning.is_damage(),
@@ -27,21 +27,17 @@ pub(super) fn to_commit(counts: &WarningCounts) -> Vec<CommittedWarning> {
 pub(crate) struct StoredWarnings(Vec<CommittedWarning>);
 
 impl StoredWarnings {
-    pub(crate) fn of(offsets: &CommittedOffsets) -> StoredWarnings {
+    pub(crate) fn of<'a>(offsets: impl Iterator<Item = &'a CommittedOffset>) -> StoredWarnings {
         let mut warnings = Vec::new();
-        for metadata in offsets.values().filter_map(|it| OffsetMetadata::decode(&it.metadata)) {
+        for metadata in offsets.filter_map(|it| OffsetMetadata::decode(&it.metadata)) {
             warnings.extend(metadata.warnings());
         }
         StoredWarnings(warnings)
     }
 
-    pub(crate) fn has_counted(&self) -> bool {
-        self.0.iter().any(|it| it.time_ms != UNCOUNTED)
-    }
-
     /// Each warning once, with its latest time. The `local` ones are those of this server, which
     /// have their whole texts and their counts.
-    pub(super) fn merge(self, local: Vec<QueryWarning>) -> Vec<QueryWarning> {
+    pub(crate) fn merge(self, local: Vec<QueryWarning>) -> Vec<QueryWarning> {
         let mut merged: BTreeMap<_, _> =
             local.into_iter().map(|it| (CommittedWarning::shorten(&it.message), it)).collect();
 

@@ -15,26 +15,26 @@ use headwater_client::admin::IsolationLevel::{ReadCommitted, ReadUncommitted};
 use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{self, CatchUpRequest};
-use headwater_sql::{ConnectorPhase, Consistency, PersistentQuery, SourceOrSink};
+use headwater_sql::{ConnectorPhase, PersistentQuery, SourceOrSink};
 use headwater_streams::Running;
 use serde::{Deserialize, Serialize};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
+use super::cuts::{follows_cuts, is_between_cuts};
 use super::lineage::Lineage;
-use super::pause;
+use super::offsets::{CommittedOffsets, committed};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
-use crate::persistent::offsets::{CommittedOffsets, committed};
-use crate::server::split_commits::is_between_cuts;
 use crate::server::{Call, Server, address, path_segment};
 use crate::topics::offsets::{ends, partitions};
 
 /// The internal HTTP path at which a server drains its instance of a view's query.
 pub(crate) const DRAIN_PATH: &str = "/ksql/store/drain";
 
-/// The responses of a server of an earlier release, and of one that does not accept the credentials.
-const REFUSALS: [StatusCode; 3] =
-    [StatusCode::NOT_FOUND, StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN];
+/// A query is behind if it needs longer than this to commit its present input.
+pub(crate) const MAX_CURRENT_DELAY: Duration = Duration::from_secs(1);
+
+const REFUSALS: [StatusCode; 2] = [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN];
 /// After this time, a wait for a query also checks whether its input has become shorter.
 const RECHECK_TIME: Duration = Duration::from_secs(10);
 
@@ -48,12 +48,17 @@ pub(crate) struct DrainRequest {
     application: String,
 }
 
-pub(super) fn has_reached(offsets: &CommittedOffsets, ends: &Ends) -> bool {
+/// Pauses between two polls, for longer as their wait goes on.
+pub(crate) async fn pause(began: Instant) {
+    sleep((began.elapsed() / 8).clamp(Duration::from_millis(20), Duration::from_secs(1))).await;
+}
+
+fn has_reached(offsets: &CommittedOffsets, ends: &Ends) -> bool {
     ends.iter().all(|(partition, end)| offsets.get(partition).map_or(0, |it| it.offset) >= *end)
 }
 
 #[derive(Clone, Copy, PartialEq)]
-pub(in crate::persistent) enum Goal {
+pub(crate) enum Goal {
     /// The first complete result. A view does not wait for later changes in a database, or for the
     /// open transactions of other producers.
     Build,
@@ -61,7 +66,7 @@ pub(in crate::persistent) enum Goal {
     Refresh,
 }
 
-pub(in crate::persistent) struct CatchUp<'a> {
+pub(crate) struct CatchUp<'a> {
     pub server: &'a Arc<Server>,
     /// The credentials for requests to other servers, if the services have none of their own.
     pub authorization: Option<&'a HeaderValue>,
@@ -71,7 +76,7 @@ pub(in crate::persistent) struct CatchUp<'a> {
 impl CatchUp<'_> {
     /// Waits for the view or captured table `name`, without a time limit. It continues through
     /// outages, and begins again if a query of the lineage is replaced.
-    pub(super) async fn run(&self, name: &str) -> Result<()> {
+    pub(crate) async fn run(&self, name: &str) -> Result<()> {
         let mut states = self.server.catalog().await?.subscribe();
         let began = Instant::now();
         loop {
@@ -155,8 +160,8 @@ impl CatchUp<'_> {
     /// because otherwise every SELECT would wait for ever.
     fn refused(&self, server: &str, status: StatusCode) -> Result<()> {
         let message = format!(
-            "{server} has refused to report its progress ({status}). It must be of this release, \
-             and accept the credentials."
+            "{server} has refused to report its progress ({status}). It must accept the \
+             credentials."
         );
         match self.goal {
             Goal::Refresh => Err(Failure::http(StatusCode::FORBIDDEN, message)),
@@ -168,21 +173,13 @@ impl CatchUp<'_> {
     }
 
     /// Waits until the input that exists now has passed all stages of one query.
-    pub(in crate::persistent) async fn await_query(
-        &self,
-        state: &State,
-        query: &PersistentQuery,
-    ) -> Result<()> {
+    pub(crate) async fn await_query(&self, state: &State, query: &PersistentQuery) -> Result<()> {
         let application = state.application(&query.id);
         let stages = running(self.server, &application)?.input_topics();
         let sources = BTreeSet::from_iter(query.plan.sources().into_iter().map(|it| &it.topic));
         let topics = BTreeSet::from_iter(stages.iter().flatten());
 
-        let follows_cuts = query.plan.is_view()
-            && matches!(
-                state.catalog.consistency(&query.plan),
-                Consistency::WholeTransactions { .. }
-            );
+        let follows_cuts = follows_cuts(state, query);
 
         let mut targets = Ends::new();
         for topic in &sources {

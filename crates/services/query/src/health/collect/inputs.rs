@@ -10,54 +10,16 @@ use headwater_streams::topology::{InputLoss, OffsetMetadata};
 use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout_at};
 
-use super::offsets::{CommittedOffsets, has_reached, input_ends, restored_ends};
-use crate::catalog::State;
 use crate::diagnostics::warnings::QueryWarning;
 use crate::engine::QueryHost;
 use crate::failure::Result;
 use crate::mutex::lock;
-use crate::persistent::views::{failed_rows, with_upstream_views};
+use crate::persistent::offsets::{CommittedOffsets, restored_ends};
 use crate::server::Server;
 use crate::topics::scan::newest_record;
 
 /// How long the result of comparing a query with its sources' schemas is used.
 const SCHEMA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
-
-/// A view that needs longer than this for its present input is still catching up.
-const CATCH_UP_TIME: Duration = Duration::from_millis(700);
-
-/// The warning about the rows that a view cannot compute, unless it is catching up. Until then a
-/// row can fail only because its partner in a join has not been read.
-pub(super) async fn of_failed_rows(
-    server: &Server,
-    state: &State,
-    query: &PersistentQuery,
-) -> Result<Option<QueryWarning>> {
-    if failed_rows(server, state, query).await?.is_none() {
-        return Ok(None);
-    }
-
-    let mut lagging = Vec::new();
-    for view in with_upstream_views(state, query) {
-        let application = state.application(&view.id);
-        if view.is_active() && server.query_error(&application, &view.id).is_none() {
-            let ends = input_ends(server, &application).await?;
-            if !has_reached(server, &application, &ends).await? {
-                lagging.push((application, ends));
-            }
-        }
-    }
-
-    if !lagging.is_empty() {
-        tokio::time::sleep(CATCH_UP_TIME).await;
-    }
-    for (application, ends) in lagging {
-        if !has_reached(server, &application, &ends).await? {
-            return Ok(None);
-        }
-    }
-    failed_rows(server, state, query).await
-}
 
 /// The warnings about source topics that were deleted and created again after the query. They last
 /// as long as the query, because its results keep what it read from the earlier topics.
@@ -175,11 +137,11 @@ pub(super) async fn of_removed_columns(
     query: &PersistentQuery,
     removal: ColumnRemoval,
     deadline: Instant,
-) -> Vec<QueryWarning> {
+) -> Vec<String> {
     let Some(instance) = server.persistent.get(application) else { return Vec::new() };
-    let (check, code) = match removal {
-        ColumnRemoval::Written => (instance.written_schema_check, WarningCode::ColumnMissing),
-        ColumnRemoval::Registered => (instance.registered_schema_check, WarningCode::ColumnRemoved),
+    let check = match removal {
+        ColumnRemoval::Written => instance.written_schema_check,
+        ColumnRemoval::Registered => instance.registered_schema_check,
     };
 
     let due_at = timeout_at(deadline, Arc::clone(&check.due_at).lock_owned()).await;
@@ -207,5 +169,5 @@ pub(super) async fn of_removed_columns(
         let _ = timeout_at(deadline, comparison).await;
     }
 
-    lock(&check.warnings).iter().map(|message| code.with(message).into()).collect()
+    lock(&check.warnings).clone()
 }

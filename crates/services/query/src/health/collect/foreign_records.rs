@@ -4,8 +4,8 @@
 //! producer id. The view's own state is right, so only SHOW VIEWS and the reports start a search,
 //! and each continues where the last one has ended.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, TopicOrigins, TransactionFilter};
@@ -13,11 +13,13 @@ use headwater_client::consumer::ResetPolicy;
 use headwater_sql::{Collection, PersistentQuery, TopicState};
 use tokio::time::timeout;
 
-use super::creation::is_exactly_once;
+use super::{Collector, topics};
 use crate::catalog::State;
 use crate::failure::Result;
+use crate::health::facts::TopicDamage;
 use crate::mutex::lock;
-use crate::server::{RecordSearch, RecordWriter, SearchProgress, Server};
+use crate::persistent::is_exactly_once;
+use crate::server::Server;
 use crate::topics::offsets::ranges;
 use crate::topics::topic_settings::TopicSettings;
 
@@ -28,43 +30,77 @@ const MAX_SEARCH_TIME: Duration = Duration::from_secs(60);
 const POLL_TIMEOUT: Duration = Duration::from_millis(20);
 const MAX_REMEMBERED_WRITERS: usize = 1_000;
 
-/// The sentences that describe such a record in the topic of `view`, and the repair.
-pub(crate) async fn find(server: &Arc<Server>, state: &State, view: &Collection) -> Option<String> {
-    let Collection { name, topic, .. } = view;
-    let query = state.catalog.materializer(name).filter(|query| {
-        view.is_view
-            && query.replacement.is_none()
-            && query.exactly_once
-            && is_exactly_once(server, query)
-    })?;
+/// By the application of a view's query.
+pub(super) type Searches = Mutex<BTreeMap<String, Arc<RecordSearch>>>;
 
-    let search = search_of(server, state, query);
-    if search.found.get().is_none()
-        && let Ok(mut progress) = Arc::clone(&search.progress).try_lock_owned()
-    {
-        let (server, search) = (Arc::clone(server), Arc::clone(&search));
-        let (topic, original) = (topic.clone(), query.topics.get(topic)?.clone());
-
-        let task = tokio::spawn(async move {
-            let reading = read_on(&server, &topic, &original, &mut progress);
-            if let Ok(Ok(Some(place))) = timeout(MAX_SEARCH_TIME, reading).await {
-                search.found.get_or_init(|| place);
-            }
-        });
-        drop(timeout(SEARCH_WAIT, task).await);
-    }
-
-    let (partition, offset) = search.found.get()?;
-    Some(format!(
-        "The topic {topic} of {name} has a record of another producer, at offset {offset} of \
-         partition {partition}, so its consumers and sinks can have wrong rows. To repair it, run \
-         CREATE OR REPLACE MATERIALIZED VIEW with the query that DESCRIBE {name} EXTENDED shows."
-    ))
+#[derive(Default)]
+pub(super) struct RecordSearch {
+    /// A running search holds the lock.
+    progress: Arc<tokio::sync::Mutex<SearchProgress>>,
+    /// The partition and the offset of the first record of another producer.
+    found: OnceLock<(i32, i64)>,
 }
 
-fn search_of(server: &Server, state: &State, query: &PersistentQuery) -> Arc<RecordSearch> {
+#[derive(Default)]
+struct SearchProgress {
+    /// The id of the topic that is searched.
+    topic_id: String,
+    /// The offset at which each partition's search continues.
+    positions: Vec<i64>,
+    /// The partitions of a copied topic in which the view's own records have not begun yet.
+    copied: BTreeSet<usize>,
+    /// The writers of recent transactions, by their producer ids.
+    writers: BTreeMap<i64, RecordWriter>,
+}
+
+/// Who has written a record of a view's topic.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RecordWriter {
+    Own,
+    Foreign,
+    /// No coordinator lists the producer id. A view's own ids expire and are replaced too.
+    Unknown,
+}
+
+impl Collector<'_> {
+    pub(super) async fn foreign_record(&self, view: &Collection) -> Option<TopicDamage> {
+        let (server, state) = (self.server, self.scope.state);
+        let Collection { name, topic, .. } = view;
+        let query = state.catalog.materializer(name).filter(|query| {
+            view.is_view
+                && query.replacement.is_none()
+                && query.exactly_once
+                && is_exactly_once(server, query)
+        })?;
+
+        let search = search_of(&self.memory.record_searches, state, query);
+        if search.found.get().is_none()
+            && let Ok(mut progress) = Arc::clone(&search.progress).try_lock_owned()
+        {
+            let (server, search) = (Arc::clone(server), Arc::clone(&search));
+            let (topic, original) = (topic.clone(), query.topics.get(topic)?.clone());
+
+            let task = tokio::spawn(async move {
+                let reading = read_on(&server, &topic, &original, &mut progress);
+                if let Ok(Ok(Some(place))) = timeout(MAX_SEARCH_TIME, reading).await {
+                    search.found.get_or_init(|| place);
+                }
+            });
+            drop(timeout(SEARCH_WAIT, task).await);
+        }
+
+        let (partition, offset) = search.found.get()?;
+        let description = format!(
+            "The topic {topic} of {name} has a record of another producer, at offset {offset} of \
+             partition {partition}, so its consumers and sinks can have wrong rows."
+        );
+        Some(TopicDamage { description, remedy: topics::view_remedy(name) })
+    }
+}
+
+fn search_of(searches: &Searches, state: &State, query: &PersistentQuery) -> Arc<RecordSearch> {
     let application = state.application(&query.id);
-    let mut searches = lock(&server.record_searches);
+    let mut searches = lock(searches);
     if !searches.contains_key(&application) {
         searches
             .retain(|key, _| state.catalog.queries().any(|it| state.application(&it.id) == *key));

@@ -2,44 +2,29 @@
 //!
 //! A source reports a recreated topic and deleted records itself, as gaps that it repairs.
 
-use std::time::Duration;
-
 use headwater_client::ErrorCode;
 use headwater_client::admin::{IsolationLevel, OffsetSpec, TopicDescription, TopicOrigins};
 use headwater_sql::{Collection, PersistentQuery};
-use tokio::time::timeout;
 
-use super::offsets;
-use super::topic_settings::TopicSettings;
 use crate::catalog::State;
 use crate::failure::Result;
+use crate::health::facts::TopicDamage;
 use crate::server::Server;
+use crate::topics::offsets;
+use crate::topics::topic_settings::TopicSettings;
 
-/// A SELECT does not wait longer for the check, so that it works while the brokers are down.
-const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// The sentences that describe the damage of `table`'s topic and its repair. A result is reused for
-/// a moment, and one that cannot be obtained counts as no damage.
-pub(crate) async fn recent(server: &Server, state: &State, table: &Collection) -> Option<String> {
-    if !table.is_view && table.capture.is_none() {
-        return None;
-    }
-    if let Some(known) = server.topic_checks.get(&table.topic, state.sequence()) {
-        return known;
-    }
-
-    let damage = timeout(CHECK_TIMEOUT, find(server, state, table)).await.ok().and_then(Result::ok);
-    server.topic_checks.put(&table.topic, state.sequence(), damage.clone().flatten());
-    damage.flatten()
-}
-
-/// Like [`recent`], but asks the brokers now.
-pub(crate) async fn find(
+pub(super) async fn find(
     server: &Server,
     state: &State,
-    table: &Collection,
-) -> Result<Option<String>> {
-    let Collection { name, topic, .. } = table;
+    name: &str,
+) -> Result<Option<TopicDamage>> {
+    let Some(table @ Collection { topic, .. }) = state.catalog.collection(name) else {
+        return Ok(None);
+    };
+    let damage = |problem: &str, remedy| TopicDamage {
+        description: format!("The topic {topic} of {name} {problem}."),
+        remedy,
+    };
 
     // A source creates its topics before it is ready, and deletes them before it is dropped.
     if let Some(source) = state.catalog.capturer(name) {
@@ -50,20 +35,18 @@ pub(crate) async fn find(
 
         let partitions = offsets::partitions(&server.context.clients().admin()?, topic).await;
         if partitions.is_ok_and(|partitions| partitions.len() > 1) {
-            return Ok(Some(format!(
-                "The topic {topic} of {name} has got more partitions, so a view or a sink can keep \
-                 an old value of a row, whatever is repaired. Drop those, run ALTER SOURCE {} DROP \
-                 TABLES ({name}) DELETE TOPICS, and add the table again.",
+            let problem = "has got more partitions, so a view or a sink can keep an old value of a \
+                           row, whatever is repaired";
+            let remedy = format!(
+                "Drop those, run ALTER SOURCE {} DROP TABLES ({name}) DELETE TOPICS, and add the \
+                 table again.",
                 source.name
-            )));
+            );
+            return Ok(Some(damage(problem, remedy)));
         }
 
-        return Ok(policy_problem(&settings).map(|problem| {
-            format!(
-                "The topic {topic} of {name} {problem}. Run: headwater topics config {topic} \
-                 cleanup.policy=compact"
-            )
-        }));
+        let remedy = format!("Run: headwater topics config {topic} cleanup.policy=compact");
+        return Ok(policy_problem(&settings).map(|problem| damage(&problem, remedy)));
     }
 
     // Not every broker knows the topic of a new view yet. A switch writes all rows again.
@@ -75,22 +58,19 @@ pub(crate) async fn find(
     // A DROP may have deleted the topic meanwhile.
     let is_dropped =
         server.catalog.get().is_some_and(|log| log.current().catalog.query(&query.id).is_none());
-    Ok(problem.filter(|_| !is_dropped).map(|problem| {
-        format!(
-            "The topic {topic} of {name} {problem}. To repair it, run CREATE OR REPLACE \
-             MATERIALIZED VIEW with the query that DESCRIBE {name} EXTENDED shows."
-        )
-    }))
+    Ok(problem.filter(|_| !is_dropped).map(|problem| damage(&problem, view_remedy(name))))
 }
 
-/// Whether a topic with these settings keeps the last record of each key, and only that.
-pub(crate) fn keeps_rows(settings: &TopicSettings) -> bool {
-    settings.has_policy("compact") && !settings.expires_records()
+pub(super) fn view_remedy(name: &str) -> String {
+    format!(
+        "To repair it, run CREATE OR REPLACE MATERIALIZED VIEW with the query that DESCRIBE {name} \
+         EXTENDED shows."
+    )
 }
 
 fn policy_problem(settings: &TopicSettings) -> Option<String> {
     let policy = settings.get("cleanup.policy");
-    (!keeps_rows(settings))
+    (!settings.keeps_rows())
         .then(|| format!("has cleanup.policy={policy}, with which retention can delete its rows"))
 }
 

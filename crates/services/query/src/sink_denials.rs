@@ -9,11 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::Method;
-use headwater_host::platform::json::error_message;
 use headwater_host::platform::provisioning::{OWNER, OWNER_DENIED};
 use headwater_host::{CancellationToken, TaskResult};
 use headwater_sql::{ConnectorPhase, SourceOrSink};
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
@@ -78,15 +77,8 @@ async fn set_denied(server: &Server, sink: &SourceOrSink, is_denied: bool) -> Re
         Failure::unavailable("The services have no user name and password to ask Connect with.")
     })?;
     let name = path_segment(&sink.connector_name());
-    let url = format!("{}/connectors/{name}/config?redact=true", server.connect_url()?);
-    let send = async |method, body: Option<Value>| {
-        let (status, body) = server.send_as(Some(&authorization), method, &url, body).await?;
-        if !status.is_success() {
-            let message = error_message(&body).unwrap_or_else(|| status.to_string());
-            return Err(Failure::unavailable(format!("Kafka Connect: {message}")));
-        }
-        Ok(body)
-    };
+    let path = format!("/connectors/{name}/config?redact=true");
+    let send = |method, body| server.ask_connect(Some(&authorization), method, &path, body);
 
     let settings = send(Method::GET, None).await?;
     if settings[OWNER] == sink.token && settings.get(OWNER_DENIED).is_some() != is_denied {

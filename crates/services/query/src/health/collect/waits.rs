@@ -1,4 +1,4 @@
-//! Explains what a persistent query waits for.
+//! Explains what the windows of a persistent query wait for.
 
 use std::collections::BTreeMap;
 
@@ -6,42 +6,16 @@ use headwater_sql::{PersistentQuery, Warning, WarningCode};
 use headwater_streams::topology::OffsetMetadata;
 use jiff::Timestamp;
 
-use super::launch::{closes_idle_partitions, number};
-use super::offsets::CommittedOffsets;
-use crate::catalog::State;
+use crate::persistent::offsets::CommittedOffsets;
+use crate::persistent::{closes_idle_partitions, number};
 use crate::properties;
 use crate::server::Server;
 
 /// A shorter wait for the clock is put down to the difference between two hosts' clocks.
 const MAX_CLOCK_SKEW_MS: i64 = 10_000;
 
-/// The warnings about the paused and failed queries that a query waits for. They name such a query
-/// only if it is among the `visible` ones.
-pub(crate) fn of_stopped_writers(
-    server: &Server,
-    state: &State,
-    query: &PersistentQuery,
-    visible: &[&PersistentQuery],
-) -> Vec<Warning> {
-    let mut warnings = Vec::new();
-    for writer in state.catalog.links(query).upstream.into_iter().filter(|_| !query.paused) {
-        let instance = server.persistent.get(&state.application(&writer.id));
-        let condition = match instance.and_then(|it| it.error) {
-            _ if writer.paused => "is paused",
-            Some(_) => "has failed",
-            None => continue,
-        };
-        let name = if visible.contains(&writer) { &writer.id } else { "an upstream query" };
-        warnings.push(WarningCode::WriterStopped.with(format!(
-            "The query waits for {name}, which {condition}. Results that depend on that query's \
-             unprocessed records are held back until it is resumed or terminated."
-        )));
-    }
-    warnings
-}
-
 /// Warns while results wait for the clock, although a record has a time that would release them.
-pub(crate) fn awaited_clock(
+pub(super) fn awaited_clock(
     server: &Server,
     offsets: &CommittedOffsets,
     query: &PersistentQuery,

@@ -1,0 +1,190 @@
+//! What SELECT and REFRESH MATERIALIZED VIEW wait for, and their warnings.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_sql::{Collection, Host, Input, WarningCode};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+
+use super::audience::Audience;
+use super::finding::{Code, Evidence, Finding, Severity, Subject};
+use super::scope::{Depth, Scope, Target};
+use super::{Health, collect};
+use crate::catalog::State;
+use crate::failure::{Failure, Result};
+use crate::persistent::catch_up::{CatchUp, Goal};
+use crate::persistent::lineage::Lineage;
+use crate::server::Call;
+use crate::server::recent::RecentChecks;
+
+const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// How long a wait outlasts a stopped source or a failed query. Their statuses change only some time
+/// after RESUME, and a query restarts by itself after a temporary error.
+const REFRESH_GRACE: Duration = Duration::from_secs(5);
+const SELECT_GRACE: Duration = Duration::from_secs(2);
+
+async fn current_state(call: &Call) -> Result<Arc<State>> {
+    Ok(call.server.denials.apply(call.server.catalog().await?.current()))
+}
+
+async fn check<'a>(
+    call: &Call,
+    state: &'a State,
+    input: &'a Collection,
+    depth: Depth,
+) -> Health<'a> {
+    Health::check(&call.server, call.authorization.as_ref(), Scope::of_input(state, input), depth)
+        .await
+}
+
+/// The summary of a finding that affects `table`, and where its details are.
+fn explain(finding: &Finding<'_>, table: &Target<'_>, audience: &Audience) -> String {
+    let advice = match finding.subject {
+        Subject::Query(_) => "See SHOW QUERIES.",
+        Subject::Connector(_) => "See SHOW SOURCES.",
+    };
+    format!("{} {advice}", audience.summary(finding, Some(table)))
+}
+
+/// Ends with the explanation once something upstream of `table` has stopped, so that waiting is
+/// useless.
+async fn until_stopped(call: &Call, table: &Collection, grace: Duration) -> Result<String> {
+    let mut running_at = Instant::now();
+    loop {
+        let state = current_state(call).await?;
+        let health = check(call, &state, table, Depth::STOPS).await;
+        for target in &health.scope.targets {
+            let mut stops = Vec::from_iter(health.delays(target));
+            stops.retain(|finding| finding.severity == Severity::Stopped);
+            if stops.is_empty() {
+                running_at = Instant::now();
+            }
+
+            let has_lasted = running_at.elapsed() > grace;
+            stops.retain(|it| {
+                has_lasted || matches!(it.code, Code::QueryPaused | Code::QueryDenied)
+            });
+            if let Some(stop) = stops.first() {
+                return Ok(explain(stop, target, &Audience::of(call, &health).await));
+            }
+        }
+        sleep(STOP_CHECK_INTERVAL).await;
+    }
+}
+
+/// Whether `table` is computed from a view or captured table that is being built, or is one.
+pub(crate) fn is_building(state: &State, table: &Collection) -> bool {
+    !state.builds.is_empty() && Lineage::of(state, &table.topic).is_building()
+}
+
+/// Waits until `table` is built, something upstream has stopped, or `deadline` has passed.
+pub(crate) async fn await_build(call: &Call, table: &Collection, deadline: Instant) -> Result<()> {
+    let mut states = call.server.catalog().await?.subscribe();
+    let until_built = async { states.wait_for(|state| !is_building(state, table)).await.is_ok() };
+
+    tokio::select! {
+        _ = until_built => Ok(()),
+        () = sleep_until(deadline) => Ok(()),
+        stop = until_stopped(call, table, SELECT_GRACE) => stop.map(drop),
+        () = call.server.context.until_stopping() => Err(Failure::unavailable("The server is stopping.")),
+    }
+}
+
+/// The warnings for a reader of `table`: one about its build, one about the worst of its other
+/// `delays`, and one about its topic.
+pub(super) fn warnings<'a>(
+    delays: impl Iterator<Item = &'a Finding<'a>>,
+    table: &Target<'_>,
+    audience: &Audience,
+) -> Vec<String> {
+    let name = &table.collection.name;
+    let (mut building, mut outdated, mut damaged) = (None, None, None);
+    for finding in delays {
+        let explanation = || explain(finding, table, audience);
+        if finding.code == Code::TopicDamaged {
+            damaged.get_or_insert_with(|| audience.details(finding));
+        } else if finding.severity == Severity::Building {
+            building.get_or_insert_with(|| {
+                format!(
+                    "{name} is still being built, so its rows may be incomplete. {}",
+                    explanation()
+                )
+            });
+        } else {
+            outdated.get_or_insert_with(|| {
+                format!("The rows of {name} may be out of date. {}", explanation())
+            });
+        }
+    }
+    [building, outdated, damaged].into_iter().flatten().collect()
+}
+
+/// Warns a SELECT of what is wrong with one of its inputs, other than a query's lag.
+pub(crate) async fn warn(call: &Call, state: &State, input: &Input, host: &dyn Host) {
+    let depth = match call.extensions.get::<RecentChecks>() {
+        _ if input.bounds.keys.is_some() || input.index.is_some() => Depth::LOOKUP,
+        Some(_) => Depth::REPEATED_SCAN,
+        None => Depth::SCAN,
+    };
+    warn_of(call, &check(call, state, &input.source, depth).await, &input.source.name, host).await;
+}
+
+async fn warn_of(call: &Call, health: &Health<'_>, name: &str, host: &dyn Host) {
+    // The reader may not be allowed to see a query's expressions, which its warnings quote.
+    let writers = &health.scope.queries;
+    for finding in &health.findings {
+        let is_of_writer = writers.iter().any(|it| finding.subject.is(Subject::Query(it)));
+        host.warn(match &finding.evidence {
+            _ if finding.code == Code::FailedRows => {
+                format!(
+                    "{name} or a view that it reads cannot compute some rows. See SHOW QUERIES."
+                )
+            }
+            Evidence::Warning(it) if is_of_writer && it.latest_ms.is_some() => format!(
+                "A query that writes {name} has warnings about its results. See SHOW QUERIES."
+            ),
+            Evidence::Warning(it) if is_of_writer && it.code == WarningCode::WindowsWaiting => {
+                it.message.clone()
+            }
+            _ => continue,
+        });
+    }
+
+    for table in health.scope.targets.iter().filter(|it| health.delays(it).next().is_some()) {
+        let audience = Audience::of(call, health).await;
+        warnings(health.delays(table), table, &audience).into_iter().for_each(|it| host.warn(it));
+    }
+}
+
+/// Waits until `view` includes everything that was committed before the call.
+pub(crate) async fn refresh(
+    call: &Call,
+    view: &Collection,
+    deadline: Instant,
+    host: &dyn Host,
+) -> Result<()> {
+    let (server, name) = (&call.server, &view.name);
+    let catch_up =
+        CatchUp { server, authorization: call.authorization.as_ref(), goal: Goal::Refresh };
+
+    tokio::select! {
+        outcome = timeout_at(deadline, catch_up.run(name)) => outcome.map_err(|_| {
+            Failure::unavailable(format!(
+                "The view {name} has not caught up in time, and continues to do so. SHOW VIEWS has \
+                 its state. Try again."
+            ))
+        })??,
+        stop = until_stopped(call, view, REFRESH_GRACE) => {
+            return Err(Failure::statement(format!("The view {name} cannot catch up. {}", stop?)));
+        }
+        () = server.context.until_stopping() => {
+            return Err(Failure::unavailable("The server is stopping."));
+        }
+    }
+
+    // The cached facts may be from before a source was resumed or a gap was repaired.
+    collect::forget(server);
+    let state = current_state(call).await?;
+    warn_of(call, &check(call, &state, view, Depth::REFRESH).await, name, host).await;
+    Ok(())
+}
