@@ -21,7 +21,6 @@
 
 mod filter;
 mod groups;
-mod hash;
 mod job;
 mod keys;
 mod offset_map;

@@ -4,8 +4,7 @@
 //! sized for the possible number of keys up to the configured limit.
 
 use headwater_base::Offset;
-
-use super::hash::{HashKey, hash};
+use siphasher::sip128::SipHasher24;
 
 /// Bytes of one entry: 16 of the hash and 8 of the offset, as Kafka's have.
 pub const BYTES_PER_ENTRY: usize = 24;
@@ -19,6 +18,16 @@ const PLACES_PER_FREE_ONE: usize = 16;
 
 /// The key's hash and its offset plus one; all zeros in an empty slot.
 type Entry = [u64; 3];
+
+/// The secret SipHash key.
+type HashKey = [u64; 2];
+
+/// A collision would lose a record. With 128 bits it is as unlikely as with Kafka's MD5, and unlike
+/// with MD5, the secret key prevents an attacker from constructing one.
+fn hash([key0, key1]: HashKey, bytes: &[u8]) -> [u64; 2] {
+    let hash = SipHasher24::new_with_keys(key0, key1).hash(bytes);
+    [hash.h1, hash.h2]
+}
 
 pub(super) struct OffsetMap {
     key: HashKey,
