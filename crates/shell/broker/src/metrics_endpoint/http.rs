@@ -15,9 +15,6 @@
 //! serves one request. Limits: [`MAX_CLIENTS`] connections, a request head of [`MAX_HEAD`] bytes,
 //! [`HEAD_TIME`] to send it (including the TLS handshake), and [`ANSWER_TIME`] to receive the
 //! response.
-//!
-//! No HTTP library is used: for a few paths without parameters, a parser of only the request head
-//! is the smaller risk.
 
 mod request;
 

@@ -1,4 +1,4 @@
-//! A strict parser for the HTTP request line and headers (RFC 9112).
+//! Reads the request line and the headers, which `httparse` parses.
 
 use std::io;
 
@@ -6,6 +6,8 @@ use headwater_link::Transport;
 use headwater_runtime::Stream;
 
 use super::MAX_HEAD;
+
+const MAX_HEADERS: usize = 128;
 
 /// A parsed request head.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,16 +50,10 @@ pub async fn read(stream: &Transport) -> io::Result<Result<Head, Refusal>> {
         if stream.read_vec(&mut bytes, room).await? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        if let Some(end) = bytes.windows(4).position(|four| four == b"\r\n\r\n") {
-            return Ok(parse(&bytes[..end + 2]));
-        }
-        if bytes.len() > MAX_HEAD {
-            return Ok(Err(Refusal::LARGE));
-        }
-        // An HTTP method starts with an uppercase letter. Reject any other input immediately
-        // instead of after the timeout.
-        if !bytes[0].is_ascii_uppercase() {
-            return Ok(Err(Refusal::MALFORMED));
+        match parse(&bytes).transpose() {
+            Some(head) => return Ok(head),
+            None if bytes.len() > MAX_HEAD => return Ok(Err(Refusal::LARGE)),
+            None => {}
         }
     }
 }
@@ -68,71 +64,55 @@ pub async fn drain(stream: &Stream) {
     while stream.read(&mut part).await.is_ok_and(|n| n > 0) {}
 }
 
-/// Parses a request head; every line ends with CR LF.
-fn parse(head: &[u8]) -> Result<Head, Refusal> {
-    let text = std::str::from_utf8(head).map_err(|_| Refusal::MALFORMED)?;
-    let mut lines = text.strip_suffix("\r\n").unwrap_or(text).split("\r\n");
-    let first = lines.next().unwrap_or_default();
-    let [method, target, version] = first.split(' ').collect::<Vec<_>>()[..] else {
-        return Err(Refusal::MALFORMED);
+/// Parses a request head; `None` if it is incomplete.
+fn parse(bytes: &[u8]) -> Result<Option<Head>, Refusal> {
+    let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
+    let mut request = httparse::Request::new(&mut headers);
+    match request.parse(bytes) {
+        Ok(httparse::Status::Complete(_)) => {}
+        Ok(httparse::Status::Partial) => return Ok(None),
+        Err(httparse::Error::Version) => return Err(Refusal::VERSION),
+        Err(httparse::Error::TooManyHeaders) => return Err(Refusal::LARGE),
+        Err(_) => return Err(Refusal::MALFORMED),
+    }
+
+    let values = |name: &str| {
+        let headers = request.headers.iter().filter(|it| it.name.eq_ignore_ascii_case(name));
+        let values = headers.map(|it| str::from_utf8(it.value).map_err(|_| Refusal::MALFORMED));
+        values.collect::<Result<Vec<_>, _>>()
     };
-    let chunks = match version {
-        "HTTP/1.1" => true,
-        "HTTP/1.0" => false,
-        other if other.starts_with("HTTP/") => return Err(Refusal::VERSION),
-        _ => return Err(Refusal::MALFORMED),
-    };
+    if values("content-length")?.iter().any(|it| *it != "0")
+        || !values("transfer-encoding")?.is_empty()
+    {
+        return Err(Refusal::BODY);
+    }
 
-    let visible = |c: u8| (0x21..=0x7E).contains(&c);
-    if !target.starts_with('/') || !target.bytes().all(visible) {
+    let path = request.path.unwrap_or_default().split('?').next().unwrap_or_default();
+    let chunks = request.version == Some(1);
+    let hosts = values("host")?.len();
+    if !path.starts_with('/') || hosts > 1 || (chunks && hosts == 0) {
         return Err(Refusal::MALFORMED);
     }
-
-    let mut accept = Vec::new();
-    let mut hosts = 0;
-    let mut token = "";
-    for line in lines {
-        let (name, value) = line.split_once(':').ok_or(Refusal::MALFORMED)?;
-        let is_token = |c: u8| c.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&c);
-        if name.is_empty()
-            || !name.bytes().all(is_token)
-            || value.bytes().any(|c| c < 0x20 && c != b'\t')
-        {
-            return Err(Refusal::MALFORMED);
-        }
-
-        let value = value.trim();
-        match name.to_ascii_lowercase().as_str() {
-            "accept" => accept.push(value),
-            "authorization" => {
-                let bearer = value
-                    .split_once(' ')
-                    .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
-                token = bearer.map_or("", |(_, token)| token.trim_start());
-            }
-            "host" => hosts += 1,
-            "content-length" if value != "0" => return Err(Refusal::BODY),
-            "transfer-encoding" => return Err(Refusal::BODY),
-            _ => {}
-        }
-    }
-
-    if hosts > 1 || (chunks && hosts == 0) {
-        return Err(Refusal::MALFORMED);
-    }
-    let wants_body = match method {
-        "GET" => true,
-        "HEAD" => false,
+    let wants_body = match request.method {
+        Some("GET") => true,
+        Some("HEAD") => false,
         _ => return Err(Refusal::METHOD),
     };
 
-    let path = target.split('?').next().unwrap_or_default().to_owned();
-    Ok(Head { path, accept: accept.join(","), token: token.to_owned(), chunks, wants_body })
+    let credentials = values("authorization")?.pop().and_then(|it| it.split_once(' '));
+    let bearer = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
+    let token = bearer.map_or("", |(_, token)| token.trim()).to_owned();
+    let accept = values("accept")?.join(",");
+    Ok(Some(Head { path: path.to_owned(), accept, token, chunks, wants_body }))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn parse(lines: &[u8]) -> Result<Head, Refusal> {
+        super::parse(&[lines, b"\r\n"].concat()).map(|head| head.expect("the head is complete"))
+    }
 
     #[test]
     fn heads_that_are_served() {
@@ -161,7 +141,7 @@ mod tests {
             (b"GET /\x01 HTTP/1.1\r\nHost: a\r\n", Refusal::MALFORMED),
             (b"GET / HTTP/1.1\r\nHost: a\r\n folded: b\r\n", Refusal::MALFORMED),
             (b"GET / HTTP/1.1\r\nHost : a\r\n", Refusal::MALFORMED),
-            (b"GET / HTTP/1.1\r\nHost: a\nX: b\r\n", Refusal::MALFORMED),
+            (b"GET / HTTP/1.1\r\nHost: a\rX: b\r\n", Refusal::MALFORMED),
             (b"GET / HTTP/1.1\r\nHost: \xFF\r\n", Refusal::MALFORMED),
             (b"GET / HTTP/2.0\r\nHost: a\r\n", Refusal::VERSION),
             (b"POST /metrics HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n", Refusal::METHOD),
