@@ -1,5 +1,4 @@
-//! The SQL service, run by the service host: SQL on streams with ksqlDB's REST API, and its
-//! [`shell`] client.
+//! The SQL service, run by the service host: SQL on streams with ksqlDB's REST API.
 //!
 //! Each module imports only those that are listed below it.
 //!
@@ -48,7 +47,6 @@ mod present;
 mod properties;
 mod server;
 mod settings;
-pub mod shell;
 mod sink_denials;
 mod statements;
 mod topics;

@@ -1,10 +1,9 @@
-//! Starts the SQL shell, which is part of the SQL service's crate.
+//! Starts the SQL shell.
 
 use std::path::Path;
 use std::process::ExitCode;
 
-use headwater_query::shell::{Format, Shell};
-use headwater_tools::table::Screen;
+use headwater_sql_shell::{Format, Shell};
 
 use super::{SqlFormat, SqlTarget, read_sql_script};
 use crate::data_directory;
@@ -37,7 +36,6 @@ pub fn run_sql(
             SqlFormat::Json => Format::Json,
             SqlFormat::Csv => Format::Csv,
         },
-        columns: || Screen::of_process().columns,
         read_script: |file| read_sql_script(Path::new(file)).map_err(std::io::Error::other),
         history_file,
     };

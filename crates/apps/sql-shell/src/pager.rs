@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 const LESS_OPTIONS: &str = "FX";
 
 #[derive(Clone)]
-pub(super) struct Paging {
+pub(crate) struct Paging {
     /// The program and its arguments, separated by spaces.
     pub command: String,
     /// The number of lines of the terminal.
@@ -19,7 +19,7 @@ pub(super) struct Paging {
 }
 
 /// The user's pager; `None` if `PAGER` is empty.
-pub(super) fn command() -> Option<String> {
+pub(crate) fn command() -> Option<String> {
     let command = std::env::var("PAGER").unwrap_or_else(|_| "less".to_owned());
     (!command.trim().is_empty()).then_some(command)
 }
@@ -34,18 +34,18 @@ enum State {
     Paging(Child),
 }
 
-pub(super) struct PagedOutput<W> {
+pub(crate) struct PagedOutput<W> {
     out: W,
     paging: Option<Paging>,
     state: State,
     /// Whether the user has ended the script by leaving the pager.
     has_been_left: bool,
     /// How long the shell has waited for the user to read.
-    pub(super) time_in_pager: Duration,
+    pub(crate) time_in_pager: Duration,
 }
 
 impl<W: Write> PagedOutput<W> {
-    pub(super) fn new(out: W, paging: Option<Paging>) -> Self {
+    pub(crate) fn new(out: W, paging: Option<Paging>) -> Self {
         Self {
             out,
             paging,
@@ -56,14 +56,14 @@ impl<W: Write> PagedOutput<W> {
     }
 
     /// Begins a result that has an end, and so can be paged.
-    pub(super) fn begin_result(&mut self) {
+    pub(crate) fn begin_result(&mut self) {
         if self.paging.is_some() && matches!(self.state, State::Direct) {
             self.state = State::Holding { text: Vec::new(), lines: 0 };
         }
     }
 
     /// Shows a result that fits the terminal, or waits until the user leaves the pager.
-    pub(super) fn end_result(&mut self) -> io::Result<()> {
+    pub(crate) fn end_result(&mut self) -> io::Result<()> {
         match std::mem::replace(&mut self.state, State::Direct) {
             State::Direct => {}
             State::Holding { text, .. } => self.out.write_all(&text)?,

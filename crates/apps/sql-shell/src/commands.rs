@@ -1,6 +1,6 @@
 //! The commands that the shell handles itself, most of which are those of `psql`.
 
-pub(super) const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 SHOW TOPICS;  SHOW STREAMS;  SHOW TABLES;  SHOW QUERIES;  SHOW FUNCTIONS;
 SHOW SOURCES;  SHOW VIEWS;  SHOW SINKS;
 DESCRIBE name;  DESCRIBE FUNCTION name;  PRINT topic FROM BEGINNING LIMIT 5;
@@ -23,14 +23,14 @@ RUN SCRIPT 'file';  exit
 
 /// The choices of how results appear.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Switch {
+pub(crate) enum Switch {
     Expanded,
     Timing,
     Pager,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum LocalCommand<'a> {
+pub(crate) enum LocalCommand<'a> {
     Exit,
     Help,
     RunScript(&'a str),
@@ -41,7 +41,7 @@ pub(super) enum LocalCommand<'a> {
     Unknown,
 }
 
-pub(super) fn local_command(text: &str) -> Option<LocalCommand<'_>> {
+pub(crate) fn local_command(text: &str) -> Option<LocalCommand<'_>> {
     let text = text.trim().trim_end_matches(';').trim_end();
     if let Some(command) = text.strip_prefix('\\') {
         return Some(backslash_command(command));

@@ -8,7 +8,7 @@ const GAP: &str = "  ";
 const MIN_WIDTH: usize = 6;
 
 /// Escapes control characters, so that untrusted record data cannot manipulate the terminal.
-pub(super) fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     let is_hidden = |it: char| {
         it.is_control() || matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
     };
@@ -17,11 +17,11 @@ pub(super) fn printable(text: &str) -> String {
         .collect()
 }
 
-pub(super) fn printable_lines(text: &str) -> String {
+pub(crate) fn printable_lines(text: &str) -> String {
     text.lines().map(|line| printable(&line.replace('\t', " "))).collect::<Vec<_>>().join("\n")
 }
 
-pub(super) struct Layout {
+pub(crate) struct Layout {
     widths: Vec<usize>,
     is_right_aligned: Vec<bool>,
     wraps: bool,
@@ -31,7 +31,7 @@ impl Layout {
     /// Lays out a table. Each column starts as wide as its widest cell, with a minimum width of
     /// `least`. The widest columns are then narrowed until the table fits the screen, except
     /// those of numbers, which would be misread on two lines.
-    pub(super) fn new(
+    pub(crate) fn new(
         rows: &[Vec<String>],
         is_right_aligned: Vec<bool>,
         least: usize,
@@ -57,11 +57,11 @@ impl Layout {
         Layout { widths, is_right_aligned, wraps: screen.is_some() }
     }
 
-    pub(super) fn rule(&self) -> String {
+    pub(crate) fn rule(&self) -> String {
         self.widths.iter().map(|width| "─".repeat(*width)).collect::<Vec<_>>().join(GAP) + "\n"
     }
 
-    pub(super) fn lines(&self, cells: &[String]) -> String {
+    pub(crate) fn lines(&self, cells: &[String]) -> String {
         let mut rests: Vec<&str> = cells.iter().map(String::as_str).collect();
         let mut text = String::new();
         loop {
@@ -91,7 +91,7 @@ impl Layout {
 }
 
 /// A row with each column on a line of its own, as after `\x` in `psql`.
-pub(super) fn expanded(
+pub(crate) fn expanded(
     number: u64,
     names: &[String],
     cells: &[String],

@@ -3,11 +3,12 @@
 use std::io::{self, BufWriter, IsTerminal as _, Stdout, Write as _};
 use std::time::Duration;
 
+use headwater_host::platform::sql::ColumnInfo;
+use headwater_tools::progress::Progress;
 use serde_json::value::RawValue;
 
-use super::pager::{PagedOutput, Paging};
-use super::table::{Layout, expanded, printable, printable_lines};
-use crate::api::ColumnInfo;
+use crate::pager::{PagedOutput, Paging};
+use crate::table::{Layout, expanded, printable, printable_lines};
 
 /// The number of result rows from which a table's column widths are computed.
 const LAYOUT_ROWS: usize = 1_000;
@@ -26,14 +27,14 @@ pub enum Format {
 
 /// How the output of the interactive shell differs from that of a script.
 #[derive(Clone, Default)]
-pub(super) struct Style {
+pub(crate) struct Style {
     pub is_interactive: bool,
     pub is_expanded: bool,
     pub shows_time: bool,
     pub paging: Option<Paging>,
 }
 
-pub(super) struct Output {
+pub(crate) struct Output {
     format: Format,
     is_interactive: bool,
     is_expanded: bool,
@@ -47,7 +48,7 @@ pub(super) struct Output {
     layout: Option<Layout>,
     rows: u64,
     has_unflushed_rows: bool,
-    shows_progress: bool,
+    progress: Option<Progress>,
 }
 
 /// Converts a JSON result cell to display text: a string loses its quotes, and other values stay
@@ -67,7 +68,7 @@ fn csv_line(cells: impl Iterator<Item = Option<String>>) -> String {
 }
 
 impl Output {
-    pub(super) fn new(format: Format, screen: Option<u16>, style: Style) -> Output {
+    pub(crate) fn new(format: Format, screen: Option<u16>, style: Style) -> Output {
         Output {
             format,
             is_interactive: style.is_interactive,
@@ -80,12 +81,12 @@ impl Output {
             layout: None,
             rows: 0,
             has_unflushed_rows: false,
-            shows_progress: false,
+            progress: None,
         }
     }
 
-    pub(super) fn message(&mut self, message: &str) -> io::Result<()> {
-        self.erase_progress();
+    pub(crate) fn message(&mut self, message: &str) -> io::Result<()> {
+        self.progress = None;
         match self.format {
             Format::Table => writeln!(self.out, "{}", printable_lines(message))?,
             _ => eprintln!("{}", printable_lines(message)),
@@ -93,8 +94,8 @@ impl Output {
         self.flush()
     }
 
-    pub(super) fn begin(&mut self, columns: Vec<ColumnInfo>, is_live: bool) -> io::Result<()> {
-        self.erase_progress();
+    pub(crate) fn begin(&mut self, columns: Vec<ColumnInfo>, is_live: bool) -> io::Result<()> {
+        self.progress = None;
         if !is_live {
             self.out.get_mut().begin_result();
         }
@@ -113,9 +114,9 @@ impl Output {
         self.out.flush()
     }
 
-    pub(super) fn row(&mut self, cells: Vec<Box<RawValue>>, is_deleted: bool) -> io::Result<()> {
+    pub(crate) fn row(&mut self, cells: Vec<Box<RawValue>>, is_deleted: bool) -> io::Result<()> {
         if self.format != Format::Table || self.is_expanded {
-            self.erase_progress();
+            self.progress = None;
         }
         (self.rows, self.has_unflushed_rows) = (self.rows + 1, true);
 
@@ -167,24 +168,19 @@ impl Output {
         if is_enough { self.flush() } else { Ok(()) }
     }
 
-    pub(super) fn has_live_rows(&self) -> bool {
+    pub(crate) fn has_live_rows(&self) -> bool {
         self.is_live && self.has_unflushed_rows
     }
 
-    pub(super) fn progress(&mut self, read: u64, total: u64) {
-        if io::stderr().is_terminal()
-            && self.layout.is_none()
-            && (self.rows == 0 || self.format == Format::Table && !self.is_expanded)
-        {
-            eprint!(
-                "\r\u{1b}[K{} % of {total} records read. Ctrl-C stops the query.",
-                read * 100 / total.max(1)
-            );
-            self.shows_progress = true;
+    pub(crate) fn progress(&mut self, read: u64, total: u64) {
+        let waits_for_rows = self.rows == 0 || self.format == Format::Table && !self.is_expanded;
+        if self.layout.is_none() && waits_for_rows {
+            let start = || Progress::quiet("Reading (Ctrl-C stops)", Some(total));
+            self.progress.get_or_insert_with(start).at(read);
         }
     }
 
-    pub(super) fn end(&mut self) -> io::Result<()> {
+    pub(crate) fn end(&mut self) -> io::Result<()> {
         self.is_live = false;
         self.flush()?;
         if self.format == Format::Table {
@@ -194,23 +190,17 @@ impl Output {
     }
 
     /// Shows all rows so far, also those of a result that has failed, and waits for the pager.
-    pub(super) fn close_result(&mut self) -> io::Result<()> {
+    pub(crate) fn close_result(&mut self) -> io::Result<()> {
         let flushed = self.flush();
         self.out.get_mut().end_result().and(flushed)
     }
 
-    pub(super) fn time_in_pager(&self) -> Duration {
+    pub(crate) fn time_in_pager(&self) -> Duration {
         self.out.get_ref().time_in_pager
     }
 
-    fn erase_progress(&mut self) {
-        if std::mem::take(&mut self.shows_progress) {
-            eprint!("\r\u{1b}[K");
-        }
-    }
-
-    pub(super) fn flush(&mut self) -> io::Result<()> {
-        self.erase_progress();
+    pub(crate) fn flush(&mut self) -> io::Result<()> {
+        self.progress = None;
         let rows = std::mem::take(&mut self.waiting);
         if let [header, rest @ ..] = &rows[..] {
             let is_number = |it: &ColumnInfo| {

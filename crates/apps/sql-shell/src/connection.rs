@@ -6,17 +6,17 @@ use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, Method, Request, header};
 use headwater_host::Peers;
 use headwater_host::platform::json::{error_message, to_sorted};
+use headwater_host::platform::sql::{Names, Statements};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
 
-use super::{Outcome, ScriptExit, Shell};
-use crate::api::{Names, Statements};
+use crate::{Outcome, ScriptExit, Shell};
 
 /// How long to wait for the headers of a response.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_DOCUMENT_BYTES: usize = 64 << 20;
 
-pub(super) struct Connection {
+pub(crate) struct Connection {
     http: Peers,
     url: String,
     authorization: Option<HeaderValue>,
@@ -27,7 +27,7 @@ fn unreachable(url: &str, error: impl std::fmt::Display) -> ScriptExit {
 }
 
 impl Connection {
-    pub(super) fn new(shell: &Shell) -> Result<Connection, ScriptExit> {
+    pub(crate) fn new(shell: &Shell) -> Result<Connection, ScriptExit> {
         let http = Peers::trusting(shell.trust.clone(), TIMEOUT)
             .map_err(|error| ScriptExit(Outcome::Failed, error.to_string()))?;
         Ok(Connection {
@@ -77,17 +77,17 @@ impl Connection {
         serde_json::from_slice(&bytes).map_err(|error| unreachable(&self.url, error))
     }
 
-    pub(super) async fn names(&self) -> Result<Names, ScriptExit> {
+    pub(crate) async fn names(&self) -> Result<Names, ScriptExit> {
         self.document(self.send(Method::GET, "/names", String::new()).await?).await
     }
 
-    pub(super) async fn script(&self, request: &Statements) -> Result<Lines, ScriptExit> {
+    pub(crate) async fn script(&self, request: &Statements) -> Result<Lines, ScriptExit> {
         let body = self.send(Method::POST, "/script", to_sorted(request).to_string()).await?;
         Ok(Lines { body, piece: Bytes::new(), line: Vec::new() })
     }
 }
 
-pub(super) struct Lines {
+pub(crate) struct Lines {
     body: Body,
     /// Received bytes that have not been searched for a line end yet.
     piece: Bytes,
@@ -96,7 +96,7 @@ pub(super) struct Lines {
 
 impl Lines {
     /// The next line that is not empty. Cancelling the call loses nothing.
-    pub(super) async fn next(&mut self) -> Result<Vec<u8>, ScriptExit> {
+    pub(crate) async fn next(&mut self) -> Result<Vec<u8>, ScriptExit> {
         loop {
             let end = self.piece.iter().position(|byte| *byte == b'\n');
             self.line.extend_from_slice(

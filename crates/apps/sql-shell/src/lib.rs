@@ -1,5 +1,14 @@
-//! The `headwater sql` shell, which sends statements to the query service's `/script` endpoint,
-//! either interactively or from a script.
+//! The `headwater sql` shell, which sends statements to the SQL service's `/script` endpoint, either
+//! interactively or from a script.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `editor.rs` | line editing, completion and the history |
+//! | `commands.rs` | the commands that the shell runs itself, such as `\x` |
+//! | `connection.rs` | the requests to the service |
+//! | `output.rs`, `table.rs`, `pager.rs` | results as tables, JSON lines or CSV |
+//!
+//! The service plans and runs all statements. The shell only finds where one ends.
 
 mod commands;
 mod connection;
@@ -14,10 +23,11 @@ use std::time::{Duration, Instant};
 
 use axum::http::HeaderValue;
 use headwater_client::config::Properties;
+use headwater_host::platform::sql::{ScriptEvent, Statements};
+use headwater_tools::table::Screen;
 use rustyline::error::ReadlineError;
 use serde_json::{Map, Value};
 
-use crate::api::{ScriptEvent, Statements};
 use commands::{HELP, LocalCommand, Switch, local_command};
 use connection::Connection;
 pub use output::Format;
@@ -42,8 +52,6 @@ pub struct Shell {
     /// Variables, as if set with DEFINE.
     pub variables: Vec<(String, String)>,
     pub format: Format,
-    /// The width of the terminal that shows the output, if there is one.
-    pub columns: fn() -> Option<u16>,
     /// Reads a file of statements. An error is printed as it is, so it should name the file.
     pub read_script: fn(&str) -> io::Result<String>,
     pub history_file: Option<PathBuf>,
@@ -209,7 +217,7 @@ impl Session<'_> {
     /// running statement on the server.
     async fn execute(&mut self, script: &str, style: Style) -> Outcome {
         let started = style.shows_time.then(Instant::now);
-        let mut output = Output::new(self.shell.format, (self.shell.columns)(), style);
+        let mut output = Output::new(self.shell.format, Screen::of_process().columns, style);
         let outcome = tokio::select! {
             outcome = self.follow(script, &mut output) => outcome,
             Ok(()) = tokio::signal::ctrl_c() => Err(

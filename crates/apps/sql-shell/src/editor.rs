@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::path::Path;
 
+use headwater_host::platform::sql::Names;
 use rustyline::completion::Completer;
 use rustyline::highlight::Highlighter;
 use rustyline::hint::{Hint, Hinter};
@@ -10,18 +11,17 @@ use rustyline::history::FileHistory;
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{CompletionType, Config, Context, Helper};
 
-use super::commands::local_command;
-use crate::api::Names;
+use crate::commands::local_command;
 
 const HISTORY_ENTRIES: usize = 1_000;
 
-pub(super) type Editor = rustyline::Editor<SqlHelper, FileHistory>;
+pub(crate) type Editor = rustyline::Editor<SqlHelper, FileHistory>;
 
-pub(super) struct SqlHelper {
-    pub(super) names: Names,
+pub(crate) struct SqlHelper {
+    pub(crate) names: Names,
 }
 
-pub(super) fn open(names: Names, history: Option<&Path>) -> rustyline::Result<Editor> {
+pub(crate) fn open(names: Names, history: Option<&Path>) -> rustyline::Result<Editor> {
     let config = Config::builder()
         .completion_type(CompletionType::List)
         .max_history_size(HISTORY_ENTRIES)?
@@ -37,7 +37,7 @@ pub(super) fn open(names: Names, history: Option<&Path>) -> rustyline::Result<Ed
 
 /// Adds a statement to the shell's history, unless it can contain a password.
 /// Errors of the history file are ignored.
-pub(super) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) {
+pub(crate) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) {
     let upper = text.to_uppercase();
     if !(upper.contains("CONNECTOR") && upper.contains("CREATE")
         || headwater_sql::may_have_password(text))
@@ -143,7 +143,7 @@ impl Validator for SqlHelper {
 
 /// Fills an empty line that continues a statement. It is a hint and not a prompt, so that all lines
 /// of the statement stay in one buffer and can be edited.
-pub(super) struct ContinuationPrompt;
+pub(crate) struct ContinuationPrompt;
 
 impl Hint for ContinuationPrompt {
     fn display(&self) -> &str {
@@ -175,7 +175,7 @@ impl Helper for SqlHelper {}
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::SourceNames;
+    use headwater_host::platform::sql::SourceNames;
 
     #[test]
     fn a_statement_ends_at_a_semicolon_outside_quotes_and_comments() {
