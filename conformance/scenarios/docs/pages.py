@@ -52,7 +52,7 @@ MARK = "the-command-has-ended"
 CHANGING = [
     (r"\x1b\[[\d;]*m", ""),
     # A progress line that has been erased.
-    (r"(?m)^.*\x1b\[K", ""),
+    (r"(?m)^.*\x1b\[2K", ""),
     (r"(cluster(?: id)? +)[\w-]{22}", r"\1ID"),
     (r"\b1\d{12}\b", "TIME"),
     (r"(CONTROLLER://127\.0\.0\.1:)\d+", r"\1PORT"),

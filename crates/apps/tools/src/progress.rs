@@ -1,131 +1,61 @@
-//! A progress line on standard error, if that is a terminal. It is redrawn in place and erased at
-//! the end.
+//! A progress line on standard error, if that is a terminal. `indicatif` redraws it in place, and
+//! erases it when it is dropped.
 
-use std::io::{IsTerminal as _, Write as _};
+use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
-use crate::console::Console;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 /// The delay before the progress line first appears.
 const PATIENCE: Duration = Duration::from_millis(400);
-/// The interval between redraws.
-const INTERVAL: Duration = Duration::from_millis(100);
 
-/// A progress indicator for a long-running command, redrawn on one terminal line and hidden if
-/// there is no terminal.
 pub struct Progress {
-    /// Whether the progress line is displayed, which requires a terminal.
-    shown: bool,
-    what: String,
-    total: Option<u64>,
-    began: Instant,
-    next: Instant,
-    drawn: bool,
+    bar: ProgressBar,
+    /// `None` if the line is never shown.
+    shown_from: Option<Instant>,
 }
 
 impl Progress {
-    /// Creates a progress indicator for work that prints nothing to standard output. `total` is the
-    /// number of work units, if known.
+    /// Progress of work that prints nothing to standard output. `total` is the number of work
+    /// units, if known.
     pub fn quiet(what: &str, total: Option<u64>) -> Self {
-        Self::new(what, total, std::io::stderr().is_terminal())
+        Self::new(what, total, io::stderr().is_terminal())
     }
 
     /// Progress of work that writes to standard output. Shown only if standard output is not a
     /// terminal.
     pub fn beside_output(what: &str, total: Option<u64>) -> Self {
-        Self::new(what, total, std::io::stderr().is_terminal() && !std::io::stdout().is_terminal())
+        Self::new(what, total, io::stderr().is_terminal() && !io::stdout().is_terminal())
     }
 
-    fn new(what: &str, total: Option<u64>, shown: bool) -> Self {
-        let began = Instant::now();
-        Self { shown, what: what.to_owned(), total, began, next: began + PATIENCE, drawn: false }
+    fn new(what: &str, total: Option<u64>, is_shown: bool) -> Self {
+        let template = match total {
+            Some(1..) => "{msg} {bar:20} {percent:>3} % {pos}/{len}, {eta} left",
+            _ => "{msg} {pos}, {per_sec:0}",
+        };
+        let style = ProgressStyle::with_template(template).expect("the template is valid");
+        let bar = ProgressBar::with_draw_target(total, ProgressDrawTarget::hidden());
+        Self {
+            bar: bar.with_style(style).with_message(what.to_owned()),
+            shown_from: is_shown.then(|| Instant::now() + PATIENCE),
+        }
     }
 
     /// Reports that `done` units are complete.
-    pub fn at(&mut self, done: u64, console: &mut Console) {
-        if !self.shown {
-            return;
+    pub fn at(&self, done: u64) {
+        let Some(shown_from) = self.shown_from else { return };
+        if self.bar.is_hidden() && Instant::now() >= shown_from {
+            self.bar.set_draw_target(ProgressDrawTarget::stderr());
         }
-        let now = Instant::now();
-        if now < self.next {
-            return;
-        }
-        self.next = now + INTERVAL;
-        self.drawn = true;
-        let line = line(&self.what, done, self.total, now.duration_since(self.began));
-        console.status(&format!("\r{line}\u{1b}[K"));
+        self.bar.set_position(done);
     }
 
-    /// Erases the progress line.
-    pub fn end(&mut self, console: &mut Console) {
-        if self.drawn {
-            console.status("\r\u{1b}[K");
-            self.drawn = false;
-        }
-    }
-}
-
-impl Drop for Progress {
-    /// Erases the progress line even if the operation failed.
-    fn drop(&mut self) {
-        if self.drawn {
-            let _ = std::io::stderr().write_all(b"\r\x1b[K");
-        }
-    }
-}
-
-fn line(what: &str, done: u64, total: Option<u64>, elapsed: Duration) -> String {
-    let rate = done as f64 / elapsed.as_secs_f64().max(0.001);
-    match total.filter(|total| *total > 0) {
-        Some(total) => {
-            let part = done.min(total) as f64 / total as f64;
-            let left = (total.saturating_sub(done)) as f64 / rate.max(0.001);
-            let filled = (part * 20.0) as usize;
-            let bar: String = (0..20).map(|at| if at < filled { '█' } else { '░' }).collect();
-            format!("{what} {bar} {:3.0} % {done}/{total}, {left:.0} s left", part * 100.0)
-        }
-        None => format!("{what} {done}, {rate:.0} a second"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_line_shows_progress_and_remaining_time() {
-        let two = Duration::from_secs(2);
-        assert_eq!(
-            line("bytes", 50, Some(200), two),
-            "bytes █████░░░░░░░░░░░░░░░  25 % 50/200, 6 s left"
-        );
-        assert_eq!(
-            line("bytes", 300, Some(200), two),
-            "bytes ████████████████████ 100 % 300/200, 0 s left"
-        );
-        assert_eq!(line("lines", 3000, None, two), "lines 3000, 1500 a second");
-    }
-
-    #[test]
-    fn nothing_is_written_without_a_terminal() {
-        let out = Box::new(std::io::sink());
-        let err = Box::new(FailingWriter);
-        let mut console = Console::new(out, err);
-        let mut progress = Progress::new("x", None, false);
-        progress.next = progress.began;
-        progress.at(1, &mut console);
-        progress.end(&mut console);
-    }
-
-    struct FailingWriter;
-
-    impl std::io::Write for FailingWriter {
-        fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-            panic!("written: {bytes:?}")
-        }
-
-        fn flush(&mut self) -> std::io::Result<()> {
-            Ok(())
+    /// Erases the line until the next report.
+    pub fn erase(&self) {
+        if !self.bar.is_hidden() {
+            self.bar.finish_and_clear();
+            self.bar.set_draw_target(ProgressDrawTarget::hidden());
+            self.bar.reset();
         }
     }
 }

@@ -13,7 +13,6 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::reload;
 
 use crate::failure::Failure;
-use crate::terminal::log_json::Json;
 
 /// How log lines look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -50,7 +49,10 @@ pub fn start(filter: Option<&str>, default: &str, format: LogFormat) -> Result<(
     let arguments = [format!("--log={text}"), format!("--log-format={format_name}")];
     match format {
         LogFormat::Text => install(lines.finish(), targets, arguments),
-        LogFormat::Json => install(lines.event_format(Json).finish(), targets, arguments),
+        LogFormat::Json => {
+            let lines = lines.json().flatten_event(true).with_current_span(false);
+            install(lines.with_span_list(false).finish(), targets, arguments)
+        }
     }
 }
 
@@ -68,7 +70,13 @@ impl Write for OneLine {
     /// Writes one log event to standard error as a single line. The tracing subscriber passes each
     /// event in one call.
     fn write(&mut self, event: &[u8]) -> io::Result<usize> {
-        io::stderr().lock().write_all(&one_line(event))?;
+        let line = match event.strip_prefix(br#"{"timestamp""#) {
+            // JSON is one line already. Its member is `time`, as in `headwater logs`, and the
+            // subscriber cannot rename it.
+            Some(rest) => Cow::Owned([br#"{"time""#, rest].concat()),
+            None => one_line(event),
+        };
+        io::stderr().lock().write_all(&line)?;
         Ok(event.len())
     }
 

@@ -1,7 +1,6 @@
 //! Command output: log lines, and the format of reports.
 
 mod confirmation;
-mod log_json;
 pub mod logging;
 mod reporter;
 

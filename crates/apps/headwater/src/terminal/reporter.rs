@@ -2,13 +2,11 @@
 //! terminal.
 
 use headwater_operations::Observer;
-use headwater_tools::console::Console;
 use headwater_tools::progress::Progress;
 
 use super::OutputFormat;
 
 pub struct Reporter {
-    console: Console,
     /// The current progress line, with its unit and total.
     progress: Option<(String, u64, Progress)>,
     is_silent: bool,
@@ -18,11 +16,7 @@ impl Reporter {
     /// Creates a progress reporter. It is silent with the JSON format, so that standard output has
     /// only the result.
     pub fn new(format: OutputFormat) -> Self {
-        Self {
-            console: Console::standard(),
-            progress: None,
-            is_silent: format == OutputFormat::Json,
-        }
+        Self { progress: None, is_silent: format == OutputFormat::Json }
     }
 
     pub fn json(&mut self, value: &serde_json::Value) {
@@ -30,15 +24,9 @@ impl Reporter {
     }
 
     fn line(&mut self, text: &str) {
-        self.end_progress();
+        self.progress = None;
         // Ignore write errors, so that the operation continues if standard output is closed.
         let _ = std::io::Write::write_all(&mut std::io::stdout(), format!("{text}\n").as_bytes());
-    }
-
-    fn end_progress(&mut self) {
-        if let Some((.., mut progress)) = self.progress.take() {
-            progress.end(&mut self.console);
-        }
     }
 }
 
@@ -51,22 +39,10 @@ impl Observer for Reporter {
     }
 
     fn progress(&mut self, unit: &str, done: u64, total: u64) {
-        if self
-            .progress
-            .as_ref()
-            .is_some_and(|(shown, of, _)| (shown.as_str(), *of) != (unit, total))
-        {
-            self.end_progress();
-        }
+        self.progress.take_if(|(shown, of, _)| (shown.as_str(), *of) != (unit, total));
         let (.., progress) = self
             .progress
             .get_or_insert_with(|| (unit.to_owned(), total, Progress::quiet(unit, Some(total))));
-        progress.at(done, &mut self.console);
-    }
-}
-
-impl Drop for Reporter {
-    fn drop(&mut self) {
-        self.end_progress();
+        progress.at(done);
     }
 }

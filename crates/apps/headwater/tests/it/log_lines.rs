@@ -83,11 +83,9 @@ fn every_log_line_can_be_json() {
 
     assert!(log.lines().count() > 3, "{log}");
     for line in log.lines() {
-        let fields = line.strip_prefix("{\"time\":\"").and_then(|line| line.strip_suffix('}'));
-        assert!(
-            fields.is_some_and(|fields| fields.contains("\",\"target\":\"headwater")),
-            "{line}"
-        );
+        let object: serde_json::Value = serde_json::from_str(line).expect(line);
+        assert!(object["time"].as_str().is_some_and(|it| it.ends_with('Z')), "{line}");
+        assert!(object["target"].as_str().is_some_and(|it| it.starts_with("headwater")), "{line}");
     }
     let started =
         log.lines().find(|line| line.contains("\"message\":\"Kafka Server started\"")).unwrap();
