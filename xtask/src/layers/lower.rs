@@ -9,9 +9,10 @@ pub(super) const ROWS: &[Row] = &[
         ours: &[],
         others: &["fancy-regex", "regex", "regex-syntax"],
     },
-    Row { folder: "crates/types/csv", ours: &[], others: &[] },
+    Row { folder: "crates/types/csv", ours: &[], others: &["csv-core"] },
+    Row { folder: "crates/types/text", ours: &[], others: &["encoding_rs", "simdutf8"] },
     Row { folder: "crates/types/streams-formats", ours: &[], others: &["base64"] },
-    Row { folder: "crates/types/base", ours: &["java"], others: &[] },
+    Row { folder: "crates/types/base", ours: &["text", "java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
     Row {
         folder: "crates/types/records",
@@ -22,7 +23,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/core/log",
         ours: &["base", "protocol", "records", "disk"],
-        others: &["thiserror"],
+        others: &["siphasher", "thiserror"],
     },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
     Row {
@@ -127,11 +128,11 @@ pub(super) const ROWS: &[Row] = &[
             "thiserror",
         ],
     },
-    // Files come as CSV or JSON, in UTF-8 or UTF-16.
+    // Files come as CSV or JSON.
     Row {
         folder: "crates/core/import",
-        ours: &["csv", "schema"],
-        others: &["base64", "encoding_rs", "serde", "serde_json", "sha2", "thiserror"],
+        ours: &["text", "csv", "schema"],
+        others: &["base64", "data-encoding", "serde", "serde_json", "sha2", "thiserror"],
     },
     // Strimzi's resources are YAML.
     Row {
@@ -160,6 +161,7 @@ pub(super) const ROWS: &[Row] = &[
         others: &[
             "base64",
             "bigdecimal",
+            "data-encoding",
             "hashbrown",
             "icu_collator",
             "icu_locale_core",
@@ -174,6 +176,7 @@ pub(super) const ROWS: &[Row] = &[
             "serde_json",
             "sha1",
             "sqlparser",
+            "strsim",
             "thiserror",
         ],
     },
@@ -257,7 +260,7 @@ pub(super) const ROWS: &[Row] = &[
             "tls",
             "oauth",
         ],
-        others: &["arc-swap", "thiserror", "tracing"],
+        others: &["arc-swap", "httparse", "thiserror", "tracing"],
     },
     Row {
         folder: "crates/shell/client",

@@ -119,7 +119,16 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/services/apply",
-        ours: &["base", "definition", "schema", "client", "serdes", "platform", "operations"],
+        ours: &[
+            "text",
+            "base",
+            "definition",
+            "schema",
+            "client",
+            "serdes",
+            "platform",
+            "operations",
+        ],
         others: &["serde", "serde_json", "thiserror"],
     },
     Row {
@@ -200,8 +209,8 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-files",
-        ours: &["connect-data", "connector-api", "csv"],
-        others: &["encoding_rs", "regex", "tokio", "tracing"],
+        ours: &["text", "connect-data", "connector-api", "csv"],
+        others: &["regex", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/change-events",
@@ -259,7 +268,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/aws",
-        ours: &["connect-data", "connector-api", "http-client"],
+        ours: &["text", "connect-data", "connector-api", "http-client"],
         others: &[
             "base64",
             "data-encoding",
@@ -367,7 +376,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-datagen",
-        ours: &["connect-data", "connector-api", "registry-converters"],
+        ours: &["text", "connect-data", "connector-api", "registry-converters"],
         others: &["regex-syntax", "serde_json", "tokio", "tracing"],
     },
     Row {
@@ -401,6 +410,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/connect",
         ours: &[
+            "text",
             "base",
             "records",
             "streams-formats",
@@ -488,16 +498,13 @@ pub(super) const ROWS: &[Row] = &[
             "bytes",
             "futures-core",
             "futures-util",
-            "http-body-util",
             "jiff",
             "pgwire",
             "rustix",
-            "rustyline",
             "serde",
             "serde_json",
             "tokio",
             "tracing",
-            "unicode-width",
         ],
     },
     Row {
@@ -526,6 +533,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/apps/tools",
         ours: &[
+            "text",
             "java",
             "csv",
             "base",
@@ -538,7 +546,20 @@ pub(super) const ROWS: &[Row] = &[
             "client",
             "streams-formats",
         ],
-        others: &["base64", "jiff", "comfy-table", "tracing"],
+        others: &["base64", "indicatif", "jiff", "comfy-table", "tracing"],
+    },
+    Row {
+        folder: "crates/apps/sql-shell",
+        ours: &["sql", "client", "host", "tools"],
+        others: &[
+            "axum",
+            "http-body-util",
+            "rustyline",
+            "serde",
+            "serde_json",
+            "tokio",
+            "unicode-width",
+        ],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.
     Row {
@@ -549,6 +570,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/apps/headwater",
         ours: &[
+            "text",
             "base",
             "protocol",
             "records",
@@ -586,6 +608,7 @@ pub(super) const ROWS: &[Row] = &[
             "registry",
             "rest-proxy",
             "serdes",
+            "sql-shell",
             "tools",
         ],
         others: &[
@@ -632,7 +655,7 @@ pub(super) const ROWS: &[Row] = &[
             "connector-mysql",
             "testkit",
         ],
-        others: &["csv-core", "data-encoding", "libfuzzer-sys", "ring", "serde_json"],
+        others: &["data-encoding", "libfuzzer-sys", "ring", "serde_json"],
     },
     Row {
         folder: "crates/testing/streams-bench",

@@ -73,15 +73,7 @@ pub fn read_text_within(file: &Path, what: &str, max_bytes: usize) -> Result<Str
     if read.map_err(|error| failed(&error))? > max_bytes {
         return Err(failed(&format_args!("{what} may have at most {max_bytes} bytes")));
     }
-    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        String::from_utf16(&rest.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>()).ok()
-    };
-    let text = match &bytes[..] {
-        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xEF, 0xBB, 0xBF, rest @ ..] | rest => str::from_utf8(rest).ok().map(str::to_owned),
-    };
-    text.ok_or_else(|| failed(&"the file is neither UTF-8 nor UTF-16"))
+    headwater_text::decode(&bytes).map_err(|error| failed(&error))
 }
 
 pub fn has_schema_extension(file: &Path) -> bool {

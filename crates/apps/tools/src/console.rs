@@ -77,12 +77,6 @@ impl Console {
         self.error_line(format!("ERROR {text} {first} ({logger})"));
     }
 
-    /// Writes status text to standard error without flushing standard output.
-    pub fn status(&mut self, text: &str) {
-        let _ = self.err.write_all(text.as_bytes());
-        let _ = self.err.flush();
-    }
-
     /// Flushes standard output. Returns false if that fails, for example on a closed pipe.
     pub fn flush(&mut self) -> bool {
         self.out.flush().is_ok()

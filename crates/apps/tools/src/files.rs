@@ -1,10 +1,8 @@
-//! Reads all user-supplied text files, so that byte-order marks and legacy encodings are handled
-//! the same everywhere.
+//! Reads the text files and properties files that users name.
 
 use std::path::Path;
 
 use headwater_base::properties::{self, Unreadable};
-use headwater_base::text;
 use headwater_client::config::Properties;
 
 use crate::console::Thrown;
@@ -19,7 +17,7 @@ pub fn read_text(path: &str) -> Result<String, Thrown> {
     };
     let bytes = std::fs::read(path)
         .map_err(|error| unreadable(String::new()).because(error.to_string()))?;
-    text::decode(&bytes).map_err(|error| unreadable(format!(": {error}")))
+    headwater_text::decode(&bytes).map_err(|error| unreadable(format!(": {error}")))
 }
 
 /// The entries of a properties file, of a client or of a node.
@@ -32,7 +30,7 @@ pub fn parse_properties(bytes: &[u8]) -> Result<Properties, Unreadable> {
     if bytes.is_ascii() {
         return Ok(entries);
     }
-    let Ok(as_java) = properties::parse(&text::latin1(bytes)) else { return Ok(entries) };
+    let Ok(as_java) = properties::parse(&properties::latin1(bytes)) else { return Ok(entries) };
     for key in FOLDERS {
         if let (Some(folders), Some(others)) = (entries.get_mut(*key), as_java.get(*key)) {
             let pairs = folders.split(',').zip(others.split(','));
@@ -63,15 +61,19 @@ mod tests {
         let folder =
             |text: &str| parse_properties(text.as_bytes()).expect("entries")["log.dirs"].clone();
         let meant = file("Größe");
-        let kafkas = file(&text::latin1("Größe".as_bytes()));
+        let kafkas = file(&properties::latin1("Größe".as_bytes()));
         let named = |text: &str| text.trim_end()["log.dirs=".len()..].to_owned();
         assert_eq!(folder(&meant), named(&meant), "nothing is there yet");
-        std::fs::create_dir_all(root.join(text::latin1("Größe".as_bytes()))).expect("a folder");
+        std::fs::create_dir_all(root.join(properties::latin1("Größe".as_bytes())))
+            .expect("a folder");
         assert_eq!(folder(&meant), named(&kafkas), "the one that is there");
         std::fs::create_dir_all(root.join("Größe")).expect("a folder");
         assert_eq!(folder(&meant), named(&meant), "both are there");
-        std::fs::write(root.join(text::latin1("Größe".as_bytes())).join("meta.properties"), "")
-            .expect("a file");
+        std::fs::write(
+            root.join(properties::latin1("Größe".as_bytes())).join("meta.properties"),
+            "",
+        )
+        .expect("a file");
         assert_eq!(folder(&meant), named(&kafkas), "the one with data");
         // A Unicode escape gives the same path whether the file is read as Latin-1 or as UTF-8.
         assert_eq!(folder("log.dirs=/Gr\\u00f6\\u00dfe\n# ö"), "/Größe");

@@ -69,7 +69,7 @@ impl JaasFile {
         let path = path.trim_start_matches('=');
 
         let bytes = std::fs::read(path).map_err(|error| unusable(path, &error))?;
-        let text = headwater_base::text::decode(&bytes).map_err(|error| unusable(path, &error))?;
+        let text = headwater_text::decode(&bytes).map_err(|error| unusable(path, &error))?;
         let sections = sections(&text).map_err(|error| unusable(path, &error))?;
         Ok(Some(Self { path: path.to_owned(), java_options: java_options.to_owned(), sections }))
     }

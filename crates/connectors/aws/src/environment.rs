@@ -62,10 +62,8 @@ impl Environment {
         };
 
         match std::fs::read(&path) {
-            Ok(bytes) if bytes.contains(&0) => {
-                Err(ConnectError::config(format!("{path} must be saved as UTF-8")))
-            }
-            Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+            Ok(bytes) => headwater_text::decode(&bytes)
+                .map_err(|error| ConnectError::config(format!("Cannot read {path}: {error}"))),
             Err(error)
                 if matches!(
                     error.kind(),
@@ -95,7 +93,7 @@ fn section(text: &str, is_selected: impl Fn(&str) -> bool) -> Option<Properties>
     let mut properties = None;
     let mut is_inside = false;
     let mut last_indent = usize::MAX;
-    for line in text.trim_start_matches('\u{feff}').lines() {
+    for line in text.lines() {
         let content = without_comment(line).trim();
         let indent = line.len() - line.trim_start().len();
         if let Some((name, _)) = content.strip_prefix('[').and_then(|rest| rest.split_once(']')) {

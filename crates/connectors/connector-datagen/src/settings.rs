@@ -79,11 +79,8 @@ impl Settings {
             (Some(name), None, None) => (QUICKSTART, quickstart(&name)),
             (None, Some(text), None) => (SCHEMA_TEXT, Ok((text, None))),
             (None, None, Some(file)) => {
-                let text = String::from_utf8(file.read(context, MAX_FILE_BYTES)?);
-                (
-                    SCHEMA_FILE,
-                    Ok((text.map_err(|_| file.invalid("The file must be saved as UTF-8"))?, None)),
-                )
+                let text = headwater_text::decode(&file.read(context, MAX_FILE_BYTES)?);
+                (SCHEMA_FILE, Ok((text.map_err(|error| file.invalid(error))?, None)))
             }
             _ => {
                 return Err(Problem::error(
@@ -96,8 +93,7 @@ impl Settings {
         let invalid =
             |error: ConnectError| Problem::error(source, format!("Invalid {source}: {error}"));
         let (text, default_key) = schema.map_err(invalid)?;
-        let text = text.trim_start_matches('\u{feff}');
-        let json: Json = serde_json::from_str(text)
+        let json: Json = serde_json::from_str(&text)
             .map_err(|error| invalid(ConnectError::config(error.to_string())))?;
 
         let find_field = |name: &str| {
@@ -112,7 +108,7 @@ impl Settings {
         Ok(Self {
             topic: config.topic,
             generator: schema::compile(&json).map_err(invalid)?,
-            reader: AvroDatumReader::new(text).map_err(invalid)?,
+            reader: AvroDatumReader::new(&text).map_err(invalid)?,
             key_field: config.key_field.as_deref().or(default_key).map(find_field).transpose()?,
             max_interval: Duration::from_millis(config.max_interval_ms.try_into().unwrap_or(0)),
             iterations: Some(config.iterations).filter(|count| *count > 0).unwrap_or(i64::MAX),

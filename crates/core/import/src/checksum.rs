@@ -2,6 +2,7 @@
 //! it. An importer cannot decode the bytes itself, because it may not have their schema.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use data_encoding::HEXLOWER;
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
@@ -55,10 +56,6 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
     BASE64_STANDARD.encode(&hash.finalize()[..9])
 }
 
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Whether an exported JSON value matches the raw bytes exported with it. `None` for binary content
 /// without a checksum.
 pub(crate) fn matches_stored_bytes(
@@ -70,7 +67,9 @@ pub(crate) fn matches_stored_bytes(
         return Some(stored == checksum(json.get(), bytes));
     }
     let shown = text_of(json).unwrap_or_default();
-    if json.get() != "null" && (shown.as_bytes() == bytes || shown.replace(' ', "") == hex(bytes)) {
+    if json.get() != "null"
+        && (shown.as_bytes() == bytes || shown.replace(' ', "") == HEXLOWER.encode(bytes))
+    {
         return Some(true);
     }
     let is_text = |text: &&str| !text.contains(|it: char| it.is_control() && !it.is_whitespace());

@@ -1,15 +1,17 @@
 //! Splits CSV lines into rows of cells. A quoted cell may span lines.
 
 use headwater_csv::{
-    DELIMITERS, Dialect, RowParser, RowState, SPREADSHEET_DELIMITERS, declared_delimiter,
-    most_frequent_delimiter, split_row,
+    Cell, DELIMITERS, Dialect, ParseError, Quoting, RowParser, SPREADSHEET_DELIMITERS,
+    declared_delimiter, most_frequent_delimiter,
 };
 
-use crate::table::{Notation, Row, TableCell, is_blank_row};
+use crate::table::{Notation, OTHER_DELIMITERS, Row, TableCell, is_blank_row};
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
 pub(crate) struct Rows {
     pub dialect: Dialect,
+    /// The line of the first row that has text after a closing quote.
+    first_broken_row: Option<u64>,
     candidates: &'static [char],
     parser: RowParser,
     /// The line on which the unfinished row starts.
@@ -71,6 +73,7 @@ impl Rows {
         let dialect = Dialect { delimiter, skips_spaces };
         Self {
             dialect,
+            first_broken_row: None,
             candidates,
             parser: RowParser::new(dialect, MAX_ITEM_BYTES),
             first_line: None,
@@ -117,51 +120,51 @@ impl Rows {
         let mut rest = line.as_str();
         while !rest.is_empty() {
             let first_line = self.first_line.take().unwrap_or(number);
-            match self.parser.parse(&mut rest) {
-                RowState::Complete => {
-                    let cells = self.cells();
-                    let has_syntax =
-                        cells.len() > 1 || cells.iter().any(|it| it.notation == Notation::Quoted);
-                    if has_syntax || !is_blank_row(&cells) || self.has_one_column == Some(true) {
-                        self.has_one_column.get_or_insert(cells.len() == 1);
-                        rows.push((first_line, cells));
-                    }
-                    self.parser.clear();
-                }
-                RowState::Incomplete => {
-                    self.first_line = self.parser.has_text().then_some(first_line)
-                }
-                RowState::TooLong => return Err(ErrorKind::TooLong.at(first_line)),
+            let parsed = self.parser.parse(&mut rest).map_err(|error| match error {
+                ParseError::TooLong => ErrorKind::TooLong.at(first_line),
+                ParseError::Delimiter => ErrorKind::WideDelimiter.at(first_line),
+            });
+            let Some(cells) = parsed? else {
+                self.first_line = self.parser.is_in_row().then_some(first_line);
+                break;
+            };
+
+            if cells.iter().any(|it| it.quoting == Quoting::Broken) {
+                self.first_broken_row.get_or_insert(first_line);
+            }
+            let cells = Vec::from_iter(cells.into_iter().map(table_cell));
+            let has_syntax =
+                cells.len() > 1 || cells.iter().any(|it| it.notation == Notation::Quoted);
+            if has_syntax || !is_blank_row(&cells) || self.has_one_column == Some(true) {
+                self.has_one_column.get_or_insert(cells.len() == 1);
+                rows.push((first_line, cells));
             }
         }
         Ok(rows)
     }
 
-    fn cells(&self) -> Vec<TableCell> {
-        let cell = |(index, text): (usize, &str)| TableCell {
-            text: text.to_owned(),
-            notation: if self.parser.is_quoted(index) { Notation::Quoted } else { Notation::Bare },
+    /// Refuses a row that has text after a closing quote. `line` is the one that was pushed last.
+    pub fn check_quotes(&self, number: u64, line: &str) -> Result<(), Error> {
+        let Some(row) = self.first_broken_row else { return Ok(()) };
+        let has_other_delimiter = line.contains(OTHER_DELIMITERS);
+        let kind = if has_escaped_quote(line, self.dialect.delimiter) {
+            ErrorKind::EscapedQuote
+        } else if self.has_one_column == Some(true) && has_other_delimiter {
+            ErrorKind::Title
+        } else {
+            ErrorKind::TextAfterQuote { last_line: number }
         };
-        self.parser.cells().enumerate().map(cell).collect()
-    }
-
-    /// Whether the next line has text after a closing quote. Its writer then did not quote cells, so
-    /// the quotes were data, and may have joined several rows.
-    pub fn has_text_after_quote(&self, line: &str) -> bool {
-        let reopened = self.first_line.map(|_| format!("\"{line}"));
-        let row = reopened.as_deref().unwrap_or(line);
-
-        // The delimiter is not known yet inside a header row that spans lines.
-        let is_in_header = reopened.is_some() && self.header.is_some();
-        !is_in_header
-            && row.contains('"')
-            && split_row(row, self.dialect)
-                .any(|(_, cell)| cell.quoted.is_some() && !cell.unquoted.trim().is_empty())
+        Err(kind.at(row))
     }
 
     pub fn finish(&self) -> Result<(), Error> {
         self.first_line.map_or(Ok(()), |line| Err(ErrorKind::UnclosedQuote.at(line)))
     }
+}
+
+fn table_cell(Cell { text, quoting }: Cell) -> TableCell {
+    let notation = if quoting == Quoting::Bare { Notation::Bare } else { Notation::Quoted };
+    TableCell { text, notation }
 }
 
 /// Whether a line has a quote that only a backslash escapes. In CSV, a quote after a backslash is

@@ -14,15 +14,20 @@ pub struct Error {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ErrorKind {
-    /// The input cannot be decoded as text. Holds the name of the expected encoding.
-    InvalidText(&'static str),
-    Binary,
+    NotText(headwater_text::Cause),
     TooLong,
     DownloadTooLarge,
     SchemasTooLarge,
     /// Some decimals are written as digits, and others as bytes.
     MixedDecimals,
     UnclosedQuote,
+    /// Text follows a closing quote in the row that ends in this line.
+    TextAfterQuote {
+        last_line: u64,
+    },
+    /// The same, where a backslash precedes the quote.
+    EscapedQuote,
+    WideDelimiter,
     InvalidJson(String),
     InvalidExport(String),
     InvalidKcat(String),
@@ -69,14 +74,7 @@ impl ErrorKind {
 impl fmt::Display for ErrorKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::InvalidText(encoding) => write!(
-                f,
-                "the text is not {encoding}; save it as UTF-8, or convert it with `iconv -f \
-                 WINDOWS-1252 -t UTF-8`"
-            ),
-            Self::Binary => f.write_str(
-                "the input is binary, or UTF-16 without a byte order mark; save it as UTF-8 text",
-            ),
+            Self::NotText(cause) => cause.fmt(f),
             Self::TooLong => write!(
                 f,
                 "the line, row or JSON value has more than {} MiB; close its quotes, or write a \
@@ -99,6 +97,17 @@ impl fmt::Display for ErrorKind {
                  read as digits; choose the format avro-json, or write all of them as numbers",
             ),
             Self::UnclosedQuote => f.write_str("a quote is not closed"),
+            Self::TextAfterQuote { last_line } => write!(
+                f,
+                "the row, which ends in line {last_line}, has text after a closing quote; close \
+                 any open quote, or put the whole cell in quotes and double those inside it"
+            ),
+            Self::EscapedQuote => {
+                write!(f, "the row {}", Warning::BackslashInCsv.to_string().trim_end_matches('.'))
+            }
+            Self::WideDelimiter => {
+                f.write_str("the delimiter is not an ASCII character; save the file with commas")
+            }
             Self::InvalidJson(problem) => write!(f, "this is not JSON: {problem}"),
             Self::InvalidExport(problem) => write!(f, "this is not an exported record: {problem}"),
             Self::InvalidKcat(problem) => {
@@ -114,7 +123,7 @@ impl fmt::Display for ErrorKind {
             ),
             Self::Title => f.write_str(
                 "the row has more cells than the first row has names; delete any title or comment \
-                 above the header row",
+                 above the header row, or quote the cell if the table has one column",
             ),
             Self::SchemaNeeded => f.write_str(
                 "the export has a decoded key or value without its bytes; select its schema",
@@ -137,9 +146,11 @@ impl fmt::Display for ErrorKind {
             Self::AmbiguousKey { first, second } => {
                 write!(f, "the key field occurs twice, as {first:.60} and as {second:.60}")
             }
-            Self::RowWidth { cells, columns } => {
-                write!(f, "the row has {cells} cells, and the header row has {columns}")
-            }
+            Self::RowWidth { cells, columns } => write!(
+                f,
+                "the row has {cells} cells, and the header row has {columns}; delete any title or \
+                 note around the table, and quote cells that contain the delimiter"
+            ),
             Self::Header(error) => write!(f, "in the header row of the CSV input: {error}"),
             Self::Key(error) => write!(f, "in the key: {error}"),
             Self::Value(error) => error.fmt(f),
@@ -256,11 +267,6 @@ pub enum Warning {
     NullAsTombstone,
     #[error("ends a download that stopped at its limit. The topic has more records.")]
     Truncated,
-    #[error(
-        "has text after a closing quote. The quotes are removed, and all delimiters and lines \
-         between them are one cell. If they are data, write the file with quoted cells."
-    )]
-    TextAfterQuote,
     #[error("repeats the header row, as in concatenated files. Such rows become records.")]
     RepeatedHeader,
     #[error("does not contain the key separator. Such lines get no key.")]

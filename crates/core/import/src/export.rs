@@ -11,7 +11,7 @@ use headwater_schema::{Frame, KEY_ID_HEADER, RecordError, SchemaId, SchemaType, 
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
-use crate::checksum::{checksum, hex, matches_stored_bytes};
+use crate::checksum::{checksum, matches_stored_bytes};
 use crate::error::{Warnings, json_problem};
 use crate::json::text_of;
 use crate::{
@@ -222,7 +222,7 @@ impl Content<'_> {
         let Some(json) = self.json else { return false };
         let Ok(text) = serde_json::from_str::<String>(json.get()) else { return true };
         let Ok(Some(bytes)) = bytes_of(self.json, self.base64.as_deref()) else { return false };
-        text != String::from_utf8_lossy(&bytes) && text != hex(&bytes)
+        text != String::from_utf8_lossy(&bytes) && text != data_encoding::HEXLOWER.encode(&bytes)
     }
 
     /// How a schema of the exporting cluster read `bytes`, which have a schema id. `None` if the

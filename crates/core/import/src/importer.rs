@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_schema::{AvroStyle, DecimalForms, JsonOptions};
+use headwater_text::Lines;
 use serde::de::IgnoredAny;
 
 use crate::error::Warnings;
 use crate::escaped::EscapedRows;
 use crate::export::{Export, is_export};
 use crate::table::{Row, Table, TableCell, is_blank_row};
-use crate::text::Lines;
 use crate::{
-    ColumnTypes, Error, ErrorKind, Format, KeySource, Options, Record, Schemas, Warning, csv, json,
-    kcat,
+    ColumnTypes, Error, ErrorKind, Format, KeySource, MAX_ITEM_BYTES, Options, Record, Schemas,
+    Warning, csv, json, kcat,
 };
 
 /// A unit of input, such as a line or CSV row, that becomes at most one record. It is encoded
@@ -69,7 +69,7 @@ impl Importer {
             lines: if options.format == Some(Format::Kcat) {
                 Lines::of_bytes()
             } else {
-                Lines::new()
+                Lines::new(options.charset)
             },
             options,
             is_array: false,
@@ -172,7 +172,7 @@ impl Importer {
                 if let Some(record) = self.convert(line, item).map_err(|kind| kind.at(line))? {
                     return Ok(Some(record));
                 }
-            } else if let Some((number, line)) = self.lines.next_line()? {
+            } else if let Some((number, line)) = self.next_line()? {
                 self.split(number, &line)?;
             } else {
                 if self.lines.has_ended() {
@@ -183,6 +183,13 @@ impl Importer {
                 }
             }
         }
+    }
+
+    fn next_line(&mut self) -> Result<Option<(u64, String)>, Error> {
+        let number = self.lines.next_number();
+        let next = self.lines.next_line().map_err(|it| ErrorKind::NotText(it.cause).at(it.line))?;
+        let line = next.as_ref().map_or(self.lines.rest(), |(_, line)| line);
+        if line.len() > MAX_ITEM_BYTES { Err(ErrorKind::TooLong.at(number)) } else { Ok(next) }
     }
 
     fn finish(&mut self) -> Result<(), Error> {
@@ -231,14 +238,12 @@ impl Importer {
             }
             Some(Format::Csv) if !is_blank || self.rows.is_some() => {
                 let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line, self.delimiters));
-                let has_text_after_quote = rows.has_text_after_quote(line);
                 let completed = rows.push(number, line)?;
                 let delimiter = rows.dialect.delimiter;
 
+                rows.check_quotes(number, line)?;
                 if csv::has_escaped_quote(line, delimiter) {
                     self.warnings.add(number, Warning::BackslashInCsv);
-                } else if has_text_after_quote {
-                    self.warnings.add(number, Warning::TextAfterQuote);
                 }
                 self.add_rows(completed, delimiter);
             }

@@ -27,7 +27,6 @@ mod schemas;
 mod table;
 #[cfg(test)]
 mod tests;
-mod text;
 
 pub use checksum::checksum;
 pub use error::{Error, ErrorKind, Warning};

@@ -2,6 +2,7 @@
 //! of the record keys.
 
 use headwater_schema::{DecimalForms, DecimalSeparator, RecordCodec, RecordError, SchemaId};
+use headwater_text::Charset;
 
 use crate::{CellTypes, ErrorKind};
 
@@ -49,6 +50,8 @@ pub enum HexCells {
 pub struct Options {
     /// The input format; detected if `None`.
     pub format: Option<Format>,
+    /// The charset of input without a byte order mark.
+    pub charset: Charset,
     pub key: Option<KeySource>,
     pub key_schema: Option<RegisteredSchema>,
     pub value_schema: Option<RegisteredSchema>,

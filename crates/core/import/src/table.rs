@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
+use data_encoding::HEXLOWER;
+use headwater_csv::MAX_TITLE_ROWS;
 use headwater_schema::{DecimalSeparator, RowCell, RowEncoder};
 use serde_json::Value;
 
@@ -12,6 +14,8 @@ use crate::inference::{self, ColumnEvidence};
 use crate::{CellTypes, ColumnTypes, Error, ErrorKind, Format, HexCells, Options, Record, Warning};
 
 const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
+/// The delimiters that remain in the cells if a title has led to the default, a comma.
+pub(crate) const OTHER_DELIMITERS: [char; 3] = [';', '\t', '|'];
 const ESCAPES: [&str; 3] = ["\\t", "\\n", "\\\\"];
 
 /// The number of the line on which a row starts, and its cells.
@@ -50,6 +54,7 @@ pub(crate) struct Table {
     may_have_escapes: bool,
     /// The cells of the header row.
     header: Vec<String>,
+    header_line: u64,
     seen: SeenCells,
     /// One entry for each column while types are being inferred, and otherwise none.
     evidence: Vec<ColumnEvidence>,
@@ -130,6 +135,7 @@ impl Table {
             has_empty_strings: is_escaped || header.iter().any(|it| it.notation == Notation::Bare),
             may_have_escapes: delimiter == '\t' && !is_escaped,
             header: header.iter().map(|it| it.text.clone()).collect(),
+            header_line: line,
             seen: SeenCells::default(),
             evidence,
         };
@@ -176,14 +182,7 @@ impl Table {
     ) -> Result<(), ErrorKind> {
         let is_bare = |it: &TableCell| it.notation == Notation::Bare && !it.text.is_empty();
 
-        // A title has no delimiter, so the one of the rows below it has not been detected.
-        let has_several_cells = match cells {
-            [only] => is_bare(only) && only.text.contains([';', '\t', '|']),
-            _ => !is_blank_row(&cells[1..]),
-        };
-        if has_several_cells && self.header[1..].iter().all(|it| it.trim().is_empty()) {
-            return Err(ErrorKind::Title);
-        }
+        self.refuse_title(cells)?;
         if cells.len() != self.names.len() {
             return Err(ErrorKind::RowWidth { cells: cells.len(), columns: self.names.len() });
         }
@@ -202,6 +201,17 @@ impl Table {
         Ok(())
     }
 
+    /// Refuses a row with several cells below a first row with one name.
+    fn refuse_title(&self, cells: &[TableCell]) -> Result<(), ErrorKind> {
+        // A title has no delimiter, so the one of the rows below it has not been detected.
+        let has_several_cells = match cells {
+            [only] => only.notation == Notation::Bare && only.text.contains(OTHER_DELIMITERS),
+            _ => !is_blank_row(&cells[1..]),
+        };
+        let has_one_name = self.header[1..].iter().all(|it| it.trim().is_empty());
+        if has_several_cells && has_one_name { Err(ErrorKind::Title) } else { Ok(()) }
+    }
+
     pub fn column_types(&self) -> Result<ColumnTypes, Error> {
         inference::conclude(&self.names, &self.evidence, self.separator)
     }
@@ -213,6 +223,10 @@ impl Table {
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Record, ErrorKind> {
+        let may_have_title = self.encoder.is_none() && options.format == Some(Format::Csv);
+        if may_have_title && line <= self.header_line + MAX_TITLE_ROWS {
+            self.refuse_title(&cells)?;
+        }
         if self.encoder.is_none() && cells.len() != self.names.len() {
             return Err(ErrorKind::RowWidth { cells: cells.len(), columns: self.names.len() });
         }
@@ -358,8 +372,7 @@ impl Table {
 
             match (bytes, options.hex_cells) {
                 (Some(bytes), HexCells::Text) => {
-                    let digits = Vec::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")));
-                    escaped.push((column, format!("\\x{}", digits.concat())));
+                    escaped.push((column, format!("\\x{}", HEXLOWER.encode(&bytes))));
                 }
                 (Some(_), HexCells::AssumedBytes) if options.format == Some(Format::Csv) => {
                     warnings.add(line, Warning::AssumedHex);

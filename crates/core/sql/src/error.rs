@@ -6,6 +6,7 @@ use std::sync::Arc;
 use headwater_java::date_time_formatter;
 use headwater_schema::binary::DecodeError;
 use headwater_topology::{BuildError, FormatError};
+use strsim::osa_distance;
 
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -291,7 +292,7 @@ pub(crate) fn suggestion_with<'a>(
     let similar =
         candidates.into_iter().filter(|candidate| candidate.len().abs_diff(word.len()) <= 3);
     let nearest =
-        similar.map(|candidate| (distance(&upper, &candidate.to_uppercase()), candidate)).min();
+        similar.map(|candidate| (osa_distance(&upper, &candidate.to_uppercase()), candidate)).min();
     match nearest
         .filter(|(distance, _)| *distance <= (word.len() / 3).clamp(1, 3) && *distance < word.len())
     {
@@ -301,25 +302,4 @@ pub(crate) fn suggestion_with<'a>(
         Some((_, name)) => format!(" Did you mean {name}?"),
         None => String::new(),
     }
-}
-
-/// Computes the edit distance between two words: the number of insertions, deletions, substitutions
-/// and swaps of adjacent characters.
-fn distance(a: &str, b: &str) -> usize {
-    let a = a.as_bytes();
-    let b = b.as_bytes();
-    let mut rows = vec![(0..=b.len()).collect::<Vec<_>>()];
-    for i in 1..=a.len() {
-        let mut row = vec![i];
-        for j in 1..=b.len() {
-            let replaced = rows[i - 1][j - 1] + usize::from(a[i - 1] != b[j - 1]);
-            let mut best = replaced.min(rows[i - 1][j] + 1).min(row[j - 1] + 1);
-            if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
-                best = best.min(rows[i - 2][j - 2] + 1);
-            }
-            row.push(best);
-        }
-        rows.push(row);
-    }
-    rows[a.len()][b.len()]
 }

@@ -100,7 +100,7 @@ pub(crate) fn read_text(file: &Path) -> Result<String> {
         return Err(place_of(file).problem(message).into());
     }
 
-    let text = headwater_base::text::decode(&bytes);
+    let text = headwater_text::decode(&bytes);
     text.map_err(|error| place_of(file).problem(format!("Cannot read the file: {error}.")).into())
 }
 

@@ -26,9 +26,12 @@ impl NewConnector {
     /// # Errors
     /// A configuration error that names the cause.
     pub fn from_file(bytes: &[u8]) -> Result<Self> {
-        let text = decode(bytes);
+        let not_text = |error| ConnectError::from_source(ErrorKind::Config, error);
+        let text = headwater_base::properties::decode(bytes).map_err(not_text)?;
         let (config, request) = match text.trim_start().starts_with('{') {
             true => {
+                // Only properties may be Latin-1.
+                let text = headwater_text::decode(bytes).map_err(not_text)?;
                 let json: Value = serde_json::from_str(&text).map_err(|error| {
                     ConnectError::config(format!("It is not valid JSON: {error}."))
                         .with_source(error)
@@ -116,19 +119,6 @@ pub(crate) fn texts(json: &Value) -> Result<(Properties, Vec<String>)> {
     Ok((settings, nulls))
 }
 
-/// Decodes a file as UTF-16 with a byte order mark, UTF-8 with or without one, or else ISO 8859-1.
-fn decode(bytes: &[u8]) -> String {
-    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&Vec::from_iter(rest.as_chunks().0.iter().copied().map(unit)))
-    };
-    match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => str::from_utf8(rest)
-            .map_or_else(|_| rest.iter().copied().map(char::from).collect(), str::to_owned),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -146,15 +136,14 @@ mod tests {
         ] {
             let marked = format!("\u{feff}{text}");
             let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
-            for bytes in [
-                text.into(),
-                marked.into_bytes(),
-                utf16,
-                text.chars().map(|it| it as u8).collect::<Vec<u8>>(),
-            ] {
+            for bytes in [Vec::from(text), marked.into_bytes(), utf16] {
                 assert_eq!(NewConnector::from_file(&bytes).as_ref(), Ok(&expected), "{text}");
             }
         }
+
+        assert_eq!(NewConnector::from_file(b"name: \xe9\ntasks.max 2").as_ref(), Ok(&expected));
+        let error = NewConnector::from_file(b"{\n\"name\":\"\xe9\"}").expect_err("Latin-1");
+        assert!(error.to_string().contains("line 2: the text is not UTF-8"), "{error}");
 
         for (text, cause) in [
             ("{\n\"name\":1,}", "line 2"),

@@ -17,7 +17,6 @@ pub mod extensions;
 pub mod ids;
 pub mod planted;
 pub mod properties;
-pub mod text;
 pub mod uuid;
 
 pub use acl::{AclOperation, Principal, Resource};

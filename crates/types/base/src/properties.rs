@@ -2,12 +2,12 @@
 //!
 //! Supports comments (`#`, `!`), the three separators (`=`, `:`, whitespace), backslash line
 //! continuation, and the escapes `\t \n \r \f \uXXXX`; any other escaped character is taken
-//! literally. [`crate::text`] detects a file's encoding.
+//! literally.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::text::{self, NotText};
+use headwater_text::{Cause, Charset, NotText};
 
 /// A malformed `\u` escape.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,7 +33,27 @@ pub enum Unreadable {
 /// # Errors
 /// See [`Unreadable`].
 pub fn read(bytes: &[u8]) -> Result<BTreeMap<String, String>, Unreadable> {
-    parse(&text::decode(bytes).map_err(Unreadable::NotText)?).map_err(Unreadable::Escape)
+    parse(&decode(bytes).map_err(Unreadable::NotText)?).map_err(Unreadable::Escape)
+}
+
+/// Decodes a properties file like any text file, except that one which has no byte order mark and
+/// is not UTF-8 is Latin-1, as in Java.
+///
+/// # Errors
+/// The file is not text.
+pub fn decode(bytes: &[u8]) -> Result<String, NotText> {
+    match headwater_text::decode(bytes) {
+        Err(NotText { cause: Cause::Malformed(_), .. }) if Charset::of_mark(bytes).is_none() => {
+            headwater_text::decode(latin1(bytes).as_bytes())
+        }
+        decoded => decoded,
+    }
+}
+
+/// Decodes Latin-1, as Java reads every properties file.
+#[must_use]
+pub fn latin1(bytes: &[u8]) -> String {
+    bytes.iter().copied().map(char::from).collect()
 }
 
 /// Parses properties text. If a key appears twice, its last value wins.

@@ -33,45 +33,26 @@ pub struct CellParts<'a> {
     pub unquoted: &'a str,
 }
 
-/// The position within a cell at which a piece of input starts.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Position {
-    Start,
-    Quoted,
-    Unquoted,
-}
-
 /// Splits one row into its cells, each with its byte offset in `row`. Line breaks are ordinary
 /// characters.
 pub fn split_row(row: &str, dialect: Dialect) -> impl Iterator<Item = (usize, CellParts<'_>)> {
     let mut rest = Some(row);
     std::iter::from_fn(move || {
         let text = rest?;
-        let (cell, after) =
-            read_cell(text, Position::Start, |character| character == dialect.delimiter);
+        let (cell, after) = read_cell(text, dialect.delimiter);
         rest = after.strip_prefix(dialect.delimiter).map(|next| dialect.skip_spaces(next));
         Some((row.len() - text.len(), cell))
     })
 }
 
-/// Reads a cell up to the first unquoted character for which `ends_cell` is true. The returned rest
-/// of `text` starts with that character.
-pub(crate) fn read_cell(
-    text: &str,
-    position: Position,
-    ends_cell: impl Fn(char) -> bool,
-) -> (CellParts<'_>, &str) {
-    let inside_quotes = match position {
-        Position::Start => text.strip_prefix('"'),
-        Position::Quoted => Some(text),
-        Position::Unquoted => None,
-    };
-    let (quoted, after_quotes) = match inside_quotes.map(read_quoted) {
+/// Reads a cell up to the first unquoted delimiter, with which the returned rest of `text` starts.
+fn read_cell(text: &str, delimiter: char) -> (CellParts<'_>, &str) {
+    let (quoted, after_quotes) = match text.strip_prefix('"').map(read_quoted) {
         Some((quoted, after)) => (Some(quoted), after),
         None => (None, Some(text)),
     };
     let rest = after_quotes.unwrap_or_default();
-    let (unquoted, rest) = rest.split_at(rest.find(ends_cell).unwrap_or(rest.len()));
+    let (unquoted, rest) = rest.split_at(rest.find(delimiter).unwrap_or(rest.len()));
     (CellParts { quoted, has_unclosed_quote: after_quotes.is_none(), unquoted }, rest)
 }
 

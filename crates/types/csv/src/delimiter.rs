@@ -6,6 +6,10 @@ pub const SPREADSHEET_DELIMITERS: &[char] = &[',', ';', '\t'];
 /// The delimiters of spreadsheets and of database exports.
 pub const DELIMITERS: &[char] = &[',', ';', '\t', '|'];
 
+/// A title has no delimiter, so it passes for the header row of a table with one column. A delimiter
+/// in one of this many rows below it reveals the mistake.
+pub const MAX_TITLE_ROWS: u64 = 10;
+
 /// Parses the delimiter from an Excel declaration line such as `sep=;`. `None` for any other line.
 pub fn declared_delimiter(line: &str) -> Option<char> {
     line.trim_end_matches(['\r', '\n']).trim_matches('"').strip_prefix("sep=")?.parse().ok()

@@ -1,195 +1,208 @@
-//! Finds the rows in a stream of CSV text.
+//! Finds the rows in a stream of CSV text, with `csv-core`.
 
-use crate::cell::{Dialect, Position, read_cell};
+use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 
-const LINE_BREAKS: [char; 2] = ['\r', '\n'];
+use crate::cell::Dialect;
 
-/// Collects the cells of one row from pieces of text. A quoted cell may span lines, and text after
-/// its closing quote is part of it. Empty lines and a byte order mark are skipped.
+/// Collects rows from pieces of text. A quoted cell may span lines. Empty lines are skipped, and so
+/// is a byte order mark before any row, because concatenated files have several.
 pub struct RowParser {
+    reader: Reader,
     dialect: Dialect,
     max_bytes: usize,
-    text: String,
-    /// Where each complete cell ends in `text`.
-    ends: Vec<usize>,
-    /// The indexes of the cells that have quotes, in ascending order.
-    quoted: Vec<usize>,
-    state: State,
+    cells: Vec<Cell>,
+    /// The memory that `cells` takes.
+    row_bytes: usize,
+    /// The unfinished cell as it is written, and as it is read.
+    written: String,
+    text: Vec<u8>,
 }
 
-/// The position in the stream at which parsing continues.
-#[derive(Clone, Copy)]
-enum State {
-    StreamStart,
-    RowStart,
-    AfterDelimiter,
-    InCell(Position),
-    /// After a quote that closes a quoted cell, unless the next piece of input starts with a second
-    /// quote.
-    AfterQuote,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cell {
+    pub text: String,
+    pub quoting: Quoting,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RowState {
-    Incomplete,
-    Complete,
+pub enum Quoting {
+    /// Databases write NULL so, and an empty string with quotes.
+    Bare,
+    Quoted,
+    /// Text follows the closing quote. The quotes were data, or one is missing, so the cell may
+    /// have swallowed other cells and rows.
+    Broken,
+}
+
+/// Why no further row can be read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ParseError {
     /// The row exceeds the memory limit.
     TooLong,
+    /// The delimiter is not an ASCII character.
+    Delimiter,
 }
 
 impl RowParser {
     pub fn new(dialect: Dialect, max_bytes: usize) -> Self {
         Self {
+            reader: ReaderBuilder::new().delimiter(dialect.delimiter as u8).build(),
             dialect,
             max_bytes,
-            text: String::new(),
-            ends: Vec::new(),
-            quoted: Vec::new(),
-            state: State::StreamStart,
+            cells: Vec::new(),
+            row_bytes: 0,
+            written: String::new(),
+            text: Vec::new(),
         }
     }
 
-    /// Consumes `input` up to the end of the row. After a complete row, call [`Self::clear`].
-    pub fn parse(&mut self, input: &mut &str) -> RowState {
-        let delimiter = self.dialect.delimiter;
-        while let Some(position) = self.resume(input) {
-            let (cell, rest) =
-                read_cell(input, position, |next| next == delimiter || LINE_BREAKS.contains(&next));
-            self.text.extend([cell.quoted.as_deref().unwrap_or_default(), cell.unquoted]);
-            if cell.quoted.is_some() && self.quoted.last() != Some(&self.ends.len()) {
-                self.quoted.push(self.ends.len());
-            }
-
-            let mut rest = rest.chars();
-            let terminator = rest.next();
-            *input = rest.as_str();
-            // Each cell counts too, because callers make a `String` of it even if it is empty.
-            if self.text.len() + self.ends.len() * size_of::<String>() > self.max_bytes {
-                return RowState::TooLong;
-            }
-            self.ends.extend(terminator.map(|_| self.text.len()));
-            self.state = match terminator {
-                Some(terminator) if terminator == delimiter => State::AfterDelimiter,
-                Some(_) => {
-                    self.state = State::RowStart;
-                    return RowState::Complete;
-                }
-                None if cell.has_unclosed_quote => State::InCell(Position::Quoted),
-                None if cell.unquoted.is_empty() => State::AfterQuote,
-                None => State::InCell(Position::Unquoted),
-            };
+    /// Consumes `input` up to the line break that ends a row, and returns that row.
+    pub fn parse(&mut self, input: &mut &str) -> Result<Option<Vec<Cell>>, ParseError> {
+        if !self.dialect.delimiter.is_ascii() {
+            return Err(ParseError::Delimiter);
         }
-        RowState::Incomplete
-    }
 
-    /// Skips the input that belongs to no cell. Returns the position within a cell at which the
-    /// rest starts, or `None` if it is empty.
-    fn resume(&mut self, input: &mut &str) -> Option<Position> {
-        match self.state {
-            _ if input.is_empty() => {}
-            State::StreamStart => {
-                *input = input.strip_prefix('\u{feff}').unwrap_or(input);
-                self.state = State::RowStart;
-                return self.resume(input);
+        loop {
+            if !self.is_in_row() {
+                *input = input.trim_start_matches(['\r', '\n', '\u{feff}']);
+            } else if self.written.is_empty() {
+                *input = self.dialect.skip_spaces(input);
             }
-            State::RowStart => *input = input.trim_start_matches(LINE_BREAKS),
-            State::AfterDelimiter => *input = self.dialect.skip_spaces(input),
-            State::InCell(position) => return Some(position),
-            // The second quote of `""` stays in the input, where it opens the quoted text again.
-            State::AfterQuote if input.starts_with('"') => self.text.push('"'),
-            State::AfterQuote => {}
+
+            let result = self.read_cell(input);
+            if self.row_bytes + self.text.len() > self.max_bytes {
+                return Err(ParseError::TooLong);
+            }
+            let ReadFieldResult::Field { record_end } = result else { return Ok(None) };
+
+            self.end_cell();
+            if record_end {
+                self.row_bytes = 0;
+                return Ok(Some(std::mem::take(&mut self.cells)));
+            }
         }
-        (!input.is_empty()).then_some(Position::Start)
     }
 
-    pub fn has_text(&self) -> bool {
-        !self.text.is_empty()
+    /// Whether a row has begun and not ended. After a line break, this means that a quote is open.
+    pub fn is_in_row(&self) -> bool {
+        !self.cells.is_empty() || !self.written.is_empty()
     }
 
-    /// The complete cells of the current row.
-    pub fn cells(&self) -> impl Iterator<Item = &str> {
-        let starts = [0].into_iter().chain(self.ends.iter().copied());
-        starts.zip(&self.ends).map(|(start, end)| &self.text[start..*end])
+    /// Discards the unfinished row.
+    pub fn reset(&mut self) {
+        *self = Self::new(self.dialect, self.max_bytes);
     }
 
-    /// Whether a cell of the current row has quotes, by which databases tell an empty string from
-    /// NULL.
-    pub fn is_quoted(&self, cell: usize) -> bool {
-        self.quoted.binary_search(&cell).is_ok()
+    fn read_cell(&mut self, input: &mut &str) -> ReadFieldResult {
+        let mut buffer = [0; 128];
+        let mut rest = input.as_bytes();
+        let mut result = ReadFieldResult::InputEmpty;
+
+        // `csv-core` takes an empty slice for the end of the stream.
+        while !rest.is_empty() && !matches!(result, ReadFieldResult::Field { .. }) {
+            let (read, length);
+            (result, read, length) = self.reader.read_field(rest, &mut buffer);
+            self.text.extend_from_slice(&buffer[..length]);
+            rest = &rest[read..];
+        }
+
+        let (written, after) = input.split_at(input.len() - rest.len());
+        self.written.push_str(written);
+        *input = after;
+        result
     }
 
-    pub fn clear(&mut self) {
+    fn end_cell(&mut self) {
+        let text = str::from_utf8(&self.text).expect("only ASCII characters are removed");
+        self.written.pop();
+
+        // `csv-core` accepts any input, so a quoted cell is checked by writing it again.
+        let quoted = |text: &str| format!("\"{}\"", text.replace('"', "\"\""));
+        let quoting = match self.written.trim_end() {
+            written if !written.starts_with('"') => Quoting::Bare,
+            written => match text.strip_suffix(&self.written[written.len()..]) {
+                Some(text) if quoted(text) == written => Quoting::Quoted,
+                _ => Quoting::Broken,
+            },
+        };
+
+        self.row_bytes += text.len() + size_of::<Cell>();
+        self.cells.push(Cell { text: text.to_owned(), quoting });
+        self.written.clear();
         self.text.clear();
-        self.quoted.clear();
-        self.ends.clear();
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use csv_core::ReadFieldResult;
     use headwater_testkit::{Random, seeds};
 
     use super::*;
+    use crate::split_row;
 
-    fn rows(pieces: &[String], dialect: Dialect) -> Vec<Vec<String>> {
+    fn rows(pieces: &[impl AsRef<str>], dialect: Dialect) -> Vec<Vec<Cell>> {
         let mut parser = RowParser::new(dialect, usize::MAX);
         let mut rows = Vec::new();
-        for mut piece in pieces.iter().map(String::as_str) {
-            while parser.parse(&mut piece) == RowState::Complete {
-                rows.push(parser.cells().map(str::to_owned).collect());
-                parser.clear();
+        for mut piece in pieces.iter().map(AsRef::as_ref) {
+            while let Some(row) = parser.parse(&mut piece).expect("there is no limit") {
+                rows.push(row);
             }
         }
         rows
     }
 
-    fn rows_of_csv_core(mut input: &[u8]) -> Vec<Vec<String>> {
-        let mut reader = csv_core::Reader::new();
-        let mut buffer = vec![0; input.len()];
-        let mut rows = Vec::new();
-        let mut row = Vec::new();
-        while !input.is_empty() {
-            let (result, read, written) = reader.read_field(input, &mut buffer);
-            input = &input[read..];
-            let ReadFieldResult::Field { record_end } = result else { break };
-            row.push(String::from_utf8_lossy(&buffer[..written]).into_owned());
-            rows.extend(record_end.then(|| std::mem::take(&mut row)));
-        }
-        rows
-    }
-
     #[test]
-    fn generated_text_has_the_rows_of_csv_core_however_it_is_split() {
+    fn generated_text_has_the_same_rows_however_it_is_split() {
         let characters = ['"', '"', ',', ',', '\n', '\r', ' ', 'a', 'ö', '\u{feff}'];
-        for seed in seeds(2_000) {
+        for seed in seeds(1_000) {
             let mut random = Random::new(seed);
             let pieces: Vec<String> = (0..20)
                 .map(|_| (0..random.below(5)).map(|_| *random.pick(&characters)).collect())
                 .collect();
-            let text = pieces.concat();
-            assert_eq!(
-                rows(&pieces, Dialect::new(',')),
-                rows_of_csv_core(text.as_bytes()),
-                "seed {seed}: {text:?}"
-            );
-            let dialect = Dialect { delimiter: 'ö', skips_spaces: true };
-            assert_eq!(rows(&pieces, dialect), rows(&[text], dialect), "seed {seed}");
+            let dialect = Dialect { delimiter: ',', skips_spaces: seed % 2 == 0 };
+            assert_eq!(rows(&pieces, dialect), rows(&[pieces.concat()], dialect), "seed {seed}");
         }
     }
 
     #[test]
+    fn a_generated_row_has_the_cells_and_quotes_that_split_row_finds() {
+        for seed in seeds(1_000) {
+            let mut random = Random::new(seed);
+            let characters = (0..=random.below(12)).map(|_| *random.pick(&['"', ';', ' ', 'ö']));
+            let row = String::from_iter(characters);
+            let dialect = Dialect { delimiter: ';', skips_spaces: seed % 2 == 0 };
+
+            let cells = split_row(&row, dialect).map(|(_, parts)| {
+                let quoting = match parts.quoted {
+                    None => Quoting::Bare,
+                    Some(_) if parts.unquoted.trim().is_empty() => Quoting::Quoted,
+                    Some(_) => Quoting::Broken,
+                };
+                let text = parts.quoted.unwrap_or_default().into_owned() + parts.unquoted;
+                (!parts.has_unclosed_quote).then_some(Cell { text, quoting })
+            });
+            let expected = Vec::from_iter(cells.collect::<Option<Vec<_>>>());
+            assert_eq!(rows(&[&row, "\n"], dialect), expected, "seed {seed}: {row}");
+        }
+    }
+
+    #[test]
+    fn a_cell_may_be_longer_than_the_buffer_and_span_lines() {
+        let text = "€\"\r\n".repeat(100);
+        let row = format!("\n\u{feff}\"{}\"\r\n", text.replace('"', "\"\""));
+        assert_eq!(rows(&[row], Dialect::new(',')), [[Cell { text, quoting: Quoting::Quoted }]]);
+    }
+
+    #[test]
     fn long_cells_and_many_empty_cells_exceed_the_limit() {
-        for (row, state) in [
-            ("a".repeat(100), RowState::Complete),
-            ("a".repeat(101), RowState::TooLong),
-            (format!("\"{}", "\n".repeat(100)), RowState::TooLong),
-            (",".repeat(50), RowState::TooLong),
+        for (row, outcome) in [
+            ("a".repeat(100), Ok(true)),
+            ("a".repeat(101), Err(ParseError::TooLong)),
+            (format!("\"{}", "\n".repeat(100)), Err(ParseError::TooLong)),
+            (",".repeat(50), Err(ParseError::TooLong)),
         ] {
-            assert_eq!(
-                RowParser::new(Dialect::new(','), 100).parse(&mut (row + "\n").as_str()),
-                state
-            );
+            let parsed = RowParser::new(Dialect::new(','), 100).parse(&mut (row + "\n").as_str());
+            assert_eq!(parsed.map(|row| row.is_some()), outcome);
         }
     }
 }

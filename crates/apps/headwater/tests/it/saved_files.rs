@@ -58,5 +58,5 @@ fn a_file_that_is_no_text_is_refused_with_the_cause() {
     )
     .unwrap();
     let (fine, said) = storage(&file, &["info"]);
-    assert!(!fine && said.contains("UTF-16 without a byte-order mark"), "{said}");
+    assert!(!fine && said.contains("UTF-16 without a byte order mark"), "{said}");
 }

@@ -49,7 +49,7 @@ impl PollLoop<'_> {
         console: &mut Console,
     ) -> Result<End, Thrown> {
         let outcome = self.read(runtime, most, console).await;
-        self.progress.end(console);
+        self.progress.erase();
         outcome
     }
 
@@ -65,7 +65,7 @@ impl PollLoop<'_> {
                 Either::First(signal) => return Ok(ended(signal)),
                 Either::Second(Ok(batch)) => batch,
                 Either::Second(Err(thrown)) => {
-                    self.progress.end(console);
+                    self.progress.erase();
                     let text = "Error processing message, terminating consumer process:";
                     console.logged_error(text, LOGGER, &thrown);
                     // The `--timeout-ms` exception has no message. It is not an error, because
@@ -83,7 +83,7 @@ impl PollLoop<'_> {
             if let Some(end) = outcome? {
                 return Ok(end);
             }
-            self.progress.at(u64::from(self.count.unsigned_abs()), console);
+            self.progress.at(u64::from(self.count.unsigned_abs()));
         }
 
         Ok(End::Done)
@@ -130,7 +130,7 @@ impl PollLoop<'_> {
                     break;
                 }
                 self.output.write().await;
-                self.progress.end(console);
+                self.progress.erase();
                 console.logged_error(
                     "Error processing message, skipping this message:",
                     LOGGER,

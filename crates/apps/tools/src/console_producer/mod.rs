@@ -145,7 +145,7 @@ async fn write(
     let prompts = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let mut lines = Lines::open(runtime)?;
     // Interactive input needs no progress display.
-    let mut progress =
+    let progress =
         if std::io::stdin().is_terminal() { None } else { Some(Progress::quiet("lines", None)) };
     let mut count = 0;
     let mut signal = pin!(runtime.shutdown_signal());
@@ -161,10 +161,10 @@ async fn write(
             Either::First(line) => line,
             Either::Second(signal) => return Err(Stop::Exit(exit_code(signal))),
         };
-        if let Some(progress) = &mut progress {
+        if let Some(progress) = &progress {
             match (&line, outcomes.failures.borrow().is_empty()) {
-                (Ok(Some(_)), true) => progress.at(count, console),
-                _ => progress.end(console),
+                (Ok(Some(_)), true) => progress.at(count),
+                _ => progress.erase(),
             }
         }
 

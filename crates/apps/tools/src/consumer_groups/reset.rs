@@ -37,7 +37,7 @@ pub(super) async fn reset(
     let names = hash_order_sized(names, room, |name| string_hash(name));
 
     let mut plan: Plan = Vec::new();
-    let mut progress = Progress::quiet("groups", Some(names.len() as u64));
+    let progress = Progress::quiet("groups", Some(names.len() as u64));
     for (group, found) in admin.describe_consumer_groups(&names).await {
         let active_state = match found {
             Ok(group) => (!group.is_inactive()).then(|| group.state().to_owned()),
@@ -49,9 +49,9 @@ pub(super) async fn reset(
         };
 
         let mut offsets = Offsets::new();
-        progress.at(plan.len() as u64, console);
+        progress.at(plan.len() as u64);
         if let Some(state) = active_state {
-            progress.end(console);
+            progress.erase();
             print_error(
                 console,
                 &format!(
@@ -67,7 +67,7 @@ pub(super) async fn reset(
         plan.push((group, hash_order(offsets.into_iter().collect(), |(it, _)| partition_hash(it))));
     }
 
-    progress.end(console);
+    progress.erase();
     let plan = hash_order(plan, |(group, _)| string_hash(group));
     match format {
         Format::Json => console.line(json(&plan).to_string()),

@@ -135,7 +135,7 @@ pub(super) fn dump(
         Batches::open(&file.path, 0, u64::try_from(options.max_bytes).unwrap_or_default())?;
     let mut last_offset = -1;
     let mut at = 0;
-    let mut progress = Progress::beside_output("bytes", Some(batches.end()));
+    let progress = Progress::beside_output("bytes", Some(batches.end()));
 
     while let Some(bytes) = batches.next()? {
         let batch = view(&bytes, &file.shown)?;
@@ -149,10 +149,10 @@ pub(super) fn dump(
             let mut context = Context { file, options, found, sheet, console };
             dump_records(&batch, &mut last_offset, &mut context)?;
         }
-        progress.at(at, console);
+        progress.at(at);
     }
 
-    progress.end(console);
+    progress.erase();
     let trailing = batches.end() - at;
     if trailing > 0 && options.max_bytes == i32::MAX {
         let name = file.shown.rsplit('/').next().unwrap_or_default();

@@ -4,7 +4,7 @@
 use std::io;
 
 use headwater_connect_data::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
-use headwater_csv::{Dialect, RowParser, RowState};
+use headwater_csv::{Cell, Dialect, ParseError, Quoting, RowParser};
 
 use super::row_error::RowError;
 use super::text::TextFile;
@@ -26,38 +26,44 @@ impl Rows {
     pub fn next(
         &mut self,
         file: &mut TextFile<'_>,
-    ) -> io::Result<Option<Result<Vec<&str>, RowError>>> {
+    ) -> io::Result<Option<Result<Vec<Cell>, RowError>>> {
         let first_line = file.line_number + 1;
-        self.0.clear();
 
-        for index in 0.. {
-            let state = match file.next()? {
-                Some("") if index == 0 => break,
-                Some(mut line) => match self.0.parse(&mut line) {
-                    RowState::Incomplete => self.0.parse(&mut "\n"),
-                    state => state,
-                },
+        let cells = loop {
+            let parsed = match file.next()? {
+                Some("") if !self.0.is_in_row() => break Vec::new(),
+                Some(mut line) => self.0.parse(&mut line).and_then(|_| self.0.parse(&mut "\n")),
                 None => {
                     let problem = RowError::UnclosedQuote { last_line: file.line_number };
-                    return Ok(
-                        (index > 0 && file.upload == Upload::Finished).then_some(Err(problem))
-                    );
+                    let is_unclosed = self.0.is_in_row() && file.upload == Upload::Finished;
+                    // The file has ended, so the next call must not report the row again.
+                    self.0.reset();
+                    return Ok(is_unclosed.then_some(Err(problem)));
                 }
             };
 
-            match state {
-                RowState::Complete => break,
-                RowState::Incomplete => {}
-                RowState::TooLong => {
+            match parsed {
+                Ok(Some(cells)) => break cells,
+                Ok(None) => {}
+                Err(ParseError::TooLong) => {
                     return Err(io::Error::other(format!(
                         "the row in line {first_line} does not end within {MAX_LINE_BYTES} bytes; \
                          a quote may not be closed"
                     )));
                 }
+                Err(ParseError::Delimiter) => {
+                    return Err(io::Error::other(
+                        "its separator is not an ASCII character; save it with commas",
+                    ));
+                }
             }
-        }
+        };
 
-        Ok((!file.line_may_grow()).then(|| Ok(self.0.cells().collect())))
+        let row = match cells.iter().any(|cell| cell.quoting == Quoting::Broken) {
+            true => Err(RowError::TextAfterQuote { last_line: file.line_number }),
+            false => Ok(cells),
+        };
+        Ok((!file.line_may_grow()).then_some(row))
     }
 }
 
@@ -66,20 +72,20 @@ pub(super) struct Header {
     line: u64,
 }
 
-fn used<'a, 'b>(cells: &'a [&'b str]) -> &'a [&'b str] {
-    &cells[..cells.iter().rposition(|cell| !cell.trim().is_empty()).map_or(0, |last| last + 1)]
+fn used(cells: &[Cell]) -> &[Cell] {
+    &cells[..cells.iter().rposition(|it| !it.text.trim().is_empty()).map_or(0, |last| last + 1)]
 }
 
 impl Header {
     /// Builds the record schema from a CSV header row. `shared` is the previous header's schema,
     /// which is reused if it is equal.
-    pub fn new(cells: &[&str], line: u64, shared: &mut Option<Schema>) -> Result<Self, RowError> {
+    pub fn new(cells: &[Cell], line: u64, shared: &mut Option<Schema>) -> Result<Self, RowError> {
         if cells.len() > MAX_COLUMNS {
             return Err(RowError::TooManyColumns { limit: MAX_COLUMNS });
         }
         let builder = used(cells).iter().zip(1..).fold(
             SchemaBuilder::structure(),
-            |builder, (name, number)| {
+            |builder, (Cell { text: name, .. }, number)| {
                 let name = if name.trim().is_empty() {
                     format!("column{number}")
                 } else {
@@ -104,7 +110,7 @@ impl Header {
 
     /// Converts a CSV row to a struct. An empty cell becomes a null field, and a blank row a null
     /// value.
-    pub fn value(&self, cells: &[&str]) -> Result<SchemaAndValue, RowError> {
+    pub fn value(&self, cells: &[Cell]) -> Result<SchemaAndValue, RowError> {
         let columns = self.schema.fields().len();
         let used = used(cells).len();
         if used == 0 {
@@ -122,7 +128,7 @@ impl Header {
         }
         let values = cells[..columns]
             .iter()
-            .map(|cell| if cell.is_empty() { Value::Null } else { (*cell).into() });
+            .map(|cell| if cell.text.is_empty() { Value::Null } else { cell.text.as_str().into() });
         Ok(Struct::from_values(self.schema.clone(), values.collect()).into())
     }
 }

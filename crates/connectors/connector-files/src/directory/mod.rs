@@ -12,13 +12,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ConnectError, ErrorTolerance, FromSetting, Named, RawValue,
-    Validator, choices, settings,
+    ConfigDef, ConfigProblem, ConnectError, ErrorKind, ErrorTolerance, FromSetting, Named,
+    RawValue, Validator, choices, settings,
 };
 use headwater_connector_api::{
     Connector, Context, FilePath, Problem, Properties, Result, SourceBatch, SourceConnector,
     SourceOffsets, SourceTask, async_trait,
 };
+use headwater_text::Charset;
 use regex::Regex;
 
 use crate::files::{self, BlockingState, io_error};
@@ -53,6 +54,8 @@ settings! {
         );
         /// The format of the files. With auto, it is detected from each file's name and first line.
         format: FileFormat = string("format").default("auto");
+        /// The charset of files without a byte order mark, such as windows-1252.
+        charset: CharsetName = string("charset").default("UTF-8");
         /// The CSV field separator: a single character, or the word tab. If it is not set, it is
         /// detected from the header row as a comma, semicolon, tab or vertical bar.
         separator: Option<Separator> = string("csv.separator");
@@ -92,6 +95,23 @@ impl FromSetting for Separator {
         Some(Validator::Custom(
             |text| if text.is_empty() { Ok(()) } else { Self::new(text).map(drop) },
         ));
+
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        Self::new(value.text).map_err(|reason| value.invalid(reason))
+    }
+}
+
+#[derive(Clone, Copy)]
+struct CharsetName(Charset);
+
+impl CharsetName {
+    fn new(text: &str) -> Result<Self> {
+        text.parse().map(Self).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
+    }
+}
+
+impl FromSetting for CharsetName {
+    const VALIDATOR: Option<Validator> = Some(Validator::Custom(|text| Self::new(text).map(drop)));
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
         Self::new(value.text).map_err(|reason| value.invalid(reason))

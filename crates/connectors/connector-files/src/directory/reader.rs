@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use headwater_connect_data::{ErrorKind, Record, Schema, SchemaAndValue, SchemaType, Value, json};
 use headwater_connector_api::{ConnectError, Context, Result, first_inexact_number};
-use headwater_csv::{DELIMITERS, declared_delimiter, most_frequent_delimiter};
+use headwater_csv::{
+    DELIMITERS, MAX_TITLE_ROWS, Quoting, declared_delimiter, most_frequent_delimiter,
+};
 
 use super::csv::{Header, Rows};
 use super::cursor::{Cursor, Place};
@@ -50,12 +52,21 @@ impl Reader<'_> {
         let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0 };
         let failed = |error| self.read_error(error);
 
-        let mut text =
-            TextFile::open(self.file, self.metadata.len(), self.upload).map_err(failed)?;
+        let length = self.metadata.len();
+        let mut postpones = self.postpones_comparison;
+        let is_same = stored.matches(self.file, self.metadata, postpones).map_err(failed)?;
+
+        // A file that was read to its end is not decoded again, so the settings need not fit it.
+        if is_same && length > 0 && stored.next.position == length {
+            batch.cursor = self.moved(&stored, stored.next, stored.open_row, postpones)?;
+            return Ok(batch);
+        }
+
+        let mut text = TextFile::open(self.file, length, self.settings.charset.0, self.upload)
+            .map_err(failed)?;
         let Some(mut format) = self.format(&mut text, shared_schema)? else { return Ok(batch) };
 
-        let mut postpones = self.postpones_comparison;
-        if !stored.matches(self.file, self.metadata, postpones).map_err(failed)? {
+        if !is_same {
             self.context.warn(format!("{} was replaced, and is read from its start.", self.name));
             (stored, postpones) = (Cursor::default(), false);
         }
@@ -87,15 +98,20 @@ impl Reader<'_> {
             end = place(&text);
         }
 
-        if text.is_windows_1252 {
-            self.context.warn(format!("{} is not UTF-8, and is read as Windows-1252.", self.name));
-        }
-
-        batch.cursor = stored.moved(end, open_row, self.file, self.metadata).map_err(failed)?;
-        if postpones {
-            batch.cursor = batch.cursor.still_to_compare(&stored);
-        }
+        batch.cursor = self.moved(&stored, end, open_row, postpones)?;
         Ok(batch)
+    }
+
+    fn moved(
+        &self,
+        stored: &Cursor,
+        next: Place,
+        open_row: Option<Place>,
+        postpones: bool,
+    ) -> Result<Cursor> {
+        let moved = stored.moved(next, open_row, self.file, self.metadata);
+        let cursor = moved.map_err(|error| self.read_error(error))?;
+        Ok(if postpones { cursor.still_to_compare(stored) } else { cursor })
     }
 
     /// Seeks to where reading of the file resumes. If the last row read had no line break and has
@@ -107,10 +123,10 @@ impl Reader<'_> {
         }
         text.seek(stored.next.position, stored.next.lines)?;
         let Some(row) = stored.open_row else { return Ok(None) };
-        match text.next()? {
+        match text.skip_rest_of_line()? {
             None => return Ok(Some(row)),
-            Some("") => text.line_number = stored.next.lines,
-            Some(_) => {
+            Some(false) => {}
+            Some(true) => {
                 self.context.warn(format!(
                     "{} line {} has grown after it was read, so the topic has an incomplete row \
                      before the whole one. Raise file.upload.timeout.ms, or rename files after \
@@ -172,11 +188,18 @@ impl Reader<'_> {
                 return Ok(Some(Format::JsonLines));
             }
 
+            let is_detected = separator.is_none();
             let separator =
                 separator.map_or_else(|| header_delimiter(text, guess), Ok).map_err(failed)?;
             let mut rows = Box::new(Rows::new(separator));
 
-            let Some(names) = rows.next(text).map_err(failed)? else { return Ok(None) };
+            let Some(mut names) = rows.next(text).map_err(failed)? else { return Ok(None) };
+            if is_detected
+                && names.as_ref().is_ok_and(|names| names.len() == 1)
+                && let Some(line) = first_line_with_delimiter(text).map_err(failed)?
+            {
+                names = Err(RowError::Title { line });
+            }
             let header = names.and_then(|names| Header::new(&names, before.1 + 1, shared_schema));
             return Ok(Some(Format::Csv(
                 rows,
@@ -211,6 +234,26 @@ fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
     }
     text.seek(start.position, start.lines)?;
     Ok(most_frequent_delimiter(&header, DELIMITERS))
+}
+
+/// Looks below a header row of one column for a delimiter other than the comma, with which that row
+/// was read, and returns to the first row.
+fn first_line_with_delimiter(text: &mut TextFile<'_>) -> io::Result<Option<u64>> {
+    let start = place(text);
+    let mut rows = Rows::new(',');
+    let mut found = None;
+    while found.is_none() && text.line_number < start.lines + MAX_TITLE_ROWS {
+        // An error is reported when its row is read.
+        let Ok(Some(row)) = rows.next(text) else { break };
+        let has_delimiter = match row.as_deref() {
+            Ok([only]) => only.quoting == Quoting::Bare && only.text.contains(DELIMITERS),
+            // Quoted cells with another delimiter between them have text after a quote.
+            row => matches!(row, Err(RowError::TextAfterQuote { .. })),
+        };
+        found = has_delimiter.then_some(text.line_number);
+    }
+    text.seek(start.position, start.lines)?;
+    Ok(found)
 }
 
 fn place(text: &TextFile<'_>) -> Place {

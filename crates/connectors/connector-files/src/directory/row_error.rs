@@ -9,11 +9,24 @@ const JSON_HINT: &str = "JSON Lines has one complete object on each line";
 pub(super) enum RowError {
     #[error("a quote is not closed before the end of the file in line {last_line}")]
     UnclosedQuote { last_line: u64 },
+    #[error(
+        "the row, which ends in line {last_line}, has text after a closing quote; close any open \
+         quote, or put the whole cell in quotes and double those inside it"
+    )]
+    TextAfterQuote { last_line: u64 },
+    #[error(
+        "the header row has one column, but line {line} has a separator; set skip.lines if that \
+         row is a title, or csv.separator if the table has one column"
+    )]
+    Title { line: u64 },
     #[error("the header row has more than {limit} columns")]
     TooManyColumns { limit: usize },
     #[error("the header row has the column {name} twice")]
     DuplicateColumn { name: String },
-    #[error("the row has {cells} cells, but the header row in line {header_line} has {columns}")]
+    #[error(
+        "the row has {cells} cells, but the header row in line {header_line} has {columns}; \
+         set skip.lines if that line is a title"
+    )]
     TooFewCells { cells: usize, columns: usize, header_line: u64 },
     #[error(
         "the row has {cells} cells, but the header row in line {header_line} has {columns}; \

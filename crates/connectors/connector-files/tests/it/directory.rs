@@ -100,7 +100,7 @@ async fn csv_is_read_as_people_save_it() {
         plain.as_bytes(),
         "\"id\n\";\"\nname\"\n007;Zoë, 5€\n8;\n".as_bytes(),
         &utf16(&format!("\u{feff}{plain}")),
-        b"id,name\r\n007,\"Zo\xeb, 5\x80\"\r\n8,",
+        "id,name\r\n007,\"Zoë, 5€\"\r\n8,".as_bytes(),
         "\u{feff}id;name\r007;Zoë, 5€\r8;\r".as_bytes(),
         "id\tname\n007\tZoë, 5€\n8\t\n".as_bytes(),
         "sep=:\nid:name\n007:Zoë, 5€\n8:\n".as_bytes(),
@@ -124,7 +124,7 @@ async fn csv_is_read_as_people_save_it() {
 
 #[tokio::test]
 async fn a_bad_row_is_named_after_the_rows_before_it() {
-    let cases: [(&str, &[u8], usize, &str); 10] = [
+    let cases: [(&str, &[u8], usize, &str); 16] = [
         (
             "a.csv",
             b"a,b\n\"1\n\",2\n3\n",
@@ -139,7 +139,38 @@ async fn a_bad_row_is_named_after_the_rows_before_it() {
         ),
         ("a.csv", b"a,b\n1,2\n3,\"4\n5,6\n", 1, "a.csv line 3: a quote is not closed"),
         ("a.csv", b"a,a\n1,2\n", 0, "a.csv line 1: the header row has the column a twice"),
-        ("a.csv", b"a\0,\0b\0", 0, "Cannot read a.csv: it is UTF-16 without a byte order mark"),
+        (
+            "a.csv",
+            b"a,b\n1,\"2\n3,\"4\n",
+            0,
+            "a.csv line 2: the row, which ends in line 3, has text",
+        ),
+        (
+            "a.csv",
+            b"Report\nof May\na;b\n",
+            0,
+            "a.csv line 1: the header row has one column, but line 3",
+        ),
+        ("a.csv", b"Report\n\"a\";\"b\"\n", 0, "a.csv line 1: the header row has one column"),
+        ("a.csv", b"sep=\xc2\xa7\na\n", 0, "Cannot read a.csv: its separator is not an ASCII"),
+        (
+            "a.csv",
+            b"a\nb\nK\xf6ln\n",
+            1,
+            "Cannot read a.csv: line 3: the text is not UTF-8; save it",
+        ),
+        (
+            "a.csv",
+            b"\xff\xfea\0\n\0\0\xd8\n\0",
+            0,
+            "Cannot read a.csv: line 2: the text is not UTF-16LE",
+        ),
+        (
+            "a.csv",
+            b"a\0,\0b\0",
+            0,
+            "Cannot read a.csv: line 1: the input is binary, UTF-32, or UTF-16",
+        ),
         ("a.csv", b"PK\x03\x04", 0, "Cannot read a.csv: it is a workbook"),
         ("a.jsonl", b"{}\n\n{\"a\":\n", 1, "a.jsonl line 3: Invalid JSON"),
         ("a.JSONL", b"[\n{\"a\":1}\n]\n", 0, "a.JSONL line 1: Invalid JSON"),
@@ -251,6 +282,50 @@ async fn offsets_with_and_without_a_digest_stay_valid() {
             .unwrap();
         assert_eq!(drain(&mut task).await, ["Struct{a=2}"]);
     }
+}
+
+#[tokio::test]
+async fn a_named_charset_is_used_for_files_without_a_mark() {
+    let marked = "\u{feff}Größe\n5€\n";
+    for (charset, bytes) in [
+        ("windows-1252", &b"Gr\xf6\xdfe\n5\x80\n"[..]),
+        ("windows-1252", marked.as_bytes()),
+        ("UTF-16LE", &utf16("Größe\r\n5€\r\n")),
+    ] {
+        assert_eq!(read("a.csv", bytes, &[("charset", charset)]).await, ["Struct{Größe=5€}"]);
+    }
+    let one_column = read("a.csv", b"tags\na;b\n", &[("csv.separator", ",")]).await;
+    assert_eq!(one_column, ["Struct{tags=a;b}"]);
+}
+
+#[tokio::test]
+async fn offsets_into_files_that_are_not_utf8_stay_valid() {
+    let scratch = TestDirectory::new();
+    scratch.append("a.csv", b"\xe4\n\xf6\n");
+    let mut offsets = SourceOffsets::new();
+    let partition = Fields::new().with("directory", scratch.path("")).with("filename", "a.csv");
+    offsets.set(partition, Fields::new().with("position", 4).with("line", 2));
+    let resume = async |more: &[(&str, &str)]| {
+        let properties = settings(&scratch, more);
+        let task = DirectorySource.start(&properties, &offsets, scratch.context()).await;
+        drain(&mut task.unwrap()).await
+    };
+
+    assert_eq!(resume(&[]).await, [""; 0], "a finished file needs no charset");
+    scratch.append("a.csv", b"\xfc\n");
+    let refused = resume(&[]).await;
+    assert!(matches!(&refused[..], [it] if it.contains("or set charset")), "{refused:?}");
+    assert_eq!(resume(&[("charset", "windows-1252")]).await, ["Struct{ä=ü}"]);
+}
+
+#[tokio::test]
+async fn an_upload_may_stall_inside_a_character() {
+    let scratch = TestDirectory::new();
+    let (mut task, _) = start(&scratch, &[("file.upload.timeout.ms", "3600000")]).await;
+    scratch.append("a.csv", b"a\nK\xc3");
+    assert_eq!(drain(&mut task).await, [""; 0]);
+    scratch.append("a.csv", b"\xb6ln\n");
+    assert_eq!(drain(&mut task).await, ["Struct{a=Köln}"]);
 }
 
 #[tokio::test]

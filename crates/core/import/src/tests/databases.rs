@@ -139,7 +139,8 @@ fn csv_with_the_escapes_of_mysql_is_refused_or_gets_a_warning() {
     };
 
     assert!(import(include_str!("../../testdata/mariadb-outfile.csv")).starts_with("line 4"));
-    assert_eq!(import("a,b\n1,\"say \\\"hi\\\"!\"\n"), "2 BackslashInCsv");
+    let escaped_quote = import("a,b\n1,\"say \\\"hi\\\"!\"\n");
+    assert!(escaped_quote.starts_with("line 2: the row seems to have the backslash escapes"));
     assert_eq!(import("a,b\n1,\"C:\\\\tmp\"\n"), "2 BackslashInCsv");
     assert_eq!(import("a,b\n1,\"x\\\ny\"\n2,\\N\n"), "4 BackslashInCsv");
     assert_eq!(import("a,b\n1,\\\\host\\share\n"), r#"- {"a":"1","b":"\\\\host\\share"}"#);

@@ -7,14 +7,13 @@ fn with_format(format: Format) -> Options {
 }
 
 #[test]
-fn quotes_that_are_data_get_a_warning() {
+fn text_after_a_closing_quote_is_refused() {
     let import = |file| read(with_format(Format::Csv), file);
 
-    assert_eq!(
-        import("a\tb\n1\t\"Big\" deal"),
-        [r#"- {"a":"1","b":"Big deal"}"#, "2 TextAfterQuote"]
-    );
-    assert_eq!(import("a,b\n1,\"x\n2,y\n3,\"z\n")[1..], ["4 TextAfterQuote"]);
+    for (file, last_line) in [("a\tb\n1\t\"Big\" deal", 2), ("a,b\n1,\"x\n2,y\n3,\"z\n", 4)] {
+        let cause = format!("line 2: the row, which ends in line {last_line}, has text after a");
+        assert!(matches!(&import(file)[..], [error] if error.starts_with(&cause)), "{file}");
+    }
 
     for file in ["a,b\n\"x\" ,5\"\n", "a,b\n\"x\n\"\"y\"\"\",\"z\"\r\n", "\"a\nb\";c\n1;2"] {
         assert_eq!(import(file).len(), 1, "{file}");

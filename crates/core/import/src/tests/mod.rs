@@ -95,6 +95,8 @@ fn a_refusal_names_its_line_and_cause() {
     for (file, cause) in [
         (&b"city,n\nK\xf6ln,1"[..], "line 2: the text is not UTF-8"),
         (b"c\0i\0", "line 1: the input is binary"),
+        (b"\n\0c\0i\0", "line 2: the input is binary"),
+        (b"sep=\xc2\xa7\ncity", "line 2: the delimiter is not an ASCII character"),
         (b"{\"city\":1}\n{\"city\":", "line 2: this is not JSON"),
         (b"{\"city\":1\n{\"city\":2}", "line 1: this is not JSON"),
         (b"[\n{\"city\":1},\n{\"town\":1}]", "line 3: there is no field City"),
@@ -126,10 +128,15 @@ fn the_delimiter_decides_how_an_ambiguous_number_is_read() {
 
 #[test]
 fn a_title_is_not_silently_taken_for_the_header_row() {
-    assert!(
-        read(keyed(), "City,,\ncity,n,m\na,1,2")[0]
-            .starts_with("line 2: the row has values in columns without")
-    );
+    for file in
+        ["City,,\ncity,n,m\na,1,2", "City\ncity,n\na,1", "City\ncity;n", "City\n\"a\";\"b\""]
+    {
+        let outcome = read(keyed(), file);
+        assert!(outcome[0].starts_with("line 2: the row has more cells than"), "{outcome:?}");
+    }
+    let unnamed = read(keyed(), "City,May,,\ncity,n,m,k\na,1,2,3");
+    assert!(unnamed[0].starts_with("line 2: the row has values in columns without"));
+    assert_eq!(read(keyed(), "city\n\"a;b\""), [r#"a;b {"city":"a;b"}"#]);
     assert_eq!(read(keyed(), ",city\n0,a"), [r#"a {"":"0","city":"a"}"#, "2 UnnamedColumn"]);
 }
 

@@ -14,6 +14,7 @@ use headwater_serdes::{
     RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType, SubjectNameStrategy, Version,
     block_on, header_in, topic_subject,
 };
+use headwater_text::{Cause, Charset};
 use headwater_tools::console::{Console, Thrown};
 use headwater_tools::conversion::{Decode, Encode, Setup};
 use headwater_tools::{console_consumer_with, console_producer_with};
@@ -261,8 +262,12 @@ impl Encode for Reader {
         let failed = |error: &dyn std::fmt::Display| {
             not_serializable(format_args!("Line {line_number}: {error}"))
         };
+        let decode = |bytes: &[u8]| match str::from_utf8(bytes) {
+            Ok(text) => Ok(text.to_owned()),
+            Err(_) => Err(failed(&Cause::Malformed(Charset::UTF_8))),
+        };
         if let Some(key) = &mut record.key {
-            let text = String::from_utf8_lossy(key).into_owned();
+            let text = decode(key)?;
             *key = match &self.key {
                 KeyFormat::Text => text.into_bytes(),
                 KeyFormat::Integer => {
@@ -279,7 +284,7 @@ impl Encode for Reader {
         if let Some(value) = &mut record.value {
             *value = self
                 .value
-                .encode(&String::from_utf8_lossy(value), &mut record.headers)
+                .encode(&decode(value)?, &mut record.headers)
                 .map_err(|error| failed(&error))?;
         }
         Ok(())

@@ -158,6 +158,10 @@ impl Import<'_, '_> {
                                   a column out.";
                     return self.writer.refuse(format!("{error}\n{advice}")).await;
                 }
+                Err(error) if matches!(error.kind, ErrorKind::NotText(_)) => {
+                    let advice = "--charset names another charset, such as windows-1252.";
+                    return self.writer.refuse(format!("{error}\n{advice}")).await;
+                }
                 Err(error) => return self.writer.refuse(error).await,
             }
         }

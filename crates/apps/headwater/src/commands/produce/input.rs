@@ -1,10 +1,12 @@
 //! The standard input of `produce`.
 
 use std::fs::File;
-use std::io::{self, BufReader, IsTerminal as _, Read, Seek as _};
+use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read, Seek as _};
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::time::UNIX_EPOCH;
+
+use headwater_text::{Charset, Lines};
 
 use crate::failure::Failure;
 
@@ -45,6 +47,55 @@ impl Read for Stdin {
             )));
         }
         Ok(length)
+    }
+}
+
+/// The lines of standard input. They are raw bytes, unless the user or a byte order mark of UTF-16
+/// names their charset.
+pub struct InputLines {
+    input: BufReader<Stdin>,
+    decoded: Option<Lines>,
+    is_at_start: bool,
+}
+
+impl InputLines {
+    pub fn open(named: Option<Charset>) -> Self {
+        Self { input: buffered(Stdin::open()), decoded: named.map(Lines::new), is_at_start: true }
+    }
+
+    /// Replaces `line` with the next one and its terminator. Returns false at the end.
+    pub fn read(&mut self, line: &mut Vec<u8>) -> io::Result<bool> {
+        line.clear();
+        if self.decoded.is_none() {
+            self.input.read_until(b'\n', line)?;
+            match Charset::of_mark(line).filter(|_| self.is_at_start) {
+                Some((charset, length)) if charset == Charset::UTF_8 => drop(line.drain(..length)),
+                Some((charset, _)) => self.decoded.insert(Lines::new(charset)).push(line, false),
+                None => {}
+            }
+            self.is_at_start = false;
+        }
+        let Some(lines) = &mut self.decoded else { return Ok(!line.is_empty()) };
+
+        loop {
+            match lines.next_line().map_err(io::Error::other)? {
+                Some((_, text)) => break *line = text.into_bytes(),
+                None if lines.has_ended() => return Ok(false),
+                None => {
+                    let bytes = self.input.fill_buf()?;
+                    let length = bytes.len();
+                    lines.push(bytes, length == 0);
+                    self.input.consume(length);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether [`Self::read`] will return without waiting for input.
+    pub fn has_line(&self) -> bool {
+        let buffered = self.decoded.as_ref().map_or(self.input.buffer(), |it| it.rest().as_bytes());
+        buffered.contains(&b'\n')
     }
 }
 

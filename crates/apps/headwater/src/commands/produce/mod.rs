@@ -9,11 +9,12 @@ mod schema;
 mod writer;
 
 use std::fs::File;
-use std::io::{self, BufRead as _, IsTerminal as _, Read as _};
+use std::io::{self, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use headwater_client::Record;
+use headwater_text::Charset;
 use headwater_topic_profile::Partitioner;
 use serde_json::json;
 
@@ -24,7 +25,7 @@ use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::terminal::OutputFormat;
 use conventions::Conventions;
-use input::{Stdin, about_input};
+use input::{InputLines, Stdin, about_input};
 pub use keys::{KeyEncoding, PARTITIONERS, parse_partitioner};
 use mistakes::Mistakes;
 use schema::SchemaArguments;
@@ -60,6 +61,10 @@ pub struct ProduceArguments {
     /// A key or value with this text is null. A null value is a tombstone.
     #[arg(long, value_name = "TEXT")]
     pub null_marker: Option<String>,
+    /// The charset of input without a byte order mark, such as windows-1252. It is converted to
+    /// UTF-8.
+    #[arg(long, value_name = "NAME", conflicts_with = "value_file")]
+    pub charset: Option<Charset>,
     /// Send this file, or with `-` all input, unchanged as one record. Can be repeated.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["key_separator", "null_marker"])]
     #[arg(conflicts_with_all = ["key_column", "schema", "input_format", "infer_types"])]
@@ -161,12 +166,16 @@ async fn send_lines(
     let mut mistakes = Mistakes::new(arguments.key_separator.as_deref());
     let mut line = Vec::new();
     let mut number = 0;
-    let mut input = input::buffered(Stdin::open());
+    let mut input = InputLines::open(arguments.charset);
 
-    while input.read_until(b'\n', &mut line).map_err(about_input)? > 0 {
-        number += 1;
-        let mut record =
-            record(arguments, if number == 1 { strip_byte_order_mark(&line)? } else { &line });
+    loop {
+        match input.read(&mut line) {
+            Ok(true) => number += 1,
+            Ok(false) => return writer.flush().await,
+            Err(error) => return writer.refuse(about_input(error)).await,
+        }
+
+        let mut record = record(arguments, &line);
         if let Some(warning) = (number == 1).then(|| mistakes::of_first_line(&line)).flatten() {
             eprintln!("Warning: line 1 {warning}");
         }
@@ -180,13 +189,10 @@ async fn send_lines(
         }
         conventions.send(writer, number, record).await?;
 
-        line.clear();
-        if !input.buffer().contains(&b'\n') {
+        if !input.has_line() {
             writer.flush().await?;
         }
     }
-
-    writer.flush().await
 }
 
 /// Builds a record from an input line, splitting off the key if a key separator is set. The bytes
@@ -207,18 +213,6 @@ fn record(arguments: &ProduceArguments, line: &[u8]) -> Record {
     }
 }
 
-/// Strips the byte order mark that editors and spreadsheets write, and rejects UTF-16.
-fn strip_byte_order_mark(line: &[u8]) -> Result<&[u8], Failure> {
-    match line {
-        [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] => Err(Failure(
-            "standard input is UTF-16, and lines are read as UTF-8: `iconv -f UTF-16 -t UTF-8` \
-             converts them"
-                .to_owned(),
-        )),
-        _ => Ok(line.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(line)),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -233,6 +227,7 @@ mod tests {
             key: None,
             key_format: None,
             null_marker: None,
+            charset: None,
             value_file: Vec::new(),
             round_robin: false,
             partitioner: None,
@@ -251,12 +246,5 @@ mod tests {
         assert_eq!(parts(Some("=>"), b"a=>b=>c\n"), (Some(b"a".to_vec()), b"b=>c".to_vec()));
         assert_eq!(parts(Some("=>"), b"a"), (None, b"a".to_vec()));
         assert_eq!(parts(Some(""), b"\n"), (None, Vec::new()));
-    }
-
-    #[test]
-    fn a_byte_order_mark_is_stripped() {
-        assert_eq!(strip_byte_order_mark(b"\xEF\xBB\xBFid\n").expect("UTF-8"), b"id\n");
-        assert_eq!(strip_byte_order_mark(b"id\n").expect("UTF-8"), b"id\n");
-        assert!(strip_byte_order_mark(b"\xFF\xFEi\0").expect_err("UTF-16").0.contains("iconv"));
     }
 }

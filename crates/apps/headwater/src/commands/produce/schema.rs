@@ -164,6 +164,7 @@ pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, F
 
     Ok(Some(Options {
         format,
+        charset: arguments.charset.unwrap_or_default(),
         key,
         key_schema: given
             .key_schema
@@ -209,6 +210,7 @@ fn refuse_unused_flags(
             arguments.null_marker.is_some() && (is_table || given.restores_records()),
         ),
         ("--schema", given.schema.is_some() && is_kcat),
+        ("--charset", arguments.charset.is_some() && is_kcat),
         (
             "--key-separator",
             arguments.key_separator.is_some() && (is_kcat || format == Some(Format::JsonArray)),

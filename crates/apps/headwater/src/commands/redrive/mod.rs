@@ -147,7 +147,7 @@ pub fn run(arguments: &RedriveArguments) -> Result<ExitCode, Failure> {
         let (now_ms, mut console) = (runtime.wall_clock_ms(), Console::standard());
         let clients = BaseConfig::from_properties(&given)?;
         let options = arguments.options(now_ms)?;
-        let report = redrive(&runtime, &clients, arguments, &options, &mut console).await?;
+        let report = redrive(&runtime, &clients, arguments, &options).await?;
         match arguments.format {
             OutputFormat::Json => console.line(report.to_json()),
             OutputFormat::Text => text::show(&report, arguments, now_ms, &mut console),
@@ -165,7 +165,6 @@ async fn redrive(
     clients: &BaseConfig,
     arguments: &RedriveArguments,
     options: &Options,
-    console: &mut Console,
 ) -> Result<Report, Failure> {
     let is_interrupted = Cell::new(false);
     let sent = Cell::new(0);
@@ -173,7 +172,7 @@ async fn redrive(
     let on_progress = |progress: headwater_redrive::Progress| {
         let what = if arguments.execute { "Sending" } else { "Reading" };
         bar.get_or_insert_with(|| Progress::quiet(what, Some(progress.total_offsets)))
-            .at(progress.read_offsets, console);
+            .at(progress.read_offsets);
         sent.set(progress.sent);
         if is_interrupted.get() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };

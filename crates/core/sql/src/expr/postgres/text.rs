@@ -214,7 +214,7 @@ pub(super) fn encode(args: &[Value], _: &Type) -> Outcome {
     let bytes = args[0].as_bytes().expect("the planner has checked the argument's type");
 
     let text = match string(&args[1]).to_ascii_lowercase().as_str() {
-        "hex" => String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))),
+        "hex" => data_encoding::HEXLOWER.encode(bytes),
         "base64" => String::from_iter(bytes.chunks(BYTES_PER_LINE).map(|line| {
             STANDARD.encode(line) + if line.len() == BYTES_PER_LINE { "\n" } else { "" }
         })),

@@ -1,11 +1,10 @@
-//! Decodes UTF-8 input, or UTF-16 with a byte order mark, and splits it into lines. Lines end with
-//! LF or CRLF, or with a lone CR if the first line does.
+//! Decodes a stream and splits it into lines.
 
 use std::borrow::Cow;
 
-use encoding_rs::{Decoder, DecoderResult, UTF_8, X_USER_DEFINED};
+use encoding_rs::{Decoder, DecoderResult, X_USER_DEFINED};
 
-use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
+use crate::{Cause, Charset, NotText, shows_wide_units};
 
 #[derive(Clone, Copy, PartialEq)]
 enum State {
@@ -16,7 +15,9 @@ enum State {
     Malformed,
 }
 
-pub(crate) struct Lines {
+/// The caller pushes bytes and takes lines. These end with LF or CRLF, or with a lone CR if the
+/// first line does. The caller limits the length of [`Self::rest`].
+pub struct Lines {
     decoder: Decoder,
     state: State,
     text: String,
@@ -30,9 +31,9 @@ pub(crate) struct Lines {
 }
 
 impl Lines {
-    pub fn new() -> Self {
+    pub fn new(charset: Charset) -> Self {
         Self {
-            decoder: UTF_8.new_decoder(),
+            decoder: charset.0.new_decoder(),
             state: State::Open,
             text: String::new(),
             start: 0,
@@ -44,7 +45,7 @@ impl Lines {
 
     /// Lines of any bytes. Without a byte order mark, each byte becomes one character.
     pub fn of_bytes() -> Self {
-        Self { decoder: X_USER_DEFINED.new_decoder(), ..Self::new() }
+        Self::new(Charset(X_USER_DEFINED))
     }
 
     /// The bytes from which a part of the text was decoded; for UTF-16 input, its UTF-8.
@@ -78,18 +79,22 @@ impl Lines {
         self.state == State::Ended
     }
 
+    /// The number of the line that [`Self::rest`] starts with.
+    pub fn next_number(&self) -> u64 {
+        self.count + 1
+    }
+
     /// The next line with its number and its terminator.
-    pub fn next_line(&mut self) -> Result<Option<(u64, String)>, Error> {
-        let number = self.count + 1;
+    pub fn next_line(&mut self) -> Result<Option<(u64, String)>, NotText> {
+        let number = self.next_number();
         let found = self.find_end();
         let length = found.unwrap_or(self.rest().len());
         let line = &self.rest()[..length];
-        let error = match (found, self.state) {
-            _ if length > MAX_ITEM_BYTES => ErrorKind::TooLong,
+        let cause = match (found, self.state) {
             (None, State::Open) => return Ok(None),
             (None, State::Ended) if length == 0 => return Ok(None),
-            _ if number == 1 && line.contains('\0') => ErrorKind::Binary,
-            (None, State::Malformed) => ErrorKind::InvalidText(self.decoder.encoding().name()),
+            _ if shows_wide_units(number, line.as_bytes()) => Cause::Zeros,
+            (None, State::Malformed) => Cause::Malformed(Charset(self.decoder.encoding())),
             _ => {
                 let line = line.to_owned();
                 self.ends_with_cr.get_or_insert(line.ends_with('\r'));
@@ -99,7 +104,7 @@ impl Lines {
                 return Ok(Some((number, line)));
             }
         };
-        Err(error.at(number))
+        Err(NotText { line: number, cause })
     }
 
     fn find_end(&mut self) -> Option<usize> {
