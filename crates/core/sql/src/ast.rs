@@ -2,7 +2,7 @@
 //! topics, variables and queries.
 
 mod managed;
-pub(crate) mod view;
+pub mod view;
 
 use serde::{Deserialize, Serialize};
 

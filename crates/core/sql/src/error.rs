@@ -75,6 +75,8 @@ pub enum Condition {
     TypeMismatch,
     #[error("limit exceeded")]
     LimitExceeded,
+    #[error("statement too complex")]
+    TooComplex,
     #[error("unsupported SQL")]
     Unsupported,
     #[error("out of memory")]

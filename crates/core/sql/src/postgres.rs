@@ -5,6 +5,7 @@ use headwater_java::calendar::days_from_civil;
 use headwater_schema::with_usual_year;
 
 use crate::ast::Statement;
+use crate::ast::view::CatalogQuery;
 use crate::catalog::Catalog;
 use crate::collection::Collection;
 use crate::error::{Error, ValueError};
@@ -18,11 +19,18 @@ pub use crate::ast::view::Parameter;
 pub use crate::error::Condition;
 pub use crate::planner::{Description, GenericPlan};
 
+pub const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
+
 const DAY_MICROS: i64 = DAY_MS * 1_000;
 
 /// Parses a SELECT, which EXPLAIN may precede, with PostgreSQL's grammar whatever it reads.
 pub fn parse(text: &str, catalog: &Catalog, parameters: &[Parameter]) -> Result<Statement, Error> {
     crate::parser::parse_postgres(text, catalog, parameters)
+}
+
+/// Parses a SELECT with the same grammar, and with what only queries of the system catalogs have.
+pub fn parse_catalog_query(text: &str) -> Result<CatalogQuery, Error> {
+    crate::parser::parse_catalog_query(text)
 }
 
 /// The schema with which a query can qualify a view or table, in upper case, if it is known.

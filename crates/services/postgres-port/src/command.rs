@@ -166,7 +166,7 @@ fn user_query(tokens: &Tokens<'_>) -> UserQuery {
 }
 
 fn select(text: &str) -> Result<Query> {
-    let mut tokens = Tokens::new(text)?;
+    let tokens = Tokens::new(text)?;
     if !QUERIES.iter().any(|start| tokens.is(start)) {
         return Err(tokens.unexpected());
     }
@@ -180,7 +180,7 @@ fn select(text: &str) -> Result<Query> {
         return Err(Error::unsupported("push queries. Use `headwater sql` or the REST API"));
     }
 
-    Ok(match system::Query::parse(&mut tokens)? {
+    Ok(match system::Query::parse(&tokens)? {
         Some(query) => Query::System(Box::new(query)),
         None => Query::User(user_query(&tokens)),
     })

@@ -95,6 +95,7 @@ impl Error {
                 Condition::DuplicateAlias => state::DUPLICATE_ALIAS,
                 Condition::TypeMismatch => state::DATATYPE_MISMATCH,
                 Condition::LimitExceeded => state::PROGRAM_LIMIT_EXCEEDED,
+                Condition::TooComplex => state::STATEMENT_TOO_COMPLEX,
                 Condition::Unsupported => state::FEATURE_NOT_SUPPORTED,
                 Condition::OutOfMemory => state::OUT_OF_MEMORY,
             });

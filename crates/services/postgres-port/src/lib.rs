@@ -7,7 +7,7 @@
 //! | `settings.rs` | the parameters of SET and SHOW |
 //! | `copy.rs`, `encode.rs`, `decode.rs` | rows, values and parameters in text and binary |
 //! | `types.rs` | PostgreSQL's types, and those of Headwater's columns |
-//! | `tokens.rs` | PostgreSQL's lexical rules |
+//! | `tokens.rs` | the tokens by which statements are split and classified |
 //!
 //! **Invariants.** What is not supported is an [`Error`] with an SQLSTATE. Every input is handled
 //! within [`limits`] on a stack of 2 MiB. A query of users' relations is left to `headwater-sql`.

@@ -4,10 +4,6 @@
 pub const MAX_PARAMETERS: usize = u16::MAX as usize;
 /// The longest value of a setting.
 pub const MAX_SETTING_BYTES: usize = 1_024;
-/// The maximum depth of the expressions, joins and subqueries in a query of the system catalogs.
-pub const MAX_NESTING: usize = 64;
-/// The maximum number of relations in a query of the system catalogs.
-pub const MAX_RELATIONS: usize = 64;
 /// The maximum number of columns of a result, as in PostgreSQL.
 pub const MAX_COLUMNS: usize = 1_664;
 /// The maximum number of rows and expressions that a query of the system catalogs evaluates.

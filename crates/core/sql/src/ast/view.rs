@@ -1,4 +1,5 @@
-//! The syntax tree of a query in PostgreSQL's grammar.
+//! The syntax tree of a query in PostgreSQL's grammar. The planner of views binds it, and so does
+//! the PostgreSQL port for a [`CatalogQuery`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,6 +20,26 @@ pub struct ViewDefinition {
     pub(crate) count_parameters: Vec<usize>,
     /// The position of the parameter of each `$1`, `$2` and so on outside LIMIT and OFFSET.
     pub(crate) value_parameters: Vec<usize>,
+}
+
+/// A query that may read PostgreSQL's system catalogs, with what it names.
+///
+/// Its tree leaves to the binder what the parser resolves for a view: the queries of WITH,
+/// parameters, counts of rows and types. The names of relations, columns and types have
+/// PostgreSQL's case, so those without quotes are in lower case.
+#[derive(Debug)]
+pub struct CatalogQuery {
+    pub query: Query,
+    pub names: UsedNames,
+}
+
+#[derive(Debug, Default)]
+pub struct UsedNames {
+    /// The relations that are no queries of WITH.
+    pub relations: Vec<InputName>,
+    /// The functions and types, in lower case.
+    pub functions: BTreeSet<String>,
+    pub types: BTreeSet<String>,
 }
 
 /// CREATE FUNCTION with LANGUAGE sql.
@@ -56,13 +77,29 @@ pub struct Parameter {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Query {
+pub struct Query {
     pub body: Body,
     pub order_by: Vec<SortKey>,
     pub limit: Option<u64>,
     pub offset: u64,
     /// Whether the limit also lets the rows pass that sort like the last one.
     pub has_ties: bool,
+    /// Only a [`CatalogQuery`] has these clauses.
+    pub unresolved: Option<Box<UnresolvedClauses>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct UnresolvedClauses {
+    pub with: Vec<NamedQuery>,
+    pub limit: Option<Expr>,
+    pub offset: Option<Expr>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct NamedQuery {
+    pub alias: Alias,
+    pub query: Arc<Query>,
+    pub is_recursive: bool,
 }
 
 impl Query {
@@ -76,24 +113,24 @@ impl Query {
     }
 }
 
-pub(crate) type SortKey = (Expr, Direction);
+pub type SortKey = (Expr, Direction);
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Body {
+pub enum Body {
     Select(Box<Select>),
     SetOperation { operator: SetOperator, branches: Box<[Query; 2]>, is_all: bool },
     Values(Vec<Vec<Expr>>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SetOperator {
+pub enum SetOperator {
     Union,
     Intersect,
     Except,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Select {
+pub struct Select {
     pub is_distinct: bool,
     pub distinct_on: Vec<Expr>,
     pub items: Vec<SelectItem>,
@@ -108,14 +145,14 @@ pub(crate) struct Select {
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct GroupBy {
+pub struct GroupBy {
     pub keys: Vec<Expr>,
     /// The positions of the keys of each grouping set. A plain GROUP BY has one set.
     pub sets: Vec<Vec<usize>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Window {
+pub struct Window {
     /// The window of the WINDOW clause that this one extends.
     pub base: Option<Name>,
     pub partition: Vec<Expr>,
@@ -124,14 +161,14 @@ pub(crate) struct Window {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Frame {
+pub struct Frame {
     /// Whether the frame has ROWS instead of RANGE.
     pub counts_rows: bool,
     pub bounds: [FrameBound; 2],
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum FrameBound {
+pub enum FrameBound {
     Unbounded,
     CurrentRow,
     Offset { distance: Expr, precedes: bool },
@@ -139,7 +176,7 @@ pub(crate) enum FrameBound {
 
 /// The name of a stream, table, view or topic.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct InputName {
+pub struct InputName {
     pub schema: Option<String>,
     pub name: Name,
     /// All parts in their original case, as a topic would have them.
@@ -164,14 +201,14 @@ impl InputName {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum SelectItem {
+pub enum SelectItem {
     /// `*` or `relation.*`.
     All(Option<Name>),
     Expr(Expr, Option<Name>),
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum FromItem {
+pub enum FromItem {
     Input(Box<InputName>, Alias),
     /// A subquery, or the query of WITH that a name refers to.
     Subquery {
@@ -192,7 +229,7 @@ pub(crate) enum FromItem {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct TableFunction {
+pub struct TableFunction {
     pub call: Expr,
     pub has_ordinality: bool,
     pub alias: Alias,
@@ -201,14 +238,14 @@ pub(crate) struct TableFunction {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Alias {
+pub struct Alias {
     pub name: String,
     /// New names for the first columns.
     pub columns: Vec<Name>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Expr {
+pub struct Expr {
     pub kind: ExprKind,
     pub args: Vec<Expr>,
     pub position: Position,
@@ -219,10 +256,17 @@ pub(crate) struct Expr {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum ExprKind {
+pub enum ExprKind {
     Literal(Literal),
     /// The parameter at this position, which is NULL.
     NullParameter(usize),
+    /// The parameter at this position in a [`CatalogQuery`], whose value comes later.
+    Parameter(usize),
+    /// An operator with ANY or ALL of an array, in a [`CatalogQuery`].
+    Quantified {
+        operator: &'static str,
+        is_all: bool,
+    },
     /// A list of values in parentheses.
     Row,
     Column {
@@ -231,7 +275,7 @@ pub(crate) enum ExprKind {
     },
     /// `relation.*` as a value.
     WholeRow(String),
-    /// `struct->name`.
+    /// `struct->name`, or `(record).name` in a [`CatalogQuery`].
     Field(String),
     /// An operator, such as `+`, `AND` or `IS NULL`.
     Operator(&'static str),
@@ -256,7 +300,7 @@ pub(crate) enum ExprKind {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct AggregateCall {
+pub struct AggregateCall {
     pub name: String,
     pub is_distinct: bool,
     pub order_by: Vec<SortKey>,
@@ -264,14 +308,15 @@ pub(crate) struct AggregateCall {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum CastTarget {
+pub enum CastTarget {
     Type(Type),
     /// NUMERIC without a precision.
     Numeric,
     /// VARCHAR with a length.
     Varchar(i32),
     Char(i32),
-    /// The type of a string constant that is not built in, and so may be an enum.
+    /// The type of a string constant that is not built in, and so may be an enum. Also any type in
+    /// a [`CatalogQuery`].
     Custom(String),
     SmallInt,
     /// A timestamp with fewer than six places.
@@ -284,7 +329,7 @@ pub(crate) enum CastTarget {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SubqueryKind {
+pub enum SubqueryKind {
     Scalar,
     Array,
     Exists,

@@ -31,6 +31,8 @@ pub(super) struct StreamDialect {
     pub functions: Arc<BTreeMap<String, SqlFunction>>,
     /// The schema with which each view was created, if the statement can name a view by its schema.
     pub view_schemas: BTreeMap<String, String>,
+    /// Whether the text is a query of PostgreSQL's system catalogs, which has PostgreSQL's tokens.
+    pub is_for_catalogs: bool,
 }
 
 /// Tags for the SQL constructs that [`Expr`] has no variant for. Each such construct is stored as a
@@ -132,11 +134,22 @@ pub(super) fn precedence(token: &Token) -> Option<Precedence> {
 
 impl Dialect for StreamDialect {
     fn is_identifier_start(&self, character: char) -> bool {
-        character.is_alphabetic() || character == '_'
+        character.is_alphabetic()
+            || character == '_'
+            || self.is_for_catalogs && !character.is_ascii()
     }
 
     fn is_identifier_part(&self, character: char) -> bool {
-        character.is_alphanumeric() || character == '_' || character == '@'
+        let symbol = if self.is_for_catalogs { '$' } else { '@' };
+        self.is_identifier_start(character) || character.is_numeric() || character == symbol
+    }
+
+    fn supports_string_escape_constant(&self) -> bool {
+        self.is_for_catalogs
+    }
+
+    fn supports_nested_comments(&self) -> bool {
+        self.is_for_catalogs
     }
 
     fn parse_prefix(&self, parser: &mut Parser) -> Option<Result<Expr, ParserError>> {

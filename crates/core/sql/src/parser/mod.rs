@@ -23,7 +23,7 @@ use sqlparser::keywords::Keyword;
 use sqlparser::parser::Parser;
 use sqlparser::tokenizer::{Token, TokenWithSpan, Tokenizer};
 
-use crate::ast::view::Parameter;
+use crate::ast::view::{CatalogQuery, Parameter};
 use crate::ast::{Expr, Statement};
 use crate::catalog::Catalog;
 use crate::error::{Error, Position, Result};
@@ -71,8 +71,24 @@ pub(crate) fn parse_postgres(
     parse_with(text, catalog, |cursor| cursor.postgres_select(parameters))
 }
 
+pub(crate) fn parse_catalog_query(text: &str) -> Result<CatalogQuery> {
+    check_length(text)?;
+    let dialect = StreamDialect { is_for_catalogs: true, ..StreamDialect::default() };
+    parse_nested(&dialect, text, |cursor| cursor.catalog_query())
+}
+
 pub(crate) fn parse_expression(text: &str) -> Result<Expr> {
     parse_with(text, &Catalog::default(), |cursor| cursor.expr())
+}
+
+fn check_length(text: &str) -> Result<()> {
+    if text.len() > MAX_STATEMENT_BYTES {
+        let length = text.len();
+        return Err(Error::new(format!(
+            "The statement has {length} bytes; the limit is {MAX_STATEMENT_BYTES}."
+        )));
+    }
+    Ok(())
 }
 
 fn parse_with<T>(
@@ -80,12 +96,7 @@ fn parse_with<T>(
     catalog: &Catalog,
     parse: impl FnOnce(&mut Cursor<'_, '_>) -> Result<T>,
 ) -> Result<T> {
-    if text.len() > MAX_STATEMENT_BYTES {
-        let length = text.len();
-        return Err(Error::new(format!(
-            "The statement has {length} bytes; the limit is {MAX_STATEMENT_BYTES}."
-        )));
-    }
+    check_length(text)?;
     let mut dialect = StreamDialect {
         types: catalog.shared_types(),
         functions: catalog.shared_functions(),
@@ -142,7 +153,7 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
     let mut operators = 0;
     for token in found.into_iter().filter(|token| !matches!(token.token, Token::Whitespace(_))) {
         operators += usize::from(is_operator(&token.token));
-        if operators > MAX_OPERATORS {
+        if operators > MAX_OPERATORS && !dialect.is_for_catalogs {
             let message = format!(
                 "A statement can have at most {MAX_OPERATORS} operators. Use IN for a long list."
             );
@@ -159,7 +170,8 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
 }
 
 /// Whether a token counts against the operator limit. An operator can deepen the syntax tree
-/// without parser recursion, but dropping that tree does recurse.
+/// without parser recursion, but dropping that tree does recurse. PostgreSQL's grammar limits the
+/// depth of its tree itself.
 fn is_operator(token: &Token) -> bool {
     match token {
         Token::Word(word) => word.keyword == Keyword::NOT || dialect::precedence(token).is_some(),

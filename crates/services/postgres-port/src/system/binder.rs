@@ -6,6 +6,7 @@
 mod aggregates;
 mod expr;
 mod from;
+mod names;
 mod operators;
 mod select;
 
@@ -15,13 +16,17 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use headwater_sql::Value;
+use headwater_sql::ast::view::{
+    Alias, Body, Expr, ExprKind, NamedQuery, Query, SetOperator, SortKey,
+};
+use headwater_sql::ast::{Direction, Literal};
+use headwater_sql::limits::MAX_VIEW_NESTING;
 use headwater_sql::postgres::Parameter;
 
-use super::ast::{Alias, Body, Direction, Expr, NamedQuery, Query, SortKey};
 use super::casts::{self, Family, family, is_named_oid};
 use super::catalog::{Catalog, Row, Rows};
 use crate::error::{Error, Result, state};
-use crate::limits::{MAX_COLUMNS, MAX_NESTING};
+use crate::limits::MAX_COLUMNS;
 use crate::types::{Column, Type};
 
 /// The slot that stands for the rows of WITH, so that whatever reads those counts as correlated.
@@ -140,6 +145,11 @@ fn common_type(types: impl IntoIterator<Item = Type>) -> Result<Type> {
     })
 }
 
+/// The error for syntax that only other queries can have.
+fn unsupported(what: &str) -> Error {
+    Error::unsupported(format_args!("{what} in a query of the system catalogs"))
+}
+
 fn known(ty: Type) -> Type {
     if ty == Type::UNKNOWN { Type::TEXT } else { ty }
 }
@@ -149,8 +159,8 @@ fn compare(first: &[Value], second: &[Value], directions: &[Direction]) -> Order
     let mut orders =
         first.iter().zip(second).zip(directions).map(|((first, second), direction)| {
             let is_reversed = match first.is_null() || second.is_null() {
-                true => !direction.has_nulls_first,
-                false => direction.is_descending,
+                true => !direction.nulls_first,
+                false => direction.descending,
             };
             if is_reversed { second.cmp(first) } else { first.cmp(second) }
         });
@@ -158,19 +168,22 @@ fn compare(first: &[Value], second: &[Value], directions: &[Direction]) -> Order
 }
 
 fn directions(keys: &[SortKey]) -> Vec<Direction> {
-    keys.iter().map(|key| key.direction).collect()
+    keys.iter().map(|(_, direction)| *direction).collect()
 }
 
 /// The column that a key of ORDER BY or GROUP BY refers to by its position or name, if it does.
 fn selected(key: &Expr, columns: &[Column]) -> Result<Option<usize>> {
-    match key {
-        Expr::Constant(value, _) => {
-            let index = value.as_i64().and_then(|position| usize::try_from(position - 1).ok());
+    match &key.kind {
+        ExprKind::Literal(constant) => {
+            let index = match constant {
+                Literal::Integer(position @ 1..) => usize::try_from(position - 1).ok(),
+                _ => None,
+            };
             index.filter(|index| *index < columns.len()).map(Some).ok_or_else(|| {
                 Error::new(state::SYNTAX_ERROR, "A constant is not the position of a column.")
             })
         }
-        Expr::Column { relation: None, name } => {
+        ExprKind::Column { relation: None, name } => {
             Ok(columns.iter().position(|column| column.name == *name))
         }
         _ => Ok(None),
@@ -182,7 +195,10 @@ fn renamed(mut columns: Vec<Column>, alias: &Alias) -> Result<Vec<Column>> {
         let message = format!("{} has only {} columns.", alias.name, columns.len());
         return Err(Error::new(state::SYNTAX_ERROR, message));
     }
-    columns.iter_mut().zip(&alias.columns).for_each(|(column, name)| column.name.clone_from(name));
+    columns
+        .iter_mut()
+        .zip(&alias.columns)
+        .for_each(|(column, name)| column.name.clone_from(&name.text));
     columns.iter_mut().for_each(|column| column.ty = known(column.ty));
     Ok(columns)
 }
@@ -225,7 +241,7 @@ impl<'a> Binder<'a> {
 
     /// Runs a step that can call itself.
     fn nested<T>(&mut self, step: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
-        if self.depth >= 2 * MAX_NESTING {
+        if self.depth >= 2 * MAX_VIEW_NESTING {
             return Err(Error::new(
                 state::STATEMENT_TOO_COMPLEX,
                 "The query is too deeply nested.",
@@ -271,7 +287,8 @@ impl<'a> Binder<'a> {
     fn query(&mut self, query: &Query) -> Result<Plan<'a>> {
         let (outer_stages, outer_names) = (self.stages.take(), self.named.len());
         let plan = self.nested(|binder| {
-            let named = query.with.iter().map(|named| binder.named_query(named));
+            let with = query.unresolved.iter().flat_map(|clauses| &clauses.with);
+            let named = with.map(|named| binder.named_query(named));
             let named = named.collect::<Result<Vec<_>>>()?;
             let Plan { columns, produce } = binder.sorted_and_limited(query)?;
             if columns.len() > MAX_COLUMNS {
@@ -294,18 +311,18 @@ impl<'a> Binder<'a> {
     /// Declares a query of WITH. Returns what computes its rows.
     fn named_query(&mut self, named: &NamedQuery) -> Result<Produce<'a>> {
         let NamedQuery { alias, query, is_recursive } = named;
-        let is_plain = query.with.is_empty()
-            && query.order.is_empty()
-            && query.limit.is_none()
-            && query.offset.is_none();
+        let is_plain =
+            query.unresolved.is_none() && query.order_by.is_empty() && query.limit.is_none();
         let union = match &query.body {
-            Body::Union { branches, is_all } if *is_recursive && is_plain => {
+            Body::SetOperation { operator: SetOperator::Union, branches, is_all }
+                if *is_recursive && is_plain =>
+            {
                 Some((branches, *is_all))
             }
             _ => None,
         };
 
-        let first = self.query(union.map_or(query, |(branches, _)| &branches[0]))?;
+        let first = self.query(union.map_or(&**query, |(branches, _)| &branches[0]))?;
         let columns = renamed(first.columns, alias)?;
         let rows = Rc::<RefCell<Rows>>::default();
         let types = Vec::from_iter(columns.iter().map(|column| column.ty));
@@ -386,37 +403,50 @@ impl<'a> Binder<'a> {
     /// further values after the columns.
     fn body(&mut self, query: &Query) -> Result<(Plan<'a>, Vec<usize>)> {
         let plan = match &query.body {
-            Body::Select(select) => return self.select(select, &query.order),
+            Body::Select(select) => return self.select(select, &query.order_by),
             Body::Values(rows) => {
                 let rows = rows.iter().map(|row| self.values_row(row)).collect::<Result<_>>()?;
                 self.union(rows, true)?
             }
-            Body::Union { branches, is_all } => {
+            Body::SetOperation {
+                operator: SetOperator::Intersect | SetOperator::Except, ..
+            } => {
+                return Err(unsupported("INTERSECT and EXCEPT"));
+            }
+            Body::SetOperation { operator: SetOperator::Union, branches, is_all } => {
                 let branches = vec![self.query(&branches[0])?, self.query(&branches[1])?];
                 self.union(branches, *is_all)?
             }
         };
 
-        let position = |key: &SortKey| {
-            selected(&key.expr, &plan.columns)?
+        let position = |(key, _): &SortKey| {
+            selected(key, &plan.columns)?
                 .ok_or_else(|| Error::unsupported("sorting a UNION by anything but its columns"))
         };
-        let positions = query.order.iter().map(position).collect::<Result<_>>()?;
+        let positions = query.order_by.iter().map(position).collect::<Result<_>>()?;
         Ok((plan, positions))
     }
 
     fn sorted_and_limited(&mut self, query: &Query) -> Result<Plan<'a>> {
         let (plan, positions) = self.body(query)?;
-        if positions.is_empty() && query.limit.is_none() && query.offset.is_none() {
+        let clauses = query.unresolved.as_deref();
+        let (offset, limit) = clauses.map_or((&None, &None), |it| (&it.offset, &it.limit));
+        if query.has_ties {
+            return Err(unsupported("WITH TIES"));
+        } else if positions.is_empty()
+            && offset.is_none()
+            && limit.is_none()
+            && query.limit.is_none()
+        {
             return Ok(plan);
         }
 
-        let mut count = |expr: &Option<Expr>| match expr {
+        let mut count = |expr: &Option<Expr>, constant: Option<u64>| match expr {
             Some(expr) => self.expr(expr).and_then(|it| self.coerce(it, Type::INT8)),
-            None => Ok(Typed::constant(Value::Null, Type::INT8)),
+            None => Ok(Typed::constant(constant.map(u64::cast_signed).into(), Type::INT8)),
         };
-        let counts = [count(&query.offset)?, count(&query.limit)?];
-        let (catalog, directions) = (self.catalog, directions(&query.order));
+        let counts = [count(offset, None)?, count(limit, query.limit)?];
+        let (catalog, directions) = (self.catalog, directions(&query.order_by));
         let Plan { columns, produce } = plan;
         let width = columns.len();
 

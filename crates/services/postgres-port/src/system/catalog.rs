@@ -6,13 +6,13 @@ use std::rc::Rc;
 use std::sync::LazyLock;
 
 use headwater_sql::Value;
+pub(super) use headwater_sql::postgres::SYSTEM_SCHEMAS;
 
 use crate::error::{Error, Result, state};
 use crate::limits::{MAX_BYTES, MAX_STEPS};
 use crate::settings::Settings;
 use crate::types::{Column, Type};
 
-pub(super) const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
 pub(super) const PG_CATALOG: i64 = 11;
 /// The role that is shown as the owner of everything.
 pub(super) const OWNER: (i64, &str) = (10, "headwater");

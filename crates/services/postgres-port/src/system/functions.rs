@@ -1,6 +1,7 @@
 //! The functions whose parameters have fixed types.
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use headwater_sql::Value;
 
@@ -10,9 +11,6 @@ use super::rows::UTF8;
 use crate::error::{Error, Result, state};
 use crate::settings::SERVER_VERSION;
 use crate::types::Type;
-
-pub(super) const AGGREGATES: &[&str] =
-    &["array_agg", "bool_and", "bool_or", "count", "max", "min", "string_agg", "sum"];
 
 type Body = fn(&Catalog<'_>, &[Value]) -> Result<Value>;
 
@@ -207,7 +205,10 @@ pub(super) fn find(name: &str) -> Option<&'static Function> {
 }
 
 pub(super) fn is_about_session(name: &str) -> bool {
-    SESSION_FUNCTIONS.iter().any(|function| function.has_name(name))
+    static NAMES: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+        SESSION_FUNCTIONS.iter().flat_map(|function| function.names.split(' ')).collect()
+    });
+    NAMES.contains(name)
 }
 
 pub(super) fn text(value: &Value) -> &str {

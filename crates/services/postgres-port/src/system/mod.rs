@@ -1,26 +1,26 @@
 //! `pg_catalog` and `information_schema`, and the queries with which tools read them.
 //!
 //! These queries need what users' queries do not, such as `regclass`, recursion and functions that
-//! read the session. So they have a small interpreter of their own. Its types are checked before it
-//! runs, and whatever has no rule here is refused.
+//! read the session. So they share only the grammar with those, and have a small interpreter of
+//! their own. Its types are checked before it runs, and whatever has no rule here is refused.
 //!
 //! | Path | Job |
 //! | --- | --- |
-//! | `parser.rs`, `parser/` | builds the tree of `ast.rs` |
+//! | `choice.rs` | decides from its names whether a query is for this interpreter |
 //! | `binder.rs`, `binder/` | resolves names and types, and turns the tree into closures |
 //! | `functions.rs`, `casts.rs` | compute single values |
 //! | `rows.rs` | the contents of the relations |
 //! | `catalog.rs`, `relations.txt` | the relations and their OIDs, and the limits of one query |
 
-mod ast;
 mod binder;
 mod casts;
 mod catalog;
+mod choice;
 mod functions;
-mod parser;
 mod rows;
 
 use headwater_sql::Value;
+use headwater_sql::ast::view as ast;
 use headwater_sql::postgres::Parameter;
 
 pub use catalog::{Database, Relation, Session};
@@ -45,8 +45,8 @@ pub struct Query(ast::Query);
 
 impl Query {
     /// Returns `None` for a query that is for the SQL engine.
-    pub(crate) fn parse(tokens: &mut Tokens<'_>) -> Result<Option<Query>> {
-        Ok(parser::parse(tokens)?.map(Query))
+    pub(crate) fn parse(tokens: &Tokens<'_>) -> Result<Option<Query>> {
+        Ok(choice::system_query(tokens)?.map(Query))
     }
 
     /// The result's columns, and the type of each parameter. `declared` has the types that the

@@ -3,12 +3,12 @@
 
 use std::cell::RefCell;
 
-use headwater_postgres_port::limits::MAX_NESTING;
 use headwater_postgres_port::system::{Database, Relation, Session};
 use headwater_postgres_port::{
     Column, Command, Format, Query, Result, Type, parameter, split, state, write_row,
 };
 use headwater_sql::Value;
+use headwater_sql::limits::MAX_VIEW_NESTING as MAX_NESTING;
 use headwater_sql::postgres::from_text;
 use headwater_testkit::{Random, seeds};
 

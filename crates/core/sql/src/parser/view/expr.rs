@@ -5,7 +5,7 @@ use sqlparser::tokenizer::Token;
 use super::ViewParser;
 use crate::ast::Literal;
 use crate::ast::view::{CastTarget, Expr, ExprKind, QUANTIFIED, SubqueryKind};
-use crate::error::{Error, Position, Result};
+use crate::error::{Condition, Error, Position, Result};
 use crate::limits::MAX_VIEW_NESTING;
 use crate::parser::dialect::IS_NOT_DISTINCT_FROM;
 
@@ -51,7 +51,7 @@ const WORD_OPERATORS: [(&str, Precedence); 17] = [
 /// The comparisons, in pairs of opposites.
 const COMPARISONS: [&str; 6] = ["=", "<>", "<", ">=", ">", "<="];
 
-fn negated_if(is_negated: bool, expr: Expr) -> Result<Expr> {
+pub(super) fn negated_if(is_negated: bool, expr: Expr) -> Result<Expr> {
     let position = expr.position;
     if is_negated { node(ExprKind::Operator("NOT"), vec![expr], position) } else { Ok(expr) }
 }
@@ -89,7 +89,7 @@ pub(super) fn node(kind: ExprKind, args: Vec<Expr>, position: Position) -> Resul
     let depth = 1 + args.iter().map(|arg| arg.depth).max().unwrap_or(0);
     if depth > MAX_VIEW_NESTING {
         let message = format!("An expression can have at most {MAX_VIEW_NESTING} levels.");
-        return Err(Error::at(position, message));
+        return Err(Error::at(position, message).with_cause(Condition::TooComplex));
     }
     Ok(Expr { kind, args, position, depth, parameter: None })
 }
@@ -305,6 +305,10 @@ impl ViewParser<'_, '_, '_> {
     fn quantified(&mut self, left: Expr, name: &'static str, is_negated: bool) -> Result<Expr> {
         let position = self.position();
         let is_all = self.choose(&[("ALL", true), ("ANY", false), ("SOME", false)])?;
+        if self.dialect.is_for_catalogs {
+            return self.catalog_quantified(left, name, is_negated, is_all);
+        }
+
         let comparison = COMPARISONS.iter().position(|it| *it == name);
         let comparison = comparison.map(|index| COMPARISONS[index ^ usize::from(is_all)]);
 

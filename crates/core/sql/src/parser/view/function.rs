@@ -128,6 +128,9 @@ impl ViewParser<'_, '_, '_> {
 
     /// The kind of a call's expression. The inputs of a user's function become those of the query.
     pub(super) fn call_kind(&mut self, name: String, position: Position) -> ExprKind {
+        if self.dialect.is_for_catalogs {
+            self.used.functions.insert(name.to_ascii_lowercase());
+        }
         let Some(function) = self.cursor.dialect.functions.get(&name) else {
             return ExprKind::Call(name);
         };

@@ -1,6 +1,8 @@
 //! Parses CREATE MATERIALIZED VIEW, whose query has PostgreSQL's grammar, operator precedence and
-//! reserved words. Syntax that has no rule here is refused.
+//! reserved words. Syntax that has no rule here is refused. A query of the system catalogs has the
+//! same grammar, with the additions of `catalogs`.
 
+mod catalogs;
 mod expr;
 mod function;
 mod grouping;
@@ -19,8 +21,8 @@ use super::cursor::Cursor;
 use super::query::JOINS;
 use super::statement::{require_collection_name, without_spaces};
 use crate::ast::view::{
-    Alias, Body, CastTarget, ExprKind, FromItem, InputName, Parameter, Query, Select, SelectItem,
-    SetOperator, SortKey, TableFunction, ViewDefinition,
+    Alias, Body, CastTarget, Expr, ExprKind, FromItem, InputName, NamedQuery, Parameter, Query,
+    Select, SelectItem, SetOperator, SortKey, TableFunction, UsedNames, ViewDefinition,
 };
 use crate::ast::{Create, JoinKind, Name, Statement, default_sql_name};
 use crate::collection::CollectionKind;
@@ -36,8 +38,9 @@ const RESERVED: &str = "ALL AND ANY ARRAY AS ASC CASE CAST COLLATE CROSS DESC DI
 
 struct ViewParser<'c, 'p, 'd> {
     cursor: &'c mut Cursor<'p, 'd>,
-    /// The queries of the enclosing WITH clauses, each with its `level`.
-    named: Vec<(Alias, Arc<Query>, usize)>,
+    /// The queries of the enclosing WITH clauses, each with its `level`. A recursive one has no
+    /// tree while it is being parsed.
+    named: Vec<(Alias, Option<Arc<Query>>, usize)>,
     /// The number of enclosing queries whose columns are visible.
     level: usize,
     inputs: Vec<Name>,
@@ -52,6 +55,8 @@ struct ViewParser<'c, 'p, 'd> {
     is_in_function: bool,
     /// The functions of the catalog that have been called.
     calls: BTreeSet<String>,
+    /// What a query of the catalogs has named.
+    used: UsedNames,
 }
 
 impl<'p, 'd> Deref for ViewParser<'_, 'p, 'd> {
@@ -204,6 +209,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             parameter_bytes: 0,
             is_in_function: false,
             calls: BTreeSet::new(),
+            used: UsedNames::default(),
         }
     }
 
@@ -219,7 +225,9 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     fn count_relation(&mut self) -> Result<()> {
         self.relation_count += 1;
         if self.relation_count > MAX_RELATIONS {
-            return Err(self.refusal(&format!("more than {MAX_RELATIONS} relations")));
+            return Err(self
+                .refusal(&format!("more than {MAX_RELATIONS} relations"))
+                .with_cause(Condition::TooComplex));
         }
         Ok(())
     }
@@ -231,7 +239,9 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     /// Runs a rule that can call itself.
     fn nested<T>(&mut self, rule: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
         if self.nesting >= MAX_VIEW_NESTING {
-            return Err(self.refusal(&format!("more than {MAX_VIEW_NESTING} levels of nesting")));
+            return Err(self
+                .refusal(&format!("more than {MAX_VIEW_NESTING} levels of nesting"))
+                .with_cause(Condition::TooComplex));
         }
 
         self.nesting += 1;
@@ -268,7 +278,10 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
 
     /// Parses a name, which may be a reserved word.
     fn label(&mut self) -> Result<Name> {
-        self.folded(Cursor::any_name)
+        match self.dialect.is_for_catalogs {
+            true => self.catalog_name(),
+            false => self.folded(Cursor::any_name),
+        }
     }
 
     fn identifier(&mut self) -> Result<Name> {
@@ -305,7 +318,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             ahead += 1;
             if depth < lowest
                 && *token(ahead) != Token::RParen
-                && !is_among(ahead, &["UNION", "INTERSECT", "EXCEPT"])
+                && !is_among(ahead, &["UNION", "INTERSECT", "EXCEPT", "ORDER", "LIMIT", "OFFSET"])
             {
                 return false;
             }
@@ -328,8 +341,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
 
     fn query(&mut self) -> Result<Query> {
         let outer_names = self.named.len();
-        self.refuse_any(&["WITH RECURSIVE"])?;
-        self.listed("WITH", Self::named_query)?;
+        let with = self.with_clause()?;
 
         let weaker = [("UNION", SetOperator::Union), ("EXCEPT", SetOperator::Except)];
         let mut query = self.set_operations(&weaker, |it| {
@@ -339,6 +351,9 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             self.order_and_limit(&mut query)?;
         }
 
+        if self.dialect.is_for_catalogs && !with.is_empty() {
+            query.unresolved.get_or_insert_default().with.splice(..0, with);
+        }
         self.named.truncate(outer_names);
         Ok(query)
     }
@@ -357,39 +372,73 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         Ok(query)
     }
 
-    fn named_query(&mut self) -> Result<()> {
+    fn with_clause(&mut self) -> Result<Vec<NamedQuery>> {
+        if !self.dialect.is_for_catalogs {
+            self.refuse_any(&["WITH RECURSIVE"])?;
+        }
+        let is_recursive = self.take("WITH RECURSIVE");
+        match is_recursive || self.take("WITH") {
+            true => self.separated(|it| it.named_query(is_recursive)),
+            false => Ok(Vec::new()),
+        }
+    }
+
+    fn named_query(&mut self, is_recursive: bool) -> Result<NamedQuery> {
         let alias = Alias { name: self.identifier()?.text, columns: self.column_names()? };
         self.expect("AS")?;
         let _ = self.take("MATERIALIZED") || self.take("NOT MATERIALIZED");
 
-        let query = self.subquery()?;
-        self.named.push((alias, Arc::new(query), self.level));
-        Ok(())
+        if is_recursive {
+            self.named.push((alias.clone(), None, self.level));
+        }
+        let query = Arc::new(self.subquery()?);
+        self.named.push((alias.clone(), Some(Arc::clone(&query)), self.level));
+        Ok(NamedQuery { alias, query, is_recursive })
     }
 
     fn order_and_limit(&mut self, query: &mut Query) -> Result<()> {
-        if !query.order_by.is_empty() || query.limit.is_some() || query.offset > 0 {
+        let has_count =
+            query.unresolved.as_ref().is_some_and(|it| it.limit.is_some() || it.offset.is_some());
+        let is_sorted_twice = !query.order_by.is_empty() && self.is("ORDER BY");
+        if is_sorted_twice || query.limit.is_some() || query.offset > 0 || has_count {
             return Err(self.refusal("ORDER BY or LIMIT both inside and after parentheses"));
         }
 
-        query.order_by = self.listed("ORDER BY", Self::sort_key)?;
-        self.take("LIMIT ALL");
-        query.limit = if self.take("LIMIT") { self.row_count()? } else { None };
+        query.order_by.extend(self.listed("ORDER BY", Self::sort_key)?);
+        let (mut limit, mut offset) = (None, None);
+        let has_limit = !self.take("LIMIT ALL") && self.take("LIMIT");
+        if has_limit {
+            query.limit = self.count(&mut limit)?;
+        }
         if self.take("OFFSET") {
-            query.offset = self.row_count()?.unwrap_or(0);
+            query.offset = self.count(&mut offset)?.unwrap_or(0);
             let _ = self.take("ROWS") || self.take("ROW");
         }
-        if query.limit.is_none() && (self.take("FETCH FIRST") || self.take("FETCH NEXT")) {
-            query.limit = if self.word(0).is_some() { Some(1) } else { self.row_count()? };
+        if !has_limit && (self.take("FETCH FIRST") || self.take("FETCH NEXT")) {
+            query.limit = if self.word(0).is_some() { Some(1) } else { self.count(&mut limit)? };
             self.choose(&[("ROWS", ()), ("ROW", ())])?;
             query.has_ties = self.choose(&[("ONLY", false), ("WITH TIES", true)])?;
             if query.has_ties && query.order_by.is_empty() {
                 return Err(Error::at(self.position(), "WITH TIES needs ORDER BY."));
             }
-        } else if query.limit.is_none() && self.take("LIMIT") {
-            query.limit = self.row_count()?;
+        } else if !has_limit && self.take("LIMIT") {
+            query.limit = self.count(&mut limit)?;
+        }
+
+        if limit.is_some() || offset.is_some() {
+            let clauses = query.unresolved.get_or_insert_default();
+            (clauses.limit, clauses.offset) = (limit, offset);
         }
         Ok(())
+    }
+
+    /// Parses a count of rows. That of a query of the catalogs is an expression.
+    fn count(&mut self, unresolved: &mut Option<Expr>) -> Result<Option<u64>> {
+        if !self.dialect.is_for_catalogs {
+            return self.row_count();
+        }
+        *unresolved = Some(self.expr()?);
+        Ok(None)
     }
 
     fn sort_key(&mut self) -> Result<SortKey> {
@@ -412,9 +461,10 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         };
         let is_distinct = distinct_on.is_empty() && !self.take("ALL") && self.take("DISTINCT");
 
-        // Only EXISTS and an enclosing COUNT can use a query without columns.
+        // In a view, only EXISTS and an enclosing COUNT can use a query without columns.
         let start = self.parser.index();
-        let is_empty = self.is("FROM") && !is_distinct && self.nesting > 0;
+        let is_empty =
+            self.is("FROM") && !is_distinct && (self.nesting > 0 || self.dialect.is_for_catalogs);
         let items = if is_empty { Vec::new() } else { self.separated(Self::select_item)? };
         let spells_names = items.iter().all(|item| matches!(item, SelectItem::Expr(..)))
             && !self.has_quoted_upper_case(start);
@@ -498,7 +548,9 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         }
 
         self.count_relation()?;
-        if let [Token::Word(name), Token::LParen] = [self.peek(0), self.peek(1)] {
+        if self.dialect.is_for_catalogs {
+            return self.catalog_relation();
+        } else if let [Token::Word(name), Token::LParen] = [self.peek(0), self.peek(1)] {
             let name = name.value.to_uppercase();
             return self.table_function(&name).map(|it| FromItem::Function(Box::new(it)));
         }
@@ -506,7 +558,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         let input = self.input_name()?;
         let Name { text, position } = input.name.clone();
         let named = self.named.iter().rfind(|(it, ..)| input.schema.is_none() && it.name == text);
-        if let Some((Alias { name, columns }, query, level)) = named.cloned() {
+        if let Some((Alias { name, columns }, Some(query), level)) = named.cloned() {
             let alias = self.relation_alias(&name, &columns)?;
             return Ok(FromItem::Subquery { query, alias, levels_up: self.level - level });
         }
@@ -568,5 +620,5 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
 }
 
 fn unsorted(body: Body) -> Query {
-    Query { body, order_by: Vec::new(), limit: None, offset: 0, has_ties: false }
+    Query { body, order_by: Vec::new(), limit: None, offset: 0, has_ties: false, unresolved: None }
 }

@@ -11,6 +11,7 @@ use crate::expr::postgres::{
     AGGREGATES, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ, UUID,
 };
 use crate::limits::MAX_PRECISION;
+use crate::parser::cursor::Cursor;
 use crate::types::Type;
 
 const CLOCK_WORDS: [&str; 5] =
@@ -56,6 +57,7 @@ const UNSUPPORTED_TYPES: &str =
 
 impl ViewParser<'_, '_, '_> {
     pub(super) fn operand(&mut self) -> Result<Expr> {
+        let before_field = if self.dialect.is_for_catalogs { Token::Period } else { Token::Arrow };
         let mut expr = self.primary()?;
         loop {
             let position = self.position();
@@ -66,7 +68,7 @@ impl ViewParser<'_, '_, '_> {
                 expr = node(ExprKind::Collate(self.any_name()?.text), vec![expr], position)?;
             } else if self.take_token(&Token::LBracket) {
                 expr = self.subscript(expr, position)?;
-            } else if self.is_field() && self.take_token(&Token::Arrow) {
+            } else if self.is_field() && self.take_token(&before_field) {
                 expr = node(ExprKind::Field(self.label()?.text), vec![expr], position)?;
             } else {
                 return Ok(expr);
@@ -103,6 +105,10 @@ impl ViewParser<'_, '_, '_> {
     fn primary(&mut self) -> Result<Expr> {
         if let Some(parameter) = self.parameter()? {
             return Ok(parameter);
+        } else if self.dialect.is_for_catalogs
+            && let Some(operand) = self.catalog_operand()?
+        {
+            return Ok(operand);
         }
         if [self.peek(1), self.peek(3)] == [&Token::Period, &Token::LParen] {
             // A function of another schema is the user's own, unless it is that of an extension.
@@ -134,7 +140,9 @@ impl ViewParser<'_, '_, '_> {
             }
             [Token::LParen, _] => return self.parentheses(),
             _ if self.is("ARRAY") => return self.array(),
-            _ if CLOCK_WORDS.iter().any(|word| self.is(word)) => ExprKind::Call(self.label()?.text),
+            _ if CLOCK_WORDS.iter().any(|word| self.is(word)) => {
+                ExprKind::Call(self.any_name()?.text)
+            }
             _ if self.is("TIMESTAMP WITH TIME") || self.is("TIMESTAMP WITHOUT TIME") => {
                 return self.typed_literal();
             }
@@ -216,7 +224,7 @@ impl ViewParser<'_, '_, '_> {
             return Err(self.expected("an expression"));
         }
 
-        if [self.peek(1), self.peek(3)] == [&Token::Period; 2] {
+        while [self.peek(1), self.peek(3)] == [&Token::Period; 2] {
             self.skip_schema()?;
         }
         let first = self.label()?.text;
@@ -278,7 +286,9 @@ impl ViewParser<'_, '_, '_> {
 
     fn cast(&mut self, value: Expr) -> Result<Expr> {
         let position = self.position();
-        let kind = if matches!(value.kind, ExprKind::Literal(Literal::String(_)))
+        let kind = if self.dialect.is_for_catalogs {
+            self.cast_target()?
+        } else if matches!(value.kind, ExprKind::Literal(Literal::String(_)))
             && self.is_custom_type()
         {
             ExprKind::Cast(CastTarget::Custom(self.label()?.text), "TEXT")
@@ -373,6 +383,10 @@ impl ViewParser<'_, '_, '_> {
     }
 
     fn type_name(&mut self) -> Result<(CastTarget, &'static str)> {
+        if self.dialect.is_for_catalogs {
+            return self.catalog_type().map(|name| (CastTarget::Custom(name), "a type"));
+        }
+
         // pg_dump writes the label of an enum with a cast to the qualified name of its type.
         if *self.peek(1) == Token::Period {
             self.skip_schema()?;
@@ -381,10 +395,14 @@ impl ViewParser<'_, '_, '_> {
             }
         }
 
-        match TYPES.into_iter().find(|(names, _)| names.iter().any(|it| self.take_type(it))) {
-            Some(([.., name], target)) => Ok((target, name)),
-            _ => Err(self.refusal(&format!("a cast to {}", self.peek(0)))),
-        }
+        self.built_in_type().ok_or_else(|| self.refusal(&format!("a cast to {}", self.peek(0))))
+    }
+
+    /// Parses a spelling of [`TYPES`], if one is next.
+    pub(super) fn built_in_type(&mut self) -> Option<(CastTarget, &'static str)> {
+        let (names, target) =
+            TYPES.into_iter().find(|(names, _)| names.iter().any(|it| self.take_type(it)))?;
+        Some((target, names.last()?))
     }
 
     fn type_modifiers(&mut self) -> Result<Vec<u32>> {
@@ -411,9 +429,8 @@ impl ViewParser<'_, '_, '_> {
         node(ExprKind::Case { has_operand }, args, position)
     }
 
-    fn call(&mut self) -> Result<Expr> {
-        let position = self.position();
-        let name = self.label()?.text;
+    pub(super) fn call(&mut self) -> Result<Expr> {
+        let Name { text: name, position } = self.folded(Cursor::any_name)?;
 
         let call = match name.as_str() {
             "EXISTS" => {

@@ -27,10 +27,15 @@ impl Parameter {
 }
 
 impl ViewParser<'_, '_, '_> {
+    /// The position of the parameter that comes next.
+    pub(super) fn parameter_index(&self) -> Option<usize> {
+        let Token::Placeholder(text) = self.peek(0) else { return None };
+        text.strip_prefix('$')?.parse::<usize>().ok()?.checked_sub(1)
+    }
+
     /// The position and the value of the parameter that comes next.
     fn next_parameter(&self) -> Option<(usize, &Parameter)> {
-        let Token::Placeholder(text) = self.peek(0) else { return None };
-        let index = text.strip_prefix('$')?.parse::<usize>().ok()?.checked_sub(1)?;
+        let index = self.parameter_index()?;
         Some((index, self.parameters.get(index)?))
     }
 

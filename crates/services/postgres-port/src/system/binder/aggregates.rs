@@ -4,10 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_sql::Value;
+use headwater_sql::ast::Direction;
+use headwater_sql::ast::view::{AggregateCall, Expr, ExprKind, SortKey, Window};
 
-use super::{Binder, Typed, compare, directions, get_all, known};
+use super::{Binder, Typed, compare, directions, get_all, known, unsupported};
 use crate::error::{Error, Result, state};
-use crate::system::ast::{self, Direction, Expr, SortKey};
 use crate::system::casts::{Family, family, fit_integer};
 use crate::system::catalog::{Catalog, Row};
 use crate::system::functions::integer;
@@ -217,16 +218,16 @@ impl<'a> Binder<'a> {
     }
 
     fn order(&mut self, keys: &[SortKey]) -> Result<Order<'a>> {
-        let bound = keys.iter().map(|key| self.expr(&key.expr)).collect::<Result<_>>()?;
+        let bound = keys.iter().map(|(key, _)| self.expr(key)).collect::<Result<_>>()?;
         Ok(Order { keys: bound, directions: directions(keys) })
     }
 
-    pub(super) fn aggregate(&mut self, call: &ast::Aggregate) -> Result<Typed<'a>> {
-        let name = call.name.as_str();
+    pub(super) fn aggregate(&mut self, call: &AggregateCall, args: &[Expr]) -> Result<Typed<'a>> {
+        let name = &*call.name.to_ascii_lowercase();
         self.staged(name, |binder, stages, slot| {
             let mark = binder.reads.len();
-            let mut args = binder.exprs(&call.args)?;
-            let first = known(args[0].ty);
+            let mut args = binder.exprs(args)?;
+            let first = args.first().map_or(Type::UNKNOWN, |first| known(first.ty));
             let ty = match (name, args.len(), family(first)) {
                 ("count", 1, _) => Some(Type::INT8),
                 ("sum", 1, _) if [Type::INT2, Type::INT4].contains(&first) => Some(Type::INT8),
@@ -242,7 +243,7 @@ impl<'a> Binder<'a> {
             };
             let ty = ty.ok_or_else(|| super::expr::no_function(name, &args))?;
 
-            let order = binder.order(&call.order)?;
+            let order = binder.order(&call.order_by)?;
             let filter = call.filter.as_ref().map(|filter| binder.predicate(filter)).transpose()?;
             binder.reads[mark..].iter_mut().for_each(|(_, is_aggregated)| *is_aggregated = true);
             let (name, is_distinct) = (name.to_owned(), call.is_distinct);
@@ -251,11 +252,15 @@ impl<'a> Binder<'a> {
         })
     }
 
-    pub(super) fn row_number(
-        &mut self,
-        partition: &[Expr],
-        order: &[SortKey],
-    ) -> Result<Typed<'a>> {
+    pub(super) fn window(&mut self, call: &Expr, window: &Window) -> Result<Typed<'a>> {
+        let Window { base: None, partition, order, frame: None } = window else {
+            return Err(unsupported("named windows and frames"));
+        };
+        if !matches!(&call.kind, ExprKind::Call(name) if name == "ROW_NUMBER" && call.args.is_empty())
+        {
+            return Err(unsupported("other window functions than row_number"));
+        }
+
         self.staged("row_number", |binder, stages, slot| {
             let (partition, order) = (binder.exprs(partition)?, binder.order(order)?);
             stages.numberings.push(Numbering { slot, partition, order });

@@ -2,11 +2,12 @@
 
 use std::cell::OnceCell;
 
+use headwater_sql::ast::Literal;
+use headwater_sql::ast::view::{CastTarget, Expr, ExprKind, Query, SubqueryKind};
 use headwater_sql::{JsonStyle, Type as SqlType, Value, write_json};
 
-use super::{Binder, Origin, Plan, Typed, common_type, get_all, known, mismatch};
+use super::{Binder, Origin, Plan, Typed, common_type, get_all, known, mismatch, unsupported};
 use crate::error::{Error, Result, state};
-use crate::system::ast::{Expr, Query, SubqueryKind};
 use crate::system::casts::{self, Family, family, text_array};
 use crate::system::catalog::{Catalog, Row, get_or_try_init};
 use crate::system::functions::{self, integer, text};
@@ -31,6 +32,31 @@ fn is_implicit(from: Type, to: Type) -> bool {
     }
 }
 
+pub(super) fn cast_type(target: &CastTarget) -> Result<Type> {
+    let (name, ty) = match target {
+        CastTarget::Custom(name) => (name, Type::named(name)),
+        CastTarget::Array(item) if let CastTarget::Custom(name) = &**item => {
+            (name, Type::named(name).and_then(Type::array))
+        }
+        _ => return Err(unsupported("this type")),
+    };
+    ty.ok_or_else(|| {
+        Error::new(state::UNDEFINED_OBJECT, format!("There is no type \"{name:.80}\"."))
+    })
+}
+
+fn constant<'a>(literal: &Literal) -> Result<Typed<'a>> {
+    let (value, ty) = match literal {
+        Literal::Null => (Value::Null, Type::UNKNOWN),
+        Literal::Boolean(value) => ((*value).into(), Type::BOOL),
+        Literal::Integer(number) => (Value::BigInt((*number).into()), Type::INT4),
+        Literal::BigInt(number) => (Value::BigInt(*number), Type::INT8),
+        Literal::String(text) => (text.as_str().into(), Type::UNKNOWN),
+        Literal::Double(_) | Literal::Decimal(_) => return Err(unsupported("numeric constants")),
+    };
+    Ok(Typed::constant(value, ty))
+}
+
 fn items(array: &Value) -> &[Value] {
     array.as_slice().unwrap_or_default()
 }
@@ -40,28 +66,44 @@ impl<'a> Binder<'a> {
         exprs.iter().map(|expr| self.expr(expr)).collect()
     }
 
-    pub(super) fn expr(&mut self, expr: &Expr) -> Result<Typed<'a>> {
-        self.nested(|binder| match expr {
-            Expr::Constant(value, ty) => Ok(Typed::constant(value.clone(), *ty)),
-            Expr::Parameter(index) => binder.parameter(*index),
-            Expr::Column { relation, name } => binder.column(relation.as_deref(), name),
-            Expr::Call(name, args) if SET_FUNCTIONS.contains(&name.as_str()) => {
-                binder.set_in_select_list(name, args)
+    pub(super) fn expr(&mut self, Expr { kind, args, .. }: &Expr) -> Result<Typed<'a>> {
+        self.nested(|binder| match kind {
+            ExprKind::Call(name) => match &*name.to_ascii_lowercase() {
+                name if SET_FUNCTIONS.contains(&name) => binder.set_in_select_list(name, args),
+                name => binder.exprs(args).and_then(|args| binder.call(name, args)),
+            },
+            ExprKind::Case { has_operand } => binder.case(*has_operand, args),
+            ExprKind::Subquery(SubqueryKind::Any(operator), query) => {
+                binder.any_row(operator, &args[0], query)
             }
-            Expr::Call(name, args) => binder.exprs(args).and_then(|args| binder.call(name, args)),
-            Expr::Cast(value, ty) => binder.expr(value).and_then(|value| binder.cast(value, *ty)),
-            Expr::Field(record, name) => binder.expr(record).and_then(|it| binder.field(it, name)),
-            Expr::Case { operand, branches, otherwise } => {
-                binder.case(operand.as_deref(), branches, otherwise)
-            }
-            Expr::Quantified { operator, is_all, operands } => {
-                let operands = binder.exprs(&operands[..])?;
-                binder.quantified(operator, *is_all, operands)
-            }
-            Expr::Subquery(kind, query) => binder.subquery(*kind, query),
-            Expr::Aggregate(call) => binder.aggregate(call),
-            Expr::RowNumber { partition, order } => binder.row_number(partition, order),
+            ExprKind::Subquery(kind, query) => binder.subquery(*kind, query),
+            ExprKind::Aggregate(call) => binder.aggregate(call, args),
+            ExprKind::Window(window) => binder.window(&args[0], window),
+            _ => binder.exprs(args).and_then(|args| binder.operation(kind, args)),
         })
+    }
+
+    /// Binds an expression whose arguments are bound.
+    fn operation(&mut self, kind: &ExprKind, mut args: Vec<Typed<'a>>) -> Result<Typed<'a>> {
+        match kind {
+            ExprKind::Literal(literal) => constant(literal),
+            ExprKind::Parameter(index) => self.parameter(*index),
+            ExprKind::Column { relation, name } => self.column(relation.as_deref(), name),
+            ExprKind::Operator(name) => self.operator(name, args),
+            ExprKind::Quantified { operator, is_all } => self.quantified(operator, *is_all, args),
+            ExprKind::Cast(target, _) => self.cast(args.remove(0), cast_type(target)?),
+            ExprKind::Field(name) => self.field(args.remove(0), name),
+            ExprKind::Collate(name) if name == "C" || name.eq_ignore_ascii_case("default") => {
+                Ok(args.remove(0))
+            }
+            ExprKind::Collate(_) => Err(unsupported("other collations than \"C\"")),
+            _ => Err(unsupported("a row as a value")),
+        }
+    }
+
+    fn any_row(&mut self, operator: &str, value: &Expr, query: &Query) -> Result<Typed<'a>> {
+        let args = vec![self.expr(value)?, self.subquery(SubqueryKind::Array, query)?];
+        self.quantified(operator, false, args)
     }
 
     fn parameter(&mut self, index: usize) -> Result<Typed<'a>> {
@@ -76,7 +118,7 @@ impl<'a> Binder<'a> {
         if *declared == Type::UNSPECIFIED { Ok(value) } else { self.cast(value, *declared) }
     }
 
-    fn column(&mut self, relation: Option<&str>, name: &str) -> Result<Typed<'a>> {
+    pub(super) fn column(&mut self, relation: Option<&str>, name: &str) -> Result<Typed<'a>> {
         for scope in self.scopes.iter().rev() {
             self.catalog.count_steps(scope.len() / 16)?;
             let mut found = scope.iter().filter(|entry| {
@@ -180,14 +222,13 @@ impl<'a> Binder<'a> {
         Ok(self.strict(Type::INT4, vec![record], field))
     }
 
-    fn case(
-        &mut self,
-        operand: Option<&Expr>,
-        branches: &[[Expr; 2]],
-        otherwise: &Expr,
-    ) -> Result<Typed<'a>> {
+    fn case(&mut self, has_operand: bool, args: &[Expr]) -> Result<Typed<'a>> {
         let catalog = self.catalog;
-        let operand = operand.map(|operand| self.expr(operand)).transpose()?;
+        let (branches, [otherwise]) = args[usize::from(has_operand)..].as_chunks() else {
+            unreachable!("the last argument of CASE is its ELSE");
+        };
+        let operand =
+            has_operand.then_some(&args[0]).map(|operand| self.expr(operand)).transpose()?;
         let (mut conditions, mut results) = (Vec::new(), vec![self.expr(otherwise)?]);
         for [condition, result] in branches {
             let condition = self.expr(condition)?;
@@ -349,7 +390,7 @@ impl<'a> Binder<'a> {
                 })
             }
             ("json_build_object", count) if count.is_multiple_of(2) => self.json_object(args)?,
-            _ => self.operator(name, args)?,
+            _ => return Err(no_function(name, &args)),
         })
     }
 

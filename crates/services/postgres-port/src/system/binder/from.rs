@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use headwater_sql::Value;
+use headwater_sql::ast::view::{Alias, Expr, ExprKind, FromItem, TableFunction};
+use headwater_sql::ast::{JoinKind, Name};
 
-use super::{Binder, Entry, NAMED_ROWS_SLOT, Origin, Plan, Produce, Typed, renamed};
+use super::{Binder, Entry, NAMED_ROWS_SLOT, Origin, Plan, Produce, Typed, renamed, unsupported};
 use crate::error::{Error, Result, state};
-use crate::system::ast::{Alias, Expr, Join, Source};
 use crate::system::catalog::{Catalog, Row, Rows, Table, find_table, get_or_try_init};
 use crate::types::{Column, Type};
 
@@ -31,6 +32,35 @@ pub(super) struct Step<'a> {
     rows: OnceCell<Rows>,
     index: OnceCell<BTreeMap<Value, Rows>>,
 }
+
+/// A relation of FROM, and how it joins those before it.
+struct Join<'q> {
+    /// A join here is one in parentheses.
+    item: &'q FromItem,
+    is_left: bool,
+    on: Option<&'q Expr>,
+    using: &'q [Name],
+}
+
+/// The relations of an item of FROM, from left to right.
+fn joins(mut item: &FromItem) -> Result<Vec<Join<'_>>> {
+    let mut joins = Vec::new();
+    while let FromItem::Join { sides, kind, on, using } = item {
+        let (JoinKind::Inner | JoinKind::Left, Some(using)) = (kind, using) else {
+            return Err(unsupported("RIGHT, FULL and NATURAL joins"));
+        };
+        let is_left = *kind == JoinKind::Left;
+        joins.push(Join { item: &sides[1], is_left, on: on.as_deref(), using });
+        item = &sides[0];
+    }
+
+    joins.push(Join { item, is_left: false, on: None, using: &[] });
+    joins.reverse();
+    Ok(joins)
+}
+
+/// A bound expression, and the last slot of FROM that it reads.
+type Side<'a> = (Typed<'a>, usize);
 
 /// A bound conjunct.
 struct Condition<'a> {
@@ -140,8 +170,17 @@ fn scan_loops(
 
 impl<'a> Binder<'a> {
     /// Binds FROM and WHERE, and adds the columns to the innermost scope.
-    pub(super) fn from(&mut self, joins: &[Join], filter: Option<&Expr>) -> Result<Vec<Step<'a>>> {
-        let mut steps = joins.iter().map(|join| self.join(join)).collect::<Result<Vec<_>>>()?;
+    pub(super) fn from(
+        &mut self,
+        items: &[FromItem],
+        filter: Option<&Expr>,
+    ) -> Result<Vec<Step<'a>>> {
+        let mut steps = Vec::new();
+        for item in items {
+            for join in joins(item)? {
+                steps.push(self.join(join)?);
+            }
+        }
         if steps.is_empty() {
             let produce: Produce<'a> = Rc::new(|_| Ok(Rc::new(vec![Vec::new()])));
             steps.push(self.step(produce, Vec::new(), self.slot_count));
@@ -158,25 +197,29 @@ impl<'a> Binder<'a> {
         Ok(steps)
     }
 
-    /// Binds a conjunct. The slots from `end` on are those of its own subqueries.
-    fn condition(&mut self, conjunct: &Expr, end: usize) -> Result<Condition<'a>> {
-        let mut bind = |expr: &Expr| {
-            let mark = self.reads.len();
-            let bound = self.expr(expr)?;
-            Ok::<_, Error>((
-                bound,
-                self.reads_since(mark).filter(|it| *it < end).max().unwrap_or(0),
-            ))
-        };
-        let (left, right) = match conjunct {
-            Expr::Call(name, args) if name == "=" => (bind(&args[0])?, bind(&args[1])?),
-            _ => {
-                let (test, last_read) = bind(conjunct)?;
-                let test = self.coerce(test, Type::BOOL)?;
-                return Ok(Condition { test, last_read, equalities: Vec::new() });
-            }
-        };
+    /// The slots from `end` on are those of the expression's own subqueries.
+    fn side(
+        &mut self,
+        end: usize,
+        bind: impl FnOnce(&mut Self) -> Result<Typed<'a>>,
+    ) -> Result<Side<'a>> {
+        let mark = self.reads.len();
+        let bound = bind(self)?;
+        Ok((bound, self.reads_since(mark).filter(|it| *it < end).max().unwrap_or(0)))
+    }
 
+    fn condition(&mut self, conjunct: &Expr, end: usize) -> Result<Condition<'a>> {
+        if let (ExprKind::Operator("="), [left, right]) = (&conjunct.kind, &conjunct.args[..]) {
+            let left = self.side(end, |binder| binder.expr(left))?;
+            let right = self.side(end, |binder| binder.expr(right))?;
+            return self.equality(left, right);
+        }
+
+        let (test, last_read) = self.side(end, |binder| binder.predicate(conjunct))?;
+        Ok(Condition { test, last_read, equalities: Vec::new() })
+    }
+
+    fn equality(&mut self, left: Side<'a>, right: Side<'a>) -> Result<Condition<'a>> {
         let last_reads = [left.1, right.1];
         let sides = self.comparable(vec![left.0, right.0])?;
         let equality = |side: usize| match sides[side].origin {
@@ -205,35 +248,38 @@ impl<'a> Binder<'a> {
         }
     }
 
-    fn join(&mut self, Join { source, alias, is_left, on, using }: &Join) -> Result<Step<'a>> {
+    fn join(&mut self, Join { item, is_left, on, using }: Join<'_>) -> Result<Step<'a>> {
         let (mark, first_slot) = (self.reads.len(), self.slot_count);
         let mut table = None;
-        let (produce, slots) = match source {
-            Source::Joins(joins) => self.nested(|binder| binder.enclosed_joins(joins))?,
-            Source::Query(query) => self.query(query).and_then(|plan| self.declare(plan, alias))?,
-            Source::Function { name, args, has_ordinality } => {
-                let plan = self.table_function(name, args, *has_ordinality, alias)?;
-                self.declare(plan, alias)?
-            }
-            Source::Table { schema, name } => {
+        let declared = match item {
+            FromItem::Join { .. } => None,
+            FromItem::Subquery { query, alias, .. } => Some((self.query(query)?, alias)),
+            FromItem::Lateral(query, alias) => Some((self.query(query)?, alias)),
+            FromItem::Function(function) => Some((self.table_function(function)?, &function.alias)),
+            FromItem::Input(input, alias) => {
                 let plan;
-                (plan, table) = self.table(schema.as_deref(), name)?;
-                self.declare(plan, alias)?
+                (plan, table) = self.table(input.schema.as_deref(), &input.name.text)?;
+                Some((plan, alias))
             }
+        };
+        let (relation, (produce, slots)) = match declared {
+            Some((plan, alias)) => (alias.name.as_str(), self.declare(plan, alias)?),
+            None => ("", self.nested(|binder| binder.enclosed_joins(item))?),
         };
 
         let is_correlated = self.reads_since(mark).any(|slot| slot < first_slot);
-        let mut step = Step {
-            table,
-            is_left: *is_left,
-            is_correlated,
-            ..self.step(produce, slots, first_slot)
-        };
+        let mut step =
+            Step { table, is_left, is_correlated, ..self.step(produce, slots, first_slot) };
         let end = self.slot_count;
-        let equalities = using.iter().map(|name| self.merge(name, &alias.name));
-        let equalities = equalities.collect::<Result<Vec<_>>>()?;
-        for conjunct in on.iter().flat_map(Expr::conjuncts).chain(&equalities) {
-            let condition = self.condition(conjunct, end)?;
+        let mut conditions = Vec::new();
+        for conjunct in on.into_iter().flat_map(Expr::conjuncts) {
+            conditions.push(self.condition(conjunct, end)?);
+        }
+        for name in using {
+            conditions.push(self.merge(&name.text, relation, end)?);
+        }
+
+        for condition in conditions {
             step.choose_probe(&condition);
             step.on.push(condition.test);
         }
@@ -241,7 +287,7 @@ impl<'a> Binder<'a> {
     }
 
     /// Merges a column of USING in `relation` into the earlier one, and returns their equality.
-    fn merge(&mut self, name: &str, relation: &str) -> Result<Expr> {
+    fn merge(&mut self, name: &str, relation: &str, end: usize) -> Result<Condition<'a>> {
         let scope = self.scopes.last_mut().expect("FROM is in a SELECT");
         let count = scope.iter().filter(|entry| entry.name == name && !entry.is_merged).count();
         let own = scope.iter_mut().rfind(|entry| entry.name == name && entry.relation == relation);
@@ -251,8 +297,9 @@ impl<'a> Binder<'a> {
         };
         own.is_merged = true;
 
-        let column = |relation| Expr::Column { relation, name: name.to_owned() };
-        Ok(Expr::call("=", [column(None), column(Some(relation.to_owned()))]))
+        let left = self.side(end, |binder| binder.column(None, name))?;
+        let right = self.side(end, |binder| binder.column(Some(relation), name))?;
+        self.equality(left, right)
     }
 
     /// Gives the columns of a relation slots and names.
@@ -267,8 +314,8 @@ impl<'a> Binder<'a> {
         Ok((plan.produce, slots))
     }
 
-    fn enclosed_joins(&mut self, joins: &[Join]) -> Result<(Produce<'a>, Vec<usize>)> {
-        let steps = self.from(joins, None)?;
+    fn enclosed_joins(&mut self, joins: &FromItem) -> Result<(Produce<'a>, Vec<usize>)> {
+        let steps = self.from(std::slice::from_ref(joins), None)?;
         let slots = Vec::from_iter(steps.iter().flat_map(|step| &step.slots).copied());
         let (catalog, own) = (self.catalog, slots.clone());
 
@@ -305,14 +352,13 @@ impl<'a> Binder<'a> {
         Ok((Plan { columns: table.columns.clone(), produce }, Some(table)))
     }
 
-    fn table_function(
-        &mut self,
-        name: &str,
-        args: &[Expr],
-        has_ordinality: bool,
-        alias: &Alias,
-    ) -> Result<Plan<'a>> {
-        let args = self.exprs(args)?;
+    fn table_function(&mut self, function: &TableFunction) -> Result<Plan<'a>> {
+        let TableFunction { call, has_ordinality, alias, .. } = function;
+        let ExprKind::Call(name) = &call.kind else {
+            return Err(unsupported("this expression in FROM"));
+        };
+
+        let (name, args) = (&*name.to_ascii_lowercase(), self.exprs(&call.args)?);
         let (values, ty) = match self.set_function(name, &args)? {
             Some(found) => found,
             None => {

@@ -54,10 +54,10 @@ fn checked_regex(pattern: &str) -> Result<String> {
     Ok(pattern.to_owned())
 }
 
-/// The test of `~`, of `~~`, which is LIKE, or of one of their variants.
+/// The test of `~`, `~*`, LIKE or ILIKE.
 fn pattern_test(operator: &str) -> Test {
-    let (is_negated, ignores_case) = (operator.starts_with('!'), operator.ends_with('*'));
-    let translate = if operator.contains("~~") { like_as_regex } else { checked_regex };
+    let ignores_case = ["~*", "ILIKE"].contains(&operator);
+    let translate = if operator.ends_with("LIKE") { like_as_regex } else { checked_regex };
     let last = RefCell::new(None::<(Value, Regex)>);
 
     Box::new(move |catalog, value, pattern| {
@@ -78,7 +78,7 @@ fn pattern_test(operator: &str) -> Test {
         };
 
         catalog.count_steps(text(value).len() * text(pattern).len() / 1_024)?;
-        Ok(regex.is_match(text(value)) != is_negated)
+        Ok(regex.is_match(text(value)))
     })
 }
 
@@ -91,7 +91,7 @@ fn test(operator: &str) -> Option<(Test, Option<Type>)> {
         "<=" => Value::le,
         ">" => Value::gt,
         ">=" => Value::ge,
-        "~" | "~*" | "!~" | "!~*" | "~~" | "~~*" | "!~~" | "!~~*" => {
+        "~" | "~*" | "LIKE" | "ILIKE" => {
             return Some((pattern_test(operator), Some(Type::TEXT)));
         }
         _ => return None,
@@ -156,6 +156,10 @@ impl<'a> Binder<'a> {
                 self.strict(Type::BOOL, args, |_, args| Ok((args[0] == false.into()).into()))
             }
             "IS NULL" => self.apply(Type::BOOL, args, |_, args| Ok(args[0].is_null().into())),
+            "IS TRUE" | "IS FALSE" => {
+                let (args, wanted) = (self.coerce_all(args, Type::BOOL)?, name == "IS TRUE");
+                self.apply(Type::BOOL, args, move |_, args| Ok((args[0] == wanted.into()).into()))
+            }
             "IS DISTINCT FROM" => {
                 let args = self.comparable(args)?;
                 self.apply(Type::BOOL, args, |_, args| Ok((args[0] != args[1]).into()))
@@ -182,6 +186,10 @@ impl<'a> Binder<'a> {
             }
             "||" => self.concatenation(args)?,
             _ if let Some(compute) = arithmetic(name) => {
+                // A sign is an operation on zero.
+                if args.len() == 1 {
+                    args.insert(0, Typed::constant(Value::BigInt(0), Type::INT2));
+                }
                 let args = self.comparable(args)?;
                 let (ty, divides) = (args[0].ty, ["/", "%"].contains(&name));
                 if family(ty) != Family::Integer {

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use headwater_sql::ast::view::{Expr, ExprKind, Select, SelectItem, SortKey};
+
 use super::aggregates::{Grouping, Stages};
 use super::from::scan;
-use super::{Binder, Plan, Typed, get_all, selected};
+use super::names::column_name;
+use super::{Binder, Plan, Typed, get_all, selected, unsupported};
 use crate::error::{Error, Result, state};
 use crate::limits::MAX_COLUMNS;
-use crate::system::ast::{Expr, Item, Select, SortKey};
 use crate::system::catalog::Row;
 use crate::types::{Column, Type};
 
@@ -19,6 +21,13 @@ impl<'a> Binder<'a> {
         select: &Select,
         order: &[SortKey],
     ) -> Result<(Plan<'a>, Vec<usize>)> {
+        if !select.distinct_on.is_empty()
+            || !select.windows.is_empty()
+            || select.group_by.sets.len() > 1
+        {
+            return Err(unsupported("DISTINCT ON, WINDOW and grouping sets"));
+        }
+
         self.scopes.push(Vec::new());
         let first_slot = self.slot_count;
         let steps = self.from(&select.from, select.filter.as_ref())?;
@@ -27,7 +36,7 @@ impl<'a> Binder<'a> {
         self.stages = Some(Stages::default());
         let (columns, mut outputs) = self.select_list(&select.items)?;
         let mut positions = Vec::new();
-        for SortKey { expr, .. } in order {
+        for (expr, _) in order {
             let position = selected(expr, &columns)?;
             positions.push(position.unwrap_or(outputs.len()));
             outputs.extend(position.is_none().then(|| self.expr(expr)).transpose()?);
@@ -36,9 +45,10 @@ impl<'a> Binder<'a> {
         let stages = self.stages.take().expect("a subquery restores the stages");
 
         let keys_mark = self.reads.len();
-        let keys = select.group_by.iter().map(|key| self.group_key(key, select, &columns));
+        let keys = select.group_by.keys.iter().map(|key| self.group_key(key, select, &columns));
         let keys = keys.collect::<Result<Vec<_>>>()?;
-        let is_grouped = !keys.is_empty() || having.is_some() || stages.has_aggregates();
+        let is_grouped =
+            !select.group_by.sets.is_empty() || having.is_some() || stages.has_aggregates();
         if is_grouped {
             let grouped = BTreeSet::from_iter(self.reads_since(keys_mark));
             let is_loose = |(slot, is_aggregated): &(usize, bool)| {
@@ -82,22 +92,21 @@ impl<'a> Binder<'a> {
         Ok((Plan { columns, produce: Rc::new(produce) }, positions))
     }
 
-    fn select_list(&mut self, items: &[Item]) -> Result<(Vec<Column>, Vec<Typed<'a>>)> {
+    fn select_list(&mut self, items: &[SelectItem]) -> Result<(Vec<Column>, Vec<Typed<'a>>)> {
         let mut list = Vec::new();
         for item in items {
             match item {
-                Item::Expr(expr, alias) => {
-                    let name = alias.as_deref().unwrap_or_else(|| expr.default_name());
-                    list.push((name.to_owned(), self.expr(expr)?));
+                SelectItem::Expr(expr, alias) => {
+                    list.push((column_name(expr, alias.as_ref()), self.expr(expr)?));
                 }
-                Item::All(relation) => {
+                SelectItem::All(relation) => {
                     let before = list.len();
                     for entry in self.scopes.last().expect("it has been pushed") {
                         if relation.is_none() && entry.is_merged {
                             return Err(Error::unsupported("* of a join with USING"));
                         } else if relation
                             .as_ref()
-                            .is_none_or(|relation| *relation == entry.relation)
+                            .is_none_or(|relation| relation.text == entry.relation)
                         {
                             self.reads.push((entry.slot, false));
                             list.push((entry.name.clone(), Typed::slot(entry.slot, entry.ty)));
@@ -120,8 +129,7 @@ impl<'a> Binder<'a> {
     fn group_key(&mut self, key: &Expr, select: &Select, columns: &[Column]) -> Result<Typed<'a>> {
         // Unlike in ORDER BY, a name is first that of an input column.
         let scope = self.scopes.last().expect("it has been pushed");
-        let is_input =
-            matches!(key, Expr::Column { name, .. } if scope.iter().any(|it| it.name == *name));
+        let is_input = matches!(&key.kind, ExprKind::Column { name, .. } if scope.iter().any(|it| it.name == *name));
         let Some(position) = selected(key, columns)?.filter(|_| !is_input) else {
             return self.expr(key);
         };
@@ -129,7 +137,7 @@ impl<'a> Binder<'a> {
         match &select.items[..] {
             items
                 if items.len() == columns.len()
-                    && let Item::Expr(expr, _) = &items[position] =>
+                    && let SelectItem::Expr(expr, _) = &items[position] =>
             {
                 self.expr(expr)
             }
