@@ -4,6 +4,7 @@ use super::Row;
 
 pub(super) const ROWS: &[Row] = &[
     Row { folder: "crates/types/java", ours: &[], others: &[] },
+    Row { folder: "crates/types/json", ours: &["java"], others: &["serde", "serde_json"] },
     Row {
         folder: "crates/types/java-regex",
         ours: &[],
@@ -117,7 +118,7 @@ pub(super) const ROWS: &[Row] = &[
     // expressions.
     Row {
         folder: "crates/core/schema",
-        ours: &["java"],
+        ours: &["java", "json"],
         others: &[
             "base64",
             "md-5",

@@ -536,6 +536,7 @@ pub(super) const ROWS: &[Row] = &[
             "text",
             "java",
             "csv",
+            "json",
             "base",
             "protocol",
             "records",
@@ -546,7 +547,7 @@ pub(super) const ROWS: &[Row] = &[
             "client",
             "streams-formats",
         ],
-        others: &["base64", "indicatif", "jiff", "comfy-table", "tracing"],
+        others: &["indicatif", "jiff", "comfy-table", "tracing"],
     },
     Row {
         folder: "crates/apps/sql-shell",

@@ -206,11 +206,11 @@ impl Api {
 
     fn json(&self) -> Json {
         let version =
-            |number: Option<i16>| number.map_or(Json::Null, |it| Json::Number(i64::from(it)));
+            |number: Option<i16>| number.map_or(Json::Null, |it| Json::integer(i64::from(it)));
         let usable =
             if let UsableVersion::Yes(version) = self.usable { Some(version) } else { None };
         Json::object([
-            ("key", Json::Number(i64::from(self.key))),
+            ("key", Json::integer(i64::from(self.key))),
             ("name", self.name.map_or(Json::Null, Json::text)),
             ("minVersion", version(self.range.map(|(min, _)| min))),
             ("maxVersion", version(self.range.map(|(_, max)| max))),
@@ -225,9 +225,9 @@ fn broker_json(broker: &DescribeClusterBroker, found: Result<Vec<Api>, Thrown>) 
         Err(thrown) => (Json::Null, Json::text(thrown.described())),
     };
     Json::object([
-        ("broker", Json::Number(i64::from(broker.broker_id))),
+        ("broker", Json::integer(i64::from(broker.broker_id))),
         ("host", Json::text(&broker.host)),
-        ("port", Json::Number(i64::from(broker.port))),
+        ("port", Json::integer(i64::from(broker.port))),
         ("rack", broker.rack.as_ref().map_or(Json::Null, Json::text)),
         ("fenced", Json::Bool(broker.is_fenced)),
         ("apis", apis),

@@ -199,9 +199,9 @@ fn kind(controllers: bool) -> &'static str {
 fn endpoints_json(nodes: Vec<DescribeClusterBroker>, controllers: bool) -> Json {
     let node = |node: DescribeClusterBroker| {
         Json::object([
-            ("id", Json::Number(i64::from(node.broker_id))),
+            ("id", Json::integer(i64::from(node.broker_id))),
             ("host", Json::text(node.host)),
-            ("port", Json::Number(i64::from(node.port))),
+            ("port", Json::integer(i64::from(node.port))),
             ("rack", node.rack.map_or(Json::Null, Json::text)),
             ("fenced", Json::Bool(node.is_fenced)),
             ("type", Json::text(kind(controllers))),

@@ -12,7 +12,7 @@ use crate::files::read_text;
 use crate::format::Format;
 use crate::java::{hash_order, partition_hash};
 use crate::jopt::{Row, parse, takes};
-use crate::json::Json;
+use crate::json::{Decode, Json};
 use crate::json_file;
 
 const OPTIONS: &[Row] = &[
@@ -91,12 +91,12 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
 
 fn result_json((it, result): (TopicPartition, Result<i64, Error>)) -> Json {
     let (low, error) = match result {
-        Ok(low) => (Json::Number(low), Json::Null),
+        Ok(low) => (Json::integer(low), Json::Null),
         Err(error) => (Json::Null, Json::text(Thrown::from(error).described())),
     };
     Json::object([
         ("topic", Json::text(it.topic)),
-        ("partition", Json::Number(i64::from(it.partition.0))),
+        ("partition", Json::integer(i64::from(it.partition.0))),
         ("lowWatermark", low),
         ("error", error),
     ])

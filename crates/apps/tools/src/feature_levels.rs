@@ -40,7 +40,7 @@ pub fn mapping(release: &str, format: Format, console: &mut Console) -> Result<(
 /// Builds a JSON object that maps each feature's name to its level.
 fn levels<'a>(features: impl Iterator<Item = (&'a str, i16)>) -> Json {
     Json::Object(
-        features.map(|(name, level)| (name.to_owned(), Json::Number(i64::from(level)))).collect(),
+        features.map(|(name, level)| (name.to_owned(), Json::integer(i64::from(level)))).collect(),
     )
 }
 
@@ -68,7 +68,7 @@ pub fn dependencies(
         if format == Format::Json {
             json.push(Json::object([
                 ("feature", Json::text(name)),
-                ("level", Json::Number(i64::from(level))),
+                ("level", Json::integer(i64::from(level))),
                 ("requires", levels(needs.iter().copied())),
             ]));
             continue;

@@ -118,8 +118,8 @@ fn show(offsets: &[(TopicPartition, i64)], format: Format, console: &mut Console
             let all = offsets.iter().map(|(it, offset)| {
                 Json::object([
                     ("topic", Json::text(&it.topic)),
-                    ("partition", Json::Number(i64::from(it.partition.0))),
-                    ("offset", Json::Number(*offset)),
+                    ("partition", Json::integer(i64::from(it.partition.0))),
+                    ("offset", Json::integer(*offset)),
                 ])
             });
             console.line(Json::Array(all.collect()).to_string());

@@ -1,8 +1,10 @@
 //! JSON input files of the tools: reassignment plans, offsets to delete, partitions to elect
 //! leaders for.
 
+use headwater_json::{ReadError, Rules};
+
 use crate::console::Thrown;
-use crate::json::Json;
+use crate::json::{Decode, Json, unexpected};
 
 /// How many characters of unexpected text a message quotes.
 const EXCERPT: usize = 40;
@@ -13,15 +15,18 @@ const EXCERPT: usize = 40;
 /// On a JSON syntax error, returns the calling tool's exception `invalid`, with the line, column
 /// and reason attached as its cause.
 pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {
-    // Parse a blank file as an empty value, so that it fails as a non-object rather than as a
-    // syntax error, as in Kafka's tools.
-    let parsed = if text.trim().is_empty() {
-        Ok((Json::Raw(String::new()), 0))
-    } else {
-        Json::parse_first(text)
-    };
-    let (json, end) = parsed.map_err(|at| invalid.because(syntax_error(text, at)))?;
-    json.is_object()?;
+    // A blank file is no syntax error in Kafka's tools.
+    if text.trim().is_empty() {
+        return Err(unexpected("JSON object", ""));
+    }
+    let (json, end) = Rules::DEFAULT.read_first(text).map_err(|error| {
+        invalid.because(match error {
+            ReadError::Syntax { position, .. } => syntax_error(text, position),
+            limit => limit.to_string(),
+        })
+    })?;
+
+    json.members()?;
     match second_object(text, end) {
         None => Ok(json),
         Some(at) => Err(Thrown::new(
@@ -48,6 +53,12 @@ fn position(text: &str, at: usize) -> String {
 }
 
 fn syntax_error(text: &str, at: usize) -> String {
+    // The reader takes the `t` of a name without quotes as the start of `true`.
+    let start = text[..at].trim_end_matches(char::is_alphabetic).len();
+    let is_begun = |word: &str| word.starts_with(&text[start..at]) && word.len() > at - start;
+    let is_in_word = at < text.len() && ["true", "false", "null"].into_iter().any(is_begun);
+    let at = if is_in_word { start } else { at };
+
     let rest = text[at..].trim_start_matches([' ', '\t', '\r', '\n']);
     let at = text.len() - rest.len();
     let reason = match rest.chars().next() {
@@ -97,6 +108,8 @@ mod tests {
             ("{\"ä\": 1, }", "line 1, column 10: JSON does not allow a trailing comma before `}`"),
             ("{'a': 1}", "line 1, column 2: JSON strings need straight double quotes"),
             ("{\"a\": [", "line 1, column 8: the file ends before the JSON value is complete"),
+            ("{\"a\": trips}", "line 1, column 7: unexpected text `trips}`"),
+            ("[true/**/]", "line 1, column 6: JSON does not allow comments"),
             ("Current plan\n{}", "line 1, column 1: unexpected text `Current plan`"),
         ];
         for (text, cause) in cases {
@@ -111,7 +124,7 @@ mod tests {
         for (at, letter) in text.char_indices().skip(1) {
             assert!(parsed(&text[..at]).is_err_and(|error| error.cause.is_some()), "{at}");
             let shorter = format!("{}{}", &text[..at], &text[at + letter.len_utf8()..]);
-            if let Some(json) = Json::parse(&shorter) {
+            if let Ok(json) = Rules::DEFAULT.read(&shorter) {
                 assert_eq!(parsed(&shorter), Ok(json));
             } else {
                 assert!(parsed(&shorter).is_err(), "{shorter}");

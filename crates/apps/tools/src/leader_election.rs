@@ -11,6 +11,7 @@ use crate::console::{Console, Stop, Thrown};
 use crate::files::read_text;
 use crate::java::{hash_order, partition_hash};
 use crate::jopt::{Kind, OptionSet, Row, flag, parse, takes};
+use crate::json::Decode;
 use crate::json_file;
 
 const OPTIONS: &[Row] = &[

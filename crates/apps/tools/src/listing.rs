@@ -94,7 +94,7 @@ impl Listing {
     fn json(&self) -> Json {
         let field = |(column, cell): (&Column, &String)| {
             let value = if column.is_number {
-                cell.parse().map_or(Json::Null, Json::Number)
+                cell.parse().map_or(Json::Null, Json::integer)
             } else {
                 Json::text(cell)
             };

@@ -115,13 +115,13 @@ async fn describe(
     let answers = hash_order_sized(answers, count, |(broker, _)| *broker);
     let brokers = answers.into_iter().map(|(broker, directories)| {
         object_in_hash_order([
-            ("broker", Json::Number(i64::from(broker))),
+            ("broker", Json::integer(i64::from(broker))),
             ("logDirs", Json::Array(directories_of(directories, &topics))),
         ])
     });
     let brokers = Json::Array(brokers.collect());
     console.line(
-        object_in_hash_order([("version", Json::Number(1)), ("brokers", brokers)]).to_string(),
+        object_in_hash_order([("version", Json::integer(1)), ("brokers", brokers)]).to_string(),
     );
     Ok(())
 }
@@ -183,7 +183,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
 fn object_in_hash_order<const N: usize>(members: [(&str, Json); N]) -> Json {
     let members: Vec<(String, Json)> =
         members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-    Json::Object(hash_order(members, |(name, _)| string_hash(name)))
+    Json::Object(hash_order(members, |(name, _)| string_hash(name)).into_iter().collect())
 }
 
 fn directories_of(directories: Vec<DescribeLogDirsResult>, topics: &[String]) -> Vec<Json> {
@@ -220,8 +220,8 @@ fn partitions_of(directory: &DescribeLogDirsResult, topics: &[String]) -> Vec<Js
     let shown = all.into_iter().map(|(partition, it)| {
         object_in_hash_order([
             ("partition", Json::text(partition.to_string())),
-            ("size", Json::Number(it.partition_size)),
-            ("offsetLag", Json::Number(it.offset_lag)),
+            ("size", Json::integer(it.partition_size)),
+            ("offsetLag", Json::integer(it.offset_lag)),
             ("isFuture", Json::Bool(it.is_future_key)),
         ])
     });

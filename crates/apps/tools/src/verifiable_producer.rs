@@ -152,7 +152,7 @@ struct SendResults {
 }
 
 fn event(name: &str, now_ms: i64, members: Vec<(&str, Json)>) -> String {
-    let first = [("timestamp", Json::Number(now_ms)), ("name", Json::text(name))];
+    let first = [("timestamp", Json::integer(now_ms)), ("name", Json::text(name))];
     let all =
         first.into_iter().chain(members).map(|(name, value)| (name.to_owned(), value)).collect();
     Json::Object(all).to_string()
@@ -193,9 +193,9 @@ async fn produce(
     #[expect(clippy::cast_precision_loss, reason = "a figure for people")]
     let average = 1000.0 * (acknowledged as f64 / (stopped_ms - started_ms) as f64);
     let members = vec![
-        ("sent", Json::Number(sent)),
-        ("acked", Json::Raw(acknowledged.to_string())),
-        ("target_throughput", Json::Number(i64::from(throughput))),
+        ("sent", Json::integer(sent)),
+        ("acked", Json::Number(acknowledged.to_string())),
+        ("target_throughput", Json::integer(i64::from(throughput))),
         ("avg_throughput", Json::double(average)),
     ];
     console.line(event("tool_data", stopped_ms, members));
@@ -265,9 +265,9 @@ async fn send(
                 let members = vec![
                     ("key", key.map_or(Json::Null, Json::text)),
                     ("value", Json::text(value)),
-                    ("offset", Json::Number(found.offset)),
+                    ("offset", Json::integer(found.offset)),
                     ("topic", Json::text(found.topic)),
-                    ("partition", Json::Number(i64::from(found.partition))),
+                    ("partition", Json::integer(i64::from(found.partition))),
                 ];
                 event("producer_send_success", clock.wall_clock_ms(), members)
             }

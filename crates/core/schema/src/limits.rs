@@ -8,7 +8,7 @@ pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
 pub const MAX_TOTAL_BYTES: usize = 16 << 20;
 /// The deepest nesting: of JSON arrays and objects, of Protobuf blocks and option values, or of the
 /// values in a record.
-pub const MAX_DEPTH: usize = 256;
+pub const MAX_DEPTH: usize = headwater_json::MAX_DEPTH;
 /// The most incompatibilities that one comparison reports.
 pub const MAX_INCOMPATIBILITIES: usize = 100;
 /// The maximum number of decoded values per byte of an encoded record, in addition to

@@ -33,15 +33,15 @@ fn json(node: &Running) -> Json {
     let texts = |all: &[String]| Json::Array(all.iter().map(Json::text).collect());
     let optional = |text: &Option<String>| text.as_ref().map_or(Json::Null, Json::text);
     Json::object([
-        ("pid", Json::Number(node.pid.into())),
-        ("nodeId", node.node_id.parse().map_or(Json::Null, Json::Number)),
+        ("pid", Json::integer(node.pid.into())),
+        ("nodeId", node.node_id.parse().map_or(Json::Null, Json::integer)),
         ("command", Json::text(&node.command)),
         ("ready", Json::Bool(node.is_ready())),
         ("listeners", texts(&node.listeners)),
         ("logDirs", texts(&node.data)),
         ("metrics", optional(&node.metrics)),
         ("services", optional(&node.services)),
-        ("servicesPid", node.services_pid.map_or(Json::Null, |pid| Json::Number(pid.into()))),
+        ("servicesPid", node.services_pid.map_or(Json::Null, |pid| Json::integer(pid.into()))),
         ("log", optional(&node.log)),
         ("ownedByStarter", Json::Bool(node.owned)),
     ])

@@ -104,7 +104,7 @@ pub(super) fn json(entry: &EntryData) -> Json {
     let name = |it: &EntityData| {
         (it.entity_type.clone(), it.entity_name.as_ref().map_or(Json::Null, Json::text))
     };
-    let value = |it: &ValueData| (it.key.clone(), Json::Raw(it.value.to_string()));
+    let value = |it: &ValueData| (it.key.clone(), Json::Number(it.value.to_string()));
     Json::object([
         ("entity", Json::Object(entry.entity.iter().map(name).collect())),
         ("quotas", Json::Object(entry.values.iter().map(value).collect())),

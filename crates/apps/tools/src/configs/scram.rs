@@ -64,7 +64,7 @@ pub(super) fn json((user, found): &User) -> Json {
     let credential = |it: &ScramCredentialInfo| {
         Json::object([
             ("mechanism", Json::text(name(it))),
-            ("iterations", Json::Number(i64::from(it.iterations))),
+            ("iterations", Json::integer(i64::from(it.iterations))),
         ])
     };
     Json::object([

@@ -44,7 +44,7 @@ impl CoordinatorFormatter {
             Thrown::new("java.lang.RuntimeException", message)
         })?;
         let Some(read) = read.filter(|read| self.shows(read.kind)) else { return Ok(()) };
-        let number = |number: i16| Json::Number(i64::from(number));
+        let number = |number: i16| Json::integer(i64::from(number));
         let value = match read.value {
             Some((version, data)) => Json::object([("version", number(version)), ("data", data)]),
             None => Json::Null,

@@ -138,7 +138,7 @@ fn json(group: &str, results: &[(TopicPartition, Option<String>)]) -> Json {
     let partitions = results.iter().map(|(it, error)| {
         Json::object([
             ("topic", Json::text(&it.topic)),
-            ("partition", Json::Number(i64::from(it.partition.0))),
+            ("partition", Json::integer(i64::from(it.partition.0))),
             ("error", error.as_ref().map_or(Json::Null, Json::text)),
         ])
     });

@@ -9,7 +9,7 @@ use super::print::lag;
 use crate::json::Json;
 
 fn number(value: Option<impl Into<i64>>) -> Json {
-    value.map_or(Json::Null, |value| Json::Number(value.into()))
+    value.map_or(Json::Null, |value| Json::integer(value.into()))
 }
 
 /// The JSON fields that every group object starts with.
@@ -30,7 +30,7 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow]) -> Json {
         let epoch = row.committed.as_ref().map(|it| it.leader_epoch).filter(|epoch| *epoch >= 0);
         Json::object([
             ("topic", Json::text(&row.partition.topic)),
-            ("partition", Json::Number(i64::from(row.partition.partition.0))),
+            ("partition", Json::integer(i64::from(row.partition.partition.0))),
             ("leaderEpoch", number(epoch)),
             ("currentOffset", number(row.committed.as_ref().map(|it| it.offset))),
             ("logEndOffset", number(row.end)),
@@ -52,7 +52,7 @@ fn assignment(partitions: &[TopicPartition]) -> Json {
     }
     let topic = |(topic, mut indexes): (&str, Vec<i32>)| {
         indexes.sort_unstable();
-        let indexes = indexes.into_iter().map(|index| Json::Number(i64::from(index))).collect();
+        let indexes = indexes.into_iter().map(|index| Json::integer(i64::from(index))).collect();
         Json::object([("topic", Json::text(topic)), ("partitions", Json::Array(indexes))])
     };
     Json::Array(topics.into_iter().map(topic).collect())
@@ -84,11 +84,11 @@ pub(super) fn state(group: &Group, (address, node): &(String, i32)) -> Json {
         group,
         [
             ("coordinator", Json::text(address)),
-            ("coordinatorId", Json::Number(i64::from(*node))),
+            ("coordinatorId", Json::integer(i64::from(*node))),
             ("assignmentStrategy", Json::text(&group.assignor)),
             ("groupEpoch", number(group.epoch)),
             ("assignmentEpoch", number(group.assignment_epoch)),
-            ("members", Json::Number(group.members.len() as i64)),
+            ("members", Json::integer(group.members.len() as i64)),
         ],
     )
 }

@@ -83,8 +83,8 @@ pub(crate) fn json(plan: &Plan) -> Json {
         let partitions = offsets.iter().map(|(it, offset)| {
             Json::object([
                 ("topic", Json::text(&it.topic)),
-                ("partition", Json::Number(i64::from(it.partition.0))),
-                ("newOffset", Json::Number(*offset)),
+                ("partition", Json::integer(i64::from(it.partition.0))),
+                ("newOffset", Json::integer(*offset)),
             ])
         });
         Json::object([

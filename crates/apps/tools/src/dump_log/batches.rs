@@ -11,7 +11,7 @@ use super::sheet::{Members, RowWriter};
 use super::{File, Findings, LogOptions, unreadable};
 use crate::console::{Console, Thrown};
 use crate::java::utf8_text;
-use crate::json::Json;
+use crate::json::{Json, Rules};
 use crate::progress::Progress;
 use crate::records::{Input, data, decode};
 
@@ -241,27 +241,27 @@ const BATCH_COLUMNS: [&str; 9] = [
 ];
 
 fn batch_members(batch: &BatchView<'_>, at: u64) -> Members {
-    let number = |value: i32| Json::Number(i64::from(value));
+    let number = |value: i32| Json::integer(i64::from(value));
     let valid = batch.verify_crc().is_ok();
     vec![
-        ("baseOffset", Json::Number(batch.base_offset.0)),
-        ("lastOffset", Json::Number(batch.last_offset().0)),
+        ("baseOffset", Json::integer(batch.base_offset.0)),
+        ("lastOffset", Json::integer(batch.last_offset().0)),
         ("count", number(batch.record_count)),
         ("baseSequence", number(batch.base_sequence)),
         ("lastSequence", number(batch.last_sequence())),
-        ("producerId", Json::Number(batch.producer_id.0)),
+        ("producerId", Json::integer(batch.producer_id.0)),
         ("producerEpoch", number(i32::from(batch.producer_epoch.0))),
         ("partitionLeaderEpoch", number(batch.leader_epoch.0)),
         ("isTransactional", Json::Bool(batch.is_transactional())),
         ("isControl", Json::Bool(batch.is_control())),
-        ("deleteHorizonMs", batch.delete_horizon_ms().map_or(Json::Null, Json::Number)),
-        ("position", Json::Number(at.cast_signed())),
+        ("deleteHorizonMs", batch.delete_horizon_ms().map_or(Json::Null, Json::integer)),
+        ("position", Json::integer(at.cast_signed())),
         ("timestampType", Json::text(timestamp_type(batch))),
-        ("maxTimestamp", Json::Number(batch.max_timestamp)),
-        ("size", Json::Number(batch.bytes().len() as i64)),
+        ("maxTimestamp", Json::integer(batch.max_timestamp)),
+        ("size", Json::integer(batch.bytes().len() as i64)),
         ("magic", number(i32::from(batch.magic))),
         ("compression", Json::text(batch.codec().map_or("unknown", |codec| codec.name()))),
-        ("crc", Json::Number(i64::from(batch.crc))),
+        ("crc", Json::integer(i64::from(batch.crc))),
         ("isValid", Json::Bool(valid)),
     ]
 }
@@ -325,14 +325,14 @@ fn record_members(
     options: &LogOptions,
 ) -> Result<(Members, &'static [&'static str]), Thrown> {
     let size =
-        |bytes: Option<&[u8]>| bytes.map_or(Json::Null, |bytes| Json::Number(bytes.len() as i64));
+        |bytes: Option<&[u8]>| bytes.map_or(Json::Null, |bytes| Json::integer(bytes.len() as i64));
     let headers = record.headers().map(|header| Json::text(utf8_text(header.key)));
     let mut members = vec![
-        ("offset", Json::Number(record.offset.0)),
-        ("timestamp", Json::Number(record.timestamp)),
+        ("offset", Json::integer(record.offset.0)),
+        ("timestamp", Json::integer(record.timestamp)),
         ("keySize", size(record.key)),
         ("valueSize", size(record.value)),
-        ("sequence", Json::Number(i64::from(record.sequence))),
+        ("sequence", Json::integer(i64::from(record.sequence))),
         ("headerKeys", Json::Array(headers.collect())),
     ];
 
@@ -351,8 +351,9 @@ fn record_members(
             let text = utf8_text(&bytes);
             // Embed the decoded text as JSON instead of as a string if it comes from a decoder for
             // Kafka's internal records.
-            let structured = if options.decoder.is_text() { None } else { Json::parse(&text) };
-            structured.unwrap_or(Json::Text(text))
+            let structured =
+                if options.decoder.is_text() { None } else { Rules::DEFAULT.read(&text).ok() };
+            structured.unwrap_or(Json::String(text))
         }
     };
     members.push(("key", shown(key)));

@@ -1,5 +1,6 @@
 //! Decodes record keys and values to text for `kafka-dump-log`.
 
+use headwater_login::base64;
 use headwater_records::Record;
 
 use super::STRING_DECODER;
@@ -131,8 +132,9 @@ fn metadata(value: &[u8]) -> Result<String, MetadataError> {
         }
         name.push(letter.to_ascii_uppercase());
     }
-    let version = Json::Number(i64::from(version));
-    Ok(Json::object([("type", Json::Text(name)), ("version", version), ("data", json)]).to_string())
+    let version = Json::integer(i64::from(version));
+    Ok(Json::object([("type", Json::String(name)), ("version", version), ("data", json)])
+        .to_string())
 }
 
 /// Reads a varint field of a metadata record's frame.
@@ -196,18 +198,17 @@ fn show_members(group: &mut Json) {
         return;
     }
     let Json::Object(fields) = group else { return };
-    let members = fields.iter_mut().find(|(name, _)| name == "members").map(|(_, members)| members);
-    let Some(Json::Array(members)) = members else { return };
+    let Some(Json::Array(members)) = fields.get_mut("members") else { return };
     for member in members {
         let Json::Object(fields) = member else { continue };
-        for (name, value) in fields {
-            let message = match name.as_str() {
+        for (name, value) in fields.iter_mut() {
+            let message = match name {
                 "subscription" => "ConsumerProtocolSubscription",
                 "assignment" => "ConsumerProtocolAssignment",
                 _ => continue,
             };
-            let Json::Bytes(bytes) = &*value else { continue };
-            let mut input = Input(bytes);
+            let Some(bytes) = value.as_str().and_then(base64::decode) else { continue };
+            let mut input = Input(&bytes);
             let message = data(message).expect("a message of the specification");
             if let Ok(version) = input.int16()
                 && message.has_version(version)

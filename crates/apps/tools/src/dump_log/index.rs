@@ -80,8 +80,8 @@ pub(super) fn dump(
         if sheet.is_kafka() {
             console.line(format!("offset: {} position: {}", entry.offset, entry.position));
         } else {
-            let position = Json::Number(i64::from(entry.position));
-            let members = vec![("offset", Json::Number(entry.offset)), ("position", position)];
+            let position = Json::integer(i64::from(entry.position));
+            let members = vec![("offset", Json::integer(entry.offset)), ("position", position)];
             sheet.put("index", members, &["offset", "position"], console);
         }
     }

@@ -39,16 +39,16 @@ pub(super) fn producers(
     for (id, entry) in producers {
         if !sheet.is_kafka() {
             let batch = entry.last_batch();
-            let number = |value: Option<i64>| value.map_or(Json::Null, Json::Number);
+            let number = |value: Option<i64>| value.map_or(Json::Null, Json::integer);
             let members = vec![
-                ("producerId", Json::Number(id.0)),
-                ("producerEpoch", Json::Number(i64::from(entry.epoch.0))),
-                ("coordinatorEpoch", Json::Number(i64::from(entry.coordinator_epoch))),
+                ("producerId", Json::integer(id.0)),
+                ("producerEpoch", Json::integer(i64::from(entry.epoch.0))),
+                ("coordinatorEpoch", Json::integer(i64::from(entry.coordinator_epoch))),
                 (
                     "currentTxnFirstOffset",
                     number(entry.transaction_first_offset.map(|offset| offset.0)),
                 ),
-                ("lastTimestamp", Json::Number(entry.last_timestamp)),
+                ("lastTimestamp", Json::integer(entry.last_timestamp)),
                 ("firstSequence", number(batch.map(|batch| i64::from(batch.first_sequence())))),
                 ("lastSequence", number(batch.map(|batch| i64::from(batch.last_sequence)))),
                 ("lastOffset", number(batch.map(|batch| batch.last_offset.0))),
@@ -141,11 +141,11 @@ pub(super) fn transactions(
 
         if !sheet.is_kafka() {
             let members = vec![
-                ("version", Json::Number(i64::from(version))),
-                ("producerId", Json::Number(number(2))),
-                ("firstOffset", Json::Number(number(10))),
-                ("lastOffset", Json::Number(number(18))),
-                ("lastStableOffset", Json::Number(number(26))),
+                ("version", Json::integer(i64::from(version))),
+                ("producerId", Json::integer(number(2))),
+                ("firstOffset", Json::integer(number(10))),
+                ("lastOffset", Json::integer(number(18))),
+                ("lastStableOffset", Json::integer(number(26))),
             ];
             sheet.put("abortedTransaction", members, &TRANSACTION_COLUMNS, console);
             continue;

@@ -82,7 +82,7 @@ impl RowWriter {
 fn cell(column: &str, value: &Json) -> Cell {
     match value {
         Json::Null => Cell::from("-"),
-        Json::Text(text) => Cell::from(text),
+        Json::String(text) => Cell::from(text),
         Json::Bool(false) if column == "isValid" => Cell::bad("no"),
         Json::Bool(yes) => Cell::from(if *yes { "yes" } else { "no" }),
         other => Cell::from(other.to_string()),
@@ -118,8 +118,11 @@ mod tests {
         sheet.note("begins".to_owned(), &mut console);
         for offset in 0..2 {
             let valid = Json::Bool(offset == 0);
-            let members =
-                vec![("baseOffset", Json::Number(offset)), ("crc", Json::Null), ("isValid", valid)];
+            let members = vec![
+                ("baseOffset", Json::integer(offset)),
+                ("crc", Json::Null),
+                ("isValid", valid),
+            ];
             sheet.put("batch", members, &["baseOffset", "isValid"], &mut console);
         }
         sheet.put("record", vec![("payload", Json::text("hello"))], &["payload"], &mut console);

@@ -66,8 +66,8 @@ pub(super) fn dump(
         if sheet.is_kafka() {
             console.line(format!("timestamp: {} offset: {}", entry.timestamp, entry.offset));
         } else {
-            let timestamp = Json::Number(entry.timestamp);
-            let offset = Json::Number(entry.offset);
+            let timestamp = Json::integer(entry.timestamp);
+            let offset = Json::integer(entry.offset);
             let members = vec![("timestamp", timestamp), ("offset", offset)];
             sheet.put("timeIndex", members, &["timestamp", "offset"], console);
         }

@@ -150,12 +150,12 @@ fn features_json(features: &[FeatureLevel], epoch: i64) -> Json {
     let feature = |(feature, finalized): &FeatureLevel| {
         Json::object([
             ("feature", Json::text(&feature.name)),
-            ("supportedMinVersion", Json::Number(i64::from(feature.min_version))),
-            ("supportedMaxVersion", Json::Number(i64::from(feature.max_version))),
-            ("finalizedVersionLevel", Json::Number(i64::from(*finalized))),
+            ("supportedMinVersion", Json::integer(i64::from(feature.min_version))),
+            ("supportedMaxVersion", Json::integer(i64::from(feature.max_version))),
+            ("finalizedVersionLevel", Json::integer(i64::from(*finalized))),
         ])
     };
-    let epoch = if epoch < 0 { Json::Null } else { Json::Number(epoch) };
+    let epoch = if epoch < 0 { Json::Null } else { Json::integer(epoch) };
     Json::object([
         ("epoch", epoch),
         ("features", Json::Array(features.iter().map(feature).collect())),

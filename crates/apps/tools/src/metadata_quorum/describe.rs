@@ -10,7 +10,7 @@ use headwater_runtime::Runtime;
 use super::failed;
 use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
-use crate::json::Json;
+use crate::json::{Json, Rules};
 use crate::table::Table;
 
 fn leader(quorum: &PartitionData) -> Result<&ReplicaState, Stop> {
@@ -38,15 +38,15 @@ pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Res
     if format == Format::Json {
         // Reuse Kafka's text format for the replica lists, because it is valid JSON.
         let parsed = |replicas: &[ReplicaState]| {
-            Json::parse(&nodes(replicas, &response)).unwrap_or(Json::Null)
+            Rules::DEFAULT.read(&nodes(replicas, &response)).unwrap_or(Json::Null)
         };
         let status = Json::object([
             ("clusterId", Json::text(cluster.cluster_id)),
-            ("leaderId", Json::Number(i64::from(quorum.leader_id))),
-            ("leaderEpoch", Json::Number(i64::from(quorum.leader_epoch))),
-            ("highWatermark", Json::Number(quorum.high_watermark)),
-            ("maxFollowerLag", Json::Number(lag)),
-            ("maxFollowerLagTimeMs", Json::Number(lag_ms)),
+            ("leaderId", Json::integer(i64::from(quorum.leader_id))),
+            ("leaderEpoch", Json::integer(i64::from(quorum.leader_epoch))),
+            ("highWatermark", Json::integer(quorum.high_watermark)),
+            ("maxFollowerLag", Json::integer(lag)),
+            ("maxFollowerLagTimeMs", Json::integer(lag_ms)),
             ("currentVoters", parsed(&quorum.current_voters)),
             ("currentObservers", parsed(&quorum.observers)),
         ]);
@@ -164,12 +164,12 @@ pub async fn replication(
 
 fn replica_json(replica: &ReplicaState, leader: &ReplicaState, status: &str) -> Json {
     Json::object([
-        ("nodeId", Json::Number(i64::from(replica.replica_id))),
+        ("nodeId", Json::integer(i64::from(replica.replica_id))),
         ("directoryId", Json::text(replica.replica_directory_id.to_string())),
-        ("logEndOffset", Json::Number(replica.log_end_offset)),
-        ("lag", Json::Number(leader.log_end_offset - replica.log_end_offset)),
-        ("lastFetchTimestamp", Json::Number(replica.last_fetch_timestamp)),
-        ("lastCaughtUpTimestamp", Json::Number(replica.last_caught_up_timestamp)),
+        ("logEndOffset", Json::integer(replica.log_end_offset)),
+        ("lag", Json::integer(leader.log_end_offset - replica.log_end_offset)),
+        ("lastFetchTimestamp", Json::integer(replica.last_fetch_timestamp)),
+        ("lastCaughtUpTimestamp", Json::integer(replica.last_caught_up_timestamp)),
         ("status", Json::text(status)),
     ])
 }

@@ -10,7 +10,7 @@ use super::plan::{Replica, doubled, listed, version, written};
 use super::{execution, failed, operation};
 use crate::console::{Console, Stop, Thrown};
 use crate::java::{hash_order, partition_hash};
-use crate::json::Json;
+use crate::json::{Decode, Json};
 use crate::json_file;
 
 /// Partitions and their replicas.
@@ -122,7 +122,7 @@ fn topics(text: &str) -> Result<Vec<String>, Thrown> {
     let mut topics = Vec::new();
     for entry in json.get("topics").map_or(Ok(&[][..]), Json::items)? {
         match entry.member("topic")? {
-            Json::Text(topic) => topics.push(topic.clone()),
+            Json::String(topic) => topics.push(topic.clone()),
             other => {
                 let class = "com.fasterxml.jackson.databind.JsonMappingException";
                 return Err(Thrown::new(

@@ -142,12 +142,12 @@ async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<()
 
     if format == Format::Json {
         let ids = |replicas: &[i32]| {
-            Json::Array(replicas.iter().map(|id| Json::Number((*id).into())).collect())
+            Json::Array(replicas.iter().map(|id| Json::integer((*id).into())).collect())
         };
         let entry = |(partition, it): &(TopicPartition, OngoingPartitionReassignment)| {
             Json::object([
                 ("topic", Json::text(&partition.topic)),
-                ("partition", Json::Number(partition.partition.0.into())),
+                ("partition", Json::integer(partition.partition.0.into())),
                 ("replicas", ids(&it.replicas)),
                 ("addingReplicas", ids(&it.adding_replicas)),
                 ("removingReplicas", ids(&it.removing_replicas)),

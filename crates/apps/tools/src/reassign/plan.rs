@@ -6,7 +6,7 @@ use headwater_base::TopicPartition;
 
 use super::{failed, joined, operation};
 use crate::console::Thrown;
-use crate::json::Json;
+use crate::json::{Decode, Json};
 use crate::json_file;
 
 /// The `log_dirs` entry that lets the broker choose the directory.
@@ -65,7 +65,7 @@ pub(super) fn version(json: &Json) -> Result<(), Thrown> {
 
 fn texts(json: &Json) -> Result<Vec<String>, Thrown> {
     let text = |it: &Json| match it {
-        Json::Text(text) => Ok(text.clone()),
+        Json::String(text) => Ok(text.clone()),
         other => Err(Thrown::new(
             "com.fasterxml.jackson.databind.JsonMappingException",
             format!("Expected `String` value, received {other}"),
@@ -137,16 +137,16 @@ pub(super) fn written(
         };
         Json::object([
             ("topic", Json::text(&partition.topic)),
-            ("partition", Json::Number(i64::from(partition.partition.0))),
+            ("partition", Json::integer(i64::from(partition.partition.0))),
             (
                 "replicas",
-                Json::Array(replicas.iter().map(|it| Json::Number(i64::from(*it))).collect()),
+                Json::Array(replicas.iter().map(|it| Json::integer(i64::from(*it))).collect()),
             ),
             ("log_dirs", Json::Array(replicas.iter().map(directory).collect())),
         ])
     };
     let partitions = Json::Array(partitions.iter().map(entry).collect());
-    Json::object([("version", Json::Number(1)), ("partitions", partitions)])
+    Json::object([("version", Json::integer(1)), ("partitions", partitions)])
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Decodes a message into JSON according to its schema.
 
 use headwater_base::Uuid;
+use headwater_login::base64;
 
 use super::notation::{Field, Message};
 use crate::java::utf8_text;
@@ -149,20 +150,20 @@ impl Reader<'_> {
     fn value(&self, field: &Field, input: &mut Input<'_>) -> Result<Json, DecodeError> {
         Ok(match field.kind.as_str() {
             "bool" => Json::Bool(input.word::<1>()? != [0]),
-            "int8" => Json::Number(i64::from(i8::from_be_bytes(input.word()?))),
-            "int16" => Json::Number(i64::from(input.int16()?)),
-            "uint16" => Json::Number(i64::from(u16::from_be_bytes(input.word()?))),
-            "int32" => Json::Number(i64::from(input.int32()?)),
-            "uint32" => Json::Number(i64::from(u32::from_be_bytes(input.word()?))),
-            "int64" => Json::Number(i64::from_be_bytes(input.word()?)),
+            "int8" => Json::integer(i64::from(i8::from_be_bytes(input.word()?))),
+            "int16" => Json::integer(i64::from(input.int16()?)),
+            "uint16" => Json::integer(i64::from(u16::from_be_bytes(input.word()?))),
+            "int32" => Json::integer(i64::from(input.int32()?)),
+            "uint32" => Json::integer(i64::from(u32::from_be_bytes(input.word()?))),
+            "int64" => Json::integer(i64::from_be_bytes(input.word()?)),
             "float64" => Json::double(f64::from_be_bytes(input.word()?)),
-            "uuid" => Json::Text(Uuid::from_bytes(input.word()?).to_string()),
+            "uuid" => Json::String(Uuid::from_bytes(input.word()?).to_string()),
             "string" => match input.length(self.flexible, true)? {
-                Some(length) => Json::Text(utf8_text(input.take(length)?)),
+                Some(length) => Json::String(utf8_text(input.take(length)?)),
                 None => self.null(field)?,
             },
             "bytes" => match input.length(self.flexible, false)? {
-                Some(length) => Json::Bytes(input.take(length)?.to_vec()),
+                Some(length) => Json::String(base64::encode(input.take(length)?)),
                 None => self.null(field)?,
             },
             _ => {
@@ -183,11 +184,15 @@ fn is_default(field: &Field, value: &Json) -> bool {
     match (value, field.default.as_deref()) {
         (Json::Null, default) => default == Some("null"),
         (Json::Bool(value), default) => value.to_string() == default.unwrap_or("false"),
-        (Json::Number(value), default) => value.to_string() == default.unwrap_or("0"),
-        (Json::Text(text), _) if field.kind == "uuid" => *text == Uuid::ZERO.to_string(),
-        (Json::Text(text), default) => text == default.unwrap_or_default().trim_matches('"'),
+        (Json::Number(digits), default) if field.kind != "float64" => {
+            digits == default.unwrap_or("0")
+        }
+        (Json::String(text), _) if field.kind == "uuid" => *text == Uuid::ZERO.to_string(),
+        (Json::String(text), default) if field.kind == "bytes" => {
+            text.is_empty() && default.is_none()
+        }
+        (Json::String(text), default) => text == default.unwrap_or_default().trim_matches('"'),
         (Json::Array(values), default) => values.is_empty() && default.is_none(),
-        (Json::Bytes(bytes), default) => bytes.is_empty() && default.is_none(),
         _ => false,
     }
 }

@@ -281,12 +281,12 @@ impl DescribeFilter<'_> {
 
     fn json(&self, one: &Described) -> Option<Json> {
         let ids =
-            |ids: &[i32]| Json::Array(ids.iter().map(|id| Json::Number(i64::from(*id))).collect());
+            |ids: &[i32]| Json::Array(ids.iter().map(|id| Json::integer(i64::from(*id))).collect());
         let partition = |it: &PartitionDescription| {
             let maybe = |list: &Option<Vec<i32>>| list.as_deref().map_or(Json::Null, ids);
             Json::object([
-                ("partition", Json::Number(i64::from(it.index))),
-                ("leader", it.leader.map_or(Json::Null, |leader| Json::Number(i64::from(leader)))),
+                ("partition", Json::integer(i64::from(it.index))),
+                ("leader", it.leader.map_or(Json::Null, |leader| Json::integer(i64::from(leader)))),
                 ("replicas", ids(&it.replicas)),
                 ("isr", ids(&it.isr)),
                 ("elr", maybe(&it.eligible_leader_replicas)),

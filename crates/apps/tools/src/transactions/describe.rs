@@ -38,7 +38,7 @@ const PRODUCERS: [Column; 6] = [
 ];
 
 fn number(number: impl Into<i64>) -> Json {
-    Json::Number(number.into())
+    Json::integer(number.into())
 }
 
 impl Tool<'_> {
@@ -54,7 +54,7 @@ impl Tool<'_> {
         })?;
         let row = |it: TransactionListing| {
             vec![
-                Json::Text(it.transactional_id),
+                Json::String(it.transactional_id),
                 number(it.coordinator_id),
                 number(it.producer_id),
                 Json::text(it.state.name()),

@@ -213,12 +213,12 @@ impl Tool<'_> {
 fn row((partition, producer): &Open, now_ms: i64) -> Vec<Json> {
     vec![
         Json::text(&partition.topic),
-        Json::Number(i64::from(partition.partition.0)),
-        Json::Number(producer.producer_id),
-        Json::Number(i64::from(producer.producer_epoch)),
-        Json::Number(i64::from(producer.coordinator_epoch.max(-1))),
-        Json::Number(producer.current_txn_start_offset),
-        Json::Number(producer.last_timestamp),
-        Json::Number((now_ms - producer.last_timestamp) / MS_PER_MINUTE),
+        Json::integer(i64::from(partition.partition.0)),
+        Json::integer(producer.producer_id),
+        Json::integer(i64::from(producer.producer_epoch)),
+        Json::integer(i64::from(producer.coordinator_epoch.max(-1))),
+        Json::integer(producer.current_txn_start_offset),
+        Json::integer(producer.last_timestamp),
+        Json::integer((now_ms - producer.last_timestamp) / MS_PER_MINUTE),
     ]
 }

@@ -49,7 +49,7 @@ fn kafka(headers: &[&str], rows: &[Vec<Json>], console: &mut Console) {
 fn text(value: &Json) -> String {
     match value {
         Json::Null => "None".to_owned(),
-        Json::Text(text) => text.clone(),
+        Json::String(text) => text.clone(),
         Json::Array(values) => values.iter().map(text).collect::<Vec<_>>().join(","),
         other => other.to_string(),
     }

@@ -37,11 +37,11 @@ impl Events {
 
     /// Emits an event with a timestamp, a name and further fields.
     pub(super) fn tell<const N: usize>(&self, name: &str, more: [(&str, Json); N]) {
-        let timestamp = Json::Number(self.runtime.wall_clock_ms());
+        let timestamp = Json::integer(self.runtime.wall_clock_ms());
         let mut members =
             vec![("timestamp".to_owned(), timestamp), ("name".to_owned(), Json::text(name))];
         members.extend(more.map(|(name, value)| (name.to_owned(), value)));
-        let line = format!("{}\n", Json::Object(members));
+        let line = format!("{}\n", Json::Object(members.into_iter().collect()));
         self.shared.pending.borrow_mut().extend(line.into_bytes());
         self.shared.arrived.notify_one();
     }
@@ -82,10 +82,10 @@ pub(super) fn partition_json<const N: usize>(
 ) -> Json {
     let mut members = vec![
         ("topic".to_owned(), Json::text(topic)),
-        ("partition".to_owned(), Json::Number(i64::from(partition))),
+        ("partition".to_owned(), Json::integer(i64::from(partition))),
     ];
-    members.extend(more.map(|(name, value)| (name.to_owned(), Json::Number(value))));
-    Json::Object(members)
+    members.extend(more.map(|(name, value)| (name.to_owned(), Json::integer(value))));
+    Json::Object(members.into_iter().collect())
 }
 
 /// Emits events for assigned and revoked partitions.

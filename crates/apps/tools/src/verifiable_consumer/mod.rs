@@ -179,7 +179,7 @@ impl PollLoop<'_> {
                 break;
             }
         }
-        let all = Json::Number(batch.len() as i64);
+        let all = Json::integer(batch.len() as i64);
         self.events
             .tell("records_consumed", [("count", all), ("partitions", Json::Array(summaries))]);
         offsets
@@ -192,8 +192,8 @@ impl PollLoop<'_> {
             ("key", text(record.key())),
             ("value", text(record.value())),
             ("topic", Json::text(record.topic)),
-            ("partition", Json::Number(i64::from(record.partition))),
-            ("offset", Json::Number(record.offset())),
+            ("partition", Json::integer(i64::from(record.partition))),
+            ("offset", Json::integer(record.offset())),
         ];
         self.events.tell("record_data", more);
     }

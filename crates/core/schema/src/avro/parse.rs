@@ -8,7 +8,7 @@ use crate::SchemaError;
 use crate::error::Quoted;
 use crate::limits::{Budget, MAX_NAME_BYTES};
 use crate::parameters::Dependency;
-use crate::value::number::{java_double, through_double};
+use crate::value::number::through_double;
 use crate::value::{self, Object, Value};
 
 const TYPE_ATTRIBUTES: &[&str] = &[
@@ -274,7 +274,7 @@ impl Parser {
         );
         let default = object.get("default").map(|default| {
             let number = default.as_str().filter(|_| is_floating).and_then(parse_java_double);
-            number.map_or_else(|| default.clone(), java_double)
+            number.map_or_else(|| default.clone(), Value::double)
         });
         Ok(Field {
             name: name.to_owned(),

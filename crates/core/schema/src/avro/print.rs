@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{AvroSchema, Field, Name, Naming, Node, NodeId, Primitive, Shape};
 use crate::SchemaError;
 use crate::limits::{MAX_DEPTH, too_deep};
-use crate::value::number::java_double;
 use crate::value::{Object, Value};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -226,10 +225,10 @@ impl<'a> Printer<'a> {
             (_, Shape::Union(branches)) => self.normalized_default(default, *branches.first()?),
             (Value::Null | Value::Bool(_), _) => Some(default.clone()),
             (Value::Number(digits), Shape::Primitive(Primitive::Float)) => {
-                Some(java_double(digits.parse::<f32>().ok()?.to_string().parse().ok()?))
+                Some(Value::double(digits.parse::<f32>().ok()?.to_string().parse().ok()?))
             }
             (Value::Number(digits), Shape::Primitive(Primitive::Double)) => {
-                digits.parse().ok().map(java_double)
+                digits.parse().ok().map(Value::double)
             }
             (Value::Number(_), Shape::Primitive(Primitive::Int | Primitive::Long)) => {
                 default.as_integer::<i64>().map(|_| default.clone())

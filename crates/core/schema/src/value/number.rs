@@ -2,23 +2,17 @@
 
 use std::str::FromStr;
 
-use headwater_java::{FloatText, big_decimal_text};
+use headwater_java::big_decimal_text;
 
 use super::Value;
-
-/// A `double` as Jackson writes it: `Double.toString`, in quotes if it is not finite.
-pub fn java_double(number: f64) -> Value {
-    let text = FloatText(number).to_string();
-    if number.is_finite() { Value::Number(text) } else { text.as_str().into() }
-}
 
 /// Converts a `float` to JSON using its shortest decimal form, so that 0.1 does not become
 /// 0.10000000149011612.
 pub fn java_float(number: f32) -> Value {
-    java_double(number.to_string().parse().unwrap_or(f64::NAN))
+    Value::double(number.to_string().parse().unwrap_or(f64::NAN))
 }
 
-/// The inverse of [`java_double`] and [`java_float`]. `None` also for a number that is too large
+/// The inverse of [`Value::double`] and [`java_float`]. `None` also for a number that is too large
 /// for `T`.
 pub fn as_float<T: FromStr + Copy + Into<f64>>(value: &Value) -> Option<T> {
     match value {
@@ -36,7 +30,7 @@ pub fn as_float<T: FromStr + Copy + Into<f64>>(value: &Value) -> Option<T> {
 /// it again.
 pub fn through_double(digits: &str) -> Value {
     match digits.parse() {
-        Ok(number) if digits.contains(['.', 'e', 'E']) => java_double(number),
+        Ok(number) if digits.contains(['.', 'e', 'E']) => Value::double(number),
         _ if digits == "-0" => Value::Number("0".to_owned()),
         _ => Value::Number(digits.to_owned()),
     }

@@ -1,6 +1,8 @@
 //! Generated statements and values must be handled or refused, without a panic.
 //! `conformance/services/postgres-port` compares the results with PostgreSQL's.
 
+mod grammar;
+
 use std::cell::RefCell;
 
 use headwater_postgres_port::system::{Database, Relation, Session};
@@ -38,6 +40,13 @@ impl Database for Shop {
 
 /// Runs the statements that read the system catalogs. Returns the number of their rows.
 fn run(text: &str) -> Result<usize> {
+    Ok(results(text)?.iter().map(|(_, rows)| rows.len()).sum())
+}
+
+/// The columns and rows of a query.
+type Answer = (Vec<Column>, Vec<Vec<Value>>);
+
+fn results(text: &str) -> Result<Vec<Answer>> {
     let settings = RefCell::default();
     let session = Session {
         database: &Shop,
@@ -48,7 +57,7 @@ fn run(text: &str) -> Result<usize> {
         settings: &settings,
     };
 
-    let mut count = 0;
+    let mut answers = Vec::new();
     for statement in split(text)? {
         let (Command::Query(Query::System(query)), parameters) = Command::parse(statement)? else {
             continue;
@@ -62,9 +71,9 @@ fn run(text: &str) -> Result<usize> {
             let written = write_row(row, &columns, &vec![format; columns.len()], &mut Vec::new());
             assert!(!written.is_err_and(|it| it.state == state::INTERNAL_ERROR), "{statement}");
         }
-        count += rows.len();
+        answers.push((columns, rows));
     }
-    Ok(count)
+    Ok(answers)
 }
 
 fn expression(random: &mut Random, depth: usize) -> String {
@@ -81,6 +90,7 @@ fn expression(random: &mut Random, depth: usize) -> String {
         "ARRAY[#, #]", "(SELECT #)", "ARRAY(SELECT # UNION SELECT #)", "EXISTS (SELECT FROM pg_am WHERE #)", "unnest(#)", "max(#)", "sum(#)",
         "string_agg(#, #)", "array_agg(# ORDER BY #)", "format_type(#, #)", "substr(#, #, #)", "replace(#, #, #)", "array_to_string(#, #)",
         "array_upper(#, #)", "has_table_privilege(#, #)", "json_build_object(#, #)", "generate_subscripts(#, #)", "_pg_expandarray(#)",
+        "-#", "# IS TRUE", "# NOT LIKE ALL(#)", "# IN (SELECT #)", "#[#:#]", "(#, #)", "# ^ #", "mode() WITHIN GROUP (ORDER BY #)", "\"+\"(#)",
     ];
     if depth == 0 || random.one_in(4) {
         return (*random.pick(OPERANDS)).to_owned();

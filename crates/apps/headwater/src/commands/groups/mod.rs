@@ -454,18 +454,18 @@ fn json(GroupLag { group, positions, uncommitted }: &GroupLag) -> Json {
     let without_commit = |it: &UncommittedPartition| {
         Json::object([
             ("topic", Json::text(&it.partition.topic)),
-            ("partition", Json::Number(it.partition.partition.0.into())),
-            ("end", Json::Number(it.end)),
-            ("maxLag", Json::Number(it.max_lag)),
+            ("partition", Json::integer(it.partition.partition.0.into())),
+            ("end", Json::integer(it.end)),
+            ("maxLag", Json::integer(it.max_lag)),
         ])
     };
     let partition = |it: &Position| {
         Json::object([
             ("topic", Json::text(&it.partition.topic)),
-            ("partition", Json::Number(it.partition.partition.0.into())),
-            ("committed", Json::Number(it.committed)),
-            ("end", Json::Number(it.end)),
-            ("lag", Json::Number(it.lag)),
+            ("partition", Json::integer(it.partition.partition.0.into())),
+            ("committed", Json::integer(it.committed)),
+            ("end", Json::integer(it.end)),
+            ("lag", Json::integer(it.lag)),
         ])
     };
 
@@ -473,7 +473,7 @@ fn json(GroupLag { group, positions, uncommitted }: &GroupLag) -> Json {
         ("group", Json::text(&group.group_id)),
         ("type", Json::text(group_type(group))),
         ("state", Json::text(&group.group_state)),
-        ("lag", Json::Number(total_lag(positions))),
+        ("lag", Json::integer(total_lag(positions))),
         ("partitions", Json::Array(positions.iter().map(partition).collect())),
     ];
     if !uncommitted.is_empty() {

@@ -155,9 +155,9 @@ fn info_json(report: &Report) -> Json {
     let metadata = report.metadata.as_ref().map_or(Json::Null, |it| {
         Json::object([
             ("clusterId", it.cluster_id.as_ref().map_or(Json::Null, Json::text)),
-            ("nodeId", it.node_id.map_or(Json::Null, |id| Json::Number(i64::from(id)))),
+            ("nodeId", it.node_id.map_or(Json::Null, |id| Json::integer(i64::from(id)))),
             ("directoryId", it.directory_id.map_or(Json::Null, |id| Json::text(id.to_string()))),
-            ("version", Json::Number(i64::from(it.version))),
+            ("version", Json::integer(i64::from(it.version))),
         ])
     });
     Json::object([

@@ -1,11 +1,8 @@
 //! The JSON output of `status`.
 
-use std::io::{self, Write};
-
-use serde::{Serialize, Serializer};
-use serde_json::ser::{CharEscape, CompactFormatter, Formatter};
-use serde_json::value::{RawValue, to_raw_value};
-use serde_json::{Value, json};
+pub use headwater_tools::json::Object;
+use headwater_tools::json::{Json, Rules};
+use serde::Serialize;
 
 use super::health::{Health, Severity};
 use super::rows::ROWS;
@@ -13,13 +10,13 @@ use super::rows::ROWS;
 /// Formats the `headwater status` report as one multi-line JSON object. Unknown values are `null`.
 pub fn text(health: &Health) -> String {
     let mut out = Object::default();
-    out.field("healthy", value(health.is_healthy()));
-    out.field("node_id", health.node_id.as_deref().map_or_else(null, integer_label));
-    out.field("version", value(&health.version));
-    out.field("cluster_id", value(&health.cluster_id));
+    out.insert("healthy", value(health.is_healthy()));
+    out.insert("node_id", health.node_id.as_deref().map_or_else(null, integer_label));
+    out.insert("version", value(&health.version));
+    out.insert("cluster_id", value(&health.cluster_id));
     let roles = health.roles.split(',').filter(|role| !role.is_empty());
-    out.field("roles", list(roles.map(value)));
-    out.field("uptime_seconds", value(health.uptime_s));
+    out.insert("roles", list(roles.map(value)));
+    out.insert("uptime_seconds", health.uptime_s.map_or_else(null, float));
 
     ROWS.iter().for_each(|row| (row.fields)(health, &mut out));
 
@@ -27,130 +24,39 @@ pub fn text(health: &Health) -> String {
         let found = health.findings.iter().filter(move |(severity, _)| *severity == wanted);
         list(found.map(|(_, text)| value(text)))
     };
-    out.field("unknown", list(health.unknown.iter().map(|it| value(it.to_string()))));
-    out.field("problems", findings(Severity::Problem));
-    out.field("warnings", findings(Severity::Warning));
-    out.text()
-}
-
-/// A value of the report.
-#[derive(Serialize)]
-#[serde(untagged)]
-pub enum Json {
-    Value(Value),
-    List(Vec<Json>),
-    Object(Object),
-    Compact(Box<RawValue>),
-}
-
-/// A JSON object that keeps the order of its fields, which `serde_json::Map` would sort.
-#[derive(Default)]
-pub struct Object {
-    fields: Vec<(String, Json)>,
-}
-
-impl Object {
-    pub fn field(&mut self, name: &str, value: Json) {
-        self.fields.push((name.to_owned(), value));
-    }
-
-    fn text(&self) -> String {
-        let mut serializer = serde_json::Serializer::with_formatter(Vec::new(), Layout::default());
-        self.serialize(&mut serializer).expect("all keys are strings");
-        String::from_utf8(serializer.into_inner()).expect("JSON is UTF-8")
-    }
-}
-
-impl Serialize for Object {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(self.fields.iter().map(|(name, value)| (name, value)))
-    }
+    out.insert("unknown", list(health.unknown.iter().map(|it| value(it.to_string()))));
+    out.insert("problems", findings(Severity::Problem));
+    out.insert("warnings", findings(Severity::Warning));
+    serde_json::to_string_pretty(&Json::Object(out)).expect("the numbers are valid") + "\n"
 }
 
 pub fn value(value: impl Serialize) -> Json {
-    Json::Value(json!(value))
+    let text = serde_json::to_string(&value).expect("all keys are strings");
+    Rules::DEFAULT.read(&text).unwrap_or(Json::Null)
 }
 
 pub fn null() -> Json {
-    Json::Value(Value::Null)
+    Json::Null
 }
 
-/// A number that is rounded to three decimals, or `null` if it is not finite.
+/// A number that is rounded to three decimals, or `null` if it is not finite. A whole number has no
+/// fraction.
 pub fn float(number: f64) -> Json {
-    value((number * 1e3).round() / 1e3)
+    let rounded = (number * 1e3).round() / 1e3;
+    if rounded.is_finite() { Json::Number(rounded.to_string()) } else { Json::Null }
 }
 
 /// The integer in a metric's label, or `null` if the label has other text.
 pub fn integer_label(label: &str) -> Json {
-    value(label.parse::<i64>().ok())
+    label.parse().map_or(Json::Null, Json::integer)
 }
 
 pub fn object<'a>(fields: impl IntoIterator<Item = (&'a str, Json)>) -> Json {
-    let fields = fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-    Json::Object(Object { fields })
+    Json::object(fields)
 }
 
 pub fn list(values: impl Iterator<Item = Json>) -> Json {
-    Json::List(values.collect())
-}
-
-/// A value that is printed without spaces, and with sorted keys.
-pub fn compact(value: impl Serialize) -> Json {
-    Json::Compact(to_raw_value(&json!(value)).expect("all keys are strings"))
-}
-
-/// The layout that scripts rely on: a line for each top-level field, a space after each comma and
-/// colon, whole numbers without a fraction, and control characters as `\u00XX`.
-#[derive(Default)]
-struct Layout {
-    open_objects: usize,
-}
-
-impl Formatter for Layout {
-    fn begin_object<W: Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.open_objects += 1;
-        out.write_all(b"{")
-    }
-
-    fn end_object<W: Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.open_objects -= 1;
-        out.write_all(if self.open_objects == 0 { b"\n}\n" } else { b"}" })
-    }
-
-    fn begin_object_key<W: Write + ?Sized>(&mut self, out: &mut W, first: bool) -> io::Result<()> {
-        match self.open_objects {
-            1 => out.write_all(if first { b"\n  " } else { b",\n  " }),
-            _ => self.begin_array_value(out, first),
-        }
-    }
-
-    fn begin_object_value<W: Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        out.write_all(b": ")
-    }
-
-    fn begin_array_value<W: Write + ?Sized>(&mut self, out: &mut W, first: bool) -> io::Result<()> {
-        if first { Ok(()) } else { out.write_all(b", ") }
-    }
-
-    fn write_f64<W: Write + ?Sized>(&mut self, out: &mut W, number: f64) -> io::Result<()> {
-        write!(out, "{number}")
-    }
-
-    fn write_char_escape<W: Write + ?Sized>(
-        &mut self,
-        out: &mut W,
-        escape: CharEscape,
-    ) -> io::Result<()> {
-        let control = match escape {
-            CharEscape::Backspace => 0x08,
-            CharEscape::Tab => b'\t',
-            CharEscape::LineFeed => b'\n',
-            CharEscape::FormFeed => 0x0c,
-            CharEscape::CarriageReturn => b'\r',
-            other => return CompactFormatter.write_char_escape(out, other),
-        };
-        CompactFormatter.write_char_escape(out, CharEscape::AsciiControl(control))
-    }
+    Json::Array(values.collect())
 }
 
 #[cfg(test)]
@@ -158,18 +64,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_top_level_field_has_one_line_and_fields_keep_their_order() {
+    fn numbers_are_rounded_and_fields_keep_their_order() {
         let numbers = [2.0, 0.12345, 1e17, f64::NAN].into_iter().map(float);
-        let mut out = Object::default();
-        out.field("z", object([("b", list(numbers)), ("a", object([]))]));
-        out.field("y", compact(json!([{"a": 1.0, "b": "\t"}])));
-
-        let expected = r#"{
-  "z": {"b": [2, 0.123, 100000000000000000, null], "a": {}},
-  "y": [{"a":1.0,"b":"\t"}]
-}
-"#;
-        assert_eq!(out.text(), expected);
+        let report = object([("b", list(numbers)), ("a", object([]))]);
+        let expected = r#"{"b":[2,0.123,100000000000000000,null],"a":{}}"#;
+        assert_eq!(serde_json::to_string(&report).unwrap(), expected);
     }
 
     #[test]
@@ -178,7 +77,10 @@ mod tests {
         health.problem("bad".to_owned());
         let text = text(&health);
         assert!(text.contains("\"healthy\": false,\n  \"node_id\": null,"), "{text}");
-        assert!(text.contains("\"cluster_id\": \"a\\\"b\\u000a\""), "{text}");
-        assert!(text.contains("\"problems\": [\"bad\"],\n  \"warnings\": []\n}\n"), "{text}");
+        assert!(text.contains("\"cluster_id\": \"a\\\"b\\n\""), "{text}");
+        assert!(
+            text.contains("\"problems\": [\n    \"bad\"\n  ],\n  \"warnings\": []\n}\n"),
+            "{text}"
+        );
     }
 }

@@ -196,10 +196,9 @@ fn the_producer_that_blocks_a_partition_is_reported() {
     assert_eq!(producer.make(&mut client, Step::Commit, 1), ErrorCode::None);
     assert_eq!(committed(&mut client), [1]);
     let text = said(&status(&["--metrics", &metrics, "--format", "json"]));
-    assert!(
-        text.contains("\"transactions\": {\"open\": 0, \"late_partitions\": 0, \"held_back\": []}"),
-        "{text}"
-    );
+    let report: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let expected = serde_json::json!({"open": 0, "late_partitions": 0, "held_back": []});
+    assert_eq!(report["transactions"], expected);
 }
 
 /// With KIP-890 each transaction has its own epoch, which identifies late requests of an earlier

@@ -11,7 +11,7 @@ use crate::binary::Strictness;
 use crate::binary::avro::{Blocks, Reader};
 use crate::limits::Budget;
 use crate::record::{AvroStyle, JsonWriter, Walked, stop};
-use crate::value::number::{java_double, java_float};
+use crate::value::number::java_float;
 use crate::value::{JsonString, Value, parse_record};
 
 /// Checks that the bytes are exactly one value of the schema. It does not allocate for a valid
@@ -185,7 +185,7 @@ impl<'a, O: Output> Walker<'a, O> {
                 self.reader.float().and_then(|number| self.output.put(|| java_float(number)))
             }
             Primitive::Double => {
-                self.reader.double().and_then(|number| self.output.put(|| java_double(number)))
+                self.reader.double().and_then(|number| self.output.put(|| Value::double(number)))
             }
             Primitive::Bytes => self.reader.bytes().and_then(|bytes| self.bytes(node, bytes)),
             Primitive::String => self.string().map(drop),

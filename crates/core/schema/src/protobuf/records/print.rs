@@ -16,8 +16,8 @@ use super::{Cardinality, Field, Kind, Message, MessageId, Messages, undefined};
 use crate::binary::protobuf::deeper;
 use crate::error::Quoted;
 use crate::record::{JsonOptions, JsonWriter, Walked, check_length, stop};
-use crate::value::JsonString;
-use crate::value::number::{java_double, java_float};
+use crate::value::{JsonString, Value};
+use crate::value::number::java_float;
 
 pub fn to_json(
     messages: &Messages,
@@ -188,7 +188,7 @@ impl Printer<'_> {
             }
             Kind::Integer(integer) => self.out.put(integer.decode(bits)),
             Kind::Float => self.out.put(java_float(f32::from_bits(bits as u32))),
-            Kind::Double => self.out.put(java_double(f64::from_bits(bits))),
+            Kind::Double => self.out.put(Value::double(f64::from_bits(bits))),
             Kind::Bool => self.out.put(bits != 0),
             Kind::String { .. } => self.out.put(JsonString(&String::from_utf8_lossy(bytes))),
             Kind::Enum(id) if self.messages.enums[*id].is_null_value() => self.out.put("null"),

@@ -133,8 +133,7 @@ fn json_may_leave_out_fields_and_errors_name_the_field() {
             ("[]", ": expected an object for the record 'shop.Order', found an array"),
             (
                 r#"{"id":1,}"#,
-                ": it is not JSON. Syntax error at line 1, column 9: expected a member name in \
-                 double quotes",
+                ": it is not JSON. Syntax error at line 1, column 9: trailing comma",
             ),
         ],
     );

@@ -59,12 +59,12 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 
 fn fields(health: &Health, out: &mut Object) {
     let known = &health.cluster;
-    out.field(
+    out.insert(
         "brokers",
         object([("active", value(known.brokers)), ("fenced", value(known.fenced))]),
     );
-    out.field("topics", value(known.topics));
-    out.field(
+    out.insert("topics", value(known.topics));
+    out.insert(
         "partitions",
         object([
             ("total", value(known.partitions)),

@@ -41,7 +41,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 fn fields(health: &Health, out: &mut Object) {
     let known = health.connections.by_listener.iter();
     let each = known.map(|(listener, count)| (listener.as_str(), value(count)));
-    out.field("connections", object(each));
+    out.insert("connections", object(each));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

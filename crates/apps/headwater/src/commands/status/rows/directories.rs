@@ -67,7 +67,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("available_bytes", value(directory.available_bytes)),
         ])
     });
-    out.field("directories", list(directories));
+    out.insert("directories", list(directories));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

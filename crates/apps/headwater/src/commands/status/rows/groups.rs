@@ -225,5 +225,5 @@ fn fields(health: &Health, out: &mut Object) {
             ),
         ])
     });
-    out.field("groups", groups);
+    out.insert("groups", groups);
 }

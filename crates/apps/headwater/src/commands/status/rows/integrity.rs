@@ -93,7 +93,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("last_offset", value(it.last_offset)),
         ])
     });
-    out.field("damaged", list(damaged));
+    out.insert("damaged", list(damaged));
     let truncated = health.integrity.truncated.iter().map(|it| {
         object([
             ("topic", value(&it.topic)),
@@ -101,7 +101,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("bytes", value(it.bytes)),
         ])
     });
-    out.field("truncated_committed", list(truncated));
+    out.insert("truncated_committed", list(truncated));
     let unreadable = health.integrity.of_cluster.unreadable(&health.nodes.view);
     let unreadable = unreadable.iter().map(|PartitionRange { partition, offsets }| {
         object([
@@ -111,7 +111,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("last_offset", value(offsets.end - 1)),
         ])
     });
-    out.field("unreadable", list(unreadable));
+    out.insert("unreadable", list(unreadable));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

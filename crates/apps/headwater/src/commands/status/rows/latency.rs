@@ -73,5 +73,5 @@ fn fields(health: &Health, out: &mut Object) {
         ];
         (name.as_str(), object(times))
     });
-    out.field("latency_ms", object(latencies));
+    out.insert("latency_ms", object(latencies));
 }

@@ -59,7 +59,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("partitions", value(names)),
         ])
     });
-    out.field("leaderless", list(groups));
+    out.insert("leaderless", list(groups));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

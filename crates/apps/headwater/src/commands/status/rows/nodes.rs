@@ -176,7 +176,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("if_lost", object(if_lost)),
         ])
     });
-    out.field("nodes", list(nodes));
+    out.insert("nodes", list(nodes));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

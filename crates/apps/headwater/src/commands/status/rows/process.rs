@@ -68,7 +68,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("connection_threads_idle", float(process.idle)),
         ])
     });
-    out.field("process", process);
+    out.insert("process", process);
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

@@ -45,7 +45,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 }
 
 fn fields(health: &Health, out: &mut Object) {
-    out.field(
+    out.insert(
         "quorum",
         health.quorum.as_ref().map_or_else(null, |quorum| {
             object([

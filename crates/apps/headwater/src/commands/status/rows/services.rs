@@ -7,7 +7,7 @@ use headwater_platform::{Report, SubjectKind};
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, compact, null, object, value};
+use crate::commands::status::json::{Object, null, object, value};
 use crate::commands::status::paint::Paint;
 
 /// The `services` section of the status output. Its data comes from the node's run file and the
@@ -67,6 +67,6 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
 fn fields(health: &Health, out: &mut Object) {
     let fields =
         |services: &Services| object([("url", value(&services.url)), ("pid", value(services.pid))]);
-    out.field("services", health.services.as_ref().map_or_else(null, fields));
-    out.field("platform", compact(&health.platform.report.services));
+    out.insert("services", health.services.as_ref().map_or_else(null, fields));
+    out.insert("platform", value(&health.platform.report.services));
 }

@@ -65,7 +65,7 @@ fn fields(health: &Health, out: &mut Object) {
         ("remote_bytes", value(it.remote_bytes)),
         ("copy_lag_bytes", value(it.copy_lag_bytes)),
     ];
-    out.field("tiered", object(fields));
+    out.insert("tiered", object(fields));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

@@ -67,5 +67,5 @@ fn fields(health: &Health, out: &mut Object) {
             ("errors", float(now.errors)),
         ])
     });
-    out.field("per_second", traffic);
+    out.insert("per_second", traffic);
 }

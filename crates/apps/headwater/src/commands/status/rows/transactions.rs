@@ -95,7 +95,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("held_back", list(held_back)),
         ])
     });
-    out.field("transactions", transactions);
+    out.insert("transactions", transactions);
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {
