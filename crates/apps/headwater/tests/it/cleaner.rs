@@ -7,6 +7,7 @@ use headwater_testkit::wait_until;
 
 use crate::client::{Client, now_ms};
 use crate::configuration::{TOPIC, alter};
+use crate::membership::{User, says};
 use crate::node::{Node, TestDir, log_of};
 
 /// Produces `batches` batches, each with the same ten keys.
@@ -84,4 +85,31 @@ fn retention_applies_to_compacted_topics_after_each_cleaner_round() {
     client.create_topic("t", 1, &config);
     fill(&mut client, "t", 30);
     wait_until("retention", || client.fetch("t", 0, 300).log_start_offset == 300);
+}
+
+#[test]
+fn a_deleted_key_leaves_every_replica_of_a_quiet_partition_after_a_restart() {
+    let user = User::with_own_address();
+    let start = "start --data data --cluster 3 --listen HOST:9092 --background --services off \
+                 --override log.cleaner.backoff.ms=200";
+    user.ok(start);
+    user.ok("kafka-topics --bootstrap-server HOST:9092 --create --topic t --partitions 1 \
+             --replication-factor 3 --config cleanup.policy=compact");
+    user.produce("t --key-separator :", "ann:Oslo\nbob:Rome\neve:Bern");
+    says(&user.ok("topics delete-key t ann --yes"), &["no deadline", "max.compaction.lag.ms=1d"]);
+
+    user.ok("topics config t max.compaction.lag.ms=10s file.delete.delay.ms=0");
+    says(&user.ok("topics delete-key t eve --yes"), &["after at most 10 s"]);
+    user.ok("stop --all");
+    user.ok(start);
+
+    for node in 1..=3 {
+        let directory = user.folder.path().join(format!("data/node-{node}/t-0"));
+        let has = |value: &[u8]| {
+            let files = std::fs::read_dir(&directory).unwrap();
+            let mut contents = files.filter_map(|it| std::fs::read(it.unwrap().path()).ok());
+            contents.any(|bytes| bytes.windows(value.len()).any(|it| it == value))
+        };
+        wait_until("the values are gone", || has(b"Rome") && !has(b"Oslo") && !has(b"Bern"));
+    }
 }

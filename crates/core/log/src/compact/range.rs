@@ -8,6 +8,10 @@ use crate::error::LogError;
 use crate::log::Log;
 use crate::segment::Segment;
 
+/// How long a segment stays open although its records are overdue for compaction, if the lag is
+/// longer. Otherwise a stream of old timestamps would have the whole log compacted without a pause.
+const MIN_OPEN_MS: i64 = 60_000;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cleanable {
     /// The offset at which the previous compaction ended.
@@ -71,6 +75,20 @@ pub struct Extent {
 }
 
 impl Log {
+    /// Rolls the active segment if its first record is older than `max.compaction.lag.ms`, because
+    /// only closed segments are compacted.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn roll_if_overdue(&mut self, now_ms: i64) -> Result<(), LogError> {
+        let lag_ms = self.config().max_compaction_lag_ms;
+        let Some(active) = self.active() else { return Ok(()) };
+        let is_overdue = active.size()? > 0
+            && active.lag_start_ms(now_ms)?.is_some_and(|it| now_ms.saturating_sub(it) > lag_ms);
+
+        if is_overdue { self.roll_if_open_for(lag_ms.min(MIN_OPEN_MS), now_ms) } else { Ok(()) }
+    }
+
     /// Takes a snapshot of the log's segments and offsets.
     #[must_use]
     pub fn extent(&self, high_watermark: Offset) -> Extent {
@@ -165,7 +183,7 @@ impl Extent {
         // Without `max.compaction.lag.ms` no record is ever overdue, so avoid opening the files.
         let dirty = if self.max_lag_ms == i64::MAX { &[] } else { self.inactive_from(first_dirty) };
         for segment in dirty {
-            if let Some(first) = segment.first_timestamp()?.filter(|first| *first > 0) {
+            if let Some(first) = segment.lag_start_ms(now_ms)? {
                 earliest = earliest.min(first);
             }
         }

@@ -253,7 +253,7 @@ impl Log {
         self.poisoned.is_none()
     }
 
-    fn active(&self) -> Option<&Arc<Segment>> {
+    pub(crate) fn active(&self) -> Option<&Arc<Segment>> {
         self.segments.last()
     }
 

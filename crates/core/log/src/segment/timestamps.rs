@@ -78,6 +78,17 @@ impl Segment {
         Ok(state.first_timestamp)
     }
 
+    /// The time from which `max.compaction.lag.ms` is measured. The file's modification time
+    /// replaces a first timestamp that is missing or in the future.
+    pub(crate) fn lag_start_ms(&self, now_ms: i64) -> Result<Option<i64>, LogError> {
+        match self.first_timestamp()? {
+            Some(first) if !(1..=now_ms).contains(&first) => {
+                self.file()?.modified_ms().map_err(self.failed(FileKind::Log))
+            }
+            first => Ok(first),
+        }
+    }
+
     /// The first record from `from` on whose timestamp is not smaller than `timestamp`.
     ///
     /// The start position is looked up under the segment's lock. The batches are scanned without

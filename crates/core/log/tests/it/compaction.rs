@@ -335,6 +335,25 @@ fn a_compacted_segment_keeps_the_modification_time_of_its_last_source() {
 }
 
 #[test]
+fn the_maximum_lag_of_a_missing_or_future_timestamp_begins_at_the_modification_time() {
+    for timestamp in [-1, NOW + 600_000] {
+        let disk = MemDisk::new();
+        let mut log = create(&disk, LogConfig { max_compaction_lag_ms: 1_000, ..config() });
+        put(&mut log, &[("a", "1")], timestamp);
+        let file = disk.open("t-0/00000000000000000000.log", OpenMode::Existing).unwrap();
+        file.set_modified_ms(NOW).unwrap();
+
+        log.roll_if_overdue(NOW + 1_000).unwrap();
+        assert_eq!(log.segment_count(), 1);
+        log.roll_if_overdue(NOW + 1_001).unwrap();
+        assert_eq!(log.segment_count(), 2);
+
+        let range = log.extent(log.log_end_offset()).cleanable(None, NOW + 1_001).unwrap();
+        assert_eq!(range.unwrap().overdue_ms, 1);
+    }
+}
+
+#[test]
 fn compaction_terminates_with_a_load_factor_of_one_or_more() {
     for load_factor in [1.0, 5.0] {
         let disk = MemDisk::new();

@@ -7,7 +7,17 @@ use headwater_log::compact::{
 };
 use headwater_log::{AbortedTransaction, LogError, SyncKind};
 
-use super::{CompactionSettings, Partition};
+use super::{CompactionSettings, Partition, State};
+
+impl State {
+    /// A damaged log is not compacted, because the damaged range would become indistinguishable
+    /// from a normal compaction gap.
+    fn is_compactable(&self, partition: &Partition) -> bool {
+        self.check_open(partition).is_ok()
+            && self.log.damage().is_empty()
+            && !self.log.has_missing_batches()
+    }
+}
 
 impl Partition {
     /// `min.cleanable.dirty.ratio`, or `None` if the topic is not compacted.
@@ -42,7 +52,20 @@ impl Partition {
         self.settings.load().topic.cleanup_delete
     }
 
-    /// The current cleanable range, if any. Runs on an I/O thread.
+    /// Rolls the active segment of a log that has `max.compaction.lag.ms`, if no append has done so
+    /// in time.
+    fn roll_if_overdue(&self, now_ms: i64) -> Result<(), LogError> {
+        if self.settings.load().topic.max_compaction_lag_ms == i64::MAX {
+            return Ok(());
+        }
+
+        let _reshaping = self.reshaping();
+        let mut state = self.state();
+        if state.is_compactable(self) { state.log.roll_if_overdue(now_ms) } else { Ok(()) }
+    }
+
+    /// The current cleanable range, if any, after closing an overdue active segment. Runs on an I/O
+    /// thread.
     ///
     /// # Errors
     /// I/O errors.
@@ -51,14 +74,11 @@ impl Partition {
         checkpoint: Option<Offset>,
         now_ms: i64,
     ) -> Result<Option<Cleanable>, LogError> {
+        self.roll_if_overdue(now_ms)?;
+
         let extent = {
             let state = self.state();
-            // Do not compact a damaged log: the damaged range would become indistinguishable from a
-            // normal compaction gap.
-            if state.check_open(self).is_err()
-                || !state.log.damage().is_empty()
-                || state.log.has_missing_batches()
-            {
+            if !state.is_compactable(self) {
                 return Ok(None);
             }
             state.log.extent(state.high_watermark)

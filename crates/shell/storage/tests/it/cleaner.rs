@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use headwater_storage::housekeeping;
 
-use crate::support::with_node;
+use crate::support::{Node, with_node};
 
 #[test]
 fn compaction_keeps_the_last_value_of_each_key_during_appends() {
@@ -62,5 +62,55 @@ fn retention_deletes_old_segments_during_appends() {
         let offsets: Vec<i64> = node.read_all().into_iter().map(|(offset, ..)| offset).collect();
         assert_eq!(offsets, (start.0..300).collect::<Vec<_>>());
         assert!(partition.size_bytes().unwrap() < 7_500);
+    });
+}
+
+/// The base offsets in the names of a partition's segments.
+fn segments(node: &Node) -> Vec<i64> {
+    let directory = node.partition().directory();
+    let names = directory.disk.list("t-0").unwrap().into_iter().map(|entry| entry.name);
+    let mut bases = Vec::from_iter(names.filter_map(|it| it.strip_suffix(".log")?.parse().ok()));
+    bases.sort_unstable();
+    bases
+}
+
+#[test]
+fn the_maximum_compaction_lag_holds_without_further_appends() {
+    const HOUR: Duration = Duration::from_secs(3_600);
+
+    with_node(&[], |mut node| async move {
+        let configs = [("cleanup.policy", "compact"), ("max.compaction.lag.ms", "600000")];
+        node.create_topic(&configs).await;
+        let _syncs = housekeeping::spawn_lazy_syncs(&node.storage);
+        let _tasks = node.storage.spawn_tasks(&node.storage.config());
+
+        // The second time, the dirty ratio is too low to start a compaction.
+        for (keys, end) in [(&["a", "b", "c", "d", "a"][..], 5), (&["a"], 6)] {
+            for key in keys {
+                node.write_at(node.runtime.wall_clock_ms(), key, "value").await.unwrap();
+            }
+            node.runtime.sleep(HOUR / 7).await;
+            assert_eq!(node.read_all().len(), 5);
+            node.runtime.sleep(HOUR / 30).await;
+            let offsets = Vec::from_iter(node.read_all().into_iter().map(|it| it.0));
+            assert_eq!(offsets, [1, 2, 3, end - 1]);
+        }
+
+        let before = segments(&node);
+        node.runtime.sleep(HOUR / 3).await;
+        assert_eq!(segments(&node), before);
+    });
+}
+
+#[test]
+fn a_quiet_log_without_a_maximum_compaction_lag_is_not_rolled() {
+    with_node(&[], |mut node| async move {
+        node.create_topic(&[("cleanup.policy", "compact"), ("segment.ms", "1000")]).await;
+        let _syncs = housekeeping::spawn_lazy_syncs(&node.storage);
+        let _tasks = node.storage.spawn_tasks(&node.storage.config());
+
+        node.write("key", "value").await.unwrap();
+        node.runtime.sleep(Duration::from_secs(600)).await;
+        assert_eq!(segments(&node), [0]);
     });
 }

@@ -34,11 +34,16 @@ use headwater_storage::replicas::Replicas;
 
 /// The Produce API version that the tests use.
 const PRODUCE: i16 = 9;
+const TIMESTAMP_MS: i64 = 1_700_000_000_000;
 
 /// Encodes a single-record batch, as a producer would send it.
 pub fn batch(key: &str, value: &str) -> Vec<u8> {
+    batch_at(TIMESTAMP_MS, key, value)
+}
+
+fn batch_at(timestamp_ms: i64, key: &str, value: &str) -> Vec<u8> {
     let mut builder = BatchBuilder::new(BatchOptions::default());
-    builder.append(1_700_000_000_000, Some(key.as_bytes()), Some(value.as_bytes()), &[]);
+    builder.append(timestamp_ms, Some(key.as_bytes()), Some(value.as_bytes()), &[]);
     builder.build()
 }
 
@@ -245,9 +250,18 @@ impl Node {
 
     /// Appends a record and waits for its commit.
     pub async fn write(&self, key: &str, value: &str) -> Result<i64, headwater_base::ErrorCode> {
+        self.write_at(TIMESTAMP_MS, key, value).await
+    }
+
+    pub async fn write_at(
+        &self,
+        timestamp_ms: i64,
+        key: &str,
+        value: &str,
+    ) -> Result<i64, headwater_base::ErrorCode> {
         let append = self.partition().append(
             &self.runtime,
-            &mut batch(key, value),
+            &mut batch_at(timestamp_ms, key, value),
             Acks::All,
             PRODUCE,
             ProduceOptions::default(),

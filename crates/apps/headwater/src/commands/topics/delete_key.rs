@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use headwater_base::AclOperation;
 use headwater_client::ConsumedRecord;
 use headwater_client::admin::TopicDescription;
-use headwater_health::words::things;
+use headwater_health::words::{duration, things};
 use headwater_serdes::Part;
 use headwater_topic_profile::{LiveKeys, RangeReader, encodes_integer, integer_key, latest_schema};
 use serde_json::{Value, json};
@@ -73,12 +73,9 @@ impl DeleteKeyArguments {
 
         let mut text = format!("Deleted {amount}.\n");
         if topic::allows(&topic, AclOperation::DescribeConfigs)
-            && TopicSettings::read(&context.admin, name)
-                .await
-                .is_ok_and(|it| !it.has_policy("compact"))
+            && let Ok(settings) = TopicSettings::read(&context.admin, name).await
         {
-            text +=
-                "The topic is not compacted, so those records stay until retention deletes them.\n";
+            text += &describe_removal(name, &settings);
         }
         let json =
             json!({ "topic": name, "records": live.record_count(), "partitions": partitions });
@@ -132,6 +129,28 @@ impl DeleteKeyArguments {
 
         consumer.close().await?;
         Ok(if has_integers && live.record_count() == 0 { lookalikes } else { live })
+    }
+}
+
+/// Says when the records before the tombstone will be gone.
+fn describe_removal(topic: &str, settings: &TopicSettings) -> String {
+    if !settings.has_policy("compact") {
+        return "The topic is not compacted, so those records stay until retention deletes them.\n"
+            .to_owned();
+    }
+
+    let lag_ms = |name| settings.get(name)?.parse::<i64>().ok();
+    match lag_ms("max.compaction.lag.ms").filter(|it| *it < i64::MAX) {
+        Some(max_ms) => {
+            // The tombstone's segment also waits until its newest record has the minimum age.
+            let wait_ms = max_ms.saturating_add(lag_ms("min.compaction.lag.ms").unwrap_or(0));
+            let wait = duration(wait_ms as f64 / 1_000.0);
+            format!("Compaction removes those records after at most {wait}, plus its own run.\n")
+        }
+        None => format!(
+            "Those records stay until a compaction, for which the topic has no deadline. To set \
+             one, run `headwater topics config {topic} max.compaction.lag.ms=1d`.\n"
+        ),
     }
 }
 
