@@ -2,19 +2,22 @@
 //! target clusters, their clients, and the selection of topics to mirror.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use headwater_base::config::kerberos::restrict_login;
+use headwater_base::config::protection::SERVICE_TOPICS;
 use headwater_client::admin::{IsolationLevel, NewTopic, OffsetSpec};
 use headwater_client::shared::{BaseConfig, SharedAdmin};
 use headwater_client::{Error, ErrorCode, TopicPartition};
 use headwater_connect_data::{Named, Record, Schema, SchemaAndValue, SchemaType};
 use headwater_connector_api::{ConnectError, Context, Problem, Properties, Result};
+use headwater_operations::broker_lists;
 use tokio::time::{Instant, sleep_until};
 
 use crate::cluster::Cluster;
 use crate::msk;
-use crate::naming::Naming;
+use crate::naming::{Naming, SERVICE_TOPIC_PREFIX};
 use crate::settings::FlowConfig;
 
 /// How long a mirror task's poll waits at most.
@@ -34,18 +37,57 @@ pub(crate) struct Flow {
     pub config: FlowConfig,
     pub naming: Naming,
     pub context: Context,
+    /// The names and prefixes that the source's brokers list as the services' topics.
+    service_topics: OnceLock<Vec<String>>,
 }
 
 impl Flow {
     pub(crate) fn new(config: &FlowConfig, context: &Context) -> Self {
-        Self { config: config.clone(), naming: Naming::new(config), context: context.clone() }
+        Self {
+            config: config.clone(),
+            naming: Naming::new(config),
+            context: context.clone(),
+            service_topics: OnceLock::new(),
+        }
+    }
+
+    /// Asks the source for the configured names of its services' topics. [`Self::mirrors`] knows
+    /// only the default names before.
+    pub(crate) async fn find_service_topics(&self, source: &SharedAdmin) -> Result<()> {
+        if self.service_topics.get().is_some() {
+            return Ok(());
+        }
+
+        let read = source.run(async |admin| broker_lists::read(admin, &[SERVICE_TOPICS]).await);
+        let names = match read.await.flatten() {
+            Ok(lists) => lists.into_values().flatten().collect(),
+            Err(error) if error.retriable() => return Err(Cluster::Source.error(error)),
+            // Other brokers may not describe themselves. Headwater's refuse a user without rights
+            // on the cluster, and then hide these topics from an ACL on `*`.
+            Err(_) => Vec::new(),
+        };
+        self.service_topics.get_or_init(|| names);
+        Ok(())
+    }
+
+    /// Whether a topic is left out as the services' state, which has the connectors' passwords. Only
+    /// its exact name selects it, and only for a copy that cannot replace the target's own state.
+    fn withholds(&self, topic: &str) -> bool {
+        let is_named = || {
+            let mut entries =
+                self.config.properties.get("topics").into_iter().flat_map(|it| it.split(','));
+            entries.any(|entry| entry.trim().replace('\\', "") == topic)
+        };
+        let declared = self.service_topics.get().map_or(&[][..], Vec::as_slice);
+        let would_replace = self.naming.is_identity && topic.starts_with(SERVICE_TOPIC_PREFIX);
+        self.naming.is_service_state(topic, declared) && (would_replace || !is_named())
     }
 
     pub(crate) fn mirrors(&self, topic: &str) -> bool {
         let topics = &self.config.topics;
         let is_selected = topics.included.matches(topic) && !topics.excluded.matches(topic);
         let is_heartbeats = topics.includes_heartbeats && self.naming.is_heartbeats(topic);
-        (is_selected || is_heartbeats) && self.naming.may_mirror(topic)
+        (is_selected || is_heartbeats) && self.naming.may_mirror(topic) && !self.withholds(topic)
     }
 
     /// Returns the target cluster's partition to which the `source` partition is mirrored.
@@ -311,8 +353,13 @@ pub(crate) fn client_settings(properties: &Properties, cluster: Cluster, role: &
         "enable.auto.commit",
         "transactional.id",
     ];
-    let cluster = cluster.name();
     let mut settings = Properties::new();
+    if cluster == Cluster::Source && role == "consumer" {
+        // The target's consumers could not tell an aborted record from a committed one.
+        settings.insert("isolation.level".to_owned(), "read_committed".to_owned());
+    }
+
+    let cluster = cluster.name();
     for prefix in [format!("{cluster}.cluster."), format!("{role}."), format!("{cluster}.{role}.")]
     {
         let strip = |(name, value): (&String, &String)| {

@@ -15,6 +15,7 @@
 //! - A consumer that starts at a translated offset reads every mirrored record that its group had
 //!   not read in the source.
 //! - An offset sync is durable before the source offsets of its records are committed.
+//! - No pattern selects a topic with the state of Headwater's services.
 //! - Only the offset syncs topic is ever written in the source cluster.
 //!
 //! This crate does not depend on the Connect worker. Mirrored records are written by the worker's

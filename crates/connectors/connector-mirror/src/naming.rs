@@ -1,11 +1,12 @@
 //! The names of mirrored and internal topics (Kafka's `ReplicationPolicy`).
 
+use headwater_base::config::protection::entry_matches;
+
 use crate::settings::{FlowConfig, Policy};
 
 pub(crate) const HEARTBEATS_TOPIC: &str = "heartbeats";
-/// The name prefix of the internal topics of Headwater's services. They are not mirrored under
-/// unchanged names, which would overwrite the state of the target cluster's own services.
-const SERVICE_TOPIC_PREFIX: &str = "_headwater-";
+/// The prefix of the default names of the topics in which Headwater's services keep their state.
+pub(crate) const SERVICE_TOPIC_PREFIX: &str = "_headwater-";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Naming {
@@ -60,6 +61,16 @@ impl Naming {
         topic.rsplit(&self.separator).next() == Some(HEARTBEATS_TOPIC)
     }
 
+    /// Whether a topic has the state of Headwater's services, or is another mirror's copy of such a
+    /// topic. `declared` are the names and prefixes that the brokers list as the services'.
+    pub(crate) fn is_service_state(&self, topic: &str, declared: &[String]) -> bool {
+        let originals = [self.separator.as_str(), "."].into_iter().flat_map(|separator| {
+            topic.match_indices(separator).map(|(index, found)| &topic[index + found.len()..])
+        });
+        declared.iter().any(|entry| entry_matches(entry, topic))
+            || originals.chain([topic]).any(|name| name.starts_with(SERVICE_TOPIC_PREFIX))
+    }
+
     /// Whether a topic may be mirrored: false for internal topics, and for topics that came from
     /// the target cluster.
     pub(crate) fn may_mirror(&self, topic: &str) -> bool {
@@ -69,8 +80,7 @@ impl Naming {
         let is_internal = stem
             .is_some_and(|stem| stem.starts_with("mm2") || stem.ends_with(&checkpoints))
             || topic.starts_with("__")
-            || topic.starts_with('.')
-            || (self.is_identity && topic.starts_with(SERVICE_TOPIC_PREFIX));
+            || topic.starts_with('.');
         let is_cycle = self.has_aliases(topic)
             && topic.match_indices(&self.separator).any(|(index, _)| {
                 topic[..index].rsplit(&self.separator).next() == Some(&self.target_alias)
@@ -113,12 +123,9 @@ mod tests {
     }
 
     #[test]
-    fn the_identity_policy_renames_only_heartbeats_and_spares_the_services_topics() {
+    fn the_identity_policy_renames_only_heartbeats() {
         let it = naming("replication.policy.class", &Policy::Identity.to_string());
         assert_eq!([it.remote("t"), it.remote("heartbeats")], ["t", "a.heartbeats"]);
-        assert_eq!(
-            ["b.t", "b.heartbeats", "_headwater-connect-offsets"].map(|topic| it.may_mirror(topic)),
-            [true, false, false]
-        );
+        assert_eq!(["b.t", "b.heartbeats"].map(|topic| it.may_mirror(topic)), [true, false]);
     }
 }

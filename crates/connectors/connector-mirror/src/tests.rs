@@ -21,7 +21,6 @@ fn settings(servers: &str) -> Properties {
         ("source.cluster.alias", "a"),
         ("source.cluster.bootstrap.servers", servers),
         ("target.cluster.bootstrap.servers", servers),
-        ("source.consumer.isolation.level", "read_committed"),
         ("source.consumer.fetch.max.wait.ms", "20"),
         ("topics", "items"),
     ])
@@ -155,4 +154,61 @@ async fn a_record_that_returns_after_each_copy_is_a_gap_unlike_a_backlog_of_equa
     let kinds = Vec::from_iter(context.open_gaps().into_iter().map(|it| it.gap.kind));
     assert_eq!(kinds, ["mirror-loop"]);
     assert_eq!(context.report().gauges["looping_partitions"], 1);
+}
+
+/// The topics of the only task of a mirror with these settings beside the required ones.
+async fn selected(broker: &TestBroker, more: &[(&str, &str)]) -> String {
+    let mut given = settings(broker.bootstrap_servers());
+    given.remove("topics");
+    given.extend(more.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+
+    let context = Context::new("c", 0, FileAccess::Unrestricted);
+    let tasks = MirrorSource.task_configs(&given, 1, &context).await.expect("tasks");
+    tasks[0][crate::settings::ASSIGNED_PARTITIONS].clone()
+}
+
+#[tokio::test]
+async fn only_its_exact_name_selects_a_topic_of_the_services() {
+    let topics = ["items", "_headwater-connect-configs", "old._headwater-connect-configs", "mine"];
+    let builder = TestBroker::builder().set("headwater.acl.services.topics", "mine");
+    let broker = topics.into_iter().fold(builder, |it, name| it.topic(name, 1)).start();
+    let broker = broker.expect("a broker");
+
+    assert_eq!(selected(&broker, &[]).await, "items-0");
+    assert_eq!(selected(&broker, &[("topics", "_head.*, m.ne, items")]).await, "items-0");
+    assert_eq!(
+        selected(&broker, &[("topics", "_headwater-connect-configs, mine")]).await,
+        "_headwater-connect-configs-0,mine-0"
+    );
+}
+
+#[tokio::test]
+async fn an_aborted_record_is_copied_only_on_request() {
+    let builder = TestBroker::builder().topic("items", 1);
+    let broker = builder.start().expect("a broker");
+    let producer =
+        SharedProducer::builder(broker.bootstrap_servers()).build_transactional("debits");
+    let mut producer = producer.await.expect("a producer");
+    let transaction = producer.begin().await.expect("a transaction");
+    transaction.send(headwater_client::Record::new("items", "aborted")).await.expect("written");
+    transaction.abort().await.expect("aborted");
+    produce(&broker, "items", 1).await;
+
+    for (level, expected) in [(None, "same"), (Some("read_uncommitted"), "aborted")] {
+        let context = Context::new("c", 0, FileAccess::Unrestricted);
+        let mut given = settings(broker.bootstrap_servers());
+        given.extend(level.map(|it| ("consumer.isolation.level".to_owned(), it.to_owned())));
+        assert_eq!(MirrorSource.supports_exactly_once(&given), level.is_none());
+
+        given
+            .extend(MirrorSource.task_configs(&given, 1, &context).await.expect("tasks").remove(0));
+        let mut task =
+            MirrorSource.start(&given, &SourceOffsets::new(), context).await.expect("a task");
+        let first = loop {
+            if let Some(first) = task.poll().await.expect("a poll").records.into_iter().next() {
+                break first;
+            }
+        };
+        assert!(matches!(&first.value.value, Value::Bytes(it) if it[..] == *expected.as_bytes()));
+    }
 }

@@ -43,9 +43,8 @@ pub fn run_exact_mirror(
     let request = Request { source, target, settings };
 
     headwater_client::run(async |runtime| {
-        let selection =
-            request.connectors().await.and_then(|[connector, _]| Selection::new(&connector));
-        let selection = selection.map_err(Failure::of)?;
+        let [connector, _] = request.connectors().await.map_err(Failure::of)?;
+        let selection = Selection::new(&connector).await.map_err(Failure::of)?;
         let options = MirrorOptions {
             has_topic: &|name| selection.has_topic(name),
             has_group: &|id| selection.has_group(id),

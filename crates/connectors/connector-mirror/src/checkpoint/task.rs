@@ -86,6 +86,7 @@ impl CheckpointTask {
     pub(super) async fn start(config: CheckpointConfig, context: &Context) -> Result<Self> {
         let flow = Flow::new(&config.flow, context);
         let admins = Admins::new(&flow)?;
+        flow.find_service_topics(&admins.source).await?;
         let emitted =
             std::mem::take(&mut *Checkpoints::open(&flow, &config.replicas).await?.state());
         let groups = translated_groups(&flow, &config.groups, &admins).await?;

@@ -128,10 +128,11 @@ impl Selection {
     /// connector.
     ///
     /// # Errors
-    /// A setting is invalid.
-    pub fn new(connector: &Properties) -> Result<Self> {
+    /// A setting is invalid, or the source does not respond.
+    pub async fn new(connector: &Properties) -> Result<Self> {
         let config = CheckpointConfig::declaration().parse(connector)?;
         let flow = Flow::new(&config.flow, &context());
+        flow.find_service_topics(&flow.admin(Cluster::Source)?).await?;
         Ok(Self { groups: config.groups, flow })
     }
 

@@ -137,10 +137,7 @@ impl Monitor {
     }
 
     async fn status(&mut self, stored: &SourceOffsets) -> Result<Status> {
-        let topics = topics::list(&self.flow, self.admins.of(Cluster::Source), |name| {
-            self.flow.mirrors(name)
-        })
-        .await?;
+        let topics = topics::mirrored(&self.flow, &self.admins).await?;
         if self.notes_timer.take() || !self.settings.retention.keys().eq(topics.keys()) {
             self.refresh_notes(&topics).await?;
         }

@@ -129,7 +129,7 @@ fn difference(source: &Entry, target: &[Entry]) -> Option<Difference> {
 pub async fn apply_settings(connector: &Properties) -> Result<Outcome> {
     let flow = checkpoint::flow(connector, &context())?;
     let admins = Admins::new(&flow)?;
-    let topics = topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
+    let topics = topics::mirrored(&flow, &admins).await?;
     let copies = topics::list_copies(&flow, &admins, topics.keys()).await?;
 
     let mut outcome = Outcome::for_topics(&flow, &topics, &copies);

@@ -32,7 +32,7 @@ pub async fn verify(connector: &Properties) -> Result<Outcome> {
         admins.refuse_same_cluster().await?;
     }
 
-    let topics = topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
+    let topics = topics::mirrored(&flow, &admins).await?;
     let copies = topics::list_copies(&flow, &admins, topics.keys()).await?;
     let retention = Comparison::read(&flow, &admins, &topics).await?.retention;
     let sources = topics::extents(&flow, admins.of(Cluster::Source), &topics).await?;

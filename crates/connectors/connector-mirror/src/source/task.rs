@@ -82,8 +82,7 @@ impl MirrorTask {
 
         let flow = Arc::new(Flow::new(&config.flow, context));
         let admins = &Arc::new(Admins::new(&flow)?);
-        let existing =
-            topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
+        let existing = topics::mirrored(&flow, admins).await?;
         partitions.retain(|it| existing.contains_key(&it.topic));
 
         let state =

@@ -63,6 +63,12 @@ impl Topic {
     }
 }
 
+/// Lists the source's topics that are mirrored, keyed by name.
+pub(crate) async fn mirrored(flow: &Flow, admins: &Admins) -> Result<BTreeMap<String, Topic>> {
+    flow.find_service_topics(&admins.source).await?;
+    list(flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await
+}
+
 /// Lists a cluster's topics that pass the filter `accepts`, keyed by name.
 pub(crate) async fn list(
     flow: &Flow,
@@ -134,7 +140,7 @@ pub(super) async fn prepare_target(
     config: &SourceConfig,
     admins: &Admins,
 ) -> Result<Vec<Topic>> {
-    let topics = list(flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
+    let topics = mirrored(flow, admins).await?;
     let topics = BTreeMap::from_iter(
         topics.into_values().map(|topic| (flow.naming.remote(&topic.name), topic)),
     );
