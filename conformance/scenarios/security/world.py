@@ -124,6 +124,7 @@ class Node(Process):
                 "sasl.jaas.config": f"{OAUTH}.OAuthBearerLoginModule required;",
                 "sasl.server.callback.handler.class": f"{OAUTH}.OAuthBearerValidatorCallbackHandler",
                 "sasl.oauthbearer.jwks.endpoint.url": f"file:{world.provider.file}",
+                "sasl.oauthbearer.allow.unverified.issuer": "true",
                 "sasl.oauthbearer.sub.claim.name": "name", "connections.max.reauth.ms": "600000",
             }),
             **prefixed("unsigned.oauthbearer", {

@@ -1,4 +1,6 @@
 //! AlterUserScramCredentials, key 51 (`ScramControlManager.alterCredentials`).
+//!
+//! Unlike in Kafka, deleting a user's last credential also removes the user's delegation tokens.
 
 use headwater_base::ErrorCode;
 use headwater_base::config::node::SaslMechanism;
@@ -76,8 +78,12 @@ impl Controller {
             error_message: None,
         };
 
+        let mut deleted_users = Vec::new();
         for change in users.in_order(|change| matches!(change, Change::Delete(_))) {
             let Change::Delete(deletion) = change else { continue };
+            if self.is_last_credential(deletion) {
+                deleted_users.push(deletion.name.as_str());
+            }
             response.results.push(done(&deletion.name));
             let name = deletion.name.clone();
             let mechanism = deletion.mechanism;
@@ -107,7 +113,21 @@ impl Controller {
             });
         }
 
-        Decision::atomic(records, response)
+        let tokens = self.remove_tokens_of(&deleted_users);
+        if tokens.is_empty() {
+            return Decision::atomic(records, response);
+        }
+        // The tokens may not fit into one batch. They go first, so that none outlives its user.
+        Decision::records([tokens, records].concat(), response)
+    }
+
+    fn is_last_credential(&self, deletion: &ScramCredentialDeletion) -> bool {
+        let mechanisms = [SaslMechanism::ScramSha256, SaslMechanism::ScramSha512];
+        let mut others = mechanisms
+            .into_iter()
+            .filter_map(SaslMechanism::scram_type)
+            .filter(|mechanism| *mechanism != deletion.mechanism);
+        others.all(|mechanism| self.state.image.scram.of(mechanism, &deletion.name).is_none())
     }
 
     fn check_level(&self) -> Result<(), ApiError> {

@@ -122,6 +122,17 @@ impl Controller {
         Decision::records(records, removed)
     }
 
+    /// The records that remove the tokens whose secrets these users have had.
+    pub(crate) fn remove_tokens_of(&self, users: &[&str]) -> Vec<MetadataRecord> {
+        let is_listed =
+            |principal: &str| principal.strip_prefix("User:").is_some_and(|it| users.contains(&it));
+        let tokens = self.state.image.tokens.iter();
+        tokens
+            .filter(|token| is_listed(&token.owner) || is_listed(&token.requester))
+            .map(|token| removal(token))
+            .collect()
+    }
+
     fn token_key(&self) -> Result<SecretKey, ErrorCode> {
         match self.config().node_value("delegation.token.secret.key") {
             Value::Text(key) if !key.is_empty() => Ok(SecretKey(key)),

@@ -9,8 +9,8 @@ use headwater_metadata::scram::ScramCredential;
 use headwater_metadata::tokens::DelegationTokenRecord;
 use subtle::ConstantTimeEq as _;
 
-use crate::Authenticated;
 use crate::scram::{self, MIN_ITERATIONS};
+use crate::{Authenticated, StoredCredential};
 
 /// `delegation.token.secret.key`.
 pub struct SecretKey(pub String);
@@ -53,9 +53,7 @@ pub fn has_expired(token: &DelegationTokenRecord, wall_clock_ms: i64) -> bool {
 #[must_use]
 pub fn holder(token: &DelegationTokenRecord) -> Option<Authenticated> {
     let user = Principal::parse(&token.owner)?.name.into_owned();
-    Some(Authenticated {
-        user,
-        expires_ms: Some(token.expiration_timestamp),
-        by_delegation_token: true,
-    })
+    let expires_ms = token.expiration_timestamp;
+    let credential = StoredCredential::Token { id: token.token_id.clone(), expires_ms };
+    Some(Authenticated { user, expires_ms: Some(expires_ms), credential: Some(credential) })
 }

@@ -7,7 +7,7 @@ use headwater_base::config::node::SaslMechanism;
 use headwater_metadata::scram::ScramCredential;
 
 use crate::bearer::{self, InvalidToken};
-use crate::{plain, scram};
+use crate::{StoredCredential, plain, scram};
 
 /// The server's credential store.
 pub trait Credentials {
@@ -42,13 +42,25 @@ pub struct Authenticated {
     pub user: String,
     /// The credential's expiry time, in milliseconds since 1970.
     pub expires_ms: Option<i64>,
-    /// Whether the credential is a delegation token.
-    pub by_delegation_token: bool,
+    /// The credential, if the cluster stores it.
+    pub credential: Option<StoredCredential>,
 }
 
 impl Authenticated {
-    pub(crate) fn by_password(user: String) -> Self {
-        Self { user, expires_ms: None, by_delegation_token: false }
+    fn by_plain(user: String) -> Self {
+        let credential = Some(StoredCredential::Plain { user: user.clone() });
+        Self { user, expires_ms: None, credential }
+    }
+
+    pub(crate) fn by_scram(mechanism: SaslMechanism, user: String) -> Self {
+        let stored = |mechanism| StoredCredential::Scram { mechanism, user: user.clone() };
+        Self { credential: mechanism.scram_type().map(stored), user, expires_ms: None }
+    }
+
+    /// Whether the credential is a delegation token.
+    #[must_use]
+    pub fn is_by_delegation_token(&self) -> bool {
+        matches!(self.credential, Some(StoredCredential::Token { .. }))
     }
 }
 
@@ -172,7 +184,7 @@ impl Exchange {
     ) -> Result<Step, Refusal> {
         match (std::mem::replace(&mut self.state, State::Over), self.mechanism) {
             (State::First, SaslMechanism::Plain) => {
-                let client = Authenticated::by_password(plain::check(message, credentials)?);
+                let client = Authenticated::by_plain(plain::check(message, credentials)?);
                 Ok(Step::Complete { answer: Vec::new(), client })
             }
             (State::First, SaslMechanism::OAuthBearer) => {

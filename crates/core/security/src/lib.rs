@@ -24,6 +24,7 @@ mod kerberos_rules;
 mod plain;
 mod principal_rules;
 pub mod scram;
+mod stored_credential;
 
 pub use headwater_login::{base64, gssapi};
 
@@ -31,3 +32,4 @@ pub use exchange::{Authenticated, Credentials, Exchange, Refusal, Step, quoted};
 pub use kerberos_rules::{KerberosRules, UnmappedPrincipal};
 pub use plain::is_same_secret;
 pub use principal_rules::{InvalidReplacement, InvalidRule, PrincipalRules};
+pub use stored_credential::StoredCredential;

@@ -77,7 +77,7 @@ impl Challenge {
         } else {
             credentials
                 .scram(mechanism, &user)
-                .map(|it| (it, Authenticated::by_password(user.clone())))
+                .map(|it| (it, Authenticated::by_scram(mechanism, user.clone())))
                 .unzip()
         };
         if found.as_ref().is_some_and(|it| it.iterations < MIN_ITERATIONS) {

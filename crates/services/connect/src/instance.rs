@@ -1,6 +1,8 @@
 //! The Connect worker that serves the REST API. It is started by the first request that changes
 //! something, or as soon as its config topic exists.
 
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -189,7 +191,7 @@ impl Instance {
         if let FileAccess::Restricted { allowed, .. } = &self.config.files
             && let Some(directory) =
                 allowed.first().filter(|_| self.config.settings.is_null("allowed.paths"))
-            && let Err(error) = std::fs::create_dir_all(directory)
+            && let Err(error) = DirBuilder::new().recursive(true).mode(0o770).create(directory)
         {
             tracing::warn!(
                 directory = %directory.display(), %error, "cannot create the connectors' directory"

@@ -26,6 +26,9 @@ const MAX_CACHED: usize = 256;
 /// wrong passwords cannot exhaust its connections.
 const MAX_CHECKS: usize = 16;
 
+/// How often the broker connection of a cached user with a password is tested.
+const DELETION_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
 /// The authentication cache's key: the SHA-256 of the `Authorization` header. Hashing prevents
 /// lookup timing from leaking the password.
 type Key = [u8; 32];
@@ -46,7 +49,7 @@ impl Cache {
             .map(|(caller, _)| caller.clone())
     }
 
-    fn insert(self: &Arc<Self>, key: Key, caller: Caller, lifetime: Duration) {
+    fn insert(self: &Arc<Self>, key: Key, caller: Caller, lifetime: Duration, has_password: bool) {
         let expiry = Instant::now() + lifetime;
         let mut entries = self.entries();
         if entries.len() >= MAX_CACHED
@@ -60,9 +63,28 @@ impl Cache {
         // further request arrives.
         let cache = Arc::clone(self);
         tokio::spawn(async move {
+            if has_password {
+                let _ = tokio::time::timeout_at(expiry, cache.evict_if_deleted(&key, expiry)).await;
+            }
             tokio::time::sleep_until(expiry).await;
             cache.entries().retain(|_, (_, own)| *own > expiry);
         });
+    }
+
+    /// Evicts the entry with this expiry as soon as its user is deleted. The brokers then close the
+    /// caller's connection, and refuse a new one.
+    async fn evict_if_deleted(&self, key: &Key, expiry: Instant) {
+        loop {
+            tokio::time::sleep(DELETION_CHECK_INTERVAL).await;
+            let entry = self.entries().get(key).filter(|(_, own)| *own == expiry).cloned();
+            let Some((caller, _)) = entry else { return };
+
+            let outcome = async { caller.clients().admin()?.describe_cluster().await }.await;
+            if outcome.is_err_and(|error| error.is(ErrorCode::SaslAuthenticationFailed)) {
+                self.entries().remove(key);
+                return;
+            }
+        }
     }
 }
 
@@ -120,13 +142,14 @@ impl Authenticator {
         if let Some(caller) = self.cache.get(&key) {
             return Ok(caller);
         }
+        let has_password = matches!(presented, HeaderCredentials::Basic { .. });
         let (caller, lifetime) = match presented {
             HeaderCredentials::Basic { user, password } => {
                 (self.check_password(&user, &password).await?, self.cache_time)
             }
             HeaderCredentials::Bearer(token) => self.check_token(token).await?,
         };
-        self.cache.insert(key, caller.clone(), lifetime);
+        self.cache.insert(key, caller.clone(), lifetime, has_password);
         Ok(caller)
     }
 
@@ -292,13 +315,18 @@ mod tests {
         let caller = Caller::authenticated("a", Clients::new(&base, "test"));
         let key = |index: usize| Key::from(Sha256::digest(index.to_be_bytes()));
         let cache = Arc::<Cache>::default();
-        cache.insert(key(0), caller.clone(), Duration::ZERO);
+        cache.insert(key(0), caller.clone(), Duration::ZERO, false);
         assert!(cache.get(&key(0)).is_none());
         while !cache.entries().is_empty() {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         for index in 0..=MAX_CACHED {
-            cache.insert(key(index), caller.clone(), Duration::from_secs(3_600 + index as u64));
+            cache.insert(
+                key(index),
+                caller.clone(),
+                Duration::from_secs(3_600 + index as u64),
+                false,
+            );
         }
         assert_eq!(cache.entries().len(), MAX_CACHED);
         assert!(cache.get(&key(0)).is_none() && cache.get(&key(1)).is_some());

@@ -21,6 +21,7 @@
 
 pub mod backup;
 pub mod balance;
+pub mod broker_lists;
 pub mod delete_protection;
 pub mod doctor;
 mod error;

@@ -106,10 +106,8 @@ impl Authorizer {
         }
     }
 
-    pub(crate) fn protects(&self, resource: Resource<'_>) -> bool {
-        matches!(
-            self, Self::Acls(acls) if acls.node.protects(resource)
-        )
+    pub(crate) fn protects(&self, client: Client<'_>, resource: Resource<'_>) -> bool {
+        matches!(self, Self::Acls(acls) if acls.node.protects(acls.member(client), resource))
     }
 
     /// Whether a wildcard (`*`) topic ACL is enough to describe this existing protected topic by
@@ -123,7 +121,7 @@ impl Authorizer {
     ) -> bool {
         let Self::Acls(acls) = self else { return false };
         let resource = Resource::Topic(topic);
-        if !self.protects(resource)
+        if !self.protects(client, resource)
             || !acls.allows(client, AclOperation::Describe, Resource::Cluster, false)
         {
             return false;
@@ -215,7 +213,7 @@ impl AclAuthorizer {
         );
 
         if is_told && !rule.allows() {
-            node.record_denial(client, operation, resource, rule);
+            node.record_denial(self.member(client), operation, resource, rule);
             if let Some(audit) = &self.audit {
                 let event = Event::new(Category::Denial, Outcome::Denied, operation.name())
                     .principal(client.principal.to_string())
@@ -251,11 +249,10 @@ impl NodeRules {
         }
     }
 
-    fn protects(&self, resource: Resource<'_>) -> bool {
+    fn protects(&self, member: Member<'_>, resource: Resource<'_>) -> bool {
         let image = self.quorum.image();
-        self.protected
-            .for_resource(&image.configs, resource)
-            .contains(resource.kind(), resource.name())
+        let protected = self.protected.for_resource(&image.configs, resource);
+        self.rules.protects(protected, &image.acls, member, resource)
     }
 
     fn into_authorizer(self, audit: Option<Arc<AuditLog>>) -> Authorizer {
@@ -268,7 +265,7 @@ impl NodeRules {
 
     fn record_denial(
         &self,
-        client: Client<'_>,
+        member @ Member { client, .. }: Member<'_>,
         operation: AclOperation,
         resource: Resource<'_>,
         rule: Rule<'_>,
@@ -280,10 +277,11 @@ impl NodeRules {
             resource: format!("{} {}", resource.kind(), resource.name()),
         };
         let cause = || match rule {
-            Rule::NoMatchingAcl if self.protects(resource) => {
+            Rule::NoMatchingAcl if self.protects(member, resource) => {
                 format!(
                     "{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.* \
-                     or headwater.acl.protect.shared.names"
+                     or headwater.acl.protect.shared.names, and covers the services' state only \
+                     for headwater.acl.services.principals"
                 )
             }
             _ => rule.to_string(),

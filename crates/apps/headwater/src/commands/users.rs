@@ -51,7 +51,7 @@ enum UsersCommand {
     Create(NewPassword),
     /// Give a user a new password.
     Password(NewPassword),
-    /// Delete users. Their ACLs and their open Kafka connections stay.
+    /// Delete users, with their delegation tokens and open connections. Their ACLs stay.
     Delete {
         #[arg(required = true)]
         names: Vec<String>,

@@ -89,6 +89,9 @@ pub type PostStartTask = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Res
 /// second signal skips the clean shutdown.
 pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
     install_panic_policy();
+    let config = crate::security_profile::name_services(config, ready.services.as_ref())?;
+    crate::data_directory::close_directories_of(&config);
+    ready.services.iter().for_each(Plan::close_directories);
     if let Some(file) = &ready.port_file {
         PortFile::clear(file)?;
     }

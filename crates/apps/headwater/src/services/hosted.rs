@@ -116,6 +116,7 @@ pub fn run(
     if let Some(directory) = directory(listeners.port()) {
         plan.set_default(DIRECTORY, directory);
     }
+    plan.close_directories();
     Ok(headwater_host::run_until_signal(&read(&plan, names)?, listeners, ready)?)
 }
 

@@ -105,6 +105,15 @@ impl Plan {
         }
     }
 
+    /// Closes the services' directories to other accounts. One that the user has named may be shared
+    /// with other programs, and the state in it is private anyway.
+    pub fn close_directories(&self) {
+        let directories = [DIRECTORY, FILES_PARENT].into_iter().filter_map(|key| self.get(key));
+        for directory in directories.filter(|it| it.ends_with(".services")) {
+            crate::data_directory::close_to_others(Path::new(directory));
+        }
+    }
+
     /// Validates the services' configuration, and returns it if the services should run alongside
     /// this node.
     pub fn beside(mut self, node: &NodeConfig, demand: Demand) -> Result<Option<Self>, Failure> {

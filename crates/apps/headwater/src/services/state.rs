@@ -7,12 +7,13 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use headwater_base::acl::AclResourceType::{self, Group, Topic, TransactionalId};
-use headwater_base::config::protection::shared_names;
+use headwater_base::config::protection::{SERVICE_GROUPS, SERVICE_TOPICS, shared_names};
 use headwater_client::config::Properties;
 use headwater_security::acl::{NameList, ProtectedResources};
 
 /// The setting that names the registry's topic.
 pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
+const REGISTRY_GROUP: &str = "headwater.registry.schema.registry.group.id";
 
 /// A service setting, and the topic, group and transactional id names derived from it. In a name
 /// template, `{}` is the setting's value, and a trailing `*` marks a prefix.
@@ -25,7 +26,7 @@ pub(super) struct Row {
 #[rustfmt::skip]
 pub(super) const ROWS: &[Row] = &[
     Row { setting: SCHEMAS_TOPIC, default: Some("_schemas"), names: &[(Topic, "{}"), (TransactionalId, "headwater-registry-{}")] },
-    Row { setting: "headwater.registry.schema.registry.group.id", default: Some("schema-registry"), names: &[(Group, "{}")] },
+    Row { setting: REGISTRY_GROUP, default: Some("schema-registry"), names: &[(Group, "{}")] },
     Row { setting: "headwater.connect.config.storage.topic", default: Some("_headwater-connect-configs"), names: &[(Topic, "{}"), (Topic, "{}-java"), (Topic, "{}-iceberg")] },
     Row { setting: "headwater.connect.status.storage.topic", default: Some("_headwater-connect-status"), names: &[(Topic, "{}"), (Topic, "{}-java")] },
     Row { setting: "headwater.connect.offset.storage.topic", default: Some("_headwater-connect-offsets"), names: &[(Topic, "{}")] },
@@ -57,14 +58,30 @@ impl Row {
     }
 }
 
-/// Adds the names of the services' internal topics, groups and transactional ids to a node's
-/// `headwater.acl.protected.*` settings, except the [`shared_names`].
+/// The names of the services' resources of one kind, except the [`shared_names`].
+fn own_names(kind: AclResourceType, settings: &Properties) -> String {
+    let mut names: Vec<String> = ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
+    names.retain(|name| !shared_names(kind).contains(&name.as_str()));
+    names.join(",")
+}
+
+/// Adds the services' own names to a node's `headwater.acl.protected.*` settings.
 pub fn protect(settings: &Properties, node: &mut Properties) {
     for (kind, setting) in ProtectedResources::SETTINGS {
-        let mut names: Vec<String> =
-            ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
-        names.retain(|name| !shared_names(kind).contains(&name.as_str()));
-        add_names(node, setting, &names.join(","));
+        add_names(node, setting, &own_names(kind, settings));
+    }
+}
+
+/// Lists the services' own topics and groups in a node's settings, for its authorizer and for
+/// mirrors and backups.
+pub fn declare(node: &mut Properties) {
+    // Other registries share a topic of schemas under any name, and a mirror must copy it.
+    let mut settings = node.clone();
+    settings.remove(SCHEMAS_TOPIC);
+    settings.remove(REGISTRY_GROUP);
+
+    for (kind, setting) in [(Topic, SERVICE_TOPICS), (Group, SERVICE_GROUPS)] {
+        add_names(node, setting, &own_names(kind, &settings));
     }
 }
 

@@ -16,6 +16,8 @@ mod controller_port;
 mod copies;
 mod cordons;
 #[cfg(feature = "services")]
+mod default_protection;
+#[cfg(feature = "services")]
 mod demo;
 mod differential;
 mod everyday;

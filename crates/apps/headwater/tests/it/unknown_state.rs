@@ -115,10 +115,12 @@ fn the_doctor_finds_state_topics_that_a_wildcard_acl_exposes() {
              super.users=User:ANONYMOUS --override \
              authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     user.ok("topics create _headwater-connect-configs");
+    let allow = format!("kafka-acls {SERVER} --add --allow-principal User:ann --topic *");
+    user.ok(&format!("{allow} --operation Read"));
     assert_eq!(user.ok("doctor --interval-s 0"), "No findings.\n");
-    user.ok(&format!(
-        "kafka-acls {SERVER} --add --allow-principal User:ann --operation Read --topic *"
-    ));
+
+    // A node without services takes a principal with both rights for theirs.
+    user.ok(&format!("{allow} --operation Write"));
     let findings = user
         .until("doctor --interval-s 0", "User:ann can read or write _headwater-connect-configs");
     user.ok(findings.lines().map(str::trim).find(|line| line.starts_with("kafka-acls")).unwrap());

@@ -3,13 +3,19 @@
 //!
 //! The services store passwords in their internal topics, and execute the contents of those topics
 //! as a super user. A wildcard ACL meant for user data must not grant access to them.
+//!
+//! The services' own names are protected even without a security profile. The services may then
+//! depend on a wildcard ACL themselves, so Kafka's rules still apply to their principal.
 
 use headwater_base::acl::{
     AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType, WILDCARD,
 };
 use headwater_base::config::node::NodeConfig;
-use headwater_base::config::protection::{PROTECT_SHARED_NAMES, shared_names};
-use headwater_base::{NodeId, Resource};
+use headwater_base::config::protection::{
+    PROTECT_SHARED_NAMES, SERVICE_GROUPS, SERVICE_PRINCIPALS, SERVICE_TOPICS, entry_matches,
+    shared_names,
+};
+use headwater_base::{NodeId, Principal, Resource};
 use headwater_metadata::acls::AclsImage;
 use headwater_metadata::{ConfigResource, ConfigsImage};
 
@@ -36,15 +42,68 @@ impl NameList {
     /// `*`.
     #[must_use]
     pub fn contains(&self, name: &str) -> bool {
-        self.0
-            .iter()
-            .any(|entry| entry.strip_suffix('*').map_or(entry == name, |it| name.starts_with(it)))
+        self.0.iter().any(|entry| entry_matches(entry, name))
     }
 }
 
-/// The resources that the settings `headwater.acl.protected.*` name.
+/// The services' own topics and groups, and their principals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ProtectedResources(Vec<(AclResourceType, NameList)>);
+struct ServiceState {
+    topics: NameList,
+    groups: NameList,
+    principals: Vec<Principal>,
+}
+
+impl ServiceState {
+    fn read<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Self {
+        let text = |setting| value(setting).unwrap_or_default();
+        let principals = text(SERVICE_PRINCIPALS).split(';').map(str::trim);
+        Self {
+            topics: NameList::parse(text(SERVICE_TOPICS)),
+            groups: NameList::parse(text(SERVICE_GROUPS)),
+            principals: principals.filter_map(Principal::parse).collect(),
+        }
+    }
+
+    fn contains(&self, kind: AclResourceType, name: &str) -> bool {
+        match kind {
+            AclResourceType::Topic => self.topics.contains(name),
+            AclResourceType::Group => self.groups.contains(name),
+            _ => false,
+        }
+    }
+
+    /// Whether the client is the services. If their principal is unknown, that is every client with
+    /// the rights that they cannot work without.
+    fn is_owned_by(
+        &self,
+        client: impl Identity,
+        kind: AclResourceType,
+        name: &str,
+        allows: impl Fn(AclOperation, &str) -> bool,
+    ) -> bool {
+        if !self.principals.is_empty() {
+            return self.principals.iter().any(|it| it.name == WILDCARD || client.is(it));
+        }
+
+        let keeps_state_in = |topic: &str| {
+            [AclOperation::Read, AclOperation::Write]
+                .into_iter()
+                .all(|operation| allows(operation, topic))
+        };
+        match kind {
+            AclResourceType::Topic => keeps_state_in(name),
+            _ => self.topics.0.iter().any(|entry| keeps_state_in(entry.trim_end_matches('*'))),
+        }
+    }
+}
+
+/// The resources that the settings `headwater.acl.protected.*` and `headwater.acl.services.*` name.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ProtectedResources {
+    listed: Vec<(AclResourceType, NameList)>,
+    services: ServiceState,
+}
 
 impl ProtectedResources {
     /// The setting that lists the protected resources of each resource type.
@@ -59,7 +118,10 @@ impl ProtectedResources {
     #[must_use]
     pub fn read<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Self {
         let list = |(kind, setting)| Some((kind, NameList::parse(value(setting)?)));
-        let listed = Self(Self::SETTINGS.into_iter().filter_map(list).collect());
+        let listed = Self {
+            listed: Self::SETTINGS.into_iter().filter_map(list).collect(),
+            services: ServiceState::read(&value),
+        };
         if value(PROTECT_SHARED_NAMES).is_some_and(is_true) {
             listed.with_shared_names()
         } else {
@@ -69,7 +131,7 @@ impl ProtectedResources {
 
     fn with_shared_names(mut self) -> Self {
         for (kind, _) in Self::SETTINGS {
-            self.0.push((kind, NameList::parse(&shared_names(kind).join(","))));
+            self.listed.push((kind, NameList::parse(&shared_names(kind).join(","))));
         }
         self
     }
@@ -80,11 +142,26 @@ impl ProtectedResources {
         Self::read(|setting| config.file_texts().get(setting).map(String::as_str))
     }
 
-    /// Whether a resource is protected. The audit topic always is.
+    /// Whether a resource is protected from everyone but super users. The audit topic always is.
     #[must_use]
     pub fn contains(&self, kind: AclResourceType, name: &str) -> bool {
         kind == AclResourceType::Topic && name == headwater_audit::TOPIC
-            || self.0.iter().any(|(listed, names)| *listed == kind && names.contains(name))
+            || self.listed.iter().any(|(listed, names)| *listed == kind && names.contains(name))
+    }
+
+    /// Whether this client needs an ACL with the name of a resource, or a prefix of it. `allows`
+    /// decides an operation on a topic by Kafka's rules.
+    #[must_use]
+    pub fn applies_to(
+        &self,
+        client: impl Identity,
+        kind: AclResourceType,
+        name: &str,
+        allows: impl Fn(AclOperation, &str) -> bool,
+    ) -> bool {
+        self.contains(kind, name)
+            || self.services.contains(kind, name)
+                && !self.services.is_owned_by(client, kind, name, allows)
     }
 }
 
@@ -156,11 +233,25 @@ impl StandardAuthorizer {
         operation: AclOperation,
         resource: Resource<'_>,
     ) -> Rule<'a> {
-        if protected.contains(resource.kind(), resource.name()) {
+        if self.protects(protected, acls, client, resource) {
             self.authorize_protected_by(matching(acls, resource), client, operation)
         } else {
             self.authorize(acls, client, operation, resource)
         }
+    }
+
+    /// [`ProtectedResources::applies_to`] with these ACLs.
+    #[must_use]
+    pub fn protects(
+        &self,
+        protected: &ProtectedResources,
+        acls: &AclsImage,
+        client: impl Identity,
+        resource: Resource<'_>,
+    ) -> bool {
+        protected.applies_to(client, resource.kind(), resource.name(), |operation, topic| {
+            self.authorize(acls, client, operation, Resource::Topic(topic)).allows()
+        })
     }
 
     /// Authorizes an operation on a protected resource like [`Self::authorize_by`], except that a

@@ -274,3 +274,58 @@ fn a_protected_resource_needs_an_acl_that_names_it() {
         assert!(allows(Resource::Group("_schemas")));
     }
 }
+
+#[test]
+fn a_wildcard_covers_the_state_of_the_services_only_for_their_principal() {
+    use AclOperation::{All, Read, Write};
+
+    let ann = Principal::user("ann".to_owned());
+    let acl = |resource_type, operation| AclBinding {
+        pattern: ResourcePattern {
+            resource_type,
+            name: "*".into(),
+            pattern_type: PatternType::Literal,
+        },
+        entry: AccessControlEntry {
+            principal: ann.to_string(),
+            host: "*".to_owned(),
+            operation,
+            permission_type: AclPermissionType::Allow,
+        },
+    };
+
+    for (principals, operation, is_allowed) in [
+        ("", Read, false),
+        ("", Write, false),
+        ("", All, true),
+        ("User:services", All, false),
+        ("User:services; User:ann", All, true),
+        ("User:*", Read, true),
+    ] {
+        let protected =
+            ProtectedResources::read(|name| match name.strip_prefix("headwater.acl.")? {
+                "services.topics" | "services.groups" => Some("_sql-*"),
+                "services.principals" => Some(principals),
+                "protected.topics" => Some("_sql-secret"),
+                _ => None,
+            });
+        let image =
+            image(&[acl(AclResourceType::Topic, operation), acl(AclResourceType::Group, All)]);
+        let client = Client { principal: &ann, host: "10.0.0.1" };
+        let allows = |resource| {
+            StandardAuthorizer::default()
+                .authorize_protecting(
+                    &protected,
+                    &image.acls,
+                    client,
+                    AclOperation::Describe,
+                    resource,
+                )
+                .allows()
+        };
+
+        let state = [Resource::Topic("_sql-catalog"), Resource::Group("_sql-query")];
+        assert_eq!(state.map(allows), [is_allowed; 2], "{principals} {operation}");
+        assert!(allows(Resource::Topic("orders")) && !allows(Resource::Topic("_sql-secret")));
+    }
+}

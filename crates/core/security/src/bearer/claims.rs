@@ -109,9 +109,5 @@ fn missing_claim(name: &str) -> InvalidToken {
 }
 
 fn holder(user: &str, expires_ms: i64) -> Authenticated {
-    Authenticated {
-        user: user.to_owned(),
-        expires_ms: Some(expires_ms),
-        by_delegation_token: false,
-    }
+    Authenticated { user: user.to_owned(), expires_ms: Some(expires_ms), credential: None }
 }

@@ -89,7 +89,7 @@ fn the_rfc_example_is_accepted() {
         mechanism: SaslMechanism::ScramSha256,
         user: "user".to_owned(),
         credential: credential.clone(),
-        client: Some(Authenticated::by_password("user".to_owned())),
+        client: Some(Authenticated::by_scram(SaslMechanism::ScramSha256, "user".to_owned())),
         by_token: false,
         nonce: nonce.to_owned(),
         said: format!("n=user,r=rOprNGfwEbeRWgbNEkqO,r={nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096"),

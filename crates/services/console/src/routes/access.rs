@@ -332,8 +332,16 @@ pub(super) async fn check(
     let groups: Groups =
         call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
 
-    let is_protected = protected.contains(kind, &name);
     let authorizer = StandardAuthorizer(config);
+    // For one of the services' groups, its own ACLs stand in for those of their topics.
+    let is_protected =
+        protected.applies_to(Member { client, groups: &groups }, kind, &name, |operation, _| {
+            let operation =
+                if kind == AclResourceType::Topic { operation } else { AclOperation::Read };
+            authorizer
+                .authorize_by(acls.iter(), Member { client, groups: &groups }, operation)
+                .allows()
+        });
     let authorize = |groups: &Groups| {
         let member = Member { client, groups };
         match is_protected {

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures_util::future::select_all;
 use headwater_base::acl::AclResourceType;
-use headwater_base::config::protection::{PROTECT_SHARED_NAMES, shared_names};
+use headwater_base::config::protection::{self, PROTECT_SHARED_NAMES, shared_names};
 use headwater_base::config::remote::{METADATA_TOPIC, is_system_topic};
-use headwater_client::admin::{ConfigResource, ResourceType, TopicDescription};
+use headwater_client::admin::TopicDescription;
 use headwater_client::{Admin, ErrorCode};
 use headwater_health::unknown::Unknown;
 use headwater_redrive::LEDGER_TOPIC;
@@ -14,6 +13,7 @@ use headwater_redrive::LEDGER_TOPIC;
 use super::manifest::{Partition, Topic};
 use super::save::Run;
 use super::{SERVICE_TOPICS, settings};
+use crate::broker_lists;
 use crate::error::{Error, Result};
 use crate::groups::MARKER_GROUP;
 use crate::inventory::{Inventory, Survey, TopicSettings, partition};
@@ -74,44 +74,21 @@ pub async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
         .collect())
 }
 
-/// Reads the topic list in the broker setting [`PROTECTED_TOPICS`] from the first broker that
-/// responds. It includes services' state topics that have non-default names.
+/// Reads the names and prefixes of the protected topics from the brokers' settings. They include
+/// services' state topics that have non-default names.
 async fn protected_topics(
     admin: &Admin,
 ) -> std::result::Result<Vec<String>, headwater_client::Error> {
-    let brokers = admin.describe_cluster(false).await?.brokers;
-    if brokers.is_empty() {
-        return Err(headwater_client::Error::api(ErrorCode::BrokerNotAvailable, None));
-    }
-    let requests = brokers.iter().map(|broker| {
-        let resource = ConfigResource::new(ResourceType::Broker, &broker.broker_id.to_string());
-        Box::pin(admin.describe_configs(
-            vec![(
-                resource,
-                Some(vec![PROTECTED_TOPICS.to_owned(), PROTECT_SHARED_NAMES.to_owned()]),
-            )],
-            false,
-            false,
-        ))
-    });
-    let (described, _, _) = select_all(requests).await;
-    let mut entries = Vec::new();
-    for (_, settings) in described {
-        for setting in settings? {
-            let value = setting.value.unwrap_or_default();
-            let list = match setting.name.as_str() {
-                PROTECTED_TOPICS => value,
-                PROTECT_SHARED_NAMES if value.trim().eq_ignore_ascii_case("true") => {
-                    shared_names(AclResourceType::Topic).join(",")
-                }
-                _ => continue,
-            };
-            entries.extend(
-                list.split(',').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned),
-            );
-        }
-    }
-    Ok(entries)
+    let settings = [PROTECTED_TOPICS, protection::SERVICE_TOPICS, PROTECT_SHARED_NAMES];
+    let mut lists = broker_lists::read(admin, &settings).await?;
+
+    let flag = lists.remove(PROTECT_SHARED_NAMES).unwrap_or_default();
+    let has_shared = flag.iter().any(|it| it.eq_ignore_ascii_case("true"));
+    let shared = if has_shared { shared_names(AclResourceType::Topic) } else { &[] };
+
+    let listed = lists.into_values().flatten();
+    let entries = BTreeSet::from_iter(listed.chain(shared.iter().map(|it| (*it).to_owned())));
+    Ok(Vec::from_iter(entries))
 }
 
 /// Adds the topics that the cluster's configuration lists as protected to `names` and `prefixes`.

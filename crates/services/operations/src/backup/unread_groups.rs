@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::acl::AclResourceType;
-use headwater_base::config::protection::shared_names;
+use headwater_base::config::protection::{entry_matches, shared_names};
 use headwater_client::ErrorCode;
 use headwater_health::words::some_of;
 
@@ -23,7 +23,7 @@ const SERVICE_GROUPS: [&str; 3] =
 
 fn is_service_group(id: &str) -> bool {
     let mut names = SERVICE_GROUPS.iter().chain(shared_names(AclResourceType::Group));
-    names.any(|name| name.strip_suffix('*').map_or(id == *name, |prefix| id.starts_with(prefix)))
+    names.any(|name| entry_matches(name, id))
 }
 
 impl Run<'_> {

@@ -4,15 +4,25 @@
 use std::collections::BTreeSet;
 
 use headwater_base::acl::AclResourceType::{Group, Topic};
-use headwater_base::config::protection::{PROFILE, PROTECT_SHARED_NAMES, SECURED, shared_names};
+use headwater_base::config::protection::{
+    PROFILE, PROTECT_SHARED_NAMES, SECURED, SERVICE_PRINCIPALS, SERVICE_TOPICS, entry_matches,
+    shared_names,
+};
 use headwater_client::admin::{AclBinding, AclOperation, AclPermissionType, PatternType};
 
 use super::facts::Access;
 use super::{Facts, Finding, some_of, word};
 
 /// The settings that [`Access::add_broker`] reads.
-pub(super) const BROKER_SETTINGS: [&str; 5] =
-    [PROFILE, PROTECTED_TOPICS, PROTECTED_GROUPS, PROTECT_SHARED_NAMES, STRICT_SUBJECTS];
+pub(super) const BROKER_SETTINGS: [&str; 7] = [
+    PROFILE,
+    PROTECTED_TOPICS,
+    PROTECTED_GROUPS,
+    PROTECT_SHARED_NAMES,
+    STRICT_SUBJECTS,
+    SERVICE_TOPICS,
+    SERVICE_PRINCIPALS,
+];
 
 const PROTECTED_GROUPS: &str = "headwater.acl.protected.groups";
 const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
@@ -34,7 +44,15 @@ impl Access {
             format!("{},{}", value(setting).unwrap_or_default(), shared.join(","))
         };
 
-        self.protected_topics.push(protected(Topic, PROTECTED_TOPICS));
+        let listed = protected(Topic, PROTECTED_TOPICS);
+        let with_services = format!("{listed},{}", value(SERVICE_TOPICS).unwrap_or_default());
+        let (strict, guarded) = match value(SERVICE_PRINCIPALS).unwrap_or_default().trim() {
+            "" => (&listed, &with_services),
+            ALL_USERS => (&listed, &listed),
+            _ => (&with_services, &with_services),
+        };
+        self.protected_topics.push(strict.clone());
+        self.guarded_topics.push(guarded.clone());
         self.has_lenient_subjects |= is(STRICT_SUBJECTS, "false");
 
         // A broker without this setting, such as Apache Kafka's, has no profile.
@@ -59,10 +77,7 @@ impl Access {
 
 /// Whether a list of names, and of prefixes that end with `*`, matches a topic.
 fn is_listed(list: &str, topic: &str) -> bool {
-    let mut entries = list.split(',').map(str::trim);
-    entries.any(|entry| {
-        entry.strip_suffix('*').map_or(entry == topic, |prefix| topic.starts_with(prefix))
-    })
+    list.split(',').any(|entry| entry_matches(entry.trim(), topic))
 }
 
 fn is_wildcard(acl: &AclBinding) -> bool {
@@ -113,9 +128,10 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
     for (topic, _) in
         facts.topics().filter(|(name, _)| is_listed(STATE_TOPICS, name) && !is_protected(name))
     {
-        let found = [AclOperation::Read, AclOperation::Write]
-            .map(|it| wildcard_principals(access, topic, it))
-            .concat();
+        let [readers, writers] = [AclOperation::Read, AclOperation::Write]
+            .map(|it| BTreeSet::from_iter(wildcard_principals(access, topic, it)));
+        let is_guarded = access.guarded_topics.iter().all(|list| is_listed(list, topic));
+        let found = if is_guarded { &readers & &writers } else { &readers | &writers };
         topics.extend((!found.is_empty()).then_some(topic));
         principals.extend(found);
     }
@@ -142,7 +158,7 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
         advice: format!(
             "Set {PROFILE}={SECURED} on every node and {PROTECT_SHARED_NAMES}=true \
              (docs/secure/service-access.md), or deny the access to each principal other than \
-             that of the services."
+             that of the services, which {SERVICE_PRINCIPALS} should name."
         ),
         // Suggest no DENY command for `User:*`, because it would also deny the services.
         command: facts.command("kafka-acls", &deny).filter(|_| !principals.contains(&ALL_USERS)),

@@ -49,6 +49,9 @@ pub(super) struct Access {
     /// `headwater.acl.protected.topics` of each broker whose settings the user may read. It is
     /// empty where a broker lacks the setting.
     pub protected_topics: Vec<String>,
+    /// As `protected_topics`, plus the services' topics on a broker that does not know their
+    /// principal. An ALLOW on `*` covers those only for a principal that may read and write them.
+    pub guarded_topics: Vec<String>,
     /// Whether any broker has strict ACLs for registry subjects turned off
     /// (`headwater.acl.strict.subjects=false`).
     pub has_lenient_subjects: bool,

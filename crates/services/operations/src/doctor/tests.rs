@@ -289,9 +289,10 @@ fn exposed_service_state_and_lenient_subject_rights_are_reported() {
                 permission_type,
             },
         });
-        let protected_topics = protected.iter().map(ToString::to_string).collect();
+        let protected_topics = Vec::from_iter(protected.iter().map(ToString::to_string));
         let access = Access {
             topic_acls: topic_acls.collect(),
+            guarded_topics: protected_topics.clone(),
             protected_topics,
             has_lenient_subjects,
             ..Access::default()

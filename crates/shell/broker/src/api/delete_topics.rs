@@ -60,8 +60,7 @@ fn take_denied(
     let image = request.server.image();
     let may = |operation, name: &str| {
         let topic = Resource::Topic(name);
-        has_cluster_acl && !request.peer.authorizer.protects(topic)
-            || request.allows(operation, topic)
+        has_cluster_acl && !request.peer.is_protected(topic) || request.allows(operation, topic)
     };
     let mut results = Vec::new();
 

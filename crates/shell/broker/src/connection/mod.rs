@@ -46,6 +46,7 @@ use headwater_runtime::{Sleep, Tick};
 use crate::api::{Close, Reply, RequestHeader, ResponseEncoder, Server, faults};
 use crate::client_quotas::ClientLimits;
 use crate::logins::kerberos::PendingVerification;
+use crate::logins::revocation::CredentialWatch;
 use crate::metrics::requests::RequestTimings;
 use crate::request::{Peer, Response};
 use crate::shared_server::SharedServer;
@@ -114,6 +115,7 @@ pub struct Connection {
     handshake: Option<(Pin<Box<Sleep>>, Arc<Tls>)>,
     /// During SASL authentication: its state and deadline.
     login: Option<(Login, Pin<Box<Sleep>>)>,
+    credential_watch: Option<CredentialWatch>,
     /// While this is set, no further request is read.
     ticket_request: Option<TicketRequest>,
     /// If set, the connection closes for this reason once all pending responses are written.
@@ -168,6 +170,7 @@ impl Connection {
             transport,
             handshake,
             meter,
+            credential_watch: watch_credential(&shared, &peer),
             read_at: now,
             clock: now,
             server,
@@ -221,6 +224,13 @@ impl Connection {
 
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Ended> {
         for round in 0..MAX_ROUNDS {
+            if self.credential_watch.as_mut().is_some_and(|it| it.is_revoked(cx)) {
+                if !self.awaits_only_credential_changes() {
+                    return Poll::Ready(Ended::Refused(revoked(&self.peer)));
+                }
+                self.credential_watch = None;
+                self.ending = Some(revoked(&self.peer));
+            }
             self.responses.unmute(cx);
             if let Err(ended) = self.poll_ticket(cx) {
                 return Poll::Ready(ended);
@@ -258,6 +268,18 @@ impl Connection {
         }
         cx.waker().wake_by_ref();
         Poll::Pending
+    }
+
+    /// Whether the client may have revoked its own credential, and waits for nothing else. It then
+    /// still gets the response, so that it does not report a change that was made as failed.
+    fn awaits_only_credential_changes(&self) -> bool {
+        const CHANGES: [ApiKey; 4] = [
+            ApiKey::AlterConfigs,
+            ApiKey::IncrementalAlterConfigs,
+            ApiKey::AlterUserScramCredentials,
+            ApiKey::ExpireDelegationToken,
+        ];
+        !self.responses.is_empty() && self.responses.keys().all(|key| CHANGES.contains(&key))
     }
 
     /// Whether the connection should move to another core now, which requires it to be idle. No
@@ -636,8 +658,8 @@ impl Connection {
             }
             Progress::Answer(response) => response,
             Progress::Complete(response, session, client) => {
+                let by_delegation_token = client.is_by_delegation_token();
                 let principal = Principal::user(client.user);
-                let by_delegation_token = client.by_delegation_token;
                 let peer = Peer::clone(&self.peer);
                 let groups =
                     self.login.take().map(|(login, _)| login.into_groups()).unwrap_or_default();
@@ -646,9 +668,16 @@ impl Connection {
                     session: Some(session),
                     principal,
                     by_delegation_token,
+                    credential: client.credential,
                     authorizer,
                     ..peer
                 });
+
+                // The credential was read one message ago, and requests may follow this one.
+                self.credential_watch = watch_credential(&self.shared, &self.peer);
+                if self.credential_watch.as_mut().is_some_and(CredentialWatch::is_revoked_now) {
+                    return Err(Ended::Refused(revoked(&self.peer)));
+                }
 
                 audit::record_success(&self.shared, &self.peer);
                 self.has_request = true;
@@ -689,4 +718,13 @@ impl Connection {
 /// timer.
 fn begin(shared: &SharedServer, login: Login) -> (Login, Pin<Box<Sleep>>) {
     (login, Box::pin(shared.runtime.sleep(LOGIN_TIME)))
+}
+
+fn watch_credential(shared: &SharedServer, peer: &Peer) -> Option<CredentialWatch> {
+    let (credential, listener) = (peer.credential.clone()?, Arc::clone(&peer.listener));
+    Some(shared.logins.revocations.watch(credential, listener, (&shared.quorum, &shared.config)))
+}
+
+fn revoked(peer: &Peer) -> String {
+    format!("the credential of {:?} has been revoked", peer.principal.name)
 }

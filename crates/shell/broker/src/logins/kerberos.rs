@@ -183,8 +183,7 @@ impl GssapiExchange {
         }
 
         // As in Kafka, a session outlasts its ticket unless `connections.max.reauth.ms` is set.
-        let client =
-            Authenticated { user: self.user.clone(), expires_ms: None, by_delegation_token: false };
+        let client = Authenticated { user: self.user.clone(), expires_ms: None, credential: None };
         Ok(Step::Complete { answer: Vec::new(), client })
     }
 }

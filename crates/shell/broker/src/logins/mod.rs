@@ -7,6 +7,7 @@ mod bearer;
 mod delegation;
 mod failures;
 pub(crate) mod kerberos;
+pub(crate) mod revocation;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,6 +28,7 @@ pub(crate) struct Logins {
     pub(crate) delegation_tokens: Option<DelegationTokens>,
     pub(crate) tickets: TicketVerifiers,
     pub(crate) failures: failures::AuthenticationFailures,
+    pub(crate) revocations: revocation::Revocations,
 }
 
 impl Logins {
@@ -47,6 +49,7 @@ impl Logins {
             delegation_tokens,
             tickets: TicketVerifiers::load(runtime, config)?,
             failures: Default::default(),
+            revocations: Default::default(),
         })
     }
 

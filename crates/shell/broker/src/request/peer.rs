@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use headwater_audit::Event;
 use headwater_base::{AclOperation, Principal, Resource};
+use headwater_security::StoredCredential;
 use headwater_security::acl::Client;
 
 use super::{
@@ -32,6 +33,8 @@ pub struct Peer {
     pub principal: Principal,
     /// Whether the client authenticated with a delegation token.
     pub by_delegation_token: bool,
+    /// The credential whose revocation closes the connection.
+    pub(crate) credential: Option<StoredCredential>,
     /// Whether a broker forwarded the request, after its own validation.
     pub is_forwarded: bool,
     pub authorizer: Authorizer,
@@ -75,6 +78,7 @@ impl Peer {
             session,
             principal,
             by_delegation_token: false,
+            credential: None,
             is_forwarded,
             authorizer,
             metric_labels: Arc::default(),
@@ -131,6 +135,11 @@ impl Peer {
         self.authorizer.allows_inspection(self.client(), operation, topic)
     }
 
+    /// Whether the peer needs an ACL with the name of this resource, or a prefix of it.
+    pub(crate) fn is_protected(&self, resource: Resource<'_>) -> bool {
+        self.authorizer.protects(self.client(), resource)
+    }
+
     /// Whether the peer may do everything, so that callers can skip resolving resource names.
     #[must_use]
     pub fn allows_everything(&self) -> bool {
@@ -166,7 +175,7 @@ impl Peer {
     ) -> BTreeSet<String> {
         let has_cluster_acl = self.allows_silently(AclOperation::Create, Resource::Cluster);
         let needs_own_acl =
-            |name: &&str| !has_cluster_acl || self.authorizer.protects(Resource::Topic(name));
+            |name: &&str| !has_cluster_acl || self.is_protected(Resource::Topic(name));
         self.denied_topics(AclOperation::Create, names.into_iter().filter(needs_own_acl))
     }
 

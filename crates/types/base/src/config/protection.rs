@@ -8,6 +8,18 @@ pub const PROFILE: &str = "headwater.security.profile";
 pub const SECURED: &str = "secured";
 /// The cluster-wide setting that protects the [`shared_names`].
 pub const PROTECT_SHARED_NAMES: &str = "headwater.acl.protect.shared.names";
+/// The setting in which a node lists the services' own topics.
+pub const SERVICE_TOPICS: &str = "headwater.acl.services.topics";
+/// The setting in which a node lists the services' own groups.
+pub const SERVICE_GROUPS: &str = "headwater.acl.services.groups";
+/// The setting that names the principals for which an ALLOW on `*` covers those topics and groups.
+pub const SERVICE_PRINCIPALS: &str = "headwater.acl.services.principals";
+
+/// Whether an entry of a list of names matches `name`. An entry that ends with `*` is a prefix.
+#[must_use]
+pub fn entry_matches(entry: &str, name: &str) -> bool {
+    entry.strip_suffix('*').map_or(entry == name, |prefix| name.starts_with(prefix))
+}
 
 /// The names of the services' resources that other applications use too: another Schema Registry,
 /// ksqlDB, another Connect cluster, `headwater outbox` and `headwater mirror`. Protecting them in

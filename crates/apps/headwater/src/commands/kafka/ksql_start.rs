@@ -9,11 +9,10 @@ use headwater_client::config::Properties;
 use headwater_client::shared::BaseConfig;
 use headwater_tools::console::Console;
 
-use super::registry_start::{SettingsError, listen};
+use super::registry_start::{SettingsError, listen, read_file};
 use crate::failure::Failure;
 use crate::remote::servers;
 use crate::services::{self, ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Plan};
-use crate::settings;
 use crate::terminal::logging::{self, LogFormat};
 
 /// The ksqlDB settings that restrict access, each with the value that means no restriction.
@@ -52,7 +51,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 fn serve(file: &Path) -> Result<(), Failure> {
     logging::start(None, "info", LogFormat::Text)?;
-    run(settings::read_client(file)?, &file.display().to_string())
+    run(read_file(file, "8088")?, &file.display().to_string())
 }
 
 /// Runs the service until a signal. `source` names where the settings came from.
@@ -165,8 +164,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
     }
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
 
-    // Allow non-loopback listeners, because ksqlDB listens on any configured address, and by
-    // default on every interface.
+    // Allow non-loopback listeners, because ksqlDB listens on any configured address.
     plan.set_default(ALLOW_PUBLIC, "true");
     Ok((plan, file.into_keys().collect()))
 }

@@ -70,6 +70,11 @@ pub enum SettingsError {
     MalformedListener { listener: String },
     #[error("listeners={listener} needs ssl.keystore.location")]
     NoKeyStore { listener: String },
+    #[error(
+        "{setting} is for other machines, but without listeners only this one can connect. To \
+         listen on every interface, set listeners=http://0.0.0.0:{port}"
+    )]
+    NoListeners { setting: &'static str, port: String },
 }
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -91,7 +96,33 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 fn serve(file: &Path) -> Result<(), Failure> {
     logging::start(None, "info", LogFormat::Text)?;
-    run(settings::read_client(file)?, &file.display().to_string())
+    run(read_file(file, "8081")?, &file.display().to_string())
+}
+
+/// Reads the file of a start script. Without `listeners`, the service listens only on loopback,
+/// because it may have no authentication. A container's variables keep Confluent's default.
+pub(super) fn read_file(path: &Path, default_port: &str) -> Result<Properties, Failure> {
+    listen_locally(settings::read_client(path)?, default_port)
+        .map_err(|why| Failure::about(path.display(), why))
+}
+
+fn listen_locally(mut file: Properties, default_port: &str) -> Result<Properties, SettingsError> {
+    let get = |name: &str| file.get(name).map(|it| it.trim()).filter(|it| !it.is_empty());
+    if get("listeners").is_some() {
+        return Ok(file);
+    }
+
+    let port = get("port").unwrap_or(default_port).to_owned();
+    let is_advertised = |name: &&str| {
+        get(name).is_some_and(|it| !it.contains("localhost") && !it.contains("127.0.0.1"))
+    };
+    if let Some(setting) = ["host.name", "ksql.advertised.listener"].into_iter().find(is_advertised)
+    {
+        return Err(SettingsError::NoListeners { setting, port });
+    }
+
+    file.insert("listeners".to_owned(), format!("http://127.0.0.1:{port}"));
+    Ok(file)
 }
 
 /// Runs the service until a signal. `source` names where the settings came from.
@@ -161,8 +192,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
     plan.set_default("headwater.registry.leader.eligibility", "true");
 
-    // Allow non-loopback listeners, because Confluent's registry listens on any configured address,
-    // and by default on every interface.
+    // Allow non-loopback listeners, because Confluent's registry listens on any configured address.
     plan.set_default(ALLOW_PUBLIC, "true");
     Ok((plan, file.into_keys().collect()))
 }
@@ -265,6 +295,19 @@ mod tests {
         );
         assert_eq!(plan.client.values().collect::<Vec<_>>(), ["b:2", "SSL"]);
         assert_eq!(ignored, ["debug", "ssl.client.auth"]);
+    }
+
+    #[test]
+    fn a_file_without_listeners_serves_only_this_machine() {
+        let listeners = |text: &str| {
+            let file = headwater_base::properties::parse(text).expect("properties");
+            listen_locally(file, "8081").map(|it| it["listeners"].clone()).ok()
+        };
+
+        assert_eq!(listeners("").as_deref(), Some("http://127.0.0.1:8081"));
+        assert_eq!(listeners("port=1\nhost.name=localhost").as_deref(), Some("http://127.0.0.1:1"));
+        assert_eq!(listeners("listeners=http://:2\nhost.name=sr").as_deref(), Some("http://:2"));
+        assert_eq!(listeners("host.name=sr"), None);
     }
 
     #[test]

@@ -9,11 +9,10 @@ use std::path::Path;
 use headwater_client::config::Properties;
 use headwater_tools::console::Console;
 
-use super::registry_start::{SettingsError, listen, restrictions};
+use super::registry_start::{SettingsError, listen, read_file, restrictions};
 use crate::failure::Failure;
 use crate::remote::servers;
 use crate::services::{self, ALLOW_PUBLIC, Plan};
-use crate::settings;
 use crate::terminal::logging::{self, LogFormat};
 
 /// Name prefixes of settings that restrict access, each with the value that turns it off.
@@ -57,7 +56,7 @@ const TOPIC_NAME_STRATEGY: &str = "io.confluent.kafka.serializers.subject.TopicN
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     let outcome = match arguments {
         [file] if !file.starts_with('-') => logging::start(None, "info", LogFormat::Text)
-            .and_then(|()| run(settings::read_client(Path::new(file))?, file)),
+            .and_then(|()| run(read_file(Path::new(file), "8082")?, file)),
         _ => Err(Failure("USAGE: kafka-rest-start kafka-rest.properties".to_owned())),
     };
     outcome.map_err(|failure| console.error_line(failure.0)).is_err().into()

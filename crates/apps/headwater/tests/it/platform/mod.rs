@@ -4,6 +4,7 @@
 mod access;
 mod audit;
 mod commands;
+mod deleted_users;
 mod failover;
 mod names_and_wildcards;
 mod query_rights;

@@ -1,6 +1,9 @@
 //! SASL authentication, message by message. `conformance/oracles/logins` tests real clients.
 
 use headwater_base::ErrorCode;
+use headwater_protocol::messages::incremental_alter_configs_request::{
+    AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest,
+};
 use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
@@ -257,5 +260,27 @@ fn a_client_that_ignores_the_rejection_of_its_token_is_not_served() {
             client.refused().await,
             r#"{"status":"invalid_token"} (it expired 3 s ago; user "alice")"#
         );
+    });
+}
+
+#[test]
+fn a_user_that_removes_itself_gets_the_response_and_loses_its_renewed_session() {
+    with_client(|client| async move {
+        for _ in 0..2 {
+            client.choose(1, "PLAIN").await;
+            assert_eq!(client.log_in("\0alice\0secret").await.error_code, 0);
+        }
+
+        let configs = vec![AlterableConfig {
+            name: "listener.name.login.plain.sasl.jaas.config".to_owned(),
+            value: Some(USERS.replace("user_alice=secret", "")),
+            ..AlterableConfig::default()
+        }];
+        let resource_name = client.broker.node_id.to_string();
+        let resources = vec![AlterConfigsResource { resource_type: 4, resource_name, configs }];
+        let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
+        assert_eq!(client.ask(1, &request).await.responses[0].error_code, 0);
+
+        assert_eq!(client.refused().await, "the credential of \"alice\" has been revoked");
     });
 }

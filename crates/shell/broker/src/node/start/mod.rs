@@ -122,6 +122,11 @@ pub async fn start_with(
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
     let mut tasks = Tasks(shared.logins.start(runtime, &config, &shared.quorum).await?);
+    if config.listeners.bound.iter().any(|listener| listener.protocol.has_logins()) {
+        let revocations = shared.logins.revocations.clone();
+        let revocations = revocations.follow(shared.quorum.clone(), Arc::clone(&shared.config));
+        tasks.0.push(runtime.spawn_local("revoked credentials", revocations));
+    }
 
     // Start certificate renewal before connecting to the quorum, because an expired certificate may
     // prevent that connection.

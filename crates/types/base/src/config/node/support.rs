@@ -29,11 +29,6 @@ pub(super) fn check(
                     "{name} has no effect but with {}: consumers read from leaders",
                     replication::RACK_AWARE
                 )),
-            Some((row, _)) if row.name == "sasl.oauthbearer.allow.unverified.issuer" => warnings
-                .push(format!(
-                    "{name} has no effect: the issuer is verified only if \
-                     sasl.oauthbearer.expected.issuer is set"
-                )),
             Some((row, _)) if row.dynamic_only => {
                 warnings
                     .push(format!("{name} has no effect in a file: it is set while the node runs"));

@@ -6,7 +6,8 @@ use crate::config::login::Login;
 use crate::config::node::NodeConfig;
 use crate::properties;
 
-const KEYS: &str = "sasl.oauthbearer.jwks.endpoint.url=file:///keys.json";
+const KEYS: &str = "sasl.oauthbearer.jwks.endpoint.url=file:///keys.json\n\
+                    sasl.oauthbearer.expected.issuer=all";
 
 /// Parses a test node configuration with an OAUTHBEARER listener and the extra properties `more`.
 /// In `more`, `~` expands to that listener's setting prefix and `%` to the Java package of Kafka's
@@ -38,7 +39,7 @@ fn validation(more: &str) -> Validation {
 #[test]
 fn the_setting_with_the_longest_prefix_applies() {
     let more = format!(
-        "{KEYS}\nsasl.oauthbearer.expected.issuer=all\n\
+        "{KEYS}\n\
          listener.name.in.sasl.oauthbearer.expected.issuer=listener\n\
          listener.name.in.sasl.oauthbearer.expected.audience=listener\n\
          ~sasl.oauthbearer.expected.audience=a,b"
@@ -47,6 +48,15 @@ fn the_setting_with_the_longest_prefix_applies() {
     assert_eq!(keys, Endpoint::File("/keys.json".to_owned()));
     assert_eq!((claims.issuer.as_deref(), claims.clock_skew_ms), (Some("listener"), 30_000));
     assert_eq!(claims.audiences, ["a", "b"]);
+}
+
+#[test]
+fn any_issuer_is_accepted_only_on_request() {
+    let keys = "sasl.oauthbearer.jwks.endpoint.url=file:///keys.json";
+    assert!(node(keys).is_err_and(|error| error.0.contains("expected.issuer is not set")));
+
+    let any = validation(&format!("{keys}\n~sasl.oauthbearer.allow.unverified.issuer=true"));
+    assert!(matches!(any, Validation::Signed { claims, .. } if claims.issuer.is_none()));
 }
 
 #[test]

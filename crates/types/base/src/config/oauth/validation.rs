@@ -102,7 +102,7 @@ impl Validation {
                 }
                 _ => Vec::new(),
             },
-            issuer: settings.text("sasl.oauthbearer.expected.issuer")?,
+            issuer: issuer(settings)?,
         };
         Ok(Self::Signed {
             keys: Endpoint::read(settings, URL, "sasl.oauthbearer.jwks.endpoint")?,
@@ -110,6 +110,21 @@ impl Validation {
             claims,
         })
     }
+}
+
+/// The issuer that tokens must name, or `None` if the user has allowed any.
+fn issuer(settings: &Settings<'_>) -> Result<Option<String>, ConfigError> {
+    const EXPECTED: &str = "sasl.oauthbearer.expected.issuer";
+    const ALLOW_ANY: &str = "sasl.oauthbearer.allow.unverified.issuer";
+
+    let issuer = settings.text(EXPECTED)?;
+    if issuer.is_none() && settings.value(ALLOW_ANY)? != Value::Boolean(true) {
+        return Err(ConfigError(format!(
+            "{EXPECTED} is not set, so a token of any issuer that shares the provider's keys would \
+             be accepted: set it to the claim iss of your tokens, or set {ALLOW_ANY}=true"
+        )));
+    }
+    Ok(issuer)
 }
 
 fn unsecured(settings: &Settings<'_>) -> Result<UnsecuredClaims, ConfigError> {

@@ -11,7 +11,7 @@ pub(in crate::config) const NODE: &[Definition] = &[
     boolean("headwater.confirm.sequence.gaps", is("true")).cluster_wide().used()
         .doc("Whether a batch that may be ahead of an earlier one of its idempotent producer gets NOT_ENOUGH_REPLICAS until the producer repeats it. If false, it gets Kafka's immediate answer, with which librdkafka can lose or duplicate records."),
     text("headwater.security.profile", is("kafka")).check(OneOf(&["kafka", "secured"])).used()
-        .doc("With secured, an ALLOW on * does not cover the state of Headwater's services, the audit log is on, and a new cluster gets headwater.acl.protect.shared.names and headwater.acl.strict.subjects."),
+        .doc("With secured, an ALLOW on * does not cover the state of Headwater's services even for their own principal, the audit log is on, and a new cluster gets headwater.acl.protect.shared.names and headwater.acl.strict.subjects. If you write kafka, an ALLOW on * covers that state for everyone."),
     boolean("headwater.acl.protect.shared.names", is("false")).cluster_wide().used()
         .doc("Whether the names that the services share with other applications are protected: the topics _schemas, _headwater-connect-offsets and default_ksql_processing_log, and the groups schema-registry and connect-*."),
     list("headwater.acl.protected.topics", is("")).used()
@@ -20,6 +20,12 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Groups that an ALLOW on * and allow.everyone.if.no.acl.found do not cover. An entry that ends with * is a prefix."),
     list("headwater.acl.protected.transactional.ids", is("")).used()
         .doc("Transactional ids that an ALLOW on * and allow.everyone.if.no.acl.found do not cover. An entry that ends with * is a prefix."),
+    list("headwater.acl.services.topics", is("")).used()
+        .doc("The topics with the services' own state. The node adds those that follow from its settings. They are protected, and a mirror does not select them by a pattern."),
+    list("headwater.acl.services.groups", is("")).used()
+        .doc("The services' own groups, which are protected. The node adds those that follow from its settings."),
+    text("headwater.acl.services.principals", is("")).used()
+        .doc("The principals of the services, separated by semicolons. An ALLOW on * covers the services' topics and groups only for them. The default is the user of the node's own services; if that is unknown, it is every principal that may both read and write those topics."),
     boolean("headwater.acl.strict.subjects", is("false")).cluster_wide().used()
         .doc("Whether the Schema Registry requires ALTER_CONFIGS on a topic to configure its subjects, and DELETE to delete them. If false, it requires WRITE."),
     boolean("headwater.audit.enable", is("false")).used()

@@ -19,8 +19,8 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Java class for the client side of SASL authentication."),
     boolean("sasl.oauthbearer.allow.unverified.audience", is("false")).used()
         .doc("Whether tokens for any audience are accepted if no audience is expected."),
-    boolean("sasl.oauthbearer.allow.unverified.issuer", is("false"))
-        .doc("Lets Kafka start without sasl.oauthbearer.expected.issuer. Headwater always does, and then accepts any issuer."),
+    boolean("sasl.oauthbearer.allow.unverified.issuer", is("false")).used()
+        .doc("Whether tokens of any issuer are accepted if no issuer is expected. Otherwise the node does not start without one."),
     class("sasl.server.callback.handler.class", NULL).restricts()
         .doc("Java class for the server side of SASL authentication; those of Kafka for PLAIN, SCRAM and OAUTHBEARER can be named for a listener."),
     class("sasl.login.callback.handler.class", NULL).restricts()
