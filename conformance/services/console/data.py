@@ -217,6 +217,11 @@ def spread(bootstrap: str) -> None:
         producer.produce("split", f"on broker {partition + 1}", partition=partition)
     flush(producer)
 
+    # The group has read the partition of the first broker, and not that of the second.
+    consumer = new_consumer(bootstrap, "half-read")
+    consumer.commit(offsets=[TopicPartition("split", 0, 1), TopicPartition("split", 1, 0)], asynchronous=False)
+    consumer.close()
+
 
 def large(bootstrap: str) -> None:
     """`events` has a million records, of which only the first has the word `needle`."""

@@ -146,7 +146,7 @@ def secured(run: Run) -> None:
 def outage(run: Run) -> None:
     (run.work / "outage").mkdir()
     cluster = Cluster(str(run.work / "outage"), "static", voters=1, features=[])
-    options = [*SETTINGS, "broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=500"]
+    options = [*SETTINGS, "broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=500", "offsets.topic.replication.factor=2"]
     nodes = [cluster.add(1, run.kind, BOTH, options), cluster.add(2, run.kind, "broker", options)]
     for node in nodes:
         run.cleanup.callback(node.close)

@@ -251,6 +251,18 @@ check('an open transaction is found and aborted', async () => {
   await link('checkout').click()
   await see(row('checkout'), 'open for', 'payments')
   await inspect('transactions')
+
+  // The page shows an earlier transaction of the producer.
+  const [current] = await api('GET', '/transactions')
+  await page.route('**/api/transactions', route => route.fulfill({ json: [{ ...current, started: current.started - 1 }] }))
+  await page.reload()
+  await click('Abort')
+  await dialog.getByRole('textbox').fill('checkout')
+  await click('Abort', dialog)
+  await see(dialog, 'Nothing was aborted')
+  await page.unroute('**/api/transactions')
+  await page.reload()
+
   await click('Abort')
   await confirm('checkout', 'Abort')
   await see(main, '0 open')
@@ -267,6 +279,28 @@ check('without an authorizer, access says so, and quotas are set and removed', a
   await click('Save')
   await see(row(MARKUP), 'Produce 5 MiB/s')
   await inspect('access-open')
+
+  await choose('More actions', 'Set a quota')
+  await field('Applies to').selectOption('client-id')
+  await field('Client id').fill(MARKUP)
+  await becomes(() => field('Produce').inputValue(), '5242880')
+  await field('Consume').fill('1048576')
+  await click('Save')
+  await see(row(MARKUP), 'Produce 5 MiB/s', 'Consume 1 MiB/s')
+
+  // Another user changes both limits while the form is open.
+  await choose(`Actions for client id ${MARKUP}`, 'Change')
+  await dialog.waitFor()
+  await page.reload()
+  await see(dialog, `Quota of client id ${MARKUP}`)
+  await field('Consume').fill('2097152')
+  await api('PUT', '/access/quotas', { entity: { 'client-id': MARKUP }, values: { producer_byte_rate: 3145728, consumer_byte_rate: 1024 } })
+  await becomes(() => field('Produce').inputValue(), '3145728')
+  await click('Save')
+  await see(dialog, 'was changed to 1024')
+  await click('Save')
+  await see(row(MARKUP), 'Produce 3 MiB/s', 'Consume 2 MiB/s')
+
   await choose(`Actions for client id ${MARKUP}`, 'Remove')
   await click('Remove', dialog)
   await see(main, 'No quotas')

@@ -1,7 +1,7 @@
 // A node of `start --secure` with the topics `orders` and `salaries`, and a read-only console.
 import { equal } from 'node:assert'
 import { api, button, check, choose, click, confirm, eventually, field, inspect, link, open, pick, row, see } from './browser.mjs'
-import { dialog, main, page, records } from './browser.mjs'
+import { becomes, dialog, main, offered, page, records } from './browser.mjs'
 
 const alice = page.getByRole('region', { name: 'User:alice' })
 
@@ -11,9 +11,13 @@ async function signIn(user, password) {
   await click('Sign in')
 }
 
-async function switchTo(user, password) {
+async function signOut() {
   await page.getByRole('navigation', { name: 'Main' }).getByRole('button').first().click()
   await page.getByRole('menuitem', { name: /^Sign out/ }).click()
+}
+
+async function switchTo(user, password) {
+  await signOut()
   await signIn(user, password)
   await link('Overview').waitFor()
 }
@@ -76,6 +80,41 @@ check('a user acts with their own rights, and a forbidden action names the missi
   await see(dialog, 'User:alice needs ALTER on the cluster')
   await click('Close', dialog)
   await see(main, 'No sources, views or sinks yet')
+})
+
+check("another user's saved search is not in the sidebar, and cannot be deleted", async () => {
+  await api('PUT', '/saved', { name: 'Of alice', topic: 'orders', query: 'filter=first' })
+  await switchTo('admin', process.env.ADMIN_PASSWORD)
+  await api('PUT', '/saved', { name: 'Of admin', topic: 'orders', query: 'filter=order' })
+  await open('/topics/orders?filter=order')
+  await link('Of admin').waitFor()
+  equal(await link('Of alice').count(), 0)
+
+  await switchTo('alice', 'alice-secret')
+  await open('/topics/orders?filter=order')
+  await link('Of alice').waitFor()
+  await becomes(() => offered('Share or download'), ['Copy the link', 'Download', 'Save this search'])
+})
+
+check('a new password ends the former one, and admin gets no second password', async () => {
+  await switchTo('admin', process.env.ADMIN_PASSWORD)
+  await open('/access')
+  await see(page.getByRole('region', { name: 'User:admin' }), "in the nodes' configuration")
+  await choose('More actions', 'Create a user')
+  await field('Name').fill('admin')
+  await field('Password').fill('second')
+  await click('Save')
+  await see(dialog, 'would stay valid')
+  await field('Name').fill('alice')
+  await field('Mechanism').selectOption('SCRAM-SHA-512')
+  await click('Save')
+  await see(alice, /alice SCRAM-SHA-512/)
+
+  await signOut()
+  await signIn('alice', 'alice-secret')
+  await page.getByRole('alert').waitFor()
+  await signIn('alice', 'second')
+  await link('Overview').waitFor()
 })
 
 check('an administrator removes an ACL and the user', async () => {

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use headwater_base::{AclOperation, Resource};
 use headwater_client::messages::list_groups_response::ListedGroup;
-use headwater_client::{Admin, TopicPartition, Uuid};
+use headwater_client::{Admin, ErrorCode, TopicPartition, Uuid};
 use headwater_runtime::sync::lock;
 
-use crate::api::ApiError;
+use crate::api::{ApiError, PartialLag};
 use crate::error::Result;
 use crate::kafka::{
     Kafka, TopicMetadata, concurrently, name_of, offset_in, only, partition, within_timeout,
@@ -57,9 +57,35 @@ pub(crate) struct Position {
     pub(crate) committed: Option<i64>,
     pub(crate) end: Option<i64>,
     pub(crate) lag: Option<i64>,
+    /// Why the lag is unknown, although records may wait.
+    pub(crate) doubt: Option<Doubt>,
     /// The first record that the consumer group has not consumed, if it was looked up. Its
     /// timestamp gives the time lag.
     pub(crate) next: Option<NextRecord>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// The partition has no leader, or a broker has not reported an offset.
+    Unavailable,
+    /// The partition has records, and the group has committed no offset for it.
+    Uncommitted,
+}
+
+/// The lag of some partitions of a group; `None` unless it is known. The second value then has the
+/// part that is known.
+pub(crate) fn total<'a>(
+    positions: impl Iterator<Item = &'a Position> + Clone,
+) -> (Option<i64>, Option<PartialLag>) {
+    let sum = positions.clone().filter_map(|it| it.lag).reduce(|a, b| a + b);
+    let count = |doubt| positions.clone().filter(|it| it.doubt == Some(doubt)).count();
+    let (unavailable, uncommitted) = (count(Doubt::Unavailable), count(Doubt::Uncommitted));
+
+    // As in Kafka's tools, a lag counts only partitions with offsets. But it does not claim 0.
+    if unavailable == 0 && (uncommitted == 0 || sum != Some(0)) {
+        return (sum, None);
+    }
+    (None, Some(PartialLag { at_least: sum.unwrap_or(0), unavailable, uncommitted }))
 }
 
 #[derive(Clone, Copy)]
@@ -192,16 +218,18 @@ impl GroupState {
             .run(async move |admin: &Admin| admin.list_share_group_offsets(&id, None).await)
             .await?
         {
-            if let Ok(Some(offset)) = offset {
-                self.partitions.insert(
-                    partition,
-                    Position {
-                        committed: Some(offset.start_offset),
-                        lag: offset.lag,
-                        ..Position::default()
-                    },
-                );
-            }
+            let position = match offset {
+                Ok(Some(it)) => Position {
+                    committed: Some(it.start_offset),
+                    lag: it.lag,
+                    ..Position::default()
+                },
+                Err(error) if !error.is(ErrorCode::UnknownTopicOrPartition) => {
+                    Position { doubt: Some(Doubt::Unavailable), ..Position::default() }
+                }
+                _ => continue,
+            };
+            self.partitions.insert(partition, position);
         }
         Ok(())
     }
@@ -309,8 +337,17 @@ impl NextRecords {
         let mut remote_lookups = 0;
         for (partition, position) in groups.iter_mut().flat_map(|group| &mut group.partitions) {
             position.end = offset_in(&bounds.ends, partition);
-            let Some((committed, end)) = position.committed.zip(position.end) else { continue };
-            let first = committed.max(offset_in(&bounds.starts, partition).unwrap_or(0));
+            let start = offset_in(&bounds.starts, partition).unwrap_or(0);
+            let Some((committed, end)) = position.committed.zip(position.end) else {
+                // A deleted topic has no entry in the bounds, and no lag.
+                let doubt = match position.end {
+                    None => bounds.ends.contains_key(partition).then_some(Doubt::Unavailable),
+                    Some(end) => (end > start).then_some(Doubt::Uncommitted),
+                };
+                position.doubt = position.doubt.or(doubt).filter(|_| position.lag.is_none());
+                continue;
+            };
+            let first = committed.max(start);
             position.lag = position.lag.or(Some((end - first).max(0)));
 
             let topic = by_name[&*partition.topic];

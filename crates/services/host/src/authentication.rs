@@ -122,6 +122,11 @@ impl Authenticator {
         }
     }
 
+    /// Makes the next use of these credentials ask a broker.
+    pub(crate) fn forget(&self, header: &HeaderValue) {
+        self.cache.entries().remove(&Key::from(Sha256::digest(header.as_bytes())));
+    }
+
     /// Authenticates a request by its `Authorization` header. Fails with 401 for missing or wrong
     /// credentials, and with 503 if no broker responds.
     pub(crate) async fn authenticate(

@@ -183,6 +183,8 @@ impl Context {
     ) -> Result<(Caller, HeaderValue), HttpError> {
         let needless = || HttpError::new(StatusCode::BAD_REQUEST, "This cluster needs no sign-in.");
         let authenticator = self.common.authenticator.as_ref().ok_or_else(needless)?;
+        // A password that was replaced a moment ago may still be cached.
+        authenticator.forget(&authorization);
         let caller = authenticator.authenticate(Some(&authorization)).await?;
         let cookie =
             self.common.sessions.start(caller.name(), SessionCredentials::Header(authorization));

@@ -7,6 +7,7 @@
 //! - [`loss`] gives up records that no replica has.
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`delete_protection`] finds the brokers that do not protect a protected topic.
+//! - [`passwords`] replaces all SCRAM passwords of a user with one.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
 //! - [`mirror`] copies another cluster with its offsets, and switches over.
 //! - [`planner`] checks a restore or a switch-over against its target, before either writes.
@@ -31,6 +32,7 @@ mod inventory;
 pub mod loss;
 pub mod mirror;
 mod partition_log;
+pub mod passwords;
 pub mod placement;
 pub mod planner;
 mod registry;

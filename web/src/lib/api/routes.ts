@@ -103,6 +103,6 @@ export const api = {
   deleteUser: (query: T.UserQuery) => remove('/access/users', query),
   createAcls: (body: T.Acl[]) => post('/access/acls', body),
   deleteAcl: (query: T.Acl) => remove('/access/acls', query),
-  setQuota: (body: T.Quota) => put('/access/quotas', body),
+  setQuota: (body: T.QuotaEdit) => put('/access/quotas', body),
   checkAccess: (query: T.AccessQuery, signal: AbortSignal) => get<T.AccessDecision>('/access/check', signal, query),
 }

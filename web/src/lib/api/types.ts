@@ -4,7 +4,11 @@
  * The cluster's users, ACLs and quotas. Each list has its own error field, because it can fail to
  * load independently of the others.
  */
-export type Access = { users: Array<User>, users_error: ApiError | null, acls: Array<Acl>,
+export type Access = { users: Array<User>,
+/**
+ * The users whose passwords are in the configuration of the nodes, as far as that is known.
+ */
+node_users: Array<string>, users_error: ApiError | null, acls: Array<Acl>,
 /**
  * Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no
  * authorizer.
@@ -21,11 +25,11 @@ export type User = {
 name: string, mechanisms: Array<string>, };
 
 /**
- * Creates a user or changes the password.
+ * Creates a user, or replaces all passwords of a user.
  */
 export type SetPassword = { name: string, password: string,
 /**
- * `SCRAM-SHA-256` or `SCRAM-SHA-512`; both if absent.
+ * `SCRAM-SHA-256` or `SCRAM-SHA-512`; both if absent. The user loses any other.
  */
 mechanism?: string, };
 
@@ -70,6 +74,20 @@ entity: { [key in string]: string | null },
  * `request_percentage`, `controller_mutation_rate` or `connection_creation_rate`.
  */
 values: { [key in string]: number }, };
+
+/**
+ * Changes some limits of an entity, and keeps the others.
+ */
+export type QuotaEdit = { entity: { [key in string]: string | null },
+/**
+ * The new limits. `null` removes one.
+ */
+values: { [key in string]: number | null },
+/**
+ * The limits that the user has seen. The edit fails with HTTP 409 if one that it changes has
+ * changed since.
+ */
+seen?: { [key in string]: number }, };
 
 /**
  * A request to check whether the ACLs allow a principal to perform an operation on a resource.
@@ -146,9 +164,10 @@ started: number | null, partitions: Array<TransactionPartition>, };
 export type TransactionPartition = { topic: string, partition: number, };
 
 /**
- * A request to abort an open transaction by fencing its producer.
+ * A request to abort the open transaction that the user has seen, which the fields of its
+ * [`Transaction`] identify. It fails with HTTP 409 if that transaction has ended.
  */
-export type AbortTransaction = { transactional_id: string, };
+export type AbortTransaction = { transactional_id: string, producer_id: Int64, producer_epoch: number, started: number, };
 
 export type ClientsQuery = {
 /**
@@ -292,9 +311,13 @@ kind: string,
 state: string, members: number, topics: Array<string>,
 /**
  * Offsets left to read; 0 where only transaction markers remain. `null` without committed
- * offsets.
+ * offsets, or if it is unknown.
  */
 lag: number | null,
+/**
+ * What is known of the lag, if some partitions leave it unknown.
+ */
+partial_lag: PartialLag | null,
 /**
  * The age of the oldest unread record.
  */
@@ -303,6 +326,20 @@ lag_ms: number | null, pace: Pace,
  * The lag over the last hour.
  */
 sparkline: Array<number | null>, error: ApiError | null, };
+
+export type PartialLag = {
+/**
+ * The sum over the other partitions.
+ */
+at_least: number,
+/**
+ * The number of partitions whose offsets cannot be read, as during an outage.
+ */
+unavailable: number,
+/**
+ * The number of partitions with records, but without a committed offset.
+ */
+uncommitted: number, };
 
 export type Pace = { "type": "caught_up" } | { "type": "catching_up", eta_ms: number, } | { "type": "steady" } | { "type": "falling_behind" } | { "type": "stuck", since: number, topic: string, partition: number, offset: Int64, } | { "type": "no_members" } | { "type": "unknown" };
 
@@ -394,7 +431,11 @@ disk_free_bytes: number | null,
  * The estimated days until the disk is full, at the last day's growth rate; `null` if the logs
  * are not growing or there is too little history.
  */
-disk_days_left: number | null, busiest_topics: Array<BusyTopic>, groups_behind: Array<GroupSummary>, };
+disk_days_left: number | null, busiest_topics: Array<BusyTopic>,
+/**
+ * The groups with lag, after those whose lag a failure hides.
+ */
+groups_behind: Array<GroupSummary>, };
 
 export type Problem = { severity: Health,
 /**
@@ -1009,13 +1050,18 @@ denied: Array<MissingAcl>, };
 export type Names = { topics: Array<string>, groups: Array<string>, brokers: Array<number>, };
 
 /**
- * A search that all users of this console see, if they may read its topic.
+ * A search that all users of this console can open, if they may read its topic.
  */
 export type SavedSearch = { name: string, topic: string,
 /**
  * The query string of the search page's URL, without the leading `?`.
  */
-query: string, };
+query: string,
+/**
+ * The user who saved it; absent if nobody was signed in. It is ignored in a request. Other
+ * users need `ALTER` on the cluster to replace or delete the search.
+ */
+owner?: string, };
 
 export type SavedSearchId = { name: string, topic: string, };
 
@@ -1071,7 +1117,11 @@ can_be_emptied: boolean,
  */
 readers: Array<Reader>, };
 
-export type Reader = { group: string, lag: number, };
+export type Reader = { group: string,
+/**
+ * `null` if it is unknown.
+ */
+lag: number | null, };
 
 export type Topic = { name: string, id: string, internal: boolean, stats: TopicStats, partitions: Array<Partition>,
 /**

@@ -50,7 +50,11 @@
     ...PAGES.map(({ label, address }) => link('Page', label, address)),
     ...(frame.session.read_only ? [] : writes),
     ...(frame.savedSearches.data ?? []).map(saved =>
-      link('Saved search', saved.name, `${topicAddress(saved.topic)}?${saved.query}`),
+      link(
+        'Saved search',
+        saved.owner && saved.owner !== frame.session.user ? `${saved.name} (${saved.owner})` : saved.name,
+        `${topicAddress(saved.topic)}?${saved.query}`,
+      ),
     ),
     ...(names.data?.topics ?? []).map(name => link('Topic', name, topicAddress(name))),
     ...(names.data?.groups ?? []).map(id => link('Group', id, groupAddress(id))),

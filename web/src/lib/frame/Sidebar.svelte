@@ -43,11 +43,13 @@
   })
   const pinned = $derived([
     ...preferences.pinnedTopics.map(name => ({ name, address: topicAddress(name), icon: Pin })),
-    ...(frame.savedSearches.data ?? []).map(({ name, topic, query }) => ({
-      name,
-      address: `${topicAddress(topic)}?${query}`,
-      icon: Bookmark,
-    })),
+    ...(frame.savedSearches.data ?? [])
+      .filter(({ owner }) => !owner || owner === frame.session.user)
+      .map(({ name, topic, query }) => ({
+        name,
+        address: `${topicAddress(topic)}?${query}`,
+        icon: Bookmark,
+      })),
   ])
 
   const items: MenuItem[] = $derived([

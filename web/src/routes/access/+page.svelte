@@ -22,7 +22,7 @@
   import Identity from './Identity.svelte'
   import QuotaForm from './QuotaForm.svelte'
   import UserForm from './UserForm.svelte'
-  import { describeAcl, describeEntity, describeLimits } from './words'
+  import { describeAcl, describeEntity, describeLimits, entityKey } from './words'
 
   /** A broker learns of a change a moment after the controller has accepted it. */
   const PROPAGATION_MS = 500
@@ -36,8 +36,10 @@
   const mayNotGrant = $derived(mayNotAlter ?? (noAuthorizer ? 'This cluster has no authorizer, so it has no ACLs.' : undefined))
   const mayNotLimit = $derived(frame.forbidden('ALTER_CONFIGS'))
 
+  const nodeUsers = $derived(access.data?.node_users ?? [])
   const principals = $derived.by(() => {
     const all = new Map<string, { mechanisms?: string[]; acls: Acl[] }>()
+    for (const name of nodeUsers) all.set(`User:${name}`, { acls: [] })
     for (const { name, mechanisms } of access.data?.users ?? []) all.set(`User:${name}`, { mechanisms, acls: [] })
     for (const acl of access.data?.acls ?? [])
       (all.get(acl.principal) ?? all.set(acl.principal, { acls: [] }).get(acl.principal)!).acls.push(acl)
@@ -50,13 +52,13 @@
   )
   let limit = $state(100)
 
-  let quota = $state.raw<Quota>()
+  const quota = $derived(access.data?.quotas.find(({ entity }) => entityKey(entity) === parameter('entity')))
   let removal = $state.raw<{ title: string; consequence: string; name?: string; run: () => Promise<void> }>()
   const open = (edit: string, user?: string) => setParameters({ edit, user }, true)
 
   async function close(done?: string) {
-    await setParameters({ edit: null, user: null })
-    removal = quota = undefined
+    await setParameters({ edit: null, user: null, entity: null })
+    removal = undefined
     if (!done) return
     showToast(done)
     access.refresh()
@@ -66,6 +68,10 @@
   function removeUser(name: string, acls: number) {
     const consequence = `The user can no longer authenticate with SCRAM. Open connections and ${plural(acls, 'ACL')} stay.`
     removal = { title: `Delete the user ${name}?`, name, consequence, run: () => api.deleteUser({ name }) }
+  }
+
+  function removeQuota({ entity, values: seen }: Quota) {
+    return api.setQuota({ entity, values: Object.fromEntries(Object.keys(seen).map(name => [name, null])), seen })
   }
 </script>
 
@@ -108,10 +114,12 @@
       </div>
       {#if data.users_error}<ErrorNote what="Could not list the users" error={data.users_error} />{/if}
       {#each found.slice(0, limit) as { principal, name, mechanisms, acls } (principal)}
+        {const ofNodes = $derived(nodeUsers.includes(name))}
         <section class="user" aria-label={principal}>
           <div>
             <h3><Text text={name === '*' ? 'Every user' : name} marks={[search]} /></h3>
-            <p class="note">{mechanisms?.join(', ') ?? (name === '*' ? '' : 'no SCRAM password')}</p>
+            {#if ofNodes}<p class="note">PLAIN, in the nodes' configuration</p>{/if}
+            <p class="note">{mechanisms?.join(', ') ?? (name === '*' || ofNodes ? '' : 'no SCRAM password')}</p>
           </div>
           <ul>
             {#each acls as acl, index (index)}
@@ -141,7 +149,9 @@
             class="button icon quiet"
             items={[
               { label: 'Grant access…', forbidden: mayNotGrant, run: () => open('acl', name) },
-              ...(name === '*' ? [] : [{ label: 'Set the password…', forbidden: mayNotAlter, run: () => open('user', name) }]),
+              ...(name === '*' || ofNodes
+                ? []
+                : [{ label: 'Set the password…', forbidden: mayNotAlter, run: () => open('user', name) }]),
               ...(mechanisms
                 ? [
                     {
@@ -173,7 +183,7 @@
           label="Quotas"
           columns={[{ title: 'Applies to', width: 264 }, { title: 'Limits' }, { title: 'Actions', width: 56, untitled: true }]}
           rows={data.quotas}
-          key={row => JSON.stringify(row.entity)}
+          key={row => entityKey(row.entity)}
         >
           {#snippet row(item)}
             {const entity = $derived(describeEntity(item))}
@@ -187,10 +197,7 @@
                   {
                     label: 'Change…',
                     forbidden: mayNotLimit,
-                    run: () => {
-                      quota = item
-                      open('quota')
-                    },
+                    run: () => setParameters({ edit: 'quota', entity: entityKey(item.entity) }, true),
                   },
                   {
                     label: 'Remove…',
@@ -200,7 +207,7 @@
                       (removal = {
                         title: `Remove the quota of ${entity}?`,
                         consequence: `These limits end at once: ${describeLimits(item)}.`,
-                        run: () => api.setQuota({ entity: item.entity, values: {} }),
+                        run: () => removeQuota(item),
                       }),
                   },
                 ]}
@@ -216,8 +223,12 @@
 </div>
 
 {#if edit === 'acl'}<AclForm user={parameter('user')} onclose={close} />
-{:else if edit === 'user'}<UserForm user={parameter('user')} onclose={close} />
-{:else if edit === 'quota'}<QuotaForm {quota} onclose={close} />{/if}
+{:else if edit === 'user'}<UserForm user={parameter('user')} users={access.data?.users ?? []} onclose={close} />
+{:else if edit === 'quota' && access.data && (quota || !parameter('entity'))}<QuotaForm
+    quotas={access.data.quotas}
+    {quota}
+    onclose={close}
+  />{/if}
 {#if removal}
   {const { title, name, consequence, run } = $derived(removal)}
   <Confirm {title} {name} verb="Remove" onconfirm={() => run().then(() => close('Removed'))} onclose={() => close()}>

@@ -47,6 +47,9 @@ export const QUOTAS: Record<string, { label: string; unit: string; format: (valu
   connection_creation_rate: { label: 'New connections', unit: 'per second', format: rate },
 }
 
+/** The same text for the same entity, whatever the order of its parts. */
+export const entityKey = (entity: Quota['entity']) => JSON.stringify(entity, Object.keys(entity).sort())
+
 export function describeEntity({ entity }: Quota): string {
   const part = ([type, name]: [string, string | null | undefined]) =>
     name === null ? `each ${type.replace('-', ' ')} by default` : `${type.replace('-', ' ')} ${name}`

@@ -150,7 +150,7 @@
               {const [{ group, lag }, ...others] = $derived(figures.readers)}
               <div class="inline">
                 <span class="clip"><Name kind="group" name={group} /></span><span class="note">
-                  {lag ? `lag ${count(lag)}` : ''}
+                  {lag === null ? 'lag unknown' : lag ? `lag ${count(lag)}` : ''}
                   {others.length ? `· ${others.length} more` : ''}
                 </span>
               </div>

@@ -46,8 +46,8 @@
     { title: 'Actions', width: 108, right: true, untitled: true, wide: !hasOpen },
   ])
 
-  async function abort({ transactional_id }: Transaction) {
-    await api.abortTransaction({ transactional_id })
+  async function abort({ transactional_id, producer_id, producer_epoch, started }: Transaction) {
+    await api.abortTransaction({ transactional_id, producer_id, producer_epoch, started: started! })
     showToast('Aborted the transaction')
     aborting = undefined
     await transactions.refresh()
@@ -120,7 +120,7 @@
       This discards what it has written to <b>{plural(transaction.partitions.length, 'partition')}</b> of {plural(
         topicsOf(transaction).length,
         'topic',
-      )}. Its producer is fenced and has to be restarted.
+      )}. Its producer can no longer commit it, and may have to be restarted.
     </p>
   </Confirm>
 {/if}

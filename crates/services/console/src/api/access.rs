@@ -7,7 +7,7 @@
 //! | `DELETE /access/users` | query [`UserQuery`] | |
 //! | `POST /access/acls` | [`Acl`]`[]` | |
 //! | `DELETE /access/acls` | query [`Acl`] | |
-//! | `PUT /access/quotas` | [`Quota`]; replaces the entity's values, and without values removes it | |
+//! | `PUT /access/quotas` | [`QuotaEdit`] | |
 //! | `GET /access/check` | query [`AccessQuery`] | [`AccessDecision`] |
 
 use std::collections::BTreeMap;
@@ -22,6 +22,8 @@ use super::ApiError;
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Access {
     pub users: Vec<User>,
+    /// The users whose passwords are in the configuration of the nodes, as far as that is known.
+    pub node_users: Vec<String>,
     pub users_error: Option<ApiError>,
     pub acls: Vec<Acl>,
     /// Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no
@@ -40,13 +42,13 @@ pub struct User {
     pub mechanisms: Vec<String>,
 }
 
-/// Creates a user or changes the password.
+/// Creates a user, or replaces all passwords of a user.
 #[derive(Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct SetPassword {
     pub name: String,
     pub password: String,
-    /// `SCRAM-SHA-256` or `SCRAM-SHA-512`; both if absent.
+    /// `SCRAM-SHA-256` or `SCRAM-SHA-512`; both if absent. The user loses any other.
     pub mechanism: Option<String>,
 }
 
@@ -85,6 +87,18 @@ pub struct Quota {
     /// The quota values, keyed by quota name: `producer_byte_rate`, `consumer_byte_rate`,
     /// `request_percentage`, `controller_mutation_rate` or `connection_creation_rate`.
     pub values: BTreeMap<String, f64>,
+}
+
+/// Changes some limits of an entity, and keeps the others.
+#[derive(Debug, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
+pub struct QuotaEdit {
+    pub entity: BTreeMap<String, Option<String>>,
+    /// The new limits. `null` removes one.
+    pub values: BTreeMap<String, Option<f64>>,
+    /// The limits that the user has seen. The edit fails with HTTP 409 if one that it changes has
+    /// changed since.
+    pub seen: Option<BTreeMap<String, f64>>,
 }
 
 /// A request to check whether the ACLs allow a principal to perform an operation on a resource.

@@ -105,9 +105,13 @@ pub struct TransactionPartition {
     pub partition: i32,
 }
 
-/// A request to abort an open transaction by fencing its producer.
+/// A request to abort the open transaction that the user has seen, which the fields of its
+/// [`Transaction`] identify. It fails with HTTP 409 if that transaction has ended.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct AbortTransaction {
     pub transactional_id: String,
+    pub producer_id: Int64,
+    pub producer_epoch: i16,
+    pub started: i64,
 }

@@ -32,14 +32,39 @@ pub struct GroupSummary {
     pub members: usize,
     pub topics: Vec<String>,
     /// Offsets left to read; 0 where only transaction markers remain. `null` without committed
-    /// offsets.
+    /// offsets, or if it is unknown.
     pub lag: Option<i64>,
+    /// What is known of the lag, if some partitions leave it unknown.
+    pub partial_lag: Option<PartialLag>,
     /// The age of the oldest unread record.
     pub lag_ms: Option<i64>,
     pub pace: Pace,
     /// The lag over the last hour.
     pub sparkline: Vec<Option<f64>>,
     pub error: Option<ApiError>,
+}
+
+impl GroupSummary {
+    /// The lag, or else its known part.
+    pub(crate) fn least_lag(&self) -> Option<i64> {
+        self.lag.or(self.partial_lag.map(|it| it.at_least))
+    }
+
+    /// Whether a failure hides some of the group's lag.
+    pub(crate) fn is_unavailable(&self) -> bool {
+        self.error.is_some() || self.partial_lag.is_some_and(|it| it.unavailable > 0)
+    }
+}
+
+#[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PartialLag {
+    /// The sum over the other partitions.
+    pub at_least: i64,
+    /// The number of partitions whose offsets cannot be read, as during an outage.
+    pub unavailable: usize,
+    /// The number of partitions with records, but without a committed offset.
+    pub uncommitted: usize,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -64,7 +89,7 @@ pub enum Pace {
         offset: Int64,
     },
     NoMembers,
-    /// There are no offsets, or too few samples yet.
+    /// The lag is unknown, or there are too few samples yet.
     Unknown,
 }
 

@@ -48,6 +48,7 @@ pub struct Overview {
     /// are not growing or there is too little history.
     pub disk_days_left: Option<f64>,
     pub busiest_topics: Vec<BusyTopic>,
+    /// The groups with lag, after those whose lag a failure hides.
     pub groups_behind: Vec<GroupSummary>,
 }
 

@@ -87,7 +87,7 @@ pub struct Names {
     pub brokers: Vec<i32>,
 }
 
-/// A search that all users of this console see, if they may read its topic.
+/// A search that all users of this console can open, if they may read its topic.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SavedSearch {
@@ -95,6 +95,11 @@ pub struct SavedSearch {
     pub topic: String,
     /// The query string of the search page's URL, without the leading `?`.
     pub query: String,
+    /// The user who saved it; absent if nobody was signed in. It is ignored in a request. Other
+    /// users need `ALTER` on the cluster to replace or delete the search.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub owner: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]

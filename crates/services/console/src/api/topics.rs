@@ -71,7 +71,8 @@ pub struct TopicStats {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Reader {
     pub group: String,
-    pub lag: i64,
+    /// `null` if it is unknown.
+    pub lag: Option<i64>,
 }
 
 #[derive(Clone, Debug, Serialize)]

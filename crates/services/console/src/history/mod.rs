@@ -18,7 +18,7 @@ use crate::api::{Chart, GroupPartition, GroupSummary, HistoryQuery, Int64};
 use crate::clock::now_ms;
 use crate::error::Result;
 use crate::kafka::Kafka;
-use crate::lag::{GroupState, NextRecords};
+use crate::lag::{self, GroupState, NextRecords};
 use crate::metrics::Metrics;
 use pace::Track;
 pub(crate) use store::Scope;
@@ -156,7 +156,7 @@ impl History {
 
         let mut topics: Vec<_> = partitions.iter().map(|it| it.topic.clone()).collect();
         topics.dedup();
-        let lag = partitions.iter().filter_map(|it| it.lag).reduce(|a, b| a + b);
+        let (lag, partial_lag) = lag::total(group.partitions.values());
 
         let summary = GroupSummary {
             id: group.id.clone(),
@@ -165,6 +165,7 @@ impl History {
             members: group.members.len(),
             topics,
             lag,
+            partial_lag,
             lag_ms: partitions
                 .iter()
                 .filter(|it| it.lag > Some(0) || lag == Some(0))

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use headwater_client::TopicPartition;
 
 use crate::api::{Int64, Pace};
-use crate::lag::Position;
+use crate::lag::{self, Position};
 
 const WINDOW_MS: i64 = 60_000;
 const MAX_SAMPLES: usize = 8;
@@ -87,9 +87,6 @@ pub(crate) fn pace(
     if !has_members {
         return Pace::NoMembers;
     }
-    if partitions.iter().all(|it| it.1.lag.is_none()) {
-        return Pace::Unknown;
-    }
 
     let behind: Vec<_> = partitions.iter().filter(|it| it.1.lag > Some(0)).collect();
     let stuck = behind.iter().filter_map(|(partition, position, track)| {
@@ -103,6 +100,10 @@ pub(crate) fn pace(
             partition: partition.partition.0,
             offset: Int64(offset),
         };
+    }
+
+    if lag::total(partitions.iter().map(|it| it.1)).0.is_none() {
+        return Pace::Unknown;
     }
 
     let rates =
@@ -139,7 +140,7 @@ mod tests {
                     committed: Some(*committed),
                     end: Some(*end),
                     lag: Some(end - committed),
-                    next: None,
+                    ..Position::default()
                 };
                 track.record(step * 30_000, &position, true);
             }
@@ -166,6 +167,22 @@ mod tests {
         );
         assert_eq!(judge(&[&[(0, 10), (95, 110)]]), "Steady");
         assert_eq!(judge(&[&[(0, 10), (50, 110)]]), "FallingBehind");
+    }
+
+    #[test]
+    fn a_partition_with_an_unknown_lag_is_not_caught_up() {
+        let read = Position { lag: Some(0), ..Position::default() };
+        let key = partition("t", 0);
+
+        for (doubt, expected) in [
+            (Some(lag::Doubt::Unavailable), "Unknown"),
+            (Some(lag::Doubt::Uncommitted), "Unknown"),
+            (None, "CaughtUp"),
+        ] {
+            let other = Position { doubt, ..Position::default() };
+            let pace = pace(&[(&key, &read, None), (&key, &other, None)], true, 60_000);
+            assert_eq!(format!("{pace:?}"), expected);
+        }
     }
 
     #[test]

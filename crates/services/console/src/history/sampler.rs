@@ -242,7 +242,7 @@ pub(super) async fn sample_groups(
         let rate = read.map(|read| read as f64 * 1_000.0 / (times.end() - times.start()) as f64);
         let figures = [
             ("lag", summary.lag.map(|it| it as f64)),
-            ("lag_ms", summary.lag_ms.map(|it| it as f64)),
+            ("lag_ms", summary.lag.and(summary.lag_ms).map(|it| it as f64)),
             ("records_read", rate),
         ];
         for (figure, value) in

@@ -62,9 +62,10 @@ pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> 
     };
 
     let behind = |remark: &str| {
-        let lag = group.lag.filter(|lag| *lag >= MIN_LAG)?;
+        let lag = group.least_lag().filter(|lag| *lag >= MIN_LAG)?;
         let age = duration(group.lag_ms.filter(|age| *age >= MIN_LAG_MS)? as f64 / 1_000.0);
-        let detail = format!("Its lag is {}{remark}.", things(lag.unsigned_abs(), "record"));
+        let bound = if group.lag.is_none() { "at least " } else { "" };
+        let detail = format!("Its lag is {bound}{}{remark}.", things(lag.unsigned_abs(), "record"));
         Some(Problem::new(
             ProblemKind::GroupBehind,
             &subject()?,

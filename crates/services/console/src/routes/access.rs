@@ -12,10 +12,8 @@ use headwater_base::acl::{
 use headwater_base::config::node::AuthorizerConfig;
 use headwater_base::{AclOperation, Principal, Resource};
 use headwater_client::Admin;
-use headwater_client::admin::{
-    ConfigResource, QuotaEntity, QuotaEntityType, ResourceType, ScramAlteration,
-};
-use headwater_client::shared::SaslMechanism;
+use headwater_client::admin::{ConfigResource, QuotaEntity, QuotaEntityType, ResourceType};
+use headwater_operations::passwords::{self, MECHANISMS, Mechanisms, NODE_USERS, NewPassword};
 use headwater_security::acl::{
     Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, group,
 };
@@ -28,8 +26,6 @@ use crate::kafka::{all, only};
 
 const DESCRIBE: (AclOperation, Resource<'_>) = (AclOperation::Describe, Resource::Cluster);
 const ALTER: (AclOperation, Resource<'_>) = (AclOperation::Alter, Resource::Cluster);
-const SCRAM: [(&str, SaslMechanism); 2] =
-    [("SCRAM-SHA-256", SaslMechanism::ScramSha256), ("SCRAM-SHA-512", SaslMechanism::ScramSha512)];
 const ENTITY_TYPES: [(&str, QuotaEntityType); 3] = [
     ("user", QuotaEntityType::User),
     ("client-id", QuotaEntityType::ClientId),
@@ -112,15 +108,8 @@ async fn acls(call: &Call, resource: Option<(AclResourceType, String)>) -> Resul
 }
 
 /// Lists the SCRAM users, each with the SASL mechanisms for which the user has a credential.
-async fn users(call: &Call) -> Result<BTreeMap<String, Vec<SaslMechanism>>> {
-    let described = call
-        .kafka
-        .run_as(DESCRIBE, async |admin: &Admin| admin.describe_user_scram_credentials(&[]).await)
-        .await?;
-    Ok(described
-        .into_iter()
-        .map(|(name, it)| (name, it.into_iter().flatten().filter_map(|it| it.mechanism).collect()))
-        .collect())
+async fn users(call: &Call) -> Result<BTreeMap<String, Mechanisms>> {
+    call.kafka.run_as(DESCRIBE, async |admin: &Admin| passwords::users(admin).await).await
 }
 
 /// Lists all client quotas. IP address quotas need a separate DescribeClientQuotas request.
@@ -137,10 +126,15 @@ async fn quotas(call: &Call) -> Result<BTreeMap<QuotaEntity, BTreeMap<String, f6
 }
 
 pub(super) async fn list(call: Call) -> Json<Access> {
-    let (users, acls, quotas) = tokio::join!(users(&call), acls(&call, None), quotas(&call));
-    let user = |(name, mechanisms): (&String, &Vec<SaslMechanism>)| User {
+    let has_node_users =
+        call.kafka.run(async |admin: &Admin| passwords::has_node_users(admin).await);
+    let (users, acls, quotas, has_node_users) =
+        tokio::join!(users(&call), acls(&call, None), quotas(&call), has_node_users);
+    let node_users = NODE_USERS.iter().filter(|_| matches!(has_node_users, Ok(true)));
+
+    let user = |(name, mechanisms): (&String, &Mechanisms)| User {
         name: name.clone(),
-        mechanisms: mechanisms.iter().filter_map(|it| name_in(&SCRAM, it)).collect(),
+        mechanisms: mechanisms.iter().map(|it| it.name().to_owned()).collect(),
     };
     let quota = |(entity, values): (&QuotaEntity, &BTreeMap<String, f64>)| Quota {
         entity: entity
@@ -151,24 +145,13 @@ pub(super) async fn list(call: Call) -> Json<Access> {
     };
     Json(Access {
         users: users.iter().flatten().map(user).collect(),
+        node_users: node_users.map(|name| (*name).to_owned()).collect(),
         acls: acls.iter().flatten().map(acl).collect(),
         quotas: quotas.iter().flatten().map(quota).collect(),
         users_error: users.err(),
         acls_error: acls.err(),
         quotas_error: quotas.err(),
     })
-}
-
-/// Alters SCRAM credentials with one request per change, because a request can change each user
-/// only once.
-async fn alter_users(call: &Call, alterations: Vec<ScramAlteration>) -> Result<StatusCode> {
-    for alteration in alterations {
-        let work = async move |admin: &Admin| {
-            all(admin.alter_user_scram_credentials(vec![alteration]).await?)
-        };
-        call.kafka.run_as(ALTER, work).await?;
-    }
-    Ok(DONE)
 }
 
 pub(super) async fn set_password(
@@ -178,16 +161,14 @@ pub(super) async fn set_password(
     if request.password.is_empty() {
         return Err(ApiError::invalid("The password is empty."));
     }
-    let chosen = request.mechanism.map(|text| named("mechanism", &text, SCRAM)).transpose()?;
-    let mechanisms =
-        SCRAM.into_iter().map(|it| it.1).filter(|it| chosen.is_none_or(|chosen| chosen == *it));
-    alter_users(
-        &call,
-        mechanisms
-            .map(|it| ScramAlteration::upsert(&request.name, it, &request.password))
-            .collect(),
-    )
-    .await
+    let mechanisms = match &request.mechanism {
+        Some(text) => [named("mechanism", text, MECHANISMS.map(|it| (it.name(), it)))?].into(),
+        None => MECHANISMS.into(),
+    };
+
+    let new = [NewPassword { user: request.name, password: request.password, mechanisms }];
+    let work = async move |admin: &Admin| passwords::only(passwords::set(admin, &new).await?);
+    call.kafka.run_as(ALTER, work).await.map(|()| DONE)
 }
 
 pub(super) async fn delete_user(
@@ -198,11 +179,12 @@ pub(super) async fn delete_user(
         .await?
         .remove(&name)
         .ok_or_else(|| ApiError::not_found(format!("There is no SCRAM user {name}.")))?;
-    alter_users(
-        &call,
-        mechanisms.into_iter().map(|it| ScramAlteration::delete(&name, it)).collect(),
-    )
-    .await
+
+    let work = async move |admin: &Admin| {
+        let credentials = Vec::from_iter(mechanisms.into_iter().map(|it| (&*name, it)));
+        passwords::only(passwords::remove(admin, &credentials).await?)
+    };
+    call.kafka.run_as(ALTER, work).await.map(|()| DONE)
 }
 
 pub(super) async fn create_acls(call: Call, Json(acls): Json<Vec<Acl>>) -> Result<StatusCode> {
@@ -228,19 +210,26 @@ pub(super) async fn delete_acl(call: Call, Query(acl): Query<Acl>) -> Result<Sta
     call.kafka.run_as(ALTER, work).await.map(|()| DONE)
 }
 
-pub(super) async fn set_quota(call: Call, Json(quota): Json<Quota>) -> Result<StatusCode> {
-    let entity = quota
+pub(super) async fn set_quota(call: Call, Json(edit): Json<QuotaEdit>) -> Result<StatusCode> {
+    if edit.values.is_empty() {
+        return Err(ApiError::invalid("Name a limit to change. The value null removes one."));
+    }
+    let entity = edit
         .entity
         .into_iter()
         .map(|(kind, name)| Ok((named("entity type", &kind, ENTITY_TYPES)?, name)));
     let entity = entity.collect::<Result<QuotaEntity>>()?;
-    let old = quotas(&call).await?.remove(&entity).unwrap_or_default();
-    let mut changes: Vec<_> = old
-        .into_keys()
-        .filter(|key| !quota.values.contains_key(key))
-        .map(|key| (key, None))
-        .collect();
-    changes.extend(quota.values.into_iter().map(|(key, value)| (key, Some(value))));
+
+    if let Some(seen) = &edit.seen {
+        let current = quotas(&call).await?.remove(&entity).unwrap_or_default();
+        if let Some(name) = edit.values.keys().find(|it| current.get(*it) != seen.get(*it)) {
+            let now = current.get(name).map_or("no limit".to_owned(), f64::to_string);
+            let message = format!("{name} was changed to {now} meanwhile. Nothing was saved.");
+            return Err(ApiError::new(ErrorKind::Conflict, message));
+        }
+    }
+
+    let changes = Vec::from_iter(edit.values);
     let work = async move |admin: &Admin| {
         only(admin.alter_client_quotas(vec![(entity, changes)], false).await)
     };

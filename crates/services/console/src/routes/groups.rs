@@ -29,7 +29,10 @@ pub(super) async fn summaries(call: &Call, mut groups: Vec<GroupState>) -> Resul
         .map(summarize)
         .map(|(summary, partitions)| TopicGroup { summary, partitions })
         .collect();
-    all.sort_by_key(|it| std::cmp::Reverse((it.summary.lag_ms, it.summary.lag)));
+    all.sort_by_key(|it| {
+        let summary = &it.summary;
+        std::cmp::Reverse((summary.is_unavailable(), summary.lag_ms, summary.least_lag()))
+    });
     Ok(all)
 }
 

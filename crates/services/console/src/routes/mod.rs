@@ -1,6 +1,7 @@
 //! Maps the console's HTTP routes to their handlers. The module comments in `api/` document each
 //! route.
 
+mod abort;
 mod access;
 mod brokers;
 mod clients;
@@ -168,7 +169,7 @@ fn changes() -> Router<Arc<Console>> {
         .route("/group", delete(groups::delete))
         .route("/group/offsets", put(groups::set_offsets))
         .route("/brokers/{id}/settings", patch(settings::change_broker))
-        .route("/transactions/abort", post(transactions::abort))
+        .route("/transactions/abort", post(abort::abort))
         .route("/access/users", put(access::set_password).delete(access::delete_user))
         .route("/access/acls", post(access::create_acls).delete(access::delete_acl))
         .route("/access/quotas", put(access::set_quota))

@@ -402,7 +402,11 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
             .zip(growth)
             .map(|(least, growth)| least as f64 * directories.len() as f64 / growth),
         busiest_topics: busiest.collect(),
-        groups_behind: groups.into_iter().filter(|group| group.lag > Some(0)).take(TOP).collect(),
+        groups_behind: groups
+            .into_iter()
+            .filter(|it| it.lag > Some(0) || it.is_unavailable())
+            .take(TOP)
+            .collect(),
     }))
 }
 

@@ -1,5 +1,6 @@
 //! Saved searches, in `saved-searches.json` of the state directory: a JSON array of
 //! [`SavedSearch`]. Reading one needs `READ` on its topic, because a filter can quote records.
+//! Changing one needs its owner, or `ALTER` on the cluster.
 
 use std::io;
 use std::path::Path;
@@ -8,10 +9,11 @@ use axum::Json;
 use axum::extract::Query;
 use axum::http::StatusCode;
 use headwater_base::AclOperation;
+use headwater_host::{Resource, audit};
 use tokio::task::spawn_blocking;
 
 use super::DONE;
-use crate::api::{ApiError, SavedSearch, SavedSearchId};
+use crate::api::{ApiError, ErrorKind, SavedSearch, SavedSearchId};
 use crate::console::Call;
 use crate::error::Result;
 use crate::files::replace_file;
@@ -59,39 +61,69 @@ pub(super) async fn put(call: Call, Json(search): Json<SavedSearch>) -> Result<S
         return Err(ApiError::invalid(message));
     }
     call.kafka.topic(&search.topic).await?;
-    replace(
-        &call,
-        SavedSearchId { name: search.name.clone(), topic: search.topic.clone() },
-        Some(search),
-    )
-    .await
+
+    let id = SavedSearchId { name: search.name, topic: search.topic };
+    let outcome = replace(&call, &id, Some(search.query)).await;
+    audited(&call, "SaveSearch", &id, outcome)
 }
 
 pub(super) async fn delete(call: Call, Query(id): Query<SavedSearchId>) -> Result<StatusCode> {
-    replace(&call, id, None).await
+    let outcome = replace(&call, &id, None).await;
+    audited(&call, "DeleteSearch", &id, outcome)
 }
 
-async fn replace(
+/// The event omits the search's query, which can quote records.
+fn audited(
     call: &Call,
-    id: SavedSearchId,
-    search: Option<SavedSearch>,
+    action: &str,
+    id: &SavedSearchId,
+    outcome: Result<()>,
 ) -> Result<StatusCode> {
-    call.caller.require(AclOperation::Read, headwater_host::Resource::Topic(&id.topic)).await?;
+    let event = audit::change(action, outcome.as_ref().map_or_else(ApiError::status, |()| DONE));
+    call.caller.audit(event.resource(format!("TOPIC {}", id.topic)).detail(&id.name));
+    outcome.map(|()| DONE)
+}
+
+/// Stores a search with this query, or deletes it if there is none.
+async fn replace(call: &Call, id: &SavedSearchId, query: Option<String>) -> Result<()> {
+    call.caller.require(AclOperation::Read, Resource::Topic(&id.topic)).await?;
+    let is_administrator = call.caller.may(AclOperation::Alter, Resource::Cluster).await?;
+    let user = call.caller.is_authenticated().then(|| call.caller.name().to_owned());
     let path = call.console.context.state_directory().await.map_err(ApiError::internal)?.join(FILE);
+    let (name, topic) = (id.name.clone(), id.topic.clone());
+
     let _exclusive = call.console.saved_searches.lock().await;
     let rewrite = move || {
         let mut searches = read(&path)?;
-        searches.retain(|it| it.name != id.name || it.topic != id.topic);
-        searches.extend(search);
+        let former = searches.extract_if(.., |it| it.name == name && it.topic == topic).next();
+        match former {
+            Some(former) if former.owner != user && !is_administrator => {
+                return Err(not_the_owner(&former));
+            }
+            None if query.is_none() => {
+                return Err(ApiError::not_found(format!("There is no saved search {name}.")));
+            }
+            _ => {
+                searches.extend(query.map(|query| SavedSearch { name, topic, query, owner: user }))
+            }
+        }
+
         if searches.len() > MAX_SEARCHES {
             return Err(ApiError::invalid(format!(
                 "There are {MAX_SEARCHES} saved searches already. Delete one."
             )));
         }
         let file = serde_json::to_vec_pretty(&searches).map_err(ApiError::internal)?;
-        replace_file(&path, &file)
-            .map(|()| DONE)
-            .map_err(|error| ApiError::internal(format!("{FILE}: {error}")))
+        replace_file(&path, &file).map_err(|error| ApiError::internal(format!("{FILE}: {error}")))
     };
     spawn_blocking(rewrite).await?
+}
+
+fn not_the_owner(SavedSearch { name, owner, .. }: &SavedSearch) -> ApiError {
+    let owner = owner.as_deref().unwrap_or("all users");
+    let message = format!(
+        "The saved search {name} belongs to {owner}. You need ALTER on the cluster to replace or \
+         delete it."
+    );
+    ApiError::new(ErrorKind::Forbidden, message)
 }

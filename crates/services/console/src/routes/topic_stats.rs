@@ -30,7 +30,7 @@ struct BrokerTopicStats {
     sizes: HashMap<TopicPartition, i64>,
     settings: HashMap<String, HashMap<String, String>>,
     /// The consumer lag of each group that reads a topic, keyed by topic name and then by group id.
-    readers: HashMap<String, BTreeMap<String, i64>>,
+    readers: HashMap<String, BTreeMap<String, Option<i64>>>,
 }
 
 impl BrokerTopicStats {
@@ -69,7 +69,7 @@ impl BrokerTopicStats {
         let readers = self.readers.get(name).into_iter().flatten();
         let mut readers: Vec<_> =
             readers.map(|(group, lag)| Reader { group: group.clone(), lag: *lag }).collect();
-        readers.sort_by_key(|reader| -reader.lag);
+        readers.sort_by_key(|reader| std::cmp::Reverse(reader.lag));
 
         let newest = partitions_of(topic)
             .filter_map(|key| Some(self.newest.get(&key)?.as_ref().ok()?.timestamp));
@@ -162,7 +162,7 @@ async fn settings(
 async fn readers(
     call: &Call,
     topics: &[TopicMetadata],
-) -> Result<HashMap<String, BTreeMap<String, i64>>> {
+) -> Result<HashMap<String, BTreeMap<String, Option<i64>>>> {
     let mut readers: HashMap<_, _> =
         topics.iter().map(|topic| (name_of(topic).to_owned(), BTreeMap::new())).collect();
     let mut groups = lag::describe(&call.kafka, lag::list(&call.kafka).await?).await;
@@ -171,9 +171,10 @@ async fn readers(
         .for_each(|group| group.partitions.retain(|key, _| readers.contains_key(&key.topic)));
     call.console.next_records.measure(&call.kafka, &mut groups).await?;
     for group in &groups {
-        for (key, position) in &group.partitions {
-            *readers.entry(key.topic.clone()).or_default().entry(group.id.clone()).or_default() +=
-                position.lag.unwrap_or(0);
+        let positions = Vec::from_iter(&group.partitions);
+        for of_topic in positions.chunk_by(|left, right| left.0.topic == right.0.topic) {
+            let lag = lag::total(of_topic.iter().map(|it| it.1)).0;
+            readers.entry(of_topic[0].0.topic.clone()).or_default().insert(group.id.clone(), lag);
         }
     }
     Ok(readers)

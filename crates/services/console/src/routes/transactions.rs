@@ -1,20 +1,17 @@
-//! Console routes that list and abort transactions, and list the active producers of a topic's
-//! partitions.
+//! Console routes that list transactions, and the active producers of a topic's partitions.
 
 use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Path;
-use axum::http::StatusCode;
-use headwater_base::{AclOperation, Resource};
+use headwater_base::AclOperation;
 use headwater_client::Admin;
 use headwater_client::admin::{TransactionFilter, TransactionState};
 
-use super::DONE;
 use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
-use crate::kafka::{all, only, partition};
+use crate::kafka::partition;
 
 const MAX_TRANSACTIONS: usize = 1_000;
 
@@ -62,19 +59,6 @@ pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<V
 
 pub(super) async fn list(call: Call) -> Result<Json<Vec<Transaction>>> {
     describe(&call, TransactionFilter::default()).await.map(Json)
-}
-
-pub(super) async fn abort(call: Call, Json(request): Json<AbortTransaction>) -> Result<StatusCode> {
-    let ids = [request.transactional_id.clone()];
-    let work = async move |admin: &Admin| {
-        // Check that the transactional id exists, because fencing an unknown id would create it.
-        only(admin.describe_transactions(&ids).await)?;
-        all(admin.fence_producers(&ids).await)
-    };
-    call.kafka
-        .run_as((AclOperation::Write, Resource::TransactionalId(&request.transactional_id)), work)
-        .await
-        .map(|()| DONE)
 }
 
 pub(super) async fn producers(call: Call, Path(name): Path<String>) -> Result<Json<Vec<Producer>>> {

@@ -93,15 +93,27 @@ fn users_and_quotas_are_set_and_removed() {
     };
     world.send("PUT /access/users", json!({"name": "a/b", "password": "p"})).ok();
     shows("users", json!([{"name": "a/b", "mechanisms": ["SCRAM-SHA-256", "SCRAM-SHA-512"]}]));
+    let only_one = json!({"name": "a/b", "password": "q", "mechanism": "SCRAM-SHA-512"});
+    world.send("PUT /access/users", only_one).ok();
+    shows("users", json!([{"name": "a/b", "mechanisms": ["SCRAM-SHA-512"]}]));
     world.send("DELETE /access/users?name=a%2Fb", Value::Null).ok();
     shows("users", json!([]));
     let quota =
         |values: Value| json!({"entity": {"user": "a", "client-id": null}, "values": values});
     for values in [json!({"producer_byte_rate": 1000.0}), json!({"consumer_byte_rate": 5.0})] {
-        world.send("PUT /access/quotas", quota(values.clone())).ok();
-        shows("quotas", json!([quota(values)]));
+        world.send("PUT /access/quotas", quota(values)).ok();
     }
-    world.send("PUT /access/quotas", quota(json!({}))).ok();
+    let both = json!({"producer_byte_rate": 1000.0, "consumer_byte_rate": 5.0});
+    shows("quotas", json!([quota(both.clone())]));
+
+    let mut removal = quota(json!({"producer_byte_rate": null, "consumer_byte_rate": null}));
+    removal["seen"] = json!({"producer_byte_rate": 1000.0, "consumer_byte_rate": 4.0});
+    world
+        .send("PUT /access/quotas", removal.clone())
+        .error(409, "consumer_byte_rate was changed to 5");
+    world.send("PUT /access/quotas", quota(json!({}))).error(400, "null removes");
+    removal["seen"] = both;
+    world.send("PUT /access/quotas", removal).ok();
     let of_address =
         json!({"entity": {"ip": "192.0.2.1"}, "values": {"connection_creation_rate": 9.0}});
     world.send("PUT /access/quotas", of_address.clone()).ok();

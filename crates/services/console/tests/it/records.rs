@@ -220,14 +220,77 @@ fn aborted_and_open_transactions_are_shown_only_on_request() {
             json!([{"topic": "t", "partition": 0}])
         );
 
-        world
-            .send("POST /transactions/abort", json!({"transactional_id": "other"}))
-            .error(404, "TRANSACTIONAL_ID_NOT_FOUND");
-        world.send("POST /transactions/abort", json!({"transactional_id": "tx/1"})).ok();
+        let mut seen = world.get("/transactions").ok()[0].take();
+        world.send("POST /transactions/abort", seen.clone()).ok();
+        world.send("POST /transactions/abort", seen.clone()).error(409, "already aborted");
+        seen["transactional_id"] = "other".into();
+        world.send("POST /transactions/abort", seen).error(404, "TRANSACTIONAL_ID_NOT_FOUND");
         wait_for("it is aborted", || {
             (world.get("/topics/t/records/0/6").ok()["transaction"] == "aborted").then_some(())
         });
         assert!(open.commit().await.is_err());
+    });
+}
+
+#[test]
+fn an_abort_applies_only_to_the_transaction_that_was_seen() {
+    for version in [2, 1] {
+        let world = World::new(TestBroker::builder().topic("t", 1), &[]);
+        set_transaction_version(&world, version);
+        let list = || world.get("/transactions").ok()[0].take();
+        let abort = |seen: &Value| world.send("POST /transactions/abort", seen.clone());
+
+        block_on(async {
+            let builder = SharedProducer::builder(world.broker.bootstrap_servers());
+            let mut producer = builder.build_transactional("tx").await.unwrap();
+            let first = producer.begin().await.unwrap();
+            first.send(Record::new("t", "a")).await.unwrap();
+            let seen = list();
+            first.commit().await.unwrap();
+            abort(&seen).error(409, "has committed meanwhile");
+
+            let second = producer.begin().await.unwrap();
+            second.send(Record::new("t", "b")).await.unwrap();
+            abort(&seen).error(409, "Nothing was aborted");
+            second.commit().await.unwrap();
+
+            let third = producer.begin().await.unwrap();
+            third.send(Record::new("t", "c")).await.unwrap();
+            abort(&list()).ok();
+            assert!(third.commit().await.is_err());
+        });
+        wait_for("it is aborted", || (list()["state"] == "CompleteAbort").then_some(()));
+        assert_eq!(world.scan("t", "").offsets(), [2, 0]);
+    }
+}
+
+fn set_transaction_version(world: &World, level: i16) {
+    use headwater_client::messages::update_features_request::{
+        FeatureUpdateKey, UpdateFeaturesRequest,
+    };
+    use headwater_client::{Admin, Target};
+
+    const FEATURE: &str = "transaction.version";
+    const SAFE_DOWNGRADE: i8 = 2;
+    let admin = || {
+        headwater_client::shared::SharedAdmin::builder(world.broker.bootstrap_servers())
+            .build()
+            .unwrap()
+    };
+    let update = FeatureUpdateKey {
+        feature: FEATURE.to_owned(),
+        max_version_level: level,
+        upgrade_type: SAFE_DOWNGRADE,
+        ..Default::default()
+    };
+    let request = UpdateFeaturesRequest { feature_updates: vec![update], ..Default::default() };
+    let work = async move |admin: &Admin| admin.call(&Target::Any, &request).await;
+    assert_eq!(block_on(admin().run(work)).unwrap().unwrap().error_code, 0);
+
+    wait_for("the broker has the level", || {
+        let work = async |admin: &Admin| admin.api_versions(&Target::Any).await;
+        let features = block_on(admin().run(work)).unwrap().unwrap().finalized_features;
+        features.iter().any(|it| it.name == FEATURE && it.max_version_level == level).then_some(())
     });
 }
 

@@ -19,7 +19,7 @@ fn secured() -> World {
         .set("listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
         .set("inter.broker.listener.name", "SASL_PLAINTEXT")
         .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
-        .set("sasl.enabled.mechanisms", "PLAIN")
+        .set("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512")
         .set(
             "listener.name.sasl_plaintext.plain.sasl.jaas.config",
             &format!(r#"{PLAIN} user_admin="a" user_eve="e";"#),
@@ -176,6 +176,68 @@ fn a_user_acts_with_their_own_rights() {
         .collect();
     world.send(&format!("DELETE /access/acls?{}", query.join("&")), Value::Null).ok();
     wait_for("the denial is gone", || may(&world, "eve", "READ", "orders-private").0.then_some(()));
+}
+
+#[test]
+fn a_new_password_ends_those_of_both_mechanisms() {
+    let mut world = secured();
+    sign_in(&mut world, "admin", "a");
+    let status = |password: &str| {
+        world.send("POST /session", json!({"user": "bob", "password": password})).status
+    };
+    let shows = |mechanisms: Value| {
+        let listed = || world.get("/access").ok()["users"][0]["mechanisms"] == mechanisms;
+        wait_for("the change is visible", || listed().then_some(()));
+    };
+
+    world.send("PUT /access/users", json!({"name": "bob", "password": "old"})).ok();
+    shows(json!(["SCRAM-SHA-256", "SCRAM-SHA-512"]));
+    assert_eq!(status("old"), 200);
+
+    let new = json!({"name": "bob", "password": "new", "mechanism": "SCRAM-SHA-512"});
+    world.send("PUT /access/users", new).ok();
+    shows(json!(["SCRAM-SHA-512"]));
+    assert_eq!((status("old"), status("new")), (401, 200));
+}
+
+#[test]
+fn a_saved_search_is_changed_only_by_its_owner_or_an_administrator() {
+    let mut world = secured();
+    let search = |name: &str| json!({"name": name, "topic": "t", "query": "", "owner": "admin"});
+    let delete = |world: &World, name: &str| {
+        world.send(&format!("DELETE /saved?topic=t&name={name}"), Value::Null)
+    };
+
+    sign_in(&mut world, "admin", "a");
+    world.send("POST /topics", json!({"name": "t"})).ok();
+    world.send("POST /access/acls", json!([acl("ALLOW", "READ", "t", "LITERAL")])).ok();
+    wait_for("the ACL applies", || world.get("/access").ok()["acls"].get(0).map(drop));
+    world.send("PUT /saved", search("first")).ok();
+
+    // A stored search may have no owner.
+    let cluster = std::fs::read_dir(world.directory.join("headwater-state")).unwrap().next();
+    let file = cluster.unwrap().unwrap().path().join("console/saved-searches.json");
+    std::fs::write(file, include_str!("../../testdata/saved-searches-1.json")).unwrap();
+    world.send("PUT /saved", search("admins")).ok();
+
+    sign_in(&mut world, "eve", "e");
+    for (name, owner) in [("admins", "belongs to admin"), ("Late", "belongs to all users")] {
+        delete(&world, name).error(403, owner);
+        world.send("PUT /saved", search(name)).error(403, owner);
+    }
+    for name in ["eves", "eves", "brief"] {
+        world.send("PUT /saved", search(name)).ok();
+    }
+    delete(&world, "brief").ok();
+    delete(&world, "brief").error(404, "no saved search");
+    let listed = world.get("/saved").ok();
+    let owners = listed.as_array().unwrap().iter().map(|it| it["owner"].as_str());
+    assert_eq!(Vec::from_iter(owners), [None, Some("admin"), Some("eve")]);
+
+    sign_in(&mut world, "admin", "a");
+    delete(&world, "eves").ok();
+    delete(&world, "Late").ok();
+    assert_eq!(world.get("/saved").ok().as_array().unwrap().len(), 1);
 }
 
 #[test]

@@ -15,6 +15,7 @@
   const members = $derived(new Map(group.members.map(member => [member.id, member])))
   /** Brokers report an address as Java prints it, after a slash. */
   const hostOf = (member: Member) => member.host.replace(/^\//, '')
+  const hasUnknownLag = ({ lag, end_offset }: GroupPartition) => lag === null && end_offset !== '0'
   const mostLag = $derived(largest(group.partitions, partition => partition.lag))
   const columns: Column<GroupPartition>[] = [
     { title: 'Topic', sort: row => row.topic },
@@ -84,7 +85,7 @@
       <td><Text text={hostOf(member)} /></td>
       <td class="wide mono muted"><Text text={member.id} /></td>
       <td class="right"><Amount value={assigned.length} /></td>
-      <td class="right"><Amount value={sum(assigned, partition => partition.lag)} /></td>
+      <td class="right"><Amount value={assigned.some(hasUnknownLag) ? null : sum(assigned, partition => partition.lag)} /></td>
     {/snippet}
   </Table>
 {/if}

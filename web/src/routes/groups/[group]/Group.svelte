@@ -165,8 +165,10 @@
               This deletes its offsets in <b>
                 {plural(data.partitions.filter(partition => partition.committed).length, 'partition')}
               </b>
-              of {plural(data.summary.topics.length, 'topic')}, with {plural(lag ?? 0, 'record')} unread. A consumer that joins later
-              starts where <code>{data.summary.kind === 'share' ? 'share.' : ''}auto.offset.reset</code> says.
+              of {plural(data.summary.topics.length, 'topic')}, with {lag === null
+                ? 'an unknown number of records'
+                : plural(lag, 'record')} unread. A consumer that joins later starts where
+              <code>{data.summary.kind === 'share' ? 'share.' : ''}auto.offset.reset</code> says.
             </p>
           </Confirm>
         {/if}

@@ -157,6 +157,23 @@ fn the_log_has_effects_instead_of_requests() {
 }
 
 #[test]
+fn changes_of_saved_searches_are_recorded_without_their_queries() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("ann", &["--operation Read --topic orders"]);
+    let search = r#"{"name":"late","topic":"orders","query":"filter=t0ken"}"#;
+    platform.expect(204, "admin", &format!("PUT /api/saved {search}"));
+    platform.expect(403, "ann", "DELETE /api/saved?name=late&topic=orders");
+    platform.expect(204, "admin", "DELETE /api/saved?name=late&topic=orders");
+
+    let log = platform.audit_log_with(&[
+        "console|User:admin|success|SaveSearch|TOPIC orders|late|",
+        "console|User:ann|denied|DeleteSearch|TOPIC orders|late|",
+        "console|User:admin|success|DeleteSearch|TOPIC orders|late|",
+    ]);
+    assert!(!log.contains("t0ken"), "{log}");
+}
+
+#[test]
 fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
     let platform = Platform::start("--topic orders");
     platform.ok_with("produce orders", "a\n");

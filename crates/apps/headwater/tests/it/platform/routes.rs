@@ -184,6 +184,7 @@ fn every_route_has_a_row_and_each_row_holds_for_each_user() {
         }
 
         for user in USERS {
+            let request = request.replace("CALLER", user);
             let response = send(&platform, &platform.authorization(user), &request);
             let is_refused = response.starts_with("403") || response.contains("ot authorized");
             let is_allowed = !is_refused && response.contains(text);

@@ -28,7 +28,9 @@
   let preview: AbortController | undefined
 
   const search = $derived(changed({ record: null, view: null, compare: null, produce: null }).split('?')[1] ?? '')
-  const saved = $derived(frame.savedSearches.data?.find(other => other.topic === topic.name && other.query === search))
+  const alike = $derived((frame.savedSearches.data ?? []).filter(other => other.topic === topic.name && other.query === search))
+  const own = $derived(alike.find(({ owner = null }) => owner === frame.session.user))
+  const saved = $derived(own ?? alike.at(0))
 
   function close() {
     preview?.abort()
@@ -59,9 +61,17 @@
   items={[
     { label: 'Copy the link', run: () => copy(page.url.href, 'the link') },
     { label: 'Download…', run: () => (open = 'download') },
-    saved
-      ? { label: 'Delete this saved search…', danger: true, forbidden: frame.forbidden(), run: () => (open = 'delete') }
-      : { label: 'Save this search…', forbidden: frame.forbidden(), run: () => (open = 'save') },
+    ...(own ? [] : [{ label: 'Save this search…', forbidden: frame.forbidden(), run: () => (open = 'save') }]),
+    ...(saved
+      ? [
+          {
+            label: 'Delete this saved search…',
+            danger: true,
+            forbidden: frame.forbidden(own ? undefined : 'ALTER'),
+            run: () => (open = 'delete'),
+          },
+        ]
+      : []),
   ]}
 >
   <Share /><span class="sr-only">Share or download</span>
@@ -75,7 +85,7 @@
     onsubmit={() =>
       api.saveSearch({ name: name.trim(), topic: topic.name, query: search }).then(() => finish('Saved the search'))}
   >
-    <Field label="Name" hint="It appears in the sidebar of every user who may see this topic.">
+    <Field label="Name" hint="It appears in your sidebar. Other users who may read this topic find it with Go to.">
       <input bind:value={name} required data-autofocus />
     </Field>
     {#if query.filter}<code><Text text={query.filter} /></code>{/if}
@@ -87,7 +97,9 @@
     onclose={close}
     onconfirm={() => api.deleteSearch({ name: saved.name, topic: topic.name }).then(() => finish('Deleted the search'))}
   >
-    <p>It disappears for every user of this console.</p>
+    <p>
+      {#if !own && saved.owner}It belongs to <Text text={saved.owner} />.{/if} It disappears for every user of this console.
+    </p>
   </Confirm>
 {:else if open === 'download'}
   <Sheet title="Download records" submit="Download" onclose={close} onsubmit={download}>
