@@ -129,7 +129,7 @@ pub(super) const ROWS: &[Row] = &[
             "platform",
             "operations",
         ],
-        others: &["serde", "serde_json", "thiserror"],
+        others: &["futures-util", "serde", "serde_json", "thiserror"],
     },
     Row {
         folder: "crates/services/demo",
@@ -617,6 +617,7 @@ pub(super) const ROWS: &[Row] = &[
             "clap",
             "clap_complete",
             "clap_mangen",
+            "futures-util",
             "mimalloc",
             "rcgen",
             "serde",

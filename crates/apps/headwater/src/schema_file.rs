@@ -6,7 +6,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use headwater_schema::limits::MAX_SCHEMA_BYTES;
-use headwater_serdes::{Reference, RegistryClient, SchemaText, SchemaType, Version, block_on};
+use headwater_serdes::{Reference, RegistryClient, SchemaText, SchemaType, Version};
 
 use crate::failure::Failure;
 
@@ -30,7 +30,11 @@ pub enum Language {
 }
 
 impl SchemaFileOptions {
-    pub fn read(&self, file: &Path, registry: &RegistryClient) -> Result<SchemaText, Failure> {
+    pub async fn read(
+        &self,
+        file: &Path,
+        registry: &RegistryClient,
+    ) -> Result<SchemaText, Failure> {
         let text = read_text(file)?;
         let format = match self.schema_type {
             Some(Language::Avro) => SchemaType::Avro,
@@ -38,13 +42,15 @@ impl SchemaFileOptions {
             Some(Language::Protobuf) => SchemaType::Protobuf,
             None => format_of(file, &text),
         };
-        let references =
-            self.references.iter().map(|it| reference(it, registry)).collect::<Result<_, _>>()?;
+        let mut references = Vec::new();
+        for text in &self.references {
+            references.push(reference(text, registry).await?);
+        }
         Ok(SchemaText { format, text, references })
     }
 }
 
-fn reference(text: &str, registry: &RegistryClient) -> Result<Reference, Failure> {
+async fn reference(text: &str, registry: &RegistryClient) -> Result<Reference, Failure> {
     let malformed =
         || Failure(format!("--reference {text}: expected NAME=SUBJECT or NAME=SUBJECT@VERSION"));
     let (name, target) = text.split_once('=').ok_or_else(malformed)?;
@@ -53,7 +59,7 @@ fn reference(text: &str, registry: &RegistryClient) -> Result<Reference, Failure
         .and_then(|(subject, version)| Some((subject, version.parse().ok()?)));
     let (subject, version) = match numbered {
         Some(numbered) => numbered,
-        None => (target, block_on(registry.version(target, Version::Latest))?.version),
+        None => (target, registry.version(target, Version::Latest).await?.version),
     };
     Ok(Reference { name: name.to_owned(), subject: subject.to_owned(), version })
 }

@@ -9,9 +9,9 @@
 //! | `render.rs` | the inverse of `parse/`, for an export |
 //! | `plan/` | compares a definition with what was read from a cluster |
 //!
-//! **Invariants.** No plan deletes a topic, a user, a schema or a connector. A change that can
-//! delete records or move keys is a blocker, unless an option names its topic. No message has the
-//! value of a connector's setting.
+//! **Invariants.** No plan deletes a topic, a schema, a connector or an undeclared user. A change
+//! that can delete records or move keys is a blocker, unless an option names its topic. No message
+//! has the value of a connector's setting.
 //!
 //! **Out of scope:** files and requests, and the meaning of schemas and SQL. The registry and the
 //! SQL service compare those.

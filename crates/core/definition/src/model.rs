@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use headwater_base::acl::AclBinding;
+use headwater_base::config::node::SaslMechanism;
 
 /// Where something is declared. Lines count from 1, and 0 stands for the whole file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -80,8 +81,15 @@ pub enum Authentication {
     /// Another system authenticates the user, for example by a certificate or a token.
     #[default]
     External,
-    /// SCRAM-SHA-512. Without a secret, the password is generated.
-    Scram(Option<SecretKey>),
+    /// Without a secret, the password is generated.
+    Scram { secret: Option<SecretKey>, mechanisms: BTreeSet<SaslMechanism> },
+    /// The resource declares one principal, and says nothing about credentials.
+    Unmanaged,
+}
+
+impl Authentication {
+    /// The only mechanism that Strimzi's users have.
+    pub const DEFAULT_MECHANISM: SaslMechanism = SaslMechanism::ScramSha512;
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -8,7 +8,7 @@ use headwater_base::acl::{AclPermissionType, AclResourceType, PatternType, WILDC
 use crate::model::{
     Authentication, Connector, Group, SchemaSource, Settings, Subject, Topic, User,
 };
-use crate::parse::user::{PRINCIPAL, QUOTAS, RESOURCE_TYPES};
+use crate::parse::user::{MECHANISMS, PRINCIPAL, QUOTAS, RESOURCE_TYPES};
 use crate::parse::{OURS, STRIMZI};
 
 /// The words that YAML 1.1 reads as a boolean or as null.
@@ -102,7 +102,11 @@ pub fn user(principal: &str, user: &User) -> String {
 
     let name =
         match (principal.strip_prefix("User:").filter(|it| !it.is_empty()), &user.authentication) {
-            (Some(name), Authentication::Scram(secret)) => {
+            (Some(name), Authentication::Scram { secret, mechanisms }) => {
+                if !mechanisms.iter().eq([&Authentication::DEFAULT_MECHANISM]) {
+                    let names = Vec::from_iter(mechanisms.iter().map(|it| it.name())).join(",");
+                    metadata = format!("  annotations:\n    {MECHANISMS}: {names}\n");
+                }
                 spec += "  authentication:\n    type: scram-sha-512\n";
                 if let Some(secret) = secret {
                     let (name, key) = (scalar(&secret.name), scalar(&secret.key));
@@ -118,7 +122,7 @@ pub fn user(principal: &str, user: &User) -> String {
                 }
                 _ => name.to_owned(),
             },
-            (None, _) => {
+            (None, _) | (_, Authentication::Unmanaged) => {
                 metadata = format!("  annotations:\n    {PRINCIPAL}: {}\n", scalar(principal));
                 portable_name(principal)
             }

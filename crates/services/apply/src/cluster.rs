@@ -3,17 +3,19 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_base::config::jaas;
 use headwater_client::admin::AclResourceType;
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
-use headwater_serdes::{JsonClient, block_on};
+use headwater_serdes::JsonClient;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::{Error, Result};
 
 const WAIT_INTERVAL: Duration = Duration::from_millis(200);
+const MAX_CONCURRENT_READS: usize = 8;
 
 /// The services that are known. A definition needs only those whose objects it declares.
 #[derive(Default)]
@@ -88,10 +90,7 @@ impl Cluster {
         let Services { registry, connect, sql } = &self.services;
         for service in [registry, connect, sql].into_iter().flatten() {
             // A refusal is a response too. The request that needs the service reports it.
-            match call::<Value>(service, "GET", &[""], "", None) {
-                Err(error) if error.status().is_none() => return Err(error),
-                _ => {}
-            }
+            drop(or_refusal(call::<Value>(service, "GET", &[""], "", None).await)?);
         }
         Ok(())
     }
@@ -124,19 +123,36 @@ fn caller(client: &Properties) -> Option<String> {
 }
 
 /// Sends a request to a service, and waits for the response.
-pub(crate) fn call<T: DeserializeOwned>(
+pub(crate) async fn call<T: DeserializeOwned>(
     service: &JsonClient,
     method: &str,
     path: &[&str],
     query: &str,
     body: Option<&Value>,
 ) -> Result<T> {
-    let response = block_on(service.call(method, path, query, body))?;
+    let response = service.call(method, path, query, body).await?;
 
     // The error could quote a value of the response, which can be a secret.
     serde_json::from_value(response).map_err(|_| {
         Error::Refused(format!("The response to {method} /{} is unexpected.", path.join("/")))
     })
+}
+
+/// Reads something about each item from a service, a few at a time. The results have the items'
+/// order, and the first error ends all requests.
+pub(crate) async fn read_each<I, T, F: Future<Output = Result<T>>>(
+    items: impl IntoIterator<Item = I>,
+    read: impl FnMut(I) -> F,
+) -> Result<Vec<T>> {
+    stream::iter(items).map(read).buffered(MAX_CONCURRENT_READS).try_collect().await
+}
+
+/// Separates a service's refusal, which concerns one object, from a failure that ends the run.
+pub(crate) fn or_refusal<T>(outcome: Result<T>) -> Result<Result<T>> {
+    match outcome {
+        Err(error) if error.status().is_none() => Err(error),
+        outcome => Ok(outcome),
+    }
 }
 
 /// Turns the status 404 into `None`.

@@ -2,8 +2,9 @@
 //! `connectors apply`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use headwater_client::Runtime;
 use headwater_definition::plan::{
     Action, Change, ConnectorChange, HIDDEN, LiveConnector, Options, Plan,
 };
@@ -15,8 +16,8 @@ use headwater_platform::provisioning::OWNER;
 use headwater_serdes::JsonClient;
 use serde_json::{Value, json};
 
-use crate::cluster::{call, found, require};
-use crate::{Cluster, Conventions, Result};
+use crate::cluster::{call, found, or_refusal, read_each, require};
+use crate::{Cluster, Conventions, Error, Result};
 
 /// How long the tasks of a new or changed connector may take to run or fail.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
@@ -34,60 +35,67 @@ impl Cluster {
 }
 
 impl Worker<'_> {
-    pub fn names(&self) -> Result<Vec<String>> {
-        call(self.0, "GET", &["connectors"], "", None)
+    pub async fn names(&self) -> Result<Vec<String>> {
+        call(self.0, "GET", &["connectors"], "", None).await
     }
 
     /// Validates a connector's settings, also against the external system.
-    pub fn validate(&self, class: &str, config: &Value) -> Result<ValidationResult> {
+    pub async fn validate(&self, class: &str, config: &Value) -> Result<ValidationResult> {
         let path = ["connector-plugins", class.trim(), "config", "validate"];
-        call(self.0, "PUT", &path, "", Some(config))
+        call(self.0, "PUT", &path, "", Some(config)).await
     }
 
     /// `request` has the name, the settings and the initial state.
-    pub fn create(&self, request: &Value) -> Result<()> {
-        call::<Value>(self.0, "POST", &["connectors"], "", Some(request)).map(drop)
+    pub async fn create(&self, request: &Value) -> Result<()> {
+        call::<Value>(self.0, "POST", &["connectors"], "", Some(request)).await.map(drop)
     }
 
-    pub fn update(&self, name: &str, config: &Value) -> Result<()> {
-        call::<Value>(self.0, "PUT", &["connectors", name, "config"], "", Some(config)).map(drop)
+    pub async fn update(&self, name: &str, config: &Value) -> Result<()> {
+        call::<Value>(self.0, "PUT", &["connectors", name, "config"], "", Some(config))
+            .await
+            .map(drop)
     }
 
-    fn status(&self, name: &str) -> Result<ConnectorStatus> {
+    async fn status(&self, name: &str) -> Result<ConnectorStatus> {
         // A Java worker has no status for a connector that it has just created.
-        let status = found(call(self.0, "GET", &["connectors", name, "status"], "", None))?;
+        let status = found(call(self.0, "GET", &["connectors", name, "status"], "", None).await)?;
         Ok(status.unwrap_or_default())
     }
 
     /// Waits until the tasks of these connectors run or have failed, or for 20 seconds.
-    pub fn wait_until_settled(&self, names: &[&str]) {
-        let deadline = Instant::now() + START_TIMEOUT;
-        let mut waiting = BTreeMap::from_iter(names.iter().map(|name| (*name, Vec::new())));
+    pub async fn wait_until_settled(&self, runtime: &Runtime, names: &[&str]) {
+        let mut waiting = Vec::from_iter(names.iter().map(|name| (*name, Vec::new())));
+        let states = async |name| {
+            let status = self.status(name).await.unwrap_or_default();
+            Ok(Vec::from_iter(status.runs().map(|run| run.state)))
+        };
 
-        loop {
-            waiting.retain(|name, previous| {
-                let status = self.status(name).unwrap_or_default();
-                let states = Vec::from_iter(status.runs().map(|run| run.state));
-                let is_starting = states == [RunState::Running]
-                    || states
-                        .iter()
-                        .any(|it| matches!(it, RunState::Unassigned | RunState::Restarting));
-                std::mem::replace(previous, states.clone()) != states || is_starting
-            });
+        let settle = async {
+            while let Ok(current) = read_each(waiting.iter().map(|it| it.0), &states).await {
+                let unsettled = |((name, previous), states): ((_, Vec<_>), Vec<_>)| {
+                    let is_starting = states == [RunState::Running]
+                        || states
+                            .iter()
+                            .any(|it| matches!(it, RunState::Unassigned | RunState::Restarting));
+                    (previous != states || is_starting).then_some((name, states))
+                };
+                waiting = waiting.drain(..).zip(current).filter_map(unsettled).collect();
 
-            if waiting.is_empty() || Instant::now() >= deadline {
-                return;
+                if waiting.is_empty() {
+                    return;
+                }
+                runtime.sleep(STATUS_INTERVAL).await;
             }
-            std::thread::sleep(STATUS_INTERVAL);
-        }
+        };
+        _ = runtime.timeout(START_TIMEOUT, settle).await;
     }
 
     /// Reads a connector. With the `query` that redacts, Headwater's worker hides its secrets.
-    pub(crate) fn read(&self, name: &str, query: &str) -> Result<Option<LiveConnector>> {
+    pub(crate) async fn read(&self, name: &str, query: &str) -> Result<Option<LiveConnector>> {
         let info: Option<ConnectorInfo> =
-            found(call(self.0, "GET", &["connectors", name], query, None))?;
+            found(call(self.0, "GET", &["connectors", name], query, None).await)?;
         let Some(info) = info else { return Ok(None) };
-        let status = self.status(name)?;
+        let status = self.status(name).await?;
 
         Ok(Some(LiveConnector {
             settings: info.config.into_iter().filter_map(|(name, it)| Some((name, it?))).collect(),
@@ -102,40 +110,42 @@ impl Worker<'_> {
     }
 
     /// The names of the settings that a connector class defines as passwords.
-    pub(crate) fn passwords(&self, class: &str) -> Result<BTreeSet<String>> {
+    pub(crate) async fn passwords(&self, class: &str) -> Result<BTreeSet<String>> {
         let path = ["connector-plugins", class.trim(), "config"];
-        let settings: Vec<SettingDefinition> = call(self.0, "GET", &path, "", None)?;
+        let settings: Vec<SettingDefinition> = call(self.0, "GET", &path, "", None).await?;
         Ok(settings.into_iter().filter(|it| it.kind == "PASSWORD").map(|it| it.name).collect())
     }
 
-    pub(crate) fn plan(
+    pub(crate) async fn plan(
         &self,
         definition: &Definition,
         options: &Options,
         plan: &mut Plan,
     ) -> Result<()> {
-        for (name, connector) in &definition.connectors {
-            match self.read(name, "") {
+        let read = async |name: &String| or_refusal(self.read(name, "").await);
+        let all = read_each(definition.connectors.keys(), &read).await?;
+
+        for ((name, connector), live) in definition.connectors.iter().zip(all) {
+            match live {
                 Ok(Some(live)) if live.settings.contains_key(OWNER) => {
                     let message =
                         format!("The connector {name} belongs to a source or a sink of SQL.");
                     plan.block(&connector.place, message);
                 }
                 Ok(live) => plan.compare_connector(name, connector, live.as_ref(), options),
-                Err(error) if error.status().is_some() => {
+                Err(error) => {
                     plan.block(
                         &connector.place,
                         format!("Cannot read the connector {name}: {error}"),
                     );
                 }
-                Err(error) => return Err(error),
             }
         }
         Ok(())
     }
 
     /// Adds the worker's errors and warnings about new settings to a plan.
-    pub(crate) fn check(
+    pub(crate) async fn check(
         &self,
         connector: &Connector,
         change: &ConnectorChange,
@@ -144,7 +154,7 @@ impl Worker<'_> {
     ) -> Result<()> {
         let settings = &change.settings;
         let class = settings.get("connector.class").map_or("", String::as_str);
-        let validation = match self.validate(class, &json!(settings)) {
+        let validation = match self.validate(class, &json!(settings)).await {
             Err(error) if error.status().is_some_and(|status| status != 403) => {
                 let message = scrub(error.to_string(), settings, &BTreeSet::new(), conventions);
                 plan.block(&connector.place, message);
@@ -174,7 +184,7 @@ impl Worker<'_> {
         Ok(())
     }
 
-    pub(crate) fn write(
+    pub(crate) async fn write(
         &self,
         definition: &Definition,
         change: &Change,
@@ -192,20 +202,14 @@ impl Worker<'_> {
                 }
 
                 let outcome = if *is_new {
-                    self.create(&request)
+                    self.create(&request).await
                 } else {
-                    self.update(name, &request["config"])
+                    self.update(name, &request["config"]).await
                 };
-                outcome.map_err(|error| {
-                    let passwords =
-                        self.passwords(&settings["connector.class"]).unwrap_or_default();
-                    crate::Error::Refused(scrub(
-                        error.to_string(),
-                        settings,
-                        &passwords,
-                        conventions,
-                    ))
-                })
+                let Err(error) = outcome else { return Ok(()) };
+                let passwords = self.passwords(&settings["connector.class"]).await;
+                let passwords = passwords.unwrap_or_default();
+                Err(Error::Refused(scrub(error.to_string(), settings, &passwords, conventions)))
             }
             Action::SetConnectorState(state) => {
                 let verb = match state {
@@ -213,7 +217,7 @@ impl Worker<'_> {
                     ConnectorState::Paused => "pause",
                     ConnectorState::Stopped => "stop",
                 };
-                call::<Value>(self.0, "PUT", &["connectors", name, verb], "", None).map(drop)
+                call::<Value>(self.0, "PUT", &["connectors", name, verb], "", None).await.map(drop)
             }
             _ => Ok(()),
         }

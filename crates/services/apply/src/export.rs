@@ -14,11 +14,11 @@ use headwater_definition::{
 };
 use headwater_platform::provisioning::OWNER;
 
+use crate::cluster::{or_refusal, read_each};
 use crate::connect::Worker;
 use crate::registry::{Registry, Version, belongs_to};
 use crate::sql::Sql;
 use crate::topics::{looks_owned, overrides};
-use crate::users::MECHANISM;
 use crate::{Cluster, Error, Result};
 
 /// The prefixes of the topics in which Confluent's and Strimzi's programs keep their state.
@@ -69,15 +69,15 @@ pub async fn export(cluster: &Cluster, directory: &Path) -> Result<Exported> {
     let services = &cluster.services;
     let mut lacks = Vec::new();
     match &services.registry {
-        Some(client) => add_subjects(&Registry(client), &owned, &mut exported)?,
+        Some(client) => add_subjects(&Registry(client), &owned, &mut exported).await?,
         None => lacks.push("schemas (--registry)"),
     }
     match &services.connect {
-        Some(client) => add_connectors(cluster, &Worker(client), &mut exported)?,
+        Some(client) => add_connectors(cluster, &Worker(client), &mut exported).await?,
         None => lacks.push("connectors (--connect-url)"),
     }
     match &services.sql {
-        Some(client) => add_statements(&Sql(client), &mut exported)?,
+        Some(client) => add_statements(&Sql(client), &mut exported).await?,
         None => lacks.push("SQL (--sql-url)"),
     }
     if !lacks.is_empty() {
@@ -97,7 +97,7 @@ pub async fn export(cluster: &Cluster, directory: &Path) -> Result<Exported> {
 
 /// Returns the topics of sources and views.
 async fn add_topics(cluster: &Cluster, exported: &mut Exported) -> Result<BTreeSet<String>> {
-    let known_owned = cluster.owned_topics();
+    let known_owned = cluster.owned_topics().await;
     let mut owned = known_owned.clone().unwrap_or_default();
 
     let mut names = cluster.topic_names().await?;
@@ -139,12 +139,7 @@ async fn add_users(cluster: &Cluster, exported: &mut Exported) -> Result<()> {
 
     for (name, mechanisms) in cluster.mechanisms().await? {
         let user = users.entry(format!("User:{name}")).or_default();
-        if mechanisms.contains(&MECHANISM) {
-            user.authentication = Authentication::Scram(None);
-        }
-        if mechanisms.iter().any(|mechanism| *mechanism != MECHANISM) {
-            exported.notes.push(format!("The SCRAM-SHA-256 credential of {name}."));
-        }
+        user.authentication = Authentication::Scram { secret: None, mechanisms };
     }
     for acl in cluster.acls().await?.into_iter().flatten() {
         users.entry(acl.entry.principal.clone()).or_default().acls.insert(acl, 0);
@@ -193,23 +188,27 @@ async fn add_groups(cluster: &Cluster, exported: &mut Exported) -> Result<()> {
     Ok(())
 }
 
-fn add_subjects(
+async fn add_subjects(
     registry: &Registry<'_>,
     owned: &BTreeSet<String>,
     exported: &mut Exported,
 ) -> Result<()> {
-    let mut latest = BTreeMap::<String, Version>::new();
-    for name in registry.subjects()?.into_iter().filter(|name| !belongs_to(name, owned)) {
-        latest.extend(registry.version(&name, "latest")?.map(|version| (name, version)));
-    }
+    let mut names = registry.subjects().await?;
+    names.retain(|name| !belongs_to(name, owned));
+    let read = async |name: String| {
+        let Some(version) = registry.version(&name, "latest").await? else { return Ok(None) };
+        let level = registry.level(&name).await?.0;
+        Ok(Some((name, (version, level))))
+    };
+    let latest = BTreeMap::from_iter(read_each(names, &read).await?.into_iter().flatten());
 
-    for (name, Version { body, .. }) in &latest {
+    for (name, (Version { body, .. }, level)) in &latest {
         // A new registry numbers its versions anew, so only an earlier version is named.
         let references = body.references.iter().map(|it| Reference {
             name: it.name.clone(),
             subject: it.subject.clone(),
             version: Some(it.version).filter(|version| {
-                latest.get(&it.subject).is_none_or(|latest| latest.version != *version)
+                latest.get(&it.subject).is_none_or(|(latest, _)| latest.version != *version)
             }),
         });
 
@@ -232,7 +231,7 @@ fn add_subjects(
 
         let subject = Subject {
             place: Place::default(),
-            compatibility: registry.level(name)?.0,
+            compatibility: level.clone(),
             schema_type: body.schema_type.clone(),
             schema: Some(SchemaSource::File(file)),
             references: references.collect(),
@@ -242,21 +241,31 @@ fn add_subjects(
     Ok(())
 }
 
-fn add_connectors(cluster: &Cluster, worker: &Worker<'_>, exported: &mut Exported) -> Result<()> {
-    for name in BTreeSet::from_iter(worker.names()?) {
-        let live = worker.read(&name, "?redact=true")?;
+async fn add_connectors(
+    cluster: &Cluster,
+    worker: &Worker<'_>,
+    exported: &mut Exported,
+) -> Result<()> {
+    let names = BTreeSet::from_iter(worker.names().await?);
+    let all = read_each(&names, |name| worker.read(name, "?redact=true")).await?;
+    let mut passwords_by_class = BTreeMap::new();
+
+    for (name, live) in names.into_iter().zip(all) {
         let Some(live) = live.filter(|it| !it.settings.contains_key(OWNER)) else { continue };
 
         // A Java worker does not redact. Without the class, the secret settings are unknown.
         let class = live.settings.get("connector.class").map_or("", String::as_str);
-        let passwords = match worker.passwords(class) {
-            Err(error) if error.status().is_some() => {
+        if !passwords_by_class.contains_key(class) {
+            passwords_by_class.insert(class.to_owned(), or_refusal(worker.passwords(class).await)?);
+        }
+        let passwords = match &passwords_by_class[class] {
+            Ok(passwords) => passwords,
+            Err(error) => {
                 exported
                     .notes
                     .push(format!("The class of the connector {name} is unknown: {error}"));
                 continue;
             }
-            outcome => outcome?,
         };
 
         let mut settings = Settings::new();
@@ -275,8 +284,8 @@ fn add_connectors(cluster: &Cluster, worker: &Worker<'_>, exported: &mut Exporte
     Ok(())
 }
 
-fn add_statements(sql: &Sql<'_>, exported: &mut Exported) -> Result<()> {
-    let catalog = sql.export()?;
+async fn add_statements(sql: &Sql<'_>, exported: &mut Exported) -> Result<()> {
+    let catalog = sql.export().await?;
 
     if !catalog.script.is_empty() {
         exported.add("statements.sql", &catalog.script);

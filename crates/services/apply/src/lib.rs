@@ -12,7 +12,7 @@
 //! **Invariants.** Nothing is stored between two runs. Planning writes nothing, and every write can
 //! be repeated, so a run may be interrupted or may overlap another. No message has a secret.
 //!
-//! `headwater-definition` decides what changes. Requests to the services block the calling thread.
+//! `headwater-definition` decides what changes. A request to a service has its client's timeouts.
 
 mod cluster;
 pub mod connect;

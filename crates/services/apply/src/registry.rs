@@ -10,7 +10,7 @@ use headwater_serdes::{JsonClient, Reference};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::cluster::{call, found, require};
+use crate::cluster::{call, found, or_refusal, read_each, require};
 use crate::{Cluster, Error, Result};
 
 const LEVEL: &str = "compatibilityLevel";
@@ -59,19 +59,19 @@ impl Cluster {
 }
 
 impl Registry<'_> {
-    pub fn subjects(&self) -> Result<Vec<String>> {
+    pub async fn subjects(&self) -> Result<Vec<String>> {
         // The prefix stands for the subjects of all contexts.
-        call(self.0, "GET", &["subjects"], "?subjectPrefix=%3A%2A%3A", None)
+        call(self.0, "GET", &["subjects"], "?subjectPrefix=%3A%2A%3A", None).await
     }
 
-    pub fn version(&self, subject: &str, version: &str) -> Result<Option<Version>> {
-        found(call(self.0, "GET", &["subjects", subject, "versions", version], "", None))
+    pub async fn version(&self, subject: &str, version: &str) -> Result<Option<Version>> {
+        found(call(self.0, "GET", &["subjects", subject, "versions", version], "", None).await)
     }
 
     /// The subject's own level, and whether it has other settings.
-    pub fn level(&self, subject: &str) -> Result<(Option<String>, bool)> {
+    pub async fn level(&self, subject: &str) -> Result<(Option<String>, bool)> {
         let settings: Option<BTreeMap<String, Value>> =
-            found(call(self.0, "GET", &["config", subject], "", None))?;
+            found(call(self.0, "GET", &["config", subject], "", None).await)?;
         let mut settings = settings.unwrap_or_default();
 
         let level = settings.remove(LEVEL).and_then(|it| it.as_str().map(str::to_owned));
@@ -79,46 +79,66 @@ impl Registry<'_> {
     }
 
     /// Adds the changes of all subjects but those of the `owned` topics.
-    pub fn plan(
+    pub async fn plan(
         &self,
         definition: &Definition,
         owned: &BTreeSet<String>,
         options: &Options,
         plan: &mut Plan,
     ) -> Result<()> {
+        let (skipped, names): (Vec<_>, Vec<_>) =
+            definition.subjects_in_order()?.into_iter().partition(|name| belongs_to(name, owned));
+        for name in skipped {
+            let message =
+                format!("Skipped the subject {name}, which belongs to a source or a view of SQL.");
+            plan.notes.push(definition.subjects[name].place.problem(message));
+        }
+
         // The subjects whose declared schema is not their latest one yet.
         let mut pending = BTreeSet::new();
+        let mut names = &names[..];
+        while !names.is_empty() {
+            // A subject is read after those that it refers to.
+            let mut earlier = BTreeSet::new();
+            let independent = names.iter().take_while(|name| {
+                let references = &definition.subjects[**name].references;
+                !references.iter().any(|it| earlier.contains(&*it.subject))
+                    && earlier.insert(**name)
+            });
+            let batch;
+            (batch, names) = names.split_at(independent.count());
 
-        for name in definition.subjects_in_order()? {
-            let subject = &definition.subjects[name];
-            if belongs_to(name, owned) {
-                let message = format!(
-                    "Skipped the subject {name}, which belongs to a source or a view of SQL."
-                );
-                plan.notes.push(subject.place.problem(message));
-                continue;
-            }
-
-            match self.read(name, subject, &pending) {
-                Ok(live) => {
-                    pending.extend((live.verdict != SchemaVerdict::Latest).then_some(name));
-                    plan.compare_subject(name, subject, &live, options);
+            let read = async |name: &&str| {
+                or_refusal(self.read(name, &definition.subjects[*name], &pending).await)
+            };
+            let all = read_each(batch, &read).await?;
+            for (&name, live) in batch.iter().zip(all) {
+                let subject = &definition.subjects[name];
+                match live {
+                    Ok(live) => {
+                        pending.extend((live.verdict != SchemaVerdict::Latest).then_some(name));
+                        plan.compare_subject(name, subject, &live, options);
+                    }
+                    Err(error) => {
+                        plan.block(&subject.place, format!("The registry refuses {name}: {error}"));
+                    }
                 }
-                Err(error) if error.status().is_some() => {
-                    plan.block(&subject.place, format!("The registry refuses {name}: {error}"));
-                }
-                Err(error) => return Err(error),
             }
         }
         Ok(())
     }
 
-    fn read(&self, name: &str, subject: &Subject, pending: &BTreeSet<&str>) -> Result<LiveSubject> {
-        let (compatibility, has_other_settings) = self.level(name)?;
-        let latest = self.version(name, "latest")?;
+    async fn read(
+        &self,
+        name: &str,
+        subject: &Subject,
+        pending: &BTreeSet<&str>,
+    ) -> Result<LiveSubject> {
+        let (compatibility, has_other_settings) = self.level(name).await?;
+        let latest = self.version(name, "latest").await?;
 
-        let verdict = match self.resolve(subject, pending)? {
-            Ok(body) => self.judge(name, &body, latest.as_ref())?,
+        let verdict = match self.resolve(subject, pending).await? {
+            Ok(body) => self.judge(name, &body, latest.as_ref()).await?,
             Err(verdict) => verdict,
         };
         Ok(LiveSubject {
@@ -130,7 +150,7 @@ impl Registry<'_> {
     }
 
     /// The subject's schema with the versions of its references, or else its verdict.
-    fn resolve(
+    async fn resolve(
         &self,
         subject: &Subject,
         pending: &BTreeSet<&str>,
@@ -143,7 +163,8 @@ impl Registry<'_> {
         for reference in &subject.references {
             let target = &reference.subject;
             let wanted = reference.version.map_or("latest".to_owned(), |it| it.to_string());
-            let version = match (self.version(target, &wanted)?, pending.contains(&**target)) {
+            let version = match (self.version(target, &wanted).await?, pending.contains(&**target))
+            {
                 (Some(found), false) => found.version,
                 (Some(found), true) if reference.version.is_some() => found.version,
                 (_, true) => return Ok(Err(SchemaVerdict::Unknown)),
@@ -165,7 +186,7 @@ impl Registry<'_> {
         }))
     }
 
-    fn judge(
+    async fn judge(
         &self,
         name: &str,
         body: &SchemaBody,
@@ -177,7 +198,9 @@ impl Registry<'_> {
 
         let request = json!(body);
         if let Some(latest) = latest {
-            match found(call::<Version>(self.0, "POST", &["subjects", name], "", Some(&request))) {
+            match found(
+                call::<Version>(self.0, "POST", &["subjects", name], "", Some(&request)).await,
+            ) {
                 Ok(Some(it)) if it.version >= latest.version => return Ok(SchemaVerdict::Latest),
                 Ok(Some(it)) => return Ok(SchemaVerdict::Earlier(it.version)),
                 Err(error) if error.status() != Some(422) => return Err(error),
@@ -186,12 +209,13 @@ impl Registry<'_> {
         }
 
         let path = ["compatibility", "subjects", name, "versions"];
-        let reasons = match found(call(self.0, "POST", &path, "?verbose=true", Some(&request)))? {
-            None | Some(Compatibility { is_compatible: true, .. }) => {
-                return Ok(SchemaVerdict::Compatible);
-            }
-            Some(Compatibility { messages, .. }) => messages.join(" "),
-        };
+        let reasons =
+            match found(call(self.0, "POST", &path, "?verbose=true", Some(&request)).await)? {
+                None | Some(Compatibility { is_compatible: true, .. }) => {
+                    return Ok(SchemaVerdict::Compatible);
+                }
+                Some(Compatibility { messages, .. }) => messages.join(" "),
+            };
 
         // The registry reports a schema that it cannot parse as incompatible.
         let kind = SchemaType::from_name(&body.schema_type).filter(|_| body.references.is_empty());
@@ -202,21 +226,21 @@ impl Registry<'_> {
         })
     }
 
-    pub fn write(&self, definition: &Definition, change: &Change) -> Result<()> {
+    pub async fn write(&self, definition: &Definition, change: &Change) -> Result<()> {
         let name = &*change.name;
-        let send = |method, path: &[&str], body: Option<Value>| {
-            call::<Value>(self.0, method, path, "", body.as_ref()).map(drop)
+        let send = async |method, path: &[&str], body: Option<Value>| {
+            call::<Value>(self.0, method, path, "", body.as_ref()).await.map(drop)
         };
 
         match &change.action {
             Action::SetCompatibility(Some(level)) => {
-                send("PUT", &["config", name], Some(json!({ "compatibility": level })))
+                send("PUT", &["config", name], Some(json!({ "compatibility": level }))).await
             }
             Action::SetCompatibility(None) => {
-                found(send("DELETE", &["config", name], None)).map(drop)
+                found(send("DELETE", &["config", name], None).await).map(drop)
             }
-            _ => match self.resolve(&definition.subjects[name], &BTreeSet::new())? {
-                Ok(body) => send("POST", &["subjects", name, "versions"], Some(json!(body))),
+            _ => match self.resolve(&definition.subjects[name], &BTreeSet::new()).await? {
+                Ok(body) => send("POST", &["subjects", name, "versions"], Some(json!(body))).await,
                 Err(SchemaVerdict::Invalid(reason)) => Err(Error::Refused(reason)),
                 Err(_) => Ok(()),
             },

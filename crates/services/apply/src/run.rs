@@ -14,6 +14,7 @@ use headwater_definition::plan::{
     Action, Change, LiveTopics, LiveUsers, Options, Plan, TopicState,
 };
 use headwater_definition::{Authentication, Definition, Problem};
+use headwater_operations::passwords;
 use headwater_platform::definition::{Scripts, TopicSize};
 
 use crate::refusal::{Refusal, attempt};
@@ -54,8 +55,8 @@ impl Run<'_> {
             if has_no_acls {
                 user.acls.clear();
             }
-            if self.secrets.is_none() {
-                user.authentication = Authentication::External;
+            if self.secrets.is_none() && user.authentication != Authentication::External {
+                user.authentication = Authentication::Unmanaged;
             }
         }
         Ok(())
@@ -65,16 +66,19 @@ impl Run<'_> {
     pub async fn plan(&self) -> Result<Plan> {
         let (cluster, definition, options) = (self.cluster, &self.definition, &self.options);
         let needs_owners = !definition.topics.is_empty() || !definition.subjects.is_empty();
-        let owned = needs_owners.then(|| cluster.owned_topics()).flatten();
+        let owned = if needs_owners { cluster.owned_topics().await } else { None };
 
         let (mut plan, topics) = self.plan_topics_and_users(owned.as_ref()).await?;
         plan.notes.splice(..0, definition.notes.iter().cloned());
         self.plan_groups(&mut plan).await?;
         if !definition.subjects.is_empty() {
-            cluster.registry()?.plan(definition, &owned.unwrap_or_default(), options, &mut plan)?;
+            cluster
+                .registry()?
+                .plan(definition, &owned.unwrap_or_default(), options, &mut plan)
+                .await?;
         }
         if !definition.connectors.is_empty() {
-            cluster.worker()?.plan(definition, options, &mut plan)?;
+            cluster.worker()?.plan(definition, options, &mut plan).await?;
         }
 
         let mut sizes = self.validate(&mut plan).await?;
@@ -91,7 +95,7 @@ impl Run<'_> {
                 }
             }
             let scripts = Scripts { topics: sizes, subjects, ..self.scripts() };
-            cluster.sql()?.plan(definition, &scripts, &mut plan)?;
+            cluster.sql()?.plan(definition, &scripts, &mut plan).await?;
         }
 
         plan.sort();
@@ -244,7 +248,13 @@ impl Run<'_> {
         }
 
         let needs_alter = |it: &&Change| {
-            matches!(it.action, Action::SetPassword | Action::CreateAcl(_) | Action::DeleteAcl(_))
+            matches!(
+                it.action,
+                Action::SetPassword
+                    | Action::DeleteCredential(_)
+                    | Action::CreateAcl(_)
+                    | Action::DeleteAcl(_)
+            )
         };
         if let Some(first) = all.iter().find(needs_alter).filter(|_| !self.only_checks)
             && !cluster.may_alter_cluster().await?
@@ -260,15 +270,19 @@ impl Run<'_> {
 
         for change in &changes {
             match &change.action {
-                Action::SetPassword if !self.only_checks || self.secrets.is_some() => {
+                Action::SetPassword => {
                     let exists = existing.contains_key(user_name(&change.name));
-                    let error = self.password_file(change).and_then(|it| it.check(exists)).err();
+                    let error = self.check_password(change, exists).await.err();
                     plan.blockers
                         .extend(error.map(|error| change.place.problem(error.to_string())));
                 }
                 Action::PutConnector(settings) => {
                     let connector = &definition.connectors[&change.name];
-                    match cluster.worker()?.check(connector, settings, &cluster.conventions, plan) {
+                    match cluster
+                        .worker()?
+                        .check(connector, settings, &cluster.conventions, plan)
+                        .await
+                    {
                         Err(error) if error.status().is_some() && self.only_checks => {
                             plan.mark_unchecked(change)
                         }
@@ -289,6 +303,17 @@ impl Run<'_> {
             validated.copied().unwrap_or(TopicSize { partitions, replicas })
         };
         Ok(created.map(|change| (change.name.clone(), size(&change.name))).collect())
+    }
+
+    async fn check_password(&self, change: &Change, user_exists: bool) -> Result<()> {
+        let replaceable =
+            passwords::check_replaceable(&self.cluster.admin, user_name(&change.name));
+        replaceable.await.map_err(|error| Error::Refused(error.to_string()))?;
+
+        if self.only_checks && self.secrets.is_none() {
+            return Ok(());
+        }
+        self.password_file(change)?.check(user_exists)
     }
 
     fn password_file(&self, change: &Change) -> Result<PasswordFile> {
@@ -359,8 +384,9 @@ impl Run<'_> {
                         Ok((change, file.read_or_generate(&cluster.runtime)?))
                     };
                     let passwords: Result<Vec<_>> = phase.iter().map(password).collect();
-                    cluster.set_passwords(&passwords?).await?;
+                    cluster.set_passwords(definition, &passwords?).await?;
                 }
+                Action::DeleteCredential(_) => cluster.delete_credentials(phase).await?,
                 Action::CreateAcl(_) | Action::DeleteAcl(_) => cluster.write_acls(&changes).await?,
                 Action::AlterQuotas(_) => {
                     Refusal::if_any(cluster.write_quotas(&changes, false).await)?
@@ -375,18 +401,20 @@ impl Run<'_> {
                 }
                 Action::SetCompatibility(_) | Action::RegisterSchema => {
                     let registry = cluster.registry()?;
-                    each(phase, |change| registry.write(definition, change))?;
+                    each(phase, |change| registry.write(definition, change)).await?;
                 }
                 Action::PutConnector(_) | Action::SetConnectorState(_) => {
                     let worker = cluster.worker()?;
-                    each(phase, |change| worker.write(definition, change, &cluster.conventions))?;
-                    worker.wait_until_settled(&Vec::from_iter(phase.iter().map(|it| &*it.name)));
+                    each(phase, |change| worker.write(definition, change, &cluster.conventions))
+                        .await?;
+                    let names = Vec::from_iter(phase.iter().map(|it| &*it.name));
+                    worker.wait_until_settled(&cluster.runtime, &names).await;
                 }
                 Action::RunStatement(_) | Action::AwaitView => {
                     for change in phase {
                         // Later statements may read the view, and the ACLs are pruned last.
                         let Action::RunStatement(index) = change.action else { return Ok(()) };
-                        let warnings = cluster.sql()?.apply(self.scripts(), index);
+                        let warnings = cluster.sql()?.apply(self.scripts(), index).await;
                         let warnings = warnings.map_err(|error| failed(change, &error))?;
                         warnings.into_iter().for_each(|it| warn(change.place.problem(it)));
                     }
@@ -401,8 +429,14 @@ fn failed(change: &Change, error: &Error) -> Error {
     change.place.problem(format!("Cannot {}: {error}", attempt(change))).into()
 }
 
-fn each(changes: &[Change], write: impl Fn(&Change) -> Result<()>) -> Result<()> {
-    changes.iter().try_for_each(|change| write(change).map_err(|error| failed(change, &error)))
+async fn each<'a, F: Future<Output = Result<()>>>(
+    changes: &'a [Change],
+    write: impl Fn(&'a Change) -> F,
+) -> Result<()> {
+    for change in changes {
+        write(change).await.map_err(|error| failed(change, &error))?;
+    }
+    Ok(())
 }
 
 fn unfinished(plan: &Plan, is_late: bool) -> Error {

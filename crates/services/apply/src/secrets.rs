@@ -25,7 +25,9 @@ pub(crate) struct PasswordFile {
 impl PasswordFile {
     pub fn of(directory: Option<&Path>, name: &str, user: &User) -> Result<PasswordFile> {
         let (secret, key, is_generated) = match &user.authentication {
-            Authentication::Scram(Some(secret)) => (&*secret.name, &*secret.key, false),
+            Authentication::Scram { secret: Some(secret), .. } => {
+                (&*secret.name, &*secret.key, false)
+            }
             _ => (name, GENERATED_KEY, true),
         };
 

@@ -20,9 +20,9 @@ impl Cluster {
     }
 
     /// The topics of sources and views; `None` if no SQL service can tell.
-    pub(crate) fn owned_topics(&self) -> Option<BTreeSet<String>> {
+    pub(crate) async fn owned_topics(&self) -> Option<BTreeSet<String>> {
         let sql = self.services.sql.as_ref()?;
-        let owned: Vec<OwnedTopic> = call(sql, "GET", &["owned-topics"], "", None).ok()?;
+        let owned: Vec<OwnedTopic> = call(sql, "GET", &["owned-topics"], "", None).await.ok()?;
         Some(owned.into_iter().map(|it| it.topic).collect())
     }
 }
@@ -36,8 +36,14 @@ fn of_this_release<T>(outcome: Result<T>) -> Result<T> {
 }
 
 impl Sql<'_> {
-    pub fn plan(&self, definition: &Definition, scripts: &Scripts, plan: &mut Plan) -> Result<()> {
-        let response = call(self.0, "POST", &["definition", "plan"], "", Some(&json!(scripts)));
+    pub async fn plan(
+        &self,
+        definition: &Definition,
+        scripts: &Scripts,
+        plan: &mut Plan,
+    ) -> Result<()> {
+        let response =
+            call(self.0, "POST", &["definition", "plan"], "", Some(&json!(scripts))).await;
         let steps: Vec<Step> = of_this_release(response)?;
 
         for Step { statement, script, line, verdict, text } in steps {
@@ -59,12 +65,12 @@ impl Sql<'_> {
     }
 
     /// Returns the statement's warnings.
-    pub fn apply(&self, definition: Scripts, statement: usize) -> Result<Vec<String>> {
+    pub async fn apply(&self, definition: Scripts, statement: usize) -> Result<Vec<String>> {
         let request = json!(ApplyStatement { definition, statement });
-        call(self.0, "POST", &["definition", "apply"], "", Some(&request))
+        call(self.0, "POST", &["definition", "apply"], "", Some(&request)).await
     }
 
-    pub fn export(&self) -> Result<Export> {
-        of_this_release(call(self.0, "GET", &["definition"], "", None))
+    pub async fn export(&self) -> Result<Export> {
+        of_this_release(call(self.0, "GET", &["definition"], "", None).await)
     }
 }

@@ -2,21 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::config::node::SaslMechanism;
 use headwater_client::ErrorCode;
 use headwater_client::admin::{
     AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, PatternType,
-    QuotaEntity, QuotaEntityType, QuotaMatch, ScramAlteration,
+    QuotaEntity, QuotaEntityType, QuotaMatch,
 };
 use headwater_definition::plan::{Action, Change, LiveUsers};
 use headwater_definition::{Authentication, Definition, Settings};
+use headwater_operations::passwords::{self, Mechanisms, NewPassword, Refusals};
 
 use crate::refusal::Refusal;
 use crate::{Cluster, Error, Result};
 
 const CHANGES_PER_REQUEST: usize = 1_000;
-/// The only mechanism that Strimzi's users have.
-pub(crate) const MECHANISM: SaslMechanism = SaslMechanism::ScramSha512;
 
 /// The user's name in a principal that has a password or quotas.
 pub(crate) fn user_name(principal: &str) -> &str {
@@ -48,6 +46,16 @@ fn refusals<'a, K, T>(
     errors.map(|(change, error)| Refusal::new(change, &Settings::new(), &error)).collect()
 }
 
+fn fail_if_refused<'a>(
+    changes: impl IntoIterator<Item = &'a Change>,
+    refused: &Refusals,
+) -> Result<()> {
+    let refusal = |change: &Change| {
+        Some(Refusal::new(change, &Settings::new(), refused.get(user_name(&change.name))?))
+    };
+    Refusal::if_any(changes.into_iter().filter_map(refusal).collect())
+}
+
 impl Cluster {
     /// Returns `None` if the cluster has no authorizer.
     pub(crate) async fn acls(&self) -> Result<Option<BTreeSet<AclBinding>>> {
@@ -71,16 +79,10 @@ impl Cluster {
     }
 
     /// The SCRAM mechanisms of each user.
-    pub(crate) async fn mechanisms(&self) -> Result<BTreeMap<String, Vec<SaslMechanism>>> {
+    pub(crate) async fn mechanisms(&self) -> Result<BTreeMap<String, Mechanisms>> {
         const ATTEMPT: &str = "list the SCRAM users, which needs DESCRIBE on the cluster";
 
-        let users = self.admin.describe_user_scram_credentials(&[]).await;
-        let mut all = BTreeMap::new();
-        for (name, credentials) in users.map_err(Error::of_client(ATTEMPT))? {
-            let credentials = credentials.map_err(Error::of_client(ATTEMPT))?;
-            all.insert(name, credentials.iter().filter_map(|it| it.mechanism).collect());
-        }
-        Ok(all)
+        passwords::users(&self.admin).await.map_err(Error::of_client(ATTEMPT))
     }
 
     /// The quotas of each named user, and the number of other entities with quotas.
@@ -108,11 +110,7 @@ impl Cluster {
 
         live.acls = self.acls().await?;
         live.quotas = self.quotas().await?.0;
-        if definition.users.values().any(|user| user.authentication != Authentication::External) {
-            let users = self.mechanisms().await?.into_iter();
-            live.with_password =
-                users.filter(|(_, it)| it.contains(&MECHANISM)).map(|it| it.0).collect();
-        }
+        live.credentials = self.mechanisms().await?;
         Ok(live)
     }
 
@@ -127,40 +125,39 @@ impl Cluster {
         Ok(operations == i32::MIN || operations & (1 << AclOperation::Alter.code()) != 0)
     }
 
-    /// A user who also has a SCRAM-SHA-256 credential gets the password for both mechanisms, because
-    /// the old one would otherwise stay valid.
-    pub(crate) async fn set_passwords(&self, passwords: &[(&Change, String)]) -> Result<()> {
-        let (present, other) = (self.mechanisms().await?, SaslMechanism::ScramSha256);
-        let mut with_other = passwords.to_vec();
-        with_other.retain(|(change, _)| {
-            present.get(user_name(&change.name)).is_some_and(|it| it.contains(&other))
-        });
+    /// An undeclared mechanism gets the new password too, because only `--prune` removes it.
+    pub(crate) async fn set_passwords(
+        &self,
+        definition: &Definition,
+        changes: &[(&Change, String)],
+    ) -> Result<()> {
+        let mut present = self.mechanisms().await?;
+        let new = Vec::from_iter(changes.iter().map(|(change, password)| {
+            let user = user_name(&change.name).to_owned();
+            let mut mechanisms = present.remove(&user).unwrap_or_default();
+            if let Authentication::Scram { mechanisms: declared, .. } =
+                &definition.users[&change.name].authentication
+            {
+                mechanisms.extend(declared);
+            }
+            NewPassword { user, password: password.clone(), mechanisms }
+        }));
 
-        self.upsert_passwords(other, &with_other).await?;
-        self.upsert_passwords(MECHANISM, passwords).await
+        let refused = passwords::set(&self.admin, &new).await;
+        fail_if_refused(
+            changes.iter().map(|it| it.0),
+            &refused.map_err(Error::of_client("set passwords"))?,
+        )
     }
 
-    async fn upsert_passwords(
-        &self,
-        mechanism: SaslMechanism,
-        passwords: &[(&Change, String)],
-    ) -> Result<()> {
-        for batch in passwords.chunks(CHANGES_PER_REQUEST) {
-            let upsert = |(change, password): &(&Change, String)| {
-                ScramAlteration::upsert(user_name(&change.name), mechanism, password)
-            };
-            let outcomes =
-                self.admin.alter_user_scram_credentials(batch.iter().map(upsert).collect());
-            let outcomes =
-                BTreeMap::from_iter(outcomes.await.map_err(Error::of_client("set passwords"))?);
+    pub(crate) async fn delete_credentials(&self, changes: &[Change]) -> Result<()> {
+        let credentials = Vec::from_iter(changes.iter().filter_map(|change| match change.action {
+            Action::DeleteCredential(mechanism) => Some((user_name(&change.name), mechanism)),
+            _ => None,
+        }));
 
-            let refused = batch.iter().filter_map(|(change, _)| {
-                let error = outcomes.get(user_name(&change.name))?.as_ref().err()?;
-                Some(Refusal::new(change, &Settings::new(), error))
-            });
-            Refusal::if_any(refused.collect())?;
-        }
-        Ok(())
+        let refused = passwords::remove(&self.admin, &credentials).await;
+        fail_if_refused(changes, &refused.map_err(Error::of_client("remove credentials"))?)
     }
 
     /// Creates and deletes the ACLs among `changes`.

@@ -33,7 +33,7 @@ pub struct ServicesCheck {
 
 impl ServicesCheck {
     async fn objections(&self, admin: &Admin, node: i32) -> Result<Vec<String>, Failure> {
-        let mut platform = self.sources.read(platform::TIMEOUT);
+        let mut platform = self.sources.read(platform::TIMEOUT).await;
         if self.is_required {
             platform.require_instances();
         }

@@ -62,7 +62,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         if arguments.interval_s > 0 && !arguments.skip_services {
             // Request the services' reports now, so that a slow report can finish during the
             // sampling interval.
-            sources.read(platform::TIMEOUT);
+            sources.read(platform::TIMEOUT).await;
         }
 
         let (admin, clock) =
@@ -102,7 +102,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     }
 
     if !arguments.skip_services {
-        let platform = sources.read(REPORT_TIMEOUT);
+        let platform = headwater_serdes::block_on(sources.read(REPORT_TIMEOUT));
         findings.splice(..0, platform.failures.iter().map(|(url, cause)| no_report(url, cause)));
 
         let (critical, warnings): (Vec<_>, Vec<_>) = platform

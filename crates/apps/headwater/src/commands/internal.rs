@@ -23,13 +23,12 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Fetches the services' status report for [`Listing::new`]. Returns an empty report if standard
 /// output is not a terminal.
-pub fn read_report(server: &ServerOption) -> Report {
+pub async fn read_report(server: &ServerOption) -> Report {
     match std::io::stdout().is_terminal().then(|| servers::client_properties(server)) {
         Some(Ok(given)) => {
-            ServicesOption::default()
-                .of_servers(&given["bootstrap.servers"], server.command_config.as_deref())
-                .read(REPORT_TIMEOUT)
-                .report
+            let sources = ServicesOption::default()
+                .of_servers(&given["bootstrap.servers"], server.command_config.as_deref());
+            sources.read(REPORT_TIMEOUT).await.report
         }
         _ => Report::default(),
     }

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use headwater_base::acl::AclBinding;
-use headwater_base::config::node::SaslMechanism;
-use headwater_client::admin::ScramAlteration;
 use headwater_client::{Admin, ErrorCode};
+use headwater_operations::passwords::{self, MECHANISMS, Mechanisms};
 use headwater_tools::table::{Screen, Table};
 use serde_json::json;
 
 use super::arguments::refuse_name_before_verb;
+use super::start::admin_password;
 use super::{acls, outcomes};
 use crate::failure::Failure;
 use crate::remote::admin::administer;
@@ -20,10 +20,8 @@ use crate::remote::servers::ServerOption;
 use crate::terminal::OutputFormat;
 use crate::{schema_file, storage};
 
-const MECHANISMS: [SaslMechanism; 2] = [SaslMechanism::ScramSha256, SaslMechanism::ScramSha512];
-
 /// The mechanisms of each user.
-type Users = BTreeMap<String, Vec<SaslMechanism>>;
+type Users = BTreeMap<String, Mechanisms>;
 
 /// Arguments of `users`.
 #[derive(Debug, clap::Args)]
@@ -51,6 +49,16 @@ enum UsersCommand {
     Create(NewPassword),
     /// Give a user a new password.
     Password(NewPassword),
+    /// Replace the password of admin in the data directory of `start --secure`. The nodes must be
+    /// stopped.
+    RotateAdmin {
+        /// The data directory of a node, or of `start --cluster`. Default: that of `start`.
+        #[arg(long, value_name = "DIR")]
+        data: Option<PathBuf>,
+        /// A file with the password, or - for standard input. Without it, the password is random.
+        #[arg(long, value_name = "FILE")]
+        password_file: Option<PathBuf>,
+    },
     /// Delete users, with their delegation tokens and open connections. Their ACLs stay.
     Delete {
         #[arg(required = true)]
@@ -69,12 +77,16 @@ struct NewPassword {
 pub fn run(arguments: &UsersArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
     let format = arguments.format;
+    if let Some(UsersCommand::RotateAdmin { data, password_file }) = &arguments.command {
+        let password = password_file.as_deref().map(read_password).transpose()?;
+        let file = admin_password::rotate(data.as_deref(), password)?.display().to_string();
+        let text =
+            format!("The new password of admin is in {file}. The metrics token changes too.\n");
+        return format.print(&text, &json!({ "file": file })).map(|()| ExitCode::SUCCESS);
+    }
 
     administer(&arguments.server, async |admin| {
-        let mut users = Users::new();
-        for (name, credentials) in admin.describe_user_scram_credentials(&[]).await? {
-            users.insert(name, credentials?.into_iter().filter_map(|it| it.mechanism).collect());
-        }
+        let users = passwords::users(&admin).await?;
 
         match (&arguments.command, &arguments.name) {
             (Some(UsersCommand::List), _) | (None, None) => list(&users, format)?,
@@ -89,11 +101,13 @@ pub fn run(arguments: &UsersArguments) -> Result<ExitCode, Failure> {
                 )));
             }
             (Some(UsersCommand::Create(new)), _) => {
-                new.set(&admin, &MECHANISMS, "Created", format).await?
+                new.set(&admin, &MECHANISMS.into(), "Created", format).await?
             }
             (Some(UsersCommand::Password(new)), _) => {
+                passwords::check_replaceable(&admin, &new.name).await?;
                 new.set(&admin, find(&users, &new.name)?, "Updated", format).await?
             }
+            (Some(UsersCommand::RotateAdmin { .. }), _) => unreachable!("it needs no broker"),
             (Some(UsersCommand::Delete { names }), _) => {
                 let mut deleted = Vec::new();
                 for name in names {
@@ -106,13 +120,13 @@ pub fn run(arguments: &UsersArguments) -> Result<ExitCode, Failure> {
     })
 }
 
-fn find<'a>(users: &'a Users, name: &str) -> Result<&'a [SaslMechanism], Failure> {
+fn find<'a>(users: &'a Users, name: &str) -> Result<&'a Mechanisms, Failure> {
     let unknown =
         || Failure(format!("There is no SCRAM user {name}. `headwater users` lists them."));
-    users.get(name).map(Vec::as_slice).ok_or_else(unknown)
+    users.get(name).ok_or_else(unknown)
 }
 
-fn names(mechanisms: &[SaslMechanism]) -> Vec<&'static str> {
+fn names(mechanisms: &Mechanisms) -> Vec<&'static str> {
     mechanisms.iter().map(|mechanism| mechanism.name()).collect()
 }
 
@@ -141,7 +155,7 @@ async fn acls_of(admin: &Admin, name: &str) -> Result<Vec<AclBinding>, Failure> 
 async fn describe(
     admin: &Admin,
     name: &str,
-    mechanisms: &[SaslMechanism],
+    mechanisms: &Mechanisms,
     format: OutputFormat,
 ) -> Result<(), Failure> {
     let (table, acls) = acls::render(&acls_of(admin, name).await?);
@@ -152,7 +166,8 @@ async fn describe(
 
 async fn delete(admin: &Admin, users: &Users, name: &str) -> Result<(), Failure> {
     let has_acls = acls_of(admin, name).await?.iter().any(|acl| acl.entry.principal != "User:*");
-    alter(admin, find(users, name)?.iter().map(|it| ScramAlteration::delete(name, *it))).await?;
+    let credentials = Vec::from_iter(find(users, name)?.iter().map(|it| (name, *it)));
+    passwords::only(passwords::remove(admin, &credentials).await?)?;
     if has_acls {
         eprintln!(
             "Warning: the ACLs of {name} stay, and apply to a new user of that name. `headwater \
@@ -162,25 +177,11 @@ async fn delete(admin: &Admin, users: &Users, name: &str) -> Result<(), Failure>
     Ok(())
 }
 
-/// Applies SCRAM credential changes with one request each, because a request may change a user only
-/// once.
-async fn alter(
-    admin: &Admin,
-    alterations: impl Iterator<Item = ScramAlteration>,
-) -> Result<(), Failure> {
-    for alteration in alterations {
-        for (name, outcome) in admin.alter_user_scram_credentials(vec![alteration]).await? {
-            outcome.map_err(|error| Failure::about(format!("user {name}"), error))?;
-        }
-    }
-    Ok(())
-}
-
 impl NewPassword {
     async fn set(
         &self,
         admin: &Admin,
-        mechanisms: &[SaslMechanism],
+        mechanisms: &Mechanisms,
         done: &str,
         format: OutputFormat,
     ) -> Result<(), Failure> {
@@ -188,11 +189,11 @@ impl NewPassword {
             Some(file) => read_password(file)?,
             None => String::from_utf8_lossy(&storage::random_salt()?).into_owned(),
         };
-        alter(
-            admin,
-            mechanisms.iter().map(|it| ScramAlteration::upsert(&self.name, *it, &password)),
-        )
-        .await?;
+        let (user, mechanisms) = (self.name.clone(), mechanisms.clone());
+        let new = passwords::NewPassword { user, password: password.clone(), mechanisms };
+        passwords::only(passwords::set(admin, &[new]).await?)
+            .map_err(|error| Failure::about(format!("user {}", self.name), error))?;
+
         let generated = self.password_file.is_none().then_some(password);
         let ending =
             generated.as_ref().map(|it| format!(" with the password {it}")).unwrap_or_default();

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use headwater_base::AclOperation;
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
+use headwater_serdes::block_on;
 
 use super::platform::{self, ServicesOption, Sources};
 use super::registry::RegistryOption;
@@ -77,8 +78,9 @@ pub fn require_free_subjects(
         |subject: &str, text: &str| refusal(&format!("The subject {subject} is in use. {text}"));
 
     // The SQL service is usually in the registry's process.
-    let beside_registry = registry.find_services(server)?.map(|it| platform::owned_topics(&it));
-    let on_this_machine = || local_services(server)?.owned_topics().ok();
+    let beside_registry =
+        registry.find_services(server)?.map(|it| block_on(platform::owned_topics(&it)));
+    let on_this_machine = || block_on(local_services(server)?.owned_topics()).ok();
     if let Some(owned) = beside_registry.and_then(Result::ok).or_else(on_this_machine) {
         return of_topics.iter().try_for_each(|(subject, topic)| {
             let found = owned.iter().find(|it| it.topic == *topic);
@@ -208,7 +210,7 @@ impl OwnerLookup<'_> {
         }
 
         let services = self.services(has_sql || input.is_some()).await;
-        match (services.explain_connector_owner(connector), input) {
+        match (services.explain_connector_owner(connector).await, input) {
             (Ok(owner), _) => owner.map_or(Ok(()), |explanation| Err(refusal(&explanation))),
             (Err(failure), Some(topic)) => Err(refusal(&format!(
                 "The group {group} reads {topic}, which has the settings of a source's table or a \
@@ -235,7 +237,7 @@ impl OwnerLookup<'_> {
     }
 
     async fn ask_services(&self, name: &str, has_owned_settings: bool) -> Ownership {
-        match self.services(has_owned_settings).await.owned_topics() {
+        match self.services(has_owned_settings).await.owned_topics().await {
             Ok(owned) => {
                 let found = owned.into_iter().find(|it| it.topic == name);
                 found.map_or(Ownership::Free, |topic| Ownership::Owned(topic.explanation))

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
 use headwater_platform::Report;
 use headwater_platform::sql::OwnedTopic;
-use headwater_serdes::{JsonClient, RegistryClient, block_on};
+use headwater_serdes::{JsonClient, RegistryClient};
 use serde::Deserialize;
 
 use super::{credentials, registry};
@@ -143,69 +144,66 @@ impl Sources {
     }
 
     /// The topics of sources and views, from the first SQL service that responds.
-    pub fn owned_topics(&self) -> Result<Vec<OwnedTopic>, Failure> {
-        self.first_response(owned_topics)
+    pub async fn owned_topics(&self) -> Result<Vec<OwnedTopic>, Failure> {
+        self.first_response(owned_topics).await
     }
 
     /// The sentences about the source or sink that owns a connector, from the first Connect service
     /// that responds; `None` if the connector does not exist or has no owner.
-    pub fn explain_connector_owner(&self, name: &str) -> Result<Option<String>, Failure> {
-        self.first_response(|client| {
+    pub async fn explain_connector_owner(&self, name: &str) -> Result<Option<String>, Failure> {
+        self.first_response(async |client| {
             // The status 404 for one connector could also mean that Connect does not run there.
-            let names = block_on(client.call("GET", &["connect", "connectors"], "", None))?;
+            let names = client.call("GET", &["connect", "connectors"], "", None).await?;
             if !names.as_array().is_some_and(|names| names.iter().any(|it| it == name)) {
                 return Ok(None);
             }
 
             let path = ["connect", "connectors", name];
-            let body = block_on(client.call("GET", &path, "?redact=true", None))?;
+            let body = client.call("GET", &path, "?redact=true", None).await?;
             let info =
                 serde_json::from_value(body).map_err(|it| Failure::about("the response", it))?;
             Ok(headwater_platform::provisioning::explain_owner(&info))
         })
+        .await
     }
 
-    fn first_response<T>(
+    async fn first_response<T>(
         &self,
-        ask: impl Fn(&JsonClient) -> Result<T, Failure>,
+        ask: impl AsyncFn(&JsonClient) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let mut outcome = Err(Failure::of("no services were found"));
         for source in &self.0 {
-            outcome = outcome.or_else(|_| {
-                let response = source.connect(TIMEOUT).and_then(|client| ask(&client));
-                response.map_err(|it| Failure::about(&source.url, it))
-            });
+            let response = async { ask(&source.connect(TIMEOUT).await?).await };
+            outcome = response.await.map_err(|it| Failure::about(&source.url, it));
+            if outcome.is_ok() {
+                break;
+            }
         }
         outcome
     }
 
     /// Requests the platform status report from all service processes in parallel, and merges the
-    /// results. Blocks until each has responded or timed out.
-    pub fn read(&self, timeout: Duration) -> Platform {
+    /// results. Waits until each has responded or timed out.
+    pub async fn read(&self, timeout: Duration) -> Platform {
         let mut platform = Platform::default();
-        std::thread::scope(|scope| {
-            let requests: Vec<_> =
-                self.0.iter().map(|source| scope.spawn(move || source.read(timeout))).collect();
-            for (source, request) in self.0.iter().zip(requests) {
-                match request.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)) {
-                    Ok(report) => {
-                        platform.instances.push((report.instance.clone(), source.node_id));
-                        platform.report.merge(report);
-                    }
-                    Err(failure) => {
-                        platform.failures.push((source.url.clone(), failure.to_string()));
-                        let hint = if source.expected_cluster.is_some() {
-                            " (name the services with --services-url)"
-                        } else {
-                            ""
-                        };
-                        platform
-                            .unknown
-                            .push(format!("no report from {}: {failure}{hint}", source.url))
-                    }
+        let reports = join_all(self.0.iter().map(|source| source.read(timeout))).await;
+        for (source, report) in self.0.iter().zip(reports) {
+            match report {
+                Ok(report) => {
+                    platform.instances.push((report.instance.clone(), source.node_id));
+                    platform.report.merge(report);
+                }
+                Err(failure) => {
+                    platform.failures.push((source.url.clone(), failure.to_string()));
+                    let hint = if source.expected_cluster.is_some() {
+                        " (name the services with --services-url)"
+                    } else {
+                        ""
+                    };
+                    platform.unknown.push(format!("no report from {}: {failure}{hint}", source.url))
                 }
             }
-        });
+        }
 
         let services = platform.report.services.iter();
         platform.unknown.extend(services.filter_map(|it| {
@@ -222,8 +220,8 @@ impl Sources {
 }
 
 /// Asks a services process for the topics of sources and views.
-pub fn owned_topics(services: &JsonClient) -> Result<Vec<OwnedTopic>, Failure> {
-    let body = block_on(services.call("GET", &["sql", "owned-topics"], "", None))?;
+pub async fn owned_topics(services: &JsonClient) -> Result<Vec<OwnedTopic>, Failure> {
+    let body = services.call("GET", &["sql", "owned-topics"], "", None).await?;
     serde_json::from_value(body).map_err(|error| Failure::about("the response", error))
 }
 
@@ -242,7 +240,7 @@ impl Source {
         }
     }
 
-    fn connect(&self, timeout: Duration) -> Result<JsonClient, Failure> {
+    async fn connect(&self, timeout: Duration) -> Result<JsonClient, Failure> {
         let mut properties =
             self.client_file.as_deref().map(settings::read_client).transpose()?.unwrap_or_default();
         if self.expected_cluster.is_some() {
@@ -271,7 +269,7 @@ impl Source {
 
         if let Some(expected) = &self.expected_cluster {
             let metadata =
-                block_on(client.call("GET", &["registry", "v1", "metadata", "id"], "", None))?;
+                client.call("GET", &["registry", "v1", "metadata", "id"], "", None).await?;
             if !ServerId::deserialize(metadata)
                 .is_ok_and(|id| id.scope.clusters.kafka_cluster == *expected)
             {
@@ -281,9 +279,9 @@ impl Source {
         Ok(client)
     }
 
-    fn read(&self, timeout: Duration) -> Result<Report, Failure> {
-        let client = self.connect(timeout)?;
-        let body = block_on(client.call("GET", &["platform"], "", None))?;
+    async fn read(&self, timeout: Duration) -> Result<Report, Failure> {
+        let client = self.connect(timeout).await?;
+        let body = client.call("GET", &["platform"], "", None).await?;
         let parse = |body| {
             serde_json::from_value::<Report>(body).map_err(|it| Failure::about("the response", it))
         };
@@ -293,7 +291,7 @@ impl Source {
         if report.services.iter().all(|it| it.name == "console" || it.name.starts_with("external-"))
             && report.services.iter().any(|it| it.name == "console")
         {
-            return parse(block_on(client.call("GET", &["api", "platform"], "", None))?);
+            return parse(client.call("GET", &["api", "platform"], "", None).await?);
         }
         Ok(report)
     }

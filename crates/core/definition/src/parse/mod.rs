@@ -86,12 +86,13 @@ impl Resource<'_> {
                 let name = entry.name.to_ascii_lowercase();
                 let is_ours = name.starts_with("headwater/")
                     || name.starts_with("headwater") && name.ends_with("principal");
-                if is_ours && !(is_user && field == "annotations" && entry.name == user::PRINCIPAL)
-                {
+                let is_known = [user::PRINCIPAL, user::MECHANISMS].contains(&&*entry.name);
+                if is_ours && !(is_user && field == "annotations" && is_known) {
                     return Err(entry.invalid(format!(
-                        "{} is unknown here. A KafkaUser can have the annotation {}.",
+                        "{} is unknown here. A KafkaUser can have the annotations {} and {}.",
                         entry.name,
-                        user::PRINCIPAL
+                        user::PRINCIPAL,
+                        user::MECHANISMS
                     )));
                 }
             }

@@ -1,18 +1,21 @@
 //! Strimzi's `KafkaUser`: a principal with its credential, its ACLs and its quotas.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, CLUSTER_NAME,
     PatternType, ResourcePattern, WILDCARD,
 };
+use headwater_base::config::node::SaslMechanism;
 
 use super::Resource;
 use crate::model::{Authentication, Problem, SecretKey, User};
 use crate::yaml::{Node, Result};
 
-/// The annotation for a principal that is no user, such as `Group:admins`.
+/// The annotation for a principal without its credentials, such as `Group:admins`.
 pub(crate) const PRINCIPAL: &str = "headwater/principal";
+/// The annotation for the SCRAM mechanisms of a password, separated by commas.
+pub(crate) const MECHANISMS: &str = "headwater/scram-mechanisms";
 
 /// Strimzi's and Kafka's names of the quotas.
 pub(crate) const QUOTAS: [(&str, &str); 4] = [
@@ -75,24 +78,45 @@ pub(super) fn read(resource: &Resource<'_>, notes: &mut Vec<Problem>) -> Result<
         notes.push(place.problem(format!("No certificate is issued for CN={name}.")));
     }
 
+    let authentication = match (method, resource.annotation(MECHANISMS)) {
+        (Some(Method::Scram), annotation) => Authentication::Scram {
+            secret: secret.flatten(),
+            mechanisms: annotation
+                .map_or(Ok([Authentication::DEFAULT_MECHANISM].into()), mechanisms)?,
+        },
+        (_, Some(annotation)) => {
+            return Err(annotation.invalid(format!("{MECHANISMS} needs the type scram-sha-512.")));
+        }
+        _ if resource.annotation(PRINCIPAL).is_some() => Authentication::Unmanaged,
+        _ => Authentication::External,
+    };
+
     let user = User {
         place: place.clone(),
-        authentication: match method {
-            Some(Method::Scram) => Authentication::Scram(secret.flatten()),
-            _ => Authentication::External,
-        },
+        authentication,
         acls: spec.optional("authorization", |it| acls(it, &principal))?.unwrap_or_default(),
         quotas: spec.optional("quotas", quotas)?.unwrap_or_default(),
     };
     Ok((principal, user))
 }
 
+fn mechanisms(annotation: &Node) -> Result<BTreeSet<SaslMechanism>> {
+    let invalid = || {
+        annotation.invalid(format!("{MECHANISMS} can list only SCRAM-SHA-256 and SCRAM-SHA-512."))
+    };
+    let scram = |name: &str| SaslMechanism::of(name.trim()).filter(|it| it.scram_type().is_some());
+    annotation.text()?.split(',').map(|name| scram(name).ok_or_else(invalid)).collect()
+}
+
 fn other_principal(annotation: &Node, spec: &Node) -> Result<String> {
-    if let Some(field) = spec.get("authentication").or(spec.get("quotas")) {
-        return Err(field.invalid(format!("A resource with {PRINCIPAL} can have only ACLs.")));
+    let principal = annotation.text()?;
+    let quotas = spec.get("quotas").filter(|_| !principal.starts_with("User:"));
+    if let Some(field) = spec.get("authentication").or(quotas) {
+        let message =
+            format!("A resource with {PRINCIPAL} can have only ACLs, and a user's quotas.");
+        return Err(field.invalid(message));
     }
 
-    let principal = annotation.text()?;
     match principal.split_once(':') {
         Some((kind, name)) if !kind.is_empty() && !name.is_empty() => Ok(principal.to_owned()),
         _ => Err(annotation.invalid(format!("{PRINCIPAL} must be TYPE:NAME, as in Group:admins."))),

@@ -11,6 +11,7 @@ mod users;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::acl::{AclBinding, AclPermissionType};
+use headwater_base::config::node::SaslMechanism;
 
 use crate::model::{ConnectorState, Place, Problem};
 pub use connectors::{ConnectorChange, HIDDEN, LiveConnector};
@@ -22,7 +23,7 @@ pub use users::LiveUsers;
 /// What the user allows a plan to do.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Remove the undeclared settings, quotas and ACLs of declared objects.
+    /// Remove the undeclared settings, quotas, credentials and ACLs of declared objects.
     pub prune: bool,
     /// Set the passwords of existing users too.
     pub set_passwords: bool,
@@ -53,6 +54,7 @@ pub enum Action {
     RunStatement(usize),
     /// Nothing is written: the SQL service has to complete the replacement of a view.
     AwaitView,
+    DeleteCredential(SaslMechanism),
     DeleteAcl(AclBinding),
 }
 
@@ -74,8 +76,9 @@ impl Action {
             Action::AlterGroup(_) => 8,
             Action::PutConnector(_) | Action::SetConnectorState(_) => 9,
             Action::RunStatement(_) | Action::AwaitView => 10,
-            Action::DeleteAcl(acl) if is_deny(acl) => 12,
-            Action::DeleteAcl(_) => 11,
+            Action::DeleteCredential(_) => 11,
+            Action::DeleteAcl(acl) if is_deny(acl) => 13,
+            Action::DeleteAcl(_) => 12,
         }
     }
 }

@@ -6,14 +6,15 @@ use headwater_base::acl::{
     AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType, ResourcePattern,
     WILDCARD,
 };
+use headwater_base::config::node::SaslMechanism;
 
 use super::{Action, Options, Plan};
 use crate::model::{Authentication, User};
 
 #[derive(Clone, Debug, Default)]
 pub struct LiveUsers {
-    /// The names that have a SCRAM-SHA-512 credential.
-    pub with_password: BTreeSet<String>,
+    /// The SCRAM mechanisms, by user name.
+    pub credentials: BTreeMap<String, BTreeSet<SaslMechanism>>,
     /// All ACLs; `None` if the cluster has no authorizer.
     pub acls: Option<BTreeSet<AclBinding>>,
     /// By user name.
@@ -25,8 +26,9 @@ pub struct LiveUsers {
 }
 
 impl LiveUsers {
-    /// Whether the caller may depend on the ACLs of a principal. No request tells a client its
-    /// principal or its groups, but a caller that removes ACLs has ALTER on the cluster.
+    /// Whether the caller may depend on the ACLs or the credentials of a principal. No request
+    /// tells a client its principal or its groups, but a caller that removes them has ALTER on
+    /// the cluster.
     fn may_be_caller(&self, principal: &str) -> bool {
         let lets_alter = |AclBinding { pattern, entry }: &AclBinding| {
             entry.principal == principal
@@ -38,6 +40,18 @@ impl LiveUsers {
 
         self.caller.as_deref() == Some(principal)
             || (self.caller.is_none() || is_shared) && self.acls.iter().flatten().any(lets_alter)
+    }
+}
+
+/// The principal that a user's name has with the other kind of authentication: `User:CN=ann` with a
+/// certificate, and `User:ann` without one.
+fn other_principal(principal: &str, user: &User) -> Option<String> {
+    let name = principal.strip_prefix("User:")?;
+
+    match (&user.authentication, name.strip_prefix("CN=")) {
+        (Authentication::Unmanaged, _) => None,
+        (Authentication::External, Some(common_name)) => Some(format!("User:{common_name}")),
+        _ => Some(format!("User:CN={name}")),
     }
 }
 
@@ -81,16 +95,29 @@ impl Plan {
             by_principal.entry(&acl.entry.principal).or_default().push(acl);
         }
 
-        for (principal, user) in users {
+        // A name also declares that its other principal has nothing, unless that has a resource.
+        let others = BTreeMap::from_iter(users.iter().filter_map(|(principal, user)| {
+            let other = other_principal(principal, user).filter(|it| !users.contains_key(it))?;
+            Some((other, User { place: user.place.clone(), ..User::default() }))
+        }));
+
+        for (principal, user) in users.iter().chain(&others) {
             if let Some(name) = principal.strip_prefix("User:") {
-                self.compare_password(principal, user, live.with_password.contains(name), options);
+                self.compare_credentials(
+                    (principal, user),
+                    live.credentials.get(name),
+                    live,
+                    options,
+                );
                 self.compare_quotas(principal, user, live.quotas.get(name), options);
             }
 
             self.create_acls(principal, user, live);
             let present = by_principal.get(principal.as_str()).into_iter().flatten();
-            let undeclared = present.filter(|acl| !user.acls.contains_key(acl));
-            self.prune_acls((principal, user), &Vec::from_iter(undeclared.copied()), live, options);
+            let undeclared = present
+                .filter(|acl| !user.acls.contains_key(acl))
+                .map(|acl| (format!("ACL {}", describe(acl)), Action::DeleteAcl((*acl).clone())));
+            self.prune((principal, user), undeclared.collect(), live, options);
         }
 
         if let Some(present) = live.acls.as_ref().filter(|_| live.may_allow_everyone) {
@@ -98,13 +125,30 @@ impl Plan {
         }
     }
 
-    fn compare_password(&mut self, principal: &str, user: &User, exists: bool, options: &Options) {
-        if matches!(user.authentication, Authentication::Scram(_))
-            && (!exists || options.set_passwords)
-        {
-            let verb = if exists { "set the password of" } else { "create user" };
+    fn compare_credentials(
+        &mut self,
+        (principal, user): (&str, &User),
+        present: Option<&BTreeSet<SaslMechanism>>,
+        live: &LiveUsers,
+        options: &Options,
+    ) {
+        let none = BTreeSet::new();
+        let present = present.unwrap_or(&none);
+        let declared = match &user.authentication {
+            Authentication::Scram { mechanisms, .. } => mechanisms,
+            Authentication::External => &none,
+            Authentication::Unmanaged => return,
+        };
+
+        if !declared.is_subset(present) || options.set_passwords && !declared.is_empty() {
+            let verb = if present.is_empty() { "create user" } else { "set the password of" };
             self.add(&user.place, principal, format!("{verb} {principal}"), Action::SetPassword);
         }
+
+        let undeclared = present.difference(declared).map(|it| {
+            (format!("credential {} of {principal}", it.name()), Action::DeleteCredential(*it))
+        });
+        self.prune((principal, user), undeclared.collect(), live, options);
     }
 
     fn compare_quotas(
@@ -160,25 +204,23 @@ impl Plan {
         }
     }
 
-    fn prune_acls(
+    /// Removes or reports the undeclared ACLs or credentials, each given with its description.
+    fn prune(
         &mut self,
         (principal, user): (&str, &User),
-        undeclared: &[&AclBinding],
+        undeclared: Vec<(String, Action)>,
         live: &LiveUsers,
         options: &Options,
     ) {
         let is_kept = options.prune && !undeclared.is_empty() && live.may_be_caller(principal);
 
-        for acl in undeclared {
-            let text = describe(acl);
+        for (text, action) in undeclared {
             if options.prune && !is_kept {
-                let action = Action::DeleteAcl((*acl).clone());
-                self.add(&user.place, principal, format!("remove ACL {text}"), action);
+                self.add(&user.place, principal, format!("remove {text}"), action);
             } else {
                 let reason =
                     if is_kept { " It is not pruned, because it may be your own." } else { "" };
-                self.undeclared
-                    .push(user.place.problem(format!("There is the ACL {text}.{reason}")));
+                self.undeclared.push(user.place.problem(format!("There is the {text}.{reason}")));
             }
         }
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_base::config::node::SaslMechanism::{ScramSha256, ScramSha512};
 use headwater_definition::plan::{
     Action, LiveConnector, LiveSubject, LiveTopic, LiveTopics, LiveUsers, Options, Plan, Records,
     SchemaVerdict, TopicState, Values,
@@ -207,6 +208,59 @@ fn the_acls_of_a_possible_caller_are_not_pruned() {
             (usize::from(is_kept), usize::from(!is_kept))
         );
     }
+}
+
+#[test]
+fn everything_under_both_principals_of_a_name_is_compared() {
+    let ann = |method: &str| {
+        let acls = "[{resource: {type: topic, name: t}, operation: Read}]";
+        resource(
+            "KafkaUser",
+            "ann",
+            &format!("{{{method}authorization: {{type: simple, acls: {acls}}}}}"),
+        )
+    };
+    let [scram, tls] =
+        ["scram-sha-512", "tls"].map(|it| ann(&format!("authentication: {{type: {it}}}, ")));
+    let annotated = |text: &str, annotation: &str| {
+        text.replace("{name: ann}", &format!("{{name: ann, annotations: {{{annotation}}}}}"))
+    };
+    let both = format!("{scram}---\n{tls}");
+    let live = LiveUsers {
+        acls: Some(read(&both).users.into_values().flat_map(|it| it.acls.into_keys()).collect()),
+        credentials: ["ann", "bob"]
+            .map(|it| (it.to_owned(), [ScramSha256, ScramSha512].into()))
+            .into(),
+        quotas: [("CN=ann".to_owned(), [("request_percentage".to_owned(), 5.0)].into())].into(),
+        ..LiveUsers::default()
+    };
+    let plan = |text: &str, live: &LiveUsers, options: Options| {
+        let mut plan = Plan::default();
+        plan.compare_users(&read(text).users, live, &options);
+        plan.sort();
+        plan
+    };
+
+    let quota = "change quotas of User:CN=ann: remove request_percentage";
+    let sha_256 = "remove credential SCRAM-SHA-256 of User:ann";
+    let sha_512 = "remove credential SCRAM-SHA-512 of User:ann";
+    let of_certificate = "remove ACL ALLOW User:CN=ann READ on topic t";
+    let mechanisms = "headwater/scram-mechanisms: 'SCRAM-SHA-256, SCRAM-SHA-512'";
+    for (text, expected) in [
+        (ann(""), vec![quota, sha_256, sha_512, of_certificate]),
+        (tls.clone(), vec![quota, sha_256, sha_512, "remove ACL ALLOW User:ann READ on topic t"]),
+        (scram.clone(), vec![quota, sha_256, of_certificate]),
+        (annotated(&scram, mechanisms), vec![quota, of_certificate]),
+        (both, vec![quota, sha_256]),
+        (annotated(&ann(""), "headwater/principal: 'User:ann'"), vec![]),
+    ] {
+        assert_eq!(summaries(&plan(&text, &live, pruning())), expected, "{text}");
+        let unpruned = plan(&text, &live, Options::default());
+        assert_eq!((unpruned.changes.len(), unpruned.undeclared.len()), (0, expected.len()));
+    }
+
+    let own = plan(&tls, &LiveUsers { caller: Some("User:ann".to_owned()), ..live }, pruning());
+    assert_eq!((summaries(&own), own.undeclared.len()), (vec![quota], 3));
 }
 
 #[test]

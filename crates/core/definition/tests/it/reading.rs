@@ -75,7 +75,8 @@ fn a_user_has_strimzis_defaults_and_older_fields() {
     let spec = format!("{{authentication: {{type: scram-sha-512, password: {password}}}}}");
     let secret = SecretKey { name: "s".into(), key: "k".into() };
     let user = &read(&resource("KafkaUser", "bob", &spec)).users["User:bob"];
-    assert_eq!(user.authentication, Authentication::Scram(Some(secret)));
+    let mechanisms = [Authentication::DEFAULT_MECHANISM].into();
+    assert_eq!(user.authentication, Authentication::Scram { secret: Some(secret), mechanisms });
 }
 
 #[test]

@@ -4,6 +4,7 @@ use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, CLUSTER_NAME,
     PatternType, ResourcePattern,
 };
+use headwater_base::config::node::SaslMechanism;
 use headwater_definition::{
     Authentication, Connector, ConnectorState, Definition, Group, Place, Reference, SchemaSource,
     Settings, Subject, Topic, User, render,
@@ -50,8 +51,14 @@ fn user(random: &mut Random, principal: &str) -> User {
 
     let mut user =
         User { acls: (0..random.below(5)).map(|_| acl(random)).collect(), ..User::default() };
+    if !principal.starts_with("User:") || random.one_in(4) {
+        user.authentication = Authentication::Unmanaged;
+    } else if random.one_in(2) {
+        let both = [SaslMechanism::ScramSha256, SaslMechanism::ScramSha512];
+        let mechanisms = [*random.pick(&both), *random.pick(&both)].into();
+        user.authentication = Authentication::Scram { secret: None, mechanisms };
+    }
     if principal.starts_with("User:") && random.one_in(2) {
-        user.authentication = Authentication::Scram(None);
         user.quotas
             .insert("request_percentage".to_owned(), (1 + random.below(1 << 40)) as f64 / 8.0);
     }

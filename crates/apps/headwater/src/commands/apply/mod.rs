@@ -45,7 +45,8 @@ pub struct ApplyArguments {
         "test_cluster",
     ])]
     export: bool,
-    /// Remove the settings, quotas and ACLs that declared objects have beyond their files.
+    /// Remove the settings, quotas, credentials and ACLs that declared objects have beyond their
+    /// files.
     #[arg(long)]
     prune: bool,
     /// Allow settings with which this topic deletes records; can be repeated.

@@ -108,8 +108,12 @@ impl Report {
         let changes = things(self.plan.changes.len() as u64, "change");
         let undeclared = match last.undeclared.len() {
             0 => String::new(),
-            count if self.prunes => format!(" Undeclared settings and ACLs that stay: {count}."),
-            count => format!(" Undeclared settings and ACLs, which --prune removes: {count}."),
+            count if self.prunes => {
+                format!(" Undeclared settings, credentials and ACLs that stay: {count}.")
+            }
+            count => format!(
+                " Undeclared settings, credentials and ACLs, which --prune removes: {count}."
+            ),
         };
 
         match outcome {

@@ -284,8 +284,7 @@ impl Worker {
             .ok_or_else(|| Failure::about(file.display(), "connector.class is not set."))?;
 
         let worker = headwater_apply::connect::Worker(&self.client);
-        let validation = worker
-            .validate(class, config)
+        let validation = block_on(worker.validate(class, config))
             .map_err(|error| Failure::about(file.display(), error))?;
         eprint!("{}", text::problems(file, &validation));
         if validation.error_count != 0 {
@@ -303,26 +302,29 @@ impl Worker {
                 .map(|()| true);
         }
 
-        let existing: Vec<String> = worker.names()?;
+        let existing: Vec<String> = block_on(worker.names())?;
         // Settings that keep the owner's token only tune its connector.
         if existing.iter().any(|it| it == name) && config.get(OWNER).is_none() {
             self.require_no_owner(name, force)?;
         }
 
         let (result, sentence) = if !existing.iter().any(|it| it == name) {
-            worker.create(&request)?;
+            block_on(worker.create(&request))?;
             ("created", format!("Created connector {name}.\n"))
         } else if self.get(&["connectors", name, "config"], "")? == *config {
             ("unchanged", format!("Connector {name} is unchanged.\n"))
         } else {
-            worker.update(name, config)?;
+            block_on(worker.update(name, config))?;
             ("updated", format!("Updated connector {name}.\n"))
         };
 
         if self.format == OutputFormat::Text {
             terminal::print(&sentence)?;
         }
-        worker.wait_until_settled(&[name]);
+        headwater_client::run(async |runtime| {
+            worker.wait_until_settled(&runtime, &[name]).await;
+            Ok::<_, Failure>(())
+        })?;
         self.show_status(name, Some(result))
     }
 }

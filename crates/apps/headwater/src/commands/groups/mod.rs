@@ -244,7 +244,7 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                     format!("Group {name} has committed no offset.\n")
                 }
                 (_, Some(_), [lag, ..]) => partition_table(lag).render(Screen::of_process()),
-                (_, None, _) => list(&groups, shows_all, &arguments.server),
+                (_, None, _) => list(&groups, shows_all, &arguments.server).await,
             })?;
             Ok(ExitCode::SUCCESS)
         };
@@ -425,7 +425,7 @@ async fn discount_markers(
     consumer.close().await
 }
 
-fn list(groups: &[GroupLag], shows_all: bool, server: &ServerOption) -> String {
+async fn list(groups: &[GroupLag], shows_all: bool, server: &ServerOption) -> String {
     if groups.is_empty() {
         return "There is no group.\n".to_owned();
     }
@@ -433,7 +433,7 @@ fn list(groups: &[GroupLag], shows_all: bool, server: &ServerOption) -> String {
         AclResourceType::Group,
         &["GROUP", "TYPE", "STATE", "PARTITIONS", "LAG"],
         shows_all,
-        read_report(server),
+        read_report(server).await,
     );
     for GroupLag { group, positions, uncommitted } in groups {
         let state = Cell::group_state(&group.group_state);

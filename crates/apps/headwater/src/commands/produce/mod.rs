@@ -111,7 +111,7 @@ const MAX_FILE_BYTES: u64 = 100 << 20;
 pub fn run(arguments: &ProduceArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
-        let options = schema::import_options(arguments)?;
+        let options = schema::import_options(arguments).await?;
         let mut writer = Writer::new(runtime, given, arguments.topic.name())?;
         let key = arguments.key.as_deref().map(|key| match &options {
             Some(options) => options.key_of(key).map_err(Failure::of),

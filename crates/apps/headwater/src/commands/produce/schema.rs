@@ -6,7 +6,7 @@ use std::path::Path;
 use headwater_import::{
     CellTypes, DecimalSeparator, Format, HexCells, KeySource, Options, RegisteredSchema,
 };
-use headwater_serdes::{Part, SchemaId, Version, block_on, topic_subject};
+use headwater_serdes::{Part, SchemaId, Version, topic_subject};
 
 use super::ProduceArguments;
 use crate::failure::Failure;
@@ -120,7 +120,7 @@ pub enum HexReading {
 
 /// How the input of `produce` is parsed and encoded. Returns `None` if no input format or schema is
 /// given, in which case each line is sent unchanged.
-pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, Failure> {
+pub async fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, Failure> {
     let given = &arguments.schema;
     let format = match given.input_format {
         Some(InputFormat::Json) => Some(Format::Json),
@@ -166,16 +166,14 @@ pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, F
         format,
         charset: arguments.charset.unwrap_or_default(),
         key,
-        key_schema: given
-            .key_schema
-            .as_deref()
-            .map(|it| open(arguments, Part::Key, it))
-            .transpose()?,
-        value_schema: given
-            .schema
-            .as_deref()
-            .map(|it| open(arguments, Part::Value, it))
-            .transpose()?,
+        key_schema: match &given.key_schema {
+            Some(name) => Some(open(arguments, Part::Key, name).await?),
+            None => None,
+        },
+        value_schema: match &given.schema {
+            Some(name) => Some(open(arguments, Part::Value, name).await?),
+            None => None,
+        },
         skipped_columns: given.skip_column.clone(),
         decimal_separator: given.decimal_separator.map(|sign| match sign {
             Sign::Point => DecimalSeparator::Point,
@@ -225,16 +223,20 @@ fn refuse_unused_flags(
 /// Resolves `name` to a registered schema: the latest version of that subject, or a schema file,
 /// which is then registered. The options `--message`, `--schema-type` and `--reference` apply only
 /// to the value's schema.
-fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<RegisteredSchema, Failure> {
+async fn open(
+    arguments: &ProduceArguments,
+    part: Part,
+    name: &str,
+) -> Result<RegisteredSchema, Failure> {
     let registry = arguments.registry.require(&arguments.server)?;
     let own_subject = topic_subject(arguments.topic.name(), part);
     let options = if part == Part::Value { &arguments.schema } else { &SchemaArguments::default() };
     let about = |error| Failure::about(name, error);
     let file = Path::new(name);
 
-    let (subject, text, registration) = match (!file.is_file())
-        .then(|| block_on(registry.version(name, Version::Latest)))
-    {
+    let latest =
+        if file.is_file() { None } else { Some(registry.version(name, Version::Latest).await) };
+    let (subject, text, registration) = match latest {
         Some(Ok(latest)) => (latest.subject, latest.schema, Some(latest.registration)),
         Some(Err(error)) if !error.is_not_found() => return Err(error.into()),
         Some(Err(_)) if !file.exists() && !has_schema_extension(file) => {
@@ -242,19 +244,23 @@ fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<Register
                 "{name} is neither a file nor a subject. `headwater schemas` lists the subjects."
             )));
         }
-        _ => (own_subject.clone(), options.file.read(file, &registry)?, None),
+        _ => (own_subject.clone(), options.file.read(file, &registry).await?, None),
     };
-    let schema = block_on(registry.resolve_in(&subject, text)).map_err(about)?;
+    let schema = registry.resolve_in(&subject, text).await.map_err(about)?;
     let mut codec = schema.codec().map_err(about)?.clone();
     if let Some(message) = &options.message {
         codec = codec.with_message(message).map_err(|error| Failure::about(name, error))?;
     }
 
-    let register = || block_on(registry.register(&subject, schema.source(), false));
-    let id = SchemaId::Id(registration.map_or_else(register, Ok).map_err(about)?.id);
+    let id = SchemaId::Id(match registration {
+        Some(registration) => registration.id,
+        None => registry.register(&subject, schema.source(), false).await.map_err(about)?.id,
+    });
 
     if subject != own_subject
-        && block_on(registry.schema_in(&own_subject, id))
+        && registry
+            .schema_in(&own_subject, id)
+            .await
             .map_or_else(|error| error.is_not_found(), |found| !found.is_same(&schema))
     {
         eprintln!(

@@ -260,7 +260,11 @@ fn diff(
             )?;
             (format!("{subject} version {}", found.version), found.subject, found.schema)
         } else {
-            (side.to_owned(), subject.to_owned(), options.read(Path::new(side), registry)?)
+            (
+                side.to_owned(),
+                subject.to_owned(),
+                block_on(options.read(Path::new(side), registry))?,
+            )
         };
         let schema = block_on(registry.resolve_in(&owner, schema))
             .map_err(|error| Failure::about(&name, error))?;
@@ -317,7 +321,7 @@ impl Registration {
     /// Reads the schema file. Warns about schema keywords that the registry accepts but that record
     /// validation cannot evaluate.
     fn read(&self, registry: &RegistryClient) -> Result<SchemaText, Failure> {
-        let schema = self.options.read(&self.file, registry)?;
+        let schema = block_on(self.options.read(&self.file, registry))?;
         // Ignore schema parse errors here, because the registry reports them.
         if let Ok(resolved) = block_on(registry.resolve_in(&self.subject, schema.clone()))
             && let Ok(codec) = resolved.codec()

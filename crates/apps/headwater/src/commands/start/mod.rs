@@ -2,6 +2,7 @@
 //! formats its storage on the first start, and gives a new cluster the defaults that suit its size.
 //! One file per step.
 
+pub(super) mod admin_password;
 mod arguments;
 mod authority;
 mod background;

@@ -13,6 +13,7 @@ use headwater_base::config::jaas;
 use headwater_base::config::node::{NodeConfig, SaslMechanism};
 use headwater_base::config::protection::{PROFILE, SECURED};
 use headwater_base::properties;
+use headwater_operations::passwords::{ADMIN_USER as USER, SERVICES_USER};
 use headwater_security::{base64, scram};
 
 use super::StartArguments;
@@ -35,9 +36,6 @@ const NODE_FILE: &str = ".headwater_node.pem";
 const SHARED: [(&str, u32); 3] =
     [(AUTHORITY_FILE, PUBLIC), (CLIENT_FILE, SECRET), (AUTHORITY_KEY_FILE, SECRET)];
 
-const USER: &str = "admin";
-/// The user name with which the node's HTTP services authenticate to Kafka.
-const SERVICES_USER: &str = "headwater-services";
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const LISTENER: &str = "SASL_SSL";
 
@@ -238,8 +236,7 @@ impl Secured {
     }
 
     fn write_clients(&self, authority: &str) -> Result<(), Failure> {
-        let login =
-            format!("{MODULE} required username=\"{USER}\" password=\"{}\";", self.password);
+        let login = admin_login(&self.password);
         let client = [
             ("security.protocol", "SASL_SSL"),
             ("ssl.truststore.type", "PEM"),
@@ -370,7 +367,12 @@ fn password_in(file: &Path) -> Result<String, Failure> {
     password.ok_or_else(|| Failure::about(file.display(), "sasl.jaas.config has no password"))
 }
 
-fn new_password() -> Result<String, Failure> {
+/// The `sasl.jaas.config` of the initial user.
+pub(super) fn admin_login(password: &str) -> String {
+    format!("{MODULE} required username=\"{USER}\" password=\"{password}\";")
+}
+
+pub(super) fn new_password() -> Result<String, Failure> {
     Ok(String::from_utf8_lossy(&storage::random_salt()?).into_owned())
 }
 

@@ -144,7 +144,7 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
     // Query the services after the metrics scrapes, so that the services' Kafka requests do not
     // count as traffic.
     health.platform = match find_services(arguments, &health.cluster_id) {
-        Ok(sources) => sources.read(arguments.timeout()),
+        Ok(sources) => headwater_serdes::block_on(sources.read(arguments.timeout())),
         Err(failure) => Platform { unknown: vec![failure.to_string()], ..Platform::default() },
     };
 

@@ -373,7 +373,7 @@ async fn list(
     online.retain(|it| marks_estimates && topics[&it.name].1 > Some(0));
     let estimated = estimates::estimated_topics(admin, &online).await;
 
-    let report = read_report(server);
+    let report = read_report(server).await;
     let has_results =
         report.jobs().any(|it| it.subject.kind == SubjectKind::Query && !it.outputs.is_empty());
 

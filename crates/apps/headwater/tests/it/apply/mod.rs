@@ -4,6 +4,8 @@
 mod first_start;
 mod protection;
 #[cfg(feature = "services")]
+mod scale;
+#[cfg(feature = "services")]
 mod services;
 #[cfg(feature = "services")]
 mod sql;

@@ -2,7 +2,7 @@
 
 use super::{MATCHES, Site, resource, topic};
 
-fn subject(name: &str, spec: &str) -> String {
+pub(super) fn subject(name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: headwater/v1\nkind: Subject\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n"
     )

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use serde_json::Value;
 
-use super::{MATCHES, Site, topic, user};
+use super::{MATCHES, Site, resource, start, topic, user};
 
 #[test]
 fn a_blocker_stops_the_run_before_its_first_write() {
@@ -131,4 +131,66 @@ fn a_new_password_replaces_that_of_the_other_mechanism_too() {
     let client = site.read("data/client.properties") + "\nsasl.mechanism=SCRAM-SHA-256\n";
     site.write("eve", client + &login);
     site.await_output("users --command-config eve", "MECHANISMS");
+}
+
+#[test]
+fn a_password_that_the_file_no_longer_has_is_drift_and_is_pruned() {
+    let site = Site::start("--secure");
+    site.feed("users create eve --password-file -", "secret");
+    site.await_output("users", "SCRAM-SHA-256,SCRAM-SHA-512");
+    site.export("export");
+    let scram = user("eve", &[("type: cluster", "Describe")]);
+    site.write("p/a.yaml", &scram);
+    site.expect("apply p", 0, &["There is the credential SCRAM-SHA-256 of User:eve."]);
+
+    let module = "org.apache.kafka.common.security.scram.ScramLoginModule required";
+    let login = format!("sasl.jaas.config={module} username=\"eve\" password=\"secret\";");
+    let client = site.read("data/client.properties") + "\nsasl.mechanism=SCRAM-SHA-512\n";
+    site.write("eve", client + &login);
+    site.expect("apply p --prune --test-cluster", 0, &[MATCHES]);
+    site.ok("users --command-config eve");
+
+    site.write("p/a.yaml", resource("KafkaUser", "eve", "{authentication: {type: tls-external}}"));
+    site.expect("apply p --check", 3, &["credential SCRAM-SHA-512", "ACL ALLOW User:eve DESCRIBE"]);
+    site.expect("apply p --prune", 0, &["Applied 3 changes."]);
+    site.expect("apply p --check", 0, &[MATCHES]);
+    site.expect("users --command-config eve", 1, &["invalid credentials"]);
+}
+
+#[test]
+fn a_user_of_the_nodes_configuration_gets_no_second_password() {
+    let site = Site::start("--secure");
+    site.write("p/a.yaml", user("admin", &[]));
+
+    for line in ["users create admin", "users create headwater-services", "apply p --secrets s"] {
+        site.expect(line, 1, &["is in the configuration of the nodes"]);
+    }
+    site.expect("users", 0, &["There is no SCRAM user."]);
+}
+
+#[test]
+fn the_password_of_admin_is_rotated_while_the_nodes_are_stopped() {
+    for (options, node) in [("--secure", "data"), ("--secure --cluster 2", "data/node-2")] {
+        let site = Site::start(options);
+        let read = |file: &str| site.read(&format!("{node}/{file}"));
+        site.write("former", read("client.properties"));
+        let token = read("metrics.token");
+        site.expect("users rotate-admin --data data", 1, &["Stop all nodes"]);
+
+        site.ok("stop --all");
+        site.write("password", "a\"b");
+        site.expect("users rotate-admin --data data --password-file password", 1, &["ASCII"]);
+        if node != "data" {
+            site.expect(&format!("users rotate-admin --data {node}"), 1, &["has other nodes"]);
+        }
+        site.ok("users rotate-admin --data data");
+        site.write("password", "s3;cret#=");
+        site.ok("users rotate-admin --data data --password-file password");
+
+        site.ok(&start(options));
+        site.ok("topics create t");
+        site.expect("topics --command-config former", 1, &["Authentication failed"]);
+        assert!(read("librdkafka.conf").ends_with("=admin\nsasl.password=s3;cret#=\n"));
+        assert_ne!(read("metrics.token"), token);
+    }
 }
