@@ -28,7 +28,7 @@ from user import produce, server, sql
 USERS, EVENTS_PER_PHASE, AGGREGATIONS = 30, 300, 4
 TIMEOUT_S = int(os.environ.get("TIMEOUT", "180"))
 EARLIEST = "SET 'auto.offset.reset' = 'earliest';"
-REFERENCE = Path(__file__).resolve().parents[3] / "docs/process/sql-reference.md"
+REFERENCE = Path(__file__).resolve().parents[3] / "docs/reference/sql/language.md"
 Row = Sequence[Any]
 
 

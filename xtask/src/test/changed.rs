@@ -264,7 +264,7 @@ mod tests {
             ("crates/services/demo/src/lib.rs", "processes first-hour", "kills"),
             ("crates/services/query/src/lib.rs", "sql console-pages healthy", "kills"),
             ("conformance/services/postgres/main.py", "postgres jdbc binlog", "kills"),
-            ("docs/process/sql-functions.md", "unit docs", "kills"),
+            ("docs/reference/sql/functions.md", "unit docs", "kills"),
             ("docs/develop/rust.md", "doctests", "kills"),
             ("xtask/cargo-checked", "unit kills", ""),
             // The broker validates records with `subjects`.

@@ -16,7 +16,7 @@
 //! handled within the [`limits`] on a stack of 2 MiB.
 //!
 //! The crate has no access to brokers, HTTP, users or clocks except through [`Topics`] and
-//! [`Host`]. `docs/process/sql-reference.md` describes the language.
+//! [`Host`]. `docs/reference/sql/language.md` describes the language.
 
 mod aggregation;
 pub mod ast;

@@ -1,4 +1,4 @@
-//! The limits on statements and values. `docs/process/sql-reference.md` states them.
+//! The limits on statements and values. `docs/reference/sql/language.md` states them.
 
 /// The maximum length of one statement, after variable substitution.
 pub const MAX_STATEMENT_BYTES: usize = 256 << 10;

@@ -102,9 +102,9 @@ fn edge_cases_have_their_results() {
 const INTRODUCTION: &str = "\
 # SQL functions
 
-The functions of [SQL](sql.md). `DESCRIBE FUNCTION name;` shows the same. This page is generated from the functions' definitions, and a
+The functions of [SQL](../../process/sql.md). `DESCRIBE FUNCTION name;` shows the same. This page is generated from the functions' definitions, and a
 test runs every example: `UPDATE=1 cargo test -p headwater-sql functions`.
-Materialized views and the SELECTs that read them have [PostgreSQL's functions](../reference/sql/view-signatures.md).
+Materialized views and the SELECTs that read them have [PostgreSQL's functions](view-signatures.md).
 
 - Unless its description says otherwise, a scalar function returns NULL if an argument is NULL.
 - If a function fails for a record, its column is NULL and the cause goes to the processing log.
@@ -115,7 +115,7 @@ Materialized views and the SELECTs that read them have [PostgreSQL's functions](
 
 #[test]
 fn the_reference_is_generated_from_the_rows() {
-    let path = "../../../docs/process/sql-functions.md";
+    let path = "../../../docs/reference/sql/functions.md";
     check_page(path, INTRODUCTION, &functions::ksqldb_reference());
 }
 

@@ -16,7 +16,7 @@ These functions have PostgreSQL's rules. They exist in
 [materialized views](../../process/materialized-views.md), and in the
 [SELECTs that have those rules](queries.md#history-queries). To find one by its purpose, see
 [the examples](view-functions.md). Other queries have
-[ksqlDB's functions](../../process/sql-functions.md). `DESCRIBE FUNCTION name;` shows both. This page
+[ksqlDB's functions](functions.md). `DESCRIBE FUNCTION name;` shows both. This page
 is generated, and a test runs every example: `UPDATE=1 cargo test -p headwater-sql functions`.
 
 - Unless its description says otherwise, a scalar function returns NULL if an argument is NULL, and
