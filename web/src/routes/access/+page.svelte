@@ -66,7 +66,7 @@
   }
 
   function removeUser(name: string, acls: number) {
-    const consequence = `The user can no longer authenticate with SCRAM. Open connections and ${plural(acls, 'ACL')} stay.`
+    const consequence = `The user can no longer authenticate with SCRAM, and keeps ${plural(acls, 'ACL')}. Headwater's brokers also close the user's connections, and remove the user's delegation tokens.`
     removal = { title: `Delete the user ${name}?`, name, consequence, run: () => api.deleteUser({ name }) }
   }
 
