@@ -273,7 +273,7 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     let user = User::new();
     user.run(0, "start --background --listen 0 --secure --topic t");
     let add_user = "--alter --entity-type users --entity-name eve --add-config \
-                    SCRAM-SHA-512=[password=secret]";
+                    SCRAM-SHA-256=[password=secret]";
     user.run(0, &format!("kafka-configs --bootstrap-server {} {add_user}", user.broker()));
     user.run(0, "stop");
     let url = user.start("--override super.users=User:admin");
@@ -299,7 +299,7 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     assert_has(&https(&url, "POST /crashes/use", eve), &["200 OK", "eve 1 "]);
     // Change the case of `Basic` to force a new authentication. The SASL mechanism that succeeded
     // before is tried first, so the broker must still count only one failed attempt each for PLAIN
-    // and SCRAM-SHA-256.
+    // and SCRAM-SHA-512.
     assert_has(&https(&url, "GET /services", &eve.replace("Basic", "basic")), &["200 OK"]);
     let denied = user.run(0, "why denied");
     assert_eq!(denied.matches("  once,").count(), 2, "{denied}");

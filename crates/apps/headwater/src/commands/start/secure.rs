@@ -192,10 +192,10 @@ impl Secured {
             ]);
         }
         // Try PLAIN first: the initial user has no other mechanism, and each failed attempt is a
-        // warning in the node's log.
+        // warning in the node's log. Prefer SCRAM-SHA-512 next, which `apply --prune` keeps.
         plan.set_default(
             "headwater.services.basic.mechanisms",
-            "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+            "PLAIN,SCRAM-SHA-512,SCRAM-SHA-256",
         );
         if !plan.settings.keys().any(|key| key.starts_with("headwater.services.ssl.keystore.")) {
             plan.set("headwater.services.ssl.keystore.type", "PEM");

@@ -104,3 +104,45 @@ fn the_services_forget_a_deleted_user_long_before_their_cache_expires() {
     wait_until("the refusal", || platform.request("ann", "GET /services").starts_with("401"));
     assert!(cached.elapsed() < Duration::from_secs(50));
 }
+
+#[test]
+fn pruning_one_mechanism_and_a_new_password_leave_the_users_other_clients_alone() {
+    let platform = Platform::start("--topic t --override delegation.token.secret.key=k");
+    platform.ok_with("produce t", "before");
+    platform.ok_with("users create ann --password-file -", super::PASSWORD);
+    platform.write_client_file("ann", super::PASSWORD);
+    let path = |file| platform.home.path(file);
+    let sha_512 = fs::read_to_string(path("ann")).unwrap().replace("SHA-256", "SHA-512");
+    fs::write(path("sha-512"), sha_512).unwrap();
+
+    let acls = "[{resource: {type: topic, name: t}, operations: [Read]}]";
+    let user = format!(
+        "apiVersion: kafka.strimzi.io/v1\nkind: KafkaUser\nmetadata: {{name: ann}}\nspec: \
+         {{authentication: {{type: scram-sha-512}}, authorization: {{type: simple, acls: {acls}}}}}"
+    );
+    fs::write(path("ann.yaml"), user).unwrap();
+    platform.ok("apply ann.yaml");
+    create_token(&platform);
+    let reads = |file| platform.run(&format!("consume t --command-config {file}"), b"").0;
+    wait_until("the token is known", || reads("token"));
+
+    let [mut pruned, kept @ ..] = ["ann", "sha-512", "token"].map(|it| follow(&platform, it, 0));
+    platform.expect(200, "ann", "GET /api/topics/t");
+    platform.ok("apply ann.yaml --prune");
+    platform.expect(200, "ann", "GET /api/topics/t");
+    wait_until("the consumer fails", || pruned.try_wait().unwrap().is_some());
+
+    // From here on, the consumer with the former password could not connect again.
+    platform.ok("users password ann");
+    wait_until("the former password is refused", || !reads("sha-512"));
+    assert!(reads("token"));
+
+    platform.ok_with("produce t", "after");
+    for mut consumer in kept {
+        let mut next = [0; 5];
+        consumer.stdout.as_mut().unwrap().read_exact(&mut next).unwrap();
+        assert_eq!(&next, b"after");
+        consumer.kill().unwrap();
+        consumer.wait().unwrap();
+    }
+}
