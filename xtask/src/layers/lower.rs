@@ -121,6 +121,7 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["java", "json"],
         others: &[
             "base64",
+            "data-encoding",
             "md-5",
             "percent-encoding",
             "regex",

@@ -475,7 +475,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/postgres-port",
         ours: &["sql"],
-        others: &["bigdecimal", "regex", "thiserror"],
+        others: &["bigdecimal", "data-encoding", "regex", "thiserror"],
     },
     // `pgwire` encodes and decodes PostgreSQL's messages, in the buffers of `bytes`.
     Row {
@@ -617,6 +617,7 @@ pub(super) const ROWS: &[Row] = &[
             "clap",
             "clap_complete",
             "clap_mangen",
+            "data-encoding",
             "futures-util",
             "mimalloc",
             "rcgen",

@@ -1,7 +1,6 @@
 //! Writes values in PostgreSQL's text and binary formats.
 
 use std::borrow::Cow;
-use std::io::Write as _;
 
 use headwater_sql::postgres::{from_text, to_text};
 use headwater_sql::{JsonStyle, Type as SqlType, Value, write_json};
@@ -127,8 +126,7 @@ pub(crate) fn write_text(value: &Value, ty: Type, out: &mut Vec<u8>) -> Result<(
         (Value::Decimal(number), _) => number.to_plain_string().into(),
         (Value::Bytes(bytes), _) => {
             out.extend(b"\\x");
-            let written = bytes.iter().try_for_each(|byte| write!(out, "{byte:02x}"));
-            written.expect("a vector takes any length");
+            out.extend(data_encoding::HEXLOWER.encode(bytes).as_bytes());
             return Ok(());
         }
         (Value::Array(items), _) if let Some(element) = ty.element() => {

@@ -95,9 +95,7 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
 /// and MariaDB write `0x00FF` with `--binary-as-hex`.
 fn read_hex(cell: &str) -> Option<Vec<u8>> {
     let digits = cell.strip_prefix("\\x").or_else(|| cell.strip_prefix("0x"))?;
-    let (pairs, []) = digits.as_bytes().as_chunks::<2>() else { return None };
-    let digit = |byte: u8| char::from(byte).to_digit(16);
-    pairs.iter().map(|[high, low]| u8::try_from(digit(*high)? << 4 | digit(*low)?).ok()).collect()
+    data_encoding::HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok()
 }
 
 /// The number with a decimal point and without thousands separators; `None` if the text is no

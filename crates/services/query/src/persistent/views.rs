@@ -160,4 +160,3 @@ async fn use_existing_topic(call: &Call, topic: &str) -> Result<()> {
         outcome => outcome,
     }
 }
-

@@ -179,10 +179,7 @@ fn lost_offsets_are_an_error() {
     assert_eq!(it.rows("SELECT n FROM t;"), "[10]");
     let warning = "The rows of T may be out of date. Its query has failed.";
     for query in ["SELECT n FROM t;", "SELECT n FROM t WHERE k = 'a';"] {
-        eventually(
-            || it.server.client().post("/query", query).text().contains(warning),
-            true,
-        );
+        eventually(|| it.server.client().post("/query", query).text().contains(warning), true);
     }
 }
 

@@ -16,8 +16,8 @@ use super::{Cardinality, Field, Kind, Message, MessageId, Messages, undefined};
 use crate::binary::protobuf::deeper;
 use crate::error::Quoted;
 use crate::record::{JsonOptions, JsonWriter, Walked, check_length, stop};
-use crate::value::{JsonString, Value};
 use crate::value::number::java_float;
+use crate::value::{JsonString, Value};
 
 pub fn to_json(
     messages: &Messages,

@@ -131,10 +131,7 @@ fn json_may_leave_out_fields_and_errors_name_the_field() {
                 "lines[0].size: expected one of the symbols 'S', 'L', found the string 'M'",
             ),
             ("[]", ": expected an object for the record 'shop.Order', found an array"),
-            (
-                r#"{"id":1,}"#,
-                ": it is not JSON. Syntax error at line 1, column 9: trailing comma",
-            ),
+            (r#"{"id":1,}"#, ": it is not JSON. Syntax error at line 1, column 9: trailing comma"),
         ],
     );
 }

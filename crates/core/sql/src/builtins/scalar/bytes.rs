@@ -63,12 +63,9 @@ impl Encoding {
             Self::Base64 => STANDARD_NO_PAD
                 .decode(text.trim_end_matches('='))
                 .map_err(|_| ValueError::malformed("The text is not Base64.")),
-            Self::Hex => {
-                let bytes: Option<Vec<u8>> = text.as_bytes().chunks(2).map(hex_byte).collect();
-                bytes.ok_or_else(|| {
-                    ValueError::malformed("The text is not pairs of hexadecimal digits.")
-                })
-            }
+            Self::Hex => data_encoding::HEXUPPER_PERMISSIVE
+                .decode(text.as_bytes())
+                .map_err(|_| ValueError::malformed("The text is not pairs of hexadecimal digits.")),
         }
     }
 
@@ -80,20 +77,10 @@ impl Encoding {
                 .map(|it| if it.is_ascii() { char::from(*it) } else { char::REPLACEMENT_CHARACTER })
                 .collect(),
             Self::Base64 => STANDARD.encode(bytes),
-            Self::Hex => bytes
-                .iter()
-                .flat_map(|byte| [byte >> 4, byte & 15])
-                .map(|it| char::from(b"0123456789ABCDEF"[usize::from(it)]))
-                .collect(),
+            Self::Hex => data_encoding::HEXUPPER.encode(bytes),
         };
         check_size(text.len()).map(|()| text)
     }
-}
-
-/// Parses exactly two hexadecimal digits as a byte; `None` for any other input.
-pub(super) fn hex_byte(digits: &[u8]) -> Option<u8> {
-    let [high, low] = *digits else { return None };
-    Some((char::from(high).to_digit(16)? * 16 + char::from(low).to_digit(16)?) as u8)
 }
 
 fn encode(args: &[Value]) -> Outcome {

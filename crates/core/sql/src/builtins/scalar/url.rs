@@ -1,9 +1,9 @@
 //! SQL functions for URLs. They follow Java's `URI`, which accepts relative references and does not
 //! normalize, unlike the usual URL libraries.
 
+use data_encoding::HEXUPPER_PERMISSIVE;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::bytes::hex_byte;
 use super::{check_size, text};
 use crate::builtins::Body::Plain;
 use crate::builtins::Function;
@@ -94,9 +94,9 @@ fn decoded(text: Option<&str>) -> Outcome {
     let mut bytes = pieces.next().unwrap_or_default().to_vec();
     for piece in pieces {
         bytes.push(
-            piece.get(..2).and_then(hex_byte).ok_or_else(|| {
-                ValueError::malformed("A % needs two hexadecimal digits after it.")
-            })?,
+            piece.get(..2).and_then(|it| HEXUPPER_PERMISSIVE.decode(it).ok()?.pop()).ok_or_else(
+                || ValueError::malformed("A % needs two hexadecimal digits after it."),
+            )?,
         );
         bytes.extend_from_slice(&piece[2..]);
     }

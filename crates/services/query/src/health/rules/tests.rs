@@ -100,7 +100,8 @@ fn a_paused_source_has_one_summary_for_its_views_its_readers_and_the_report() {
     let health = health(&state, paused());
     let view = health.scope.targets.iter().find(|it| it.collection.is_view).unwrap();
     let warnings = |topics| readers::warnings(health.delays(view), view, &audience(topics));
-    let warning = |cause| format!("The rows of TOTALS may be out of date. {cause} See SHOW SOURCES.");
+    let warning =
+        |cause| format!("The rows of TOTALS may be out of date. {cause} See SHOW SOURCES.");
     assert_eq!(warnings(&[ORDERS]), [warning(summary)]);
     assert_eq!(warnings(&["TOTALS", "shop.public.customers"]), [warning("A source is paused.")]);
 }
@@ -230,7 +231,8 @@ fn damage_is_one_problem_until_it_is_acknowledged_and_advice_is_none() {
     ];
     let warnings = warnings.map(QueryWarning::from);
     let facts = || query(QueryFacts { warnings: warnings.to_vec(), ..QueryFacts::default() });
-    let problem = |detail| [format!("query-inexact: Query TOTALS may have wrong results. {detail}")];
+    let problem =
+        |detail| [format!("query-inexact: Query TOTALS may have wrong results. {detail}")];
 
     let mut state = state();
     assert_eq!(problems(&state, facts()), problem("Lost. Replaced."));
