@@ -206,6 +206,10 @@ impl Importer {
     }
 
     fn split(&mut self, number: u64, line: &str) -> Result<(), Error> {
+        if number <= self.options.skipped_lines {
+            return Ok(());
+        }
+
         let is_blank = line.trim().is_empty();
         if self.options.format.is_none() && !is_blank {
             let fits_schema = self

@@ -52,6 +52,8 @@ pub struct Options {
     pub format: Option<Format>,
     /// The charset of input without a byte order mark.
     pub charset: Charset,
+    /// The number of lines to skip at the start, such as a title.
+    pub skipped_lines: u64,
     pub key: Option<KeySource>,
     pub key_schema: Option<RegisteredSchema>,
     pub value_schema: Option<RegisteredSchema>,

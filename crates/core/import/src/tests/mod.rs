@@ -127,6 +127,14 @@ fn the_delimiter_decides_how_an_ambiguous_number_is_read() {
 }
 
 #[test]
+fn a_title_can_be_skipped_and_its_lines_still_count() {
+    let options = Options { skipped_lines: 2, ..keyed() };
+    let outcome = read(options, "\"Cities\" of May,,\n{draft}\ncity;n\na;1\nb");
+    assert!(outcome[0].starts_with(r#"a {"city":"a","n":"1"}"#), "{outcome:?}");
+    assert!(outcome[1].starts_with("line 5: the row has 1 cells"), "{outcome:?}");
+}
+
+#[test]
 fn a_title_is_not_silently_taken_for_the_header_row() {
     for file in
         ["City,,\ncity,n,m\na,1,2", "City\ncity,n\na,1", "City\ncity;n", "City\n\"a\";\"b\""]

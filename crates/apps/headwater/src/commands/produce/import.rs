@@ -94,6 +94,19 @@ pub async fn run<'a>(
     import.finish().await
 }
 
+/// The options that can make refused input readable.
+fn advice(kind: &ErrorKind) -> Option<&'static str> {
+    match kind {
+        ErrorKind::Header(_) => Some(
+            "The header row must be the first line. --skip-lines COUNT skips a title, and \
+             --skip-column NAME leaves a column out.",
+        ),
+        ErrorKind::Title | ErrorKind::RowWidth { .. } => Some("--skip-lines COUNT skips a title."),
+        ErrorKind::NotText(_) => Some("--charset names another charset, such as windows-1252."),
+        _ => None,
+    }
+}
+
 struct Import<'a, 'w> {
     arguments: &'a ProduceArguments,
     options: Options,
@@ -153,16 +166,11 @@ impl Import<'_, '_> {
                     input.consume(length);
                     self.read_bytes += length;
                 }
-                Err(error) if matches!(error.kind, ErrorKind::Header(_)) => {
-                    let advice = "The header row must be the first line. --skip-column NAME leaves \
-                                  a column out.";
-                    return self.writer.refuse(format!("{error}\n{advice}")).await;
+                Err(error) => {
+                    let advice =
+                        advice(&error.kind).map(|it| format!("\n{it}")).unwrap_or_default();
+                    return self.writer.refuse(format!("{error}{advice}")).await;
                 }
-                Err(error) if matches!(error.kind, ErrorKind::NotText(_)) => {
-                    let advice = "--charset names another charset, such as windows-1252.";
-                    return self.writer.refuse(format!("{error}\n{advice}")).await;
-                }
-                Err(error) => return self.writer.refuse(error).await,
             }
         }
     }

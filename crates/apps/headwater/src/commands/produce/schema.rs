@@ -53,6 +53,9 @@ pub struct SchemaArguments {
     /// Leave a CSV column out of the value. Can be repeated.
     #[arg(long, requires = "structured", value_name = "NAME")]
     pub skip_column: Vec<String>,
+    /// Skip this many lines at the start, such as a title above the header row.
+    #[arg(long, requires = "structured", value_name = "COUNT")]
+    pub skip_lines: Option<u64>,
     /// The decimal separator of the numbers in CSV. The other sign may then separate thousands.
     #[arg(long, value_enum, requires = "structured", value_name = "SIGN")]
     pub decimal_separator: Option<Sign>,
@@ -165,6 +168,7 @@ pub async fn import_options(arguments: &ProduceArguments) -> Result<Option<Optio
     Ok(Some(Options {
         format,
         charset: arguments.charset.unwrap_or_default(),
+        skipped_lines: given.skip_lines.unwrap_or_default(),
         key,
         key_schema: match &given.key_schema {
             Some(name) => Some(open(arguments, Part::Key, name).await?),
