@@ -17,6 +17,7 @@ import entrances
 import freshness
 import hidden_changes
 import life_cycle
+import mixed_releases
 import recovery
 import released
 import remedies
@@ -47,6 +48,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "restore": recovery.restore,
     "converted": converted.run,
     "released": released.run,
+    "rolling": mixed_releases.run,
     "hidden": hidden_changes.run,
     "polling": application.run_polling,
     "retained": retained_log.run,

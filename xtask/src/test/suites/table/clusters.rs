@@ -93,17 +93,19 @@ pub(super) const ROWS: &[Suite] = &[
                 name: "upgrade",
                 what: "the commands of the last release's manual run on this build; three nodes \
                        of that release are upgraded one by one under load from librdkafka, and \
-                       downgraded; this build continues a source, views and sinks of 0.4.0",
+                       downgraded; SQL and Connect work on nodes of both releases; this build \
+                       continues a source, views and sinks of 0.4.0",
                 build: &[
                     RELEASE,
                     "conformance/scenarios/rolling/release 282f09e",
                     "conformance/scenarios/rolling/release 2863c89",
                 ],
                 parts: Parts::Named {
-                    names: &["manual", "start", "server", "pipeline"],
+                    names: &["manual", "start", "server", "pipeline", "services"],
                     run: "case $part in \
                           manual) conformance/scenarios/docs/run --release 282f09e ;; \
                           pipeline) conformance/services/sources-and-sinks/run released ;; \
+                          services) conformance/services/sources-and-sinks/run rolling ;; \
                           *) conformance/scenarios/rolling/run upgrade $part ;; esac",
                 },
             },
