@@ -291,8 +291,8 @@ impl Plan {
     /// Returns the source topics that must be partitioned by the murmur2 hash of their keys, as
     /// Kafka's default partitioner does.
     pub fn hashed_topics(&self) -> Vec<&str> {
-        // A plan without a partitioning check needs murmur2 only if it repartitions records or has a
-        // foreign-key join. Otherwise any partitioner works.
+        // A plan without a partitioning check needs murmur2 only if it repartitions records or has
+        // a foreign-key join. Otherwise any partitioner works.
         let is_foreign =
             |step: &Step| matches!(step, Step::Join(join) if join.method == JoinMethod::ForeignKey);
         let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)

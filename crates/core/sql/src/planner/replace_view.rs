@@ -211,7 +211,8 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Whether a view would have other operators or another unique key if its `input` had no unique key.
+    /// Whether a view would have other operators or another unique key if its `input` had no unique
+    /// key.
     fn relies_on_unique_key(&self, reader: &PersistentQuery, input: &str) -> bool {
         let Some(view) = reader.plan.sink.as_ref().filter(|it| it.is_view) else { return false };
         let catalog = self.catalog.without_unique_key(input).as_seen_by(&reader.plan);

@@ -1,6 +1,10 @@
 //! Tests the conversion of stored commands, and the state and cautions of each plan format.
 
-use headwater_sql::{Command, Planned, Severity, WriteLimits};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use headwater_sql::{Command, Planned, Severity, WriteLimits, functions};
 use serde_json::{Value, json};
 
 use crate::world::{Topic, World};
@@ -14,6 +18,82 @@ pub fn assert_written_as_stored(line: &str) {
     let command: Command = serde_json::from_str(line).expect(line);
     let written = serde_json::to_value(command).expect("a command is JSON");
     assert_eq!(written, json!({ "version": 4, "change": stored["change"] }));
+}
+
+/// The commands of all files `stored-*` in `testdata`.
+fn stored_commands() -> Vec<String> {
+    let testdata = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata");
+    let files = [testdata.join("views"), testdata].map(|it| fs::read_dir(it).expect("a directory"));
+
+    let mut commands = Vec::new();
+    for file in files.into_iter().flatten().map(|file| file.expect("an entry")) {
+        if file.file_name().to_string_lossy().starts_with("stored-") {
+            let text = fs::read_to_string(file.path()).expect("a text");
+            let lines = text.lines().map(|line| line.trim_start_matches("apply "));
+            commands.extend(lines.filter(|it| it.starts_with(r#"{"version":"#)).map(str::to_owned));
+        }
+    }
+    commands
+}
+
+/// Checks that `written` has all of `stored`, and collects the members that it has beyond that.
+fn collect_additions(stored: &Value, written: &Value, additions: &mut BTreeSet<String>) {
+    match (stored, written) {
+        (Value::Object(stored), Value::Object(written)) => {
+            for (name, value) in stored {
+                collect_additions(value, written.get(name).expect(name), additions);
+            }
+            let added = written.iter().filter(|(name, _)| !stored.contains_key(*name));
+            additions.extend(added.map(|(name, value)| format!("{name}: {value}")));
+        }
+        (Value::Array(stored), Value::Array(written)) if stored.len() == written.len() => {
+            stored.iter().zip(written).for_each(|(a, b)| collect_additions(a, b, additions));
+        }
+        _ => assert_eq!(stored, written),
+    }
+}
+
+/// A server that knows only format 4 reads what this build writes, if this build keeps the stored
+/// names and adds only the members that format 4 requires.
+#[test]
+fn every_stored_command_keeps_its_members_and_gets_only_those_of_format_4() {
+    let (mut versions, mut additions) = (BTreeSet::new(), BTreeSet::new());
+    for line in stored_commands().iter().filter(|line| !line.starts_with(r#"{"version":999"#)) {
+        let renamed = line.replace(r#""pipeline":"#, r#""pipeline_v2":"#);
+        let renamed = renamed.replace(r#""has_time_arrays":true,"#, "");
+        let stored: Value = serde_json::from_str(&renamed).expect(line);
+        versions.extend(stored["version"].as_u64());
+
+        let command: Command = serde_json::from_str(line).expect(line);
+        let written = serde_json::to_value(&command).expect("a command is JSON");
+        assert_eq!(written["version"], 4);
+        collect_additions(&stored["change"], &written["change"], &mut additions);
+        assert_eq!(serde_json::from_value::<Command>(written).expect(line), command);
+    }
+
+    assert_eq!(Vec::from_iter(versions), [1, 2, 3, 4]);
+    assert_eq!(
+        Vec::from_iter(additions),
+        [
+            "column_types: []",
+            "exactly_once: false",
+            concat!(
+                r#"options: {"has_replaced_filter":false,"partitions":null,"retention_ms":null,"#,
+                r#""unhashed_topics":[],"watermarks":false}"#
+            ),
+            "topics: {}",
+        ]
+    );
+}
+
+#[test]
+fn the_functions_of_views_are_read_and_written_by_their_names_of_format_4() {
+    let listed = include_str!("../../testdata/views/stored-functions.txt").lines().skip(1);
+    assert_eq!(BTreeSet::from_iter(functions::of_views()), BTreeSet::from_iter(listed.clone()));
+
+    let line = include_str!("../../testdata/views/stored-clock-command.json");
+    assert!(line.contains("CLOCK VALUE"));
+    listed.for_each(|name| assert_written_as_stored(&line.replace("CLOCK VALUE", name)));
 }
 
 #[test]

@@ -274,8 +274,8 @@ pub(super) async fn start(
 
     let policy = Policy::of(&properties);
     // Fail the query on a key in the wrong partition unless its error policy is to skip, because
-    // all later results for that key would be wrong. A plan without a partitioning check only reports
-    // such keys.
+    // all later results for that key would be wrong. A plan without a partitioning check only
+    // reports such keys.
     let fails_if_misplaced =
         query.plan.format().checks_partitioning() && !matches!(policy, Policy::Skip);
 

@@ -17,8 +17,9 @@ pub(super) fn with_padding(value: Expr) -> Expr {
     if value.ty == CHAR { captured_text(value) } else { value }
 }
 
-/// PostgreSQL converts a CHAR(n) to TEXT if it meets one, but a VARCHAR to CHAR(n). Both are one type
-/// here, so only the syntax can tell them apart. `args` are the bound operands of a comparison.
+/// PostgreSQL converts a CHAR(n) to TEXT if it meets one, but a VARCHAR to CHAR(n). Both are one
+/// type here, so only the syntax can tell them apart. `args` are the bound operands of a
+/// comparison.
 pub(super) fn convert_char_beside_text(written: &[ast::Expr], args: &mut [Expr]) -> Result<()> {
     const KEEPING_TYPES: [&str; 4] = ["COALESCE", "GREATEST", "LEAST", "UNNEST"];
     let is_text = |operand: &ast::Expr| match &operand.kind {

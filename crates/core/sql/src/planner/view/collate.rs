@@ -65,9 +65,9 @@ enum Key {
 fn nondeterministic(what: impl std::fmt::Display, derived: &Derived) -> Error {
     let collation = derived.collation().map_or("", |it| it.mysql_name().unwrap_or(&it.locale));
     unsupported(format_args!(
-        "{what} under the nondeterministic collation {collation}, for which different texts can be \
-         equal. To compare their bytes, add COLLATE \"C\" to them, or to their column in a subquery \
-         in FROM"
+        "{what} under the nondeterministic collation {collation}, for which different texts can \
+         be equal. To compare their bytes, add COLLATE \"C\" to them, or to their column in a \
+         subquery in FROM"
     ))
 }
 

@@ -45,7 +45,7 @@ impl Failure {
             Value::Array(_) | Value::Map(_) | Value::Struct(_) => "…".to_owned(),
             // -0 equals 0, so a retraction can have the one for the other.
             Value::Double(number) => (number + 0.0).to_string(),
-            // A retraction must repeat the stored text, which has three digits after the sign of a year.
+            // A retraction must repeat the stored text, whose year has three digits after its sign.
             Value::Date(_) | Value::Timestamp(_) => {
                 let text = written(value).display(&Type::Null).to_string();
                 text.strip_prefix("-0").map_or_else(|| text.clone(), |rest| format!("-{rest}"))
