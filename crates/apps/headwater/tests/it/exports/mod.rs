@@ -4,6 +4,7 @@
 mod everyday_tasks;
 mod generator;
 mod random_records;
+mod saved_files;
 
 use std::fs::File;
 use std::io::Write as _;
