@@ -47,8 +47,9 @@ export function buildGraph(platform: Platform, groups: GroupSummary[], rates: Ra
 
   function add(node: PipelineNode): string {
     const problems = platform.problemsOf(node.subject)
-    // A view that is not current keeps that state, whatever else its problem is.
+    // A source's own state or its gap says why it has stopped.
     const [cause] = problems.filter(({ kind }) => kind !== 'source-stopped')
+    // A view that is not current keeps that state, whatever else its problem is.
     const state = node.problem ? undefined : STATES[cause?.kind]
     const warning = problems.length && node.tone !== 'bad' ? { tone: 'warn', state: state ?? node.state } : {}
     nodes.set(subjectKey(node.subject), {

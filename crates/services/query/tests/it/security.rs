@@ -205,3 +205,33 @@ fn an_index_has_the_rights_of_its_view() {
     assert_eq!([listed[0]["state"].is_null(), listed[1]["state"].is_null()], [true, false]);
     admin.run("DROP INDEX of_ann;");
 }
+
+#[test]
+fn a_reader_learns_of_a_stop_upstream_but_not_its_name() {
+    let (_broker, options) = start_secured_broker();
+    let server = Server::open(&options);
+    let [admin, ann] = ["admin", "ann"].map(|name| server.user(name));
+    admin.run(&format!(
+        "{ORDERS} CREATE MATERIALIZED VIEW hidden AS SELECT item, COUNT(*) AS n FROM orders GROUP BY item;
+         CREATE MATERIALIZED VIEW ann_own AS SELECT COUNT(*) AS n FROM hidden;"
+    ));
+    let select = ("/sql/script", "SELECT * FROM ann_own;");
+    let healthy = ann.post(select.0, select.1).text();
+    assert!(healthy.contains("[0]") && !healthy.contains("SHOW"), "{healthy}");
+
+    let id = admin.run("DESCRIBE hidden;")[0]["sourceDescription"]["writeQueries"][0]["id"].clone();
+    let id = id.as_str().unwrap();
+    admin.run(&format!("PAUSE {id};"));
+
+    let refresh = ("/ksql", "REFRESH MATERIALIZED VIEW ann_own;");
+    for (path, statement) in [select, refresh, ("/ksql", "SHOW VIEWS;")] {
+        let said = ann.post(path, statement).text();
+        assert!(
+            said.contains("An upstream query is paused.") && !said.contains("HIDDEN"),
+            "{said}"
+        );
+
+        let said = admin.post(path, statement).text();
+        assert!(said.contains(&format!("The query {id} is paused.")), "{said}");
+    }
+}

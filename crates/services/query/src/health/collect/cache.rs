@@ -118,3 +118,55 @@ impl<T: Clone + Send + 'static> Cache<T> {
         slot
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::future::{pending, ready};
+
+    use super::*;
+
+    const LONG: Duration = Duration::from_secs(600);
+
+    async fn get(cache: &Cache<u8>, key: &str, sequence: u64, answer: u8) -> u8 {
+        cache.get(key, sequence, LONG, || ready(Ok(answer))).await.unwrap()
+    }
+
+    /// Gives the answer for `key` this age.
+    fn set_age(cache: &Cache<u8>, key: &str, age: Duration) {
+        lock(&cache.slot(key).last).as_mut().unwrap().received_at = Instant::now() - age;
+    }
+
+    #[tokio::test]
+    async fn an_answer_is_reused_until_a_statement_its_age_or_refresh_ends_it() {
+        let cache = Cache::default();
+        assert_eq!(get(&cache, "a", 1, 1).await, 1);
+        assert_eq!(get(&cache, "b", 1, 2).await, 2);
+        set_age(&cache, "a", Duration::ZERO);
+        assert_eq!(get(&cache, "a", 1, 3).await, 1);
+
+        assert_eq!(get(&cache, "a", 2, 4).await, 4);
+        set_age(&cache, "a", MAX_AGE);
+        assert_eq!(get(&cache, "a", 2, 5).await, 5);
+        cache.clear();
+        assert_eq!(get(&cache, "a", 2, 6).await, 6);
+    }
+
+    #[tokio::test]
+    async fn callers_continue_with_the_last_answer_while_one_request_hangs() {
+        let cache = Cache::default();
+        get(&cache, "a", 1, 1).await;
+        set_age(&cache, "a", MAX_AGE);
+
+        assert!(matches!(cache.get("a", 1, LONG, pending).await, Ok(1)));
+        assert_eq!(get(&cache, "a", 1, 2).await, 1);
+    }
+
+    #[tokio::test]
+    async fn after_a_timeout_nobody_waits_for_the_limit_again() {
+        let cache = Cache::<u8>::default();
+        for (sequence, limit) in [(1, Duration::ZERO), (2, LONG), (3, LONG)] {
+            let fact = timeout(LONG / 60, cache.get("a", sequence, limit, pending)).await;
+            assert!(matches!(fact, Ok(Err(Unknown::TimedOut))));
+        }
+    }
+}
