@@ -65,6 +65,7 @@ fn what_only_other_queries_can_have_is_refused() {
         "row_number() OVER (ROWS 1 PRECEDING) FROM pg_am",
         "amname COLLATE \"de_DE\" FROM pg_am",
         "amname::varchar(1) FROM pg_am",
+        "substring(amname FROM '2') FROM pg_am",
         "public.lower(amname) FROM pg_am",
         "1 FROM pg_am, orders",
     ] {

@@ -70,6 +70,13 @@ impl<'a> Binder<'a> {
         self.nested(|binder| match kind {
             ExprKind::Call(name) => match &*name.to_ascii_lowercase() {
                 name if SET_FUNCTIONS.contains(&name) => binder.set_in_select_list(name, args),
+                // PostgreSQL takes even `'2'` as a pattern here.
+                "substring"
+                    if let [_, Expr { kind: ExprKind::Literal(Literal::String(_)), .. }] =
+                        &args[..] =>
+                {
+                    Err(unsupported("substring with a pattern"))
+                }
                 name => binder.exprs(args).and_then(|args| binder.call(name, args)),
             },
             ExprKind::Case { has_operand } => binder.case(*has_operand, args),

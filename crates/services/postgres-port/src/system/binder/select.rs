@@ -129,7 +129,8 @@ impl<'a> Binder<'a> {
     fn group_key(&mut self, key: &Expr, select: &Select, columns: &[Column]) -> Result<Typed<'a>> {
         // Unlike in ORDER BY, a name is first that of an input column.
         let scope = self.scopes.last().expect("it has been pushed");
-        let is_input = matches!(&key.kind, ExprKind::Column { name, .. } if scope.iter().any(|it| it.name == *name));
+        let is_in_scope = |name: &str| scope.iter().any(|it| it.name == name);
+        let is_input = matches!(&key.kind, ExprKind::Column { name, .. } if is_in_scope(name));
         let Some(position) = selected(key, columns)?.filter(|_| !is_input) else {
             return self.expr(key);
         };
