@@ -72,7 +72,8 @@ pub(super) struct Header {
     line: u64,
 }
 
-fn used(cells: &[Cell]) -> &[Cell] {
+/// The cells without the blank ones at the end, with which spreadsheets pad a row.
+pub(super) fn used(cells: &[Cell]) -> &[Cell] {
     &cells[..cells.iter().rposition(|it| !it.text.trim().is_empty()).map_or(0, |last| last + 1)]
 }
 

@@ -10,7 +10,7 @@ use headwater_csv::{
     DELIMITERS, MAX_TITLE_ROWS, Quoting, declared_delimiter, most_frequent_delimiter,
 };
 
-use super::csv::{Header, Rows};
+use super::csv::{Header, Rows, used};
 use super::cursor::{Cursor, Place};
 use super::row_error::RowError;
 use super::text::TextFile;
@@ -195,8 +195,8 @@ impl Reader<'_> {
 
             let Some(mut names) = rows.next(text).map_err(failed)? else { return Ok(None) };
             if is_detected
-                && names.as_ref().is_ok_and(|names| names.len() == 1)
-                && let Some(line) = first_line_with_delimiter(text).map_err(failed)?
+                && names.as_ref().is_ok_and(|names| used(names).len() == 1)
+                && let Some(line) = first_line_with_delimiter(text, separator).map_err(failed)?
             {
                 names = Err(RowError::Title { line });
             }
@@ -236,19 +236,20 @@ fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
     Ok(most_frequent_delimiter(&header, DELIMITERS))
 }
 
-/// Looks below a header row of one column for a delimiter other than the comma, with which that row
-/// was read, and returns to the first row.
-fn first_line_with_delimiter(text: &mut TextFile<'_>) -> io::Result<Option<u64>> {
+/// Looks below a header row of one column, which was read with `separator`, for a row with any
+/// delimiter. Returns to the first row.
+fn first_line_with_delimiter(text: &mut TextFile<'_>, separator: char) -> io::Result<Option<u64>> {
     let start = place(text);
-    let mut rows = Rows::new(',');
+    let mut rows = Rows::new(separator);
     let mut found = None;
     while found.is_none() && text.line_number < start.lines + MAX_TITLE_ROWS {
         // An error is reported when its row is read.
         let Ok(Some(row)) = rows.next(text) else { break };
         let has_delimiter = match row.as_deref() {
             Ok([only]) => only.quoting == Quoting::Bare && only.text.contains(DELIMITERS),
+            Ok(cells) => used(cells).len() > 1,
             // Quoted cells with another delimiter between them have text after a quote.
-            row => matches!(row, Err(RowError::TextAfterQuote { .. })),
+            Err(error) => matches!(error, RowError::TextAfterQuote { .. }),
         };
         found = has_delimiter.then_some(text.line_number);
     }

@@ -124,7 +124,7 @@ async fn csv_is_read_as_people_save_it() {
 
 #[tokio::test]
 async fn a_bad_row_is_named_after_the_rows_before_it() {
-    let cases: [(&str, &[u8], usize, &str); 16] = [
+    let cases: [(&str, &[u8], usize, &str); 18] = [
         (
             "a.csv",
             b"a,b\n\"1\n\",2\n3\n",
@@ -133,10 +133,12 @@ async fn a_bad_row_is_named_after_the_rows_before_it() {
         ),
         (
             "a.csv",
-            b"Report\na,b\n1,2\n",
+            b"Report,May\na,b,c\n1,2,3\n",
             0,
-            "a.csv line 2: the row has 2 cells, but the header row in line 1 has 1; set skip.lines",
+            "a.csv line 2: the row has 3 cells, but the header row in line 1 has 2; set skip.lines",
         ),
+        ("a.csv", b"# May\n# Shop\na,b\n", 0, "a.csv line 1: the header row has one column"),
+        ("a.csv", b"May;\nShop;\na;b\n", 0, "a.csv line 1: the header row has one column"),
         ("a.csv", b"a,b\n1,2\n3,\"4\n5,6\n", 1, "a.csv line 3: a quote is not closed"),
         ("a.csv", b"a,a\n1,2\n", 0, "a.csv line 1: the header row has the column a twice"),
         (

@@ -68,9 +68,12 @@ pub async fn run<'a>(
 
     // Only the end of the input decides the types of columns, and the partition count of kcat's.
     let needs_two_passes = arguments.schema.infer_types || is_kcat;
+    // Without a schema, only later rows show that the first ones are a title.
+    let may_have_title =
+        import.options.format == Some(Format::Csv) && import.options.value_schema.is_none();
     let file = match input::regular_file().map_err(about_input)? {
         None if needs_two_passes => Some(input::spool()?),
-        file => file.filter(|_| needs_two_passes || is_export),
+        file => file.filter(|_| needs_two_passes || is_export || may_have_title),
     };
 
     let mut needs_registration = false;

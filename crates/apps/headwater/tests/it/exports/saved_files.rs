@@ -42,6 +42,18 @@ fn produce_reads_the_charset_of_a_mark_or_of_its_option() {
 }
 
 #[test]
+fn no_line_of_a_title_becomes_a_record() {
+    let cluster = Cluster::start();
+    cluster.create("t");
+    let file = b"# Exported: 2024-03-26\n# Source: shop\ncity,n\nRome,1\n";
+
+    let (is_ok, output) = cluster.with_file("a.csv", file, "produce t --input-format csv");
+    assert!(!is_ok && output.contains("line 3: ") && output.contains("--skip-lines"), "{output}");
+    cluster.with_file("a.csv", file, "produce t --input-format csv --skip-lines 2");
+    assert_eq!(cluster.0.ok("consume t"), "{\"city\":\"Rome\",\"n\":\"1\"}\n");
+}
+
+#[test]
 fn text_in_an_unnamed_charset_is_refused_with_its_file_and_line() {
     let cluster = Cluster::start();
     let cases: [(&str, &[u8], &str); 6] = [
