@@ -65,12 +65,7 @@ impl Rows {
     pub fn new(first_line: &str, candidates: &'static [char]) -> Self {
         let declared = declared_delimiter(first_line);
         let delimiter = declared.unwrap_or_else(|| most_frequent_delimiter(first_line, candidates));
-        // If the header row has a space after each delimiter, strip the spaces after delimiters in
-        // all rows.
-        let mut later_names = first_line.split(delimiter).skip(1).peekable();
-        let skips_spaces =
-            later_names.peek().is_some() && later_names.all(|name| name.starts_with(' '));
-        let dialect = Dialect { delimiter, skips_spaces };
+        let dialect = Dialect::of_header(first_line, delimiter);
         Self {
             dialect,
             first_broken_row: None,

@@ -15,6 +15,14 @@ impl Dialect {
         Self { delimiter, skips_spaces: false }
     }
 
+    /// If the header row has a space after each delimiter, such spaces are removed in all rows.
+    pub fn of_header(header: &str, delimiter: char) -> Self {
+        let mut later_names = header.split(delimiter).skip(1).peekable();
+        let skips_spaces =
+            later_names.peek().is_some() && later_names.all(|name| name.starts_with(' '));
+        Self { delimiter, skips_spaces }
+    }
+
     pub(crate) fn skip_spaces(self, text: &str) -> &str {
         if self.skips_spaces { text.trim_start_matches(' ') } else { text }
     }

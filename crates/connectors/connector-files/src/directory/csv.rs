@@ -17,8 +17,8 @@ const MAX_COLUMNS: usize = 16_384;
 pub(super) struct Rows(RowParser);
 
 impl Rows {
-    pub fn new(separator: char) -> Self {
-        Self(RowParser::new(Dialect::new(separator), MAX_LINE_BYTES))
+    pub fn new(dialect: Dialect) -> Self {
+        Self(RowParser::new(dialect, MAX_LINE_BYTES))
     }
 
     /// Reads the cells of the next CSV row. Returns `None` at the end of the file, or if the row

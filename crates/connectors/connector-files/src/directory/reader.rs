@@ -7,7 +7,7 @@ use std::sync::Arc;
 use headwater_connect_data::{ErrorKind, Record, Schema, SchemaAndValue, SchemaType, Value, json};
 use headwater_connector_api::{ConnectError, Context, Result, first_inexact_number};
 use headwater_csv::{
-    DELIMITERS, MAX_TITLE_ROWS, Quoting, declared_delimiter, most_frequent_delimiter,
+    DELIMITERS, Dialect, MAX_TITLE_ROWS, Quoting, declared_delimiter, most_frequent_delimiter,
 };
 
 use super::csv::{Header, Rows, used};
@@ -182,7 +182,8 @@ impl Reader<'_> {
                 FileFormat::Auto => is_json(self.name, line),
                 format => format == FileFormat::JsonLines,
             };
-            let guess = most_frequent_delimiter(line, DELIMITERS);
+            let line = line.to_owned();
+            let guess = most_frequent_delimiter(&line, DELIMITERS);
             text.seek(before.0, before.1).map_err(failed)?;
             if is_json {
                 return Ok(Some(Format::JsonLines));
@@ -191,7 +192,7 @@ impl Reader<'_> {
             let is_detected = separator.is_none();
             let separator =
                 separator.map_or_else(|| header_delimiter(text, guess), Ok).map_err(failed)?;
-            let mut rows = Box::new(Rows::new(separator));
+            let mut rows = Box::new(Rows::new(Dialect::of_header(&line, separator)));
 
             let Some(mut names) = rows.next(text).map_err(failed)? else { return Ok(None) };
             if is_detected
@@ -225,7 +226,7 @@ impl Reader<'_> {
 /// `guess` is from its first line.
 fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
     let start = place(text);
-    Rows::new(guess).next(text)?;
+    Rows::new(Dialect::new(guess)).next(text)?;
     let last_line = text.line_number;
     text.seek(start.position, start.lines)?;
     let mut header = String::new();
@@ -240,7 +241,7 @@ fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
 /// delimiter. Returns to the first row.
 fn first_line_with_delimiter(text: &mut TextFile<'_>, separator: char) -> io::Result<Option<u64>> {
     let start = place(text);
-    let mut rows = Rows::new(separator);
+    let mut rows = Rows::new(Dialect::new(separator));
     let mut found = None;
     while found.is_none() && text.line_number < start.lines + MAX_TITLE_ROWS {
         // An error is reported when its row is read.

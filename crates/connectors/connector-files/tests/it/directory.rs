@@ -96,8 +96,9 @@ async fn read(name: &str, bytes: &[u8], more: &[(&str, &str)]) -> Vec<String> {
 #[tokio::test]
 async fn csv_is_read_as_people_save_it() {
     let plain = "id,name\n007,\"Zoë, 5€\"\n8,\n";
-    let files: [&[u8]; 10] = [
+    let files: [&[u8]; 11] = [
         plain.as_bytes(),
+        "id, name\n007, \"Zoë, 5€\"\n8, \n".as_bytes(),
         "\"id\n\";\"\nname\"\n007;Zoë, 5€\n8;\n".as_bytes(),
         &utf16(&format!("\u{feff}{plain}")),
         "id,name\r\n007,\"Zoë, 5€\"\r\n8,".as_bytes(),
