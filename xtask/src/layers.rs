@@ -6,6 +6,7 @@
 
 mod lower;
 mod modules;
+mod programs;
 mod upper;
 
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ use crate::{Outcome, workspace_root};
 
 /// All crates, from the lowest up.
 static LAYERS: std::sync::LazyLock<Vec<Row>> =
-    std::sync::LazyLock::new(|| [lower::ROWS, upper::ROWS].concat());
+    std::sync::LazyLock::new(|| [lower::ROWS, upper::ROWS, programs::ROWS].concat());
 
 /// A crate's directory, and its allowed workspace and third-party dependencies.
 #[derive(Clone)]

@@ -140,6 +140,11 @@ const ALLOWED: &[Allowed] = &[
         reason: "it is written as a user of the Streams library would write it",
     },
     Allowed {
+        path: "crates/apps/sql-shell/src/lib.rs",
+        rule: "executor",
+        reason: "it uses the services' HTTP client, which runs on Tokio",
+    },
+    Allowed {
         path: "crates/testing/sim/src/main.rs",
         rule: "environment",
         reason: "the simulator's command line; it is no part of what is simulated",

@@ -1,13 +1,8 @@
-//! The location, the mode and the file names of a node's data directory.
+//! The location and the file names of a node's data directory.
 
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use headwater_base::config::node::NodeConfig;
-
 use crate::failure::Failure;
-use crate::services::directory_beside;
 
 /// The maximum number of nodes of `start --cluster`.
 pub const MOST_NODES: u16 = 9;
@@ -61,31 +56,4 @@ pub fn nodes_in(cluster: &Path) -> Vec<PathBuf> {
 /// Whether a directory is formatted.
 pub fn is_of_node(folder: &Path) -> bool {
     folder.join(headwater_log::names::META_PROPERTIES).exists()
-}
-
-/// Closes a node's log directories, and the services' directories beside them, to other accounts.
-/// One that is not formatted may be a mistyped path, and is left alone.
-pub fn close_directories_of(config: &NodeConfig) {
-    let logs = config.log_dirs.iter().chain([&config.metadata_log_dir]).map(Path::new);
-    for directory in logs.filter(|directory| is_of_node(directory)) {
-        close_to_others(directory);
-        close_to_others(&directory_beside(directory));
-    }
-}
-
-/// Takes away the access of accounts other than a directory's owner and group. That cannot be done
-/// for a volume of another owner, and the node works nevertheless.
-pub fn close_to_others(directory: &Path) {
-    const OTHERS: u32 = 0o007;
-    /// Marks a directory that all accounts share, such as `/tmp`.
-    const STICKY: u32 = 0o1000;
-
-    let Ok(mode) = fs::metadata(directory).map(|it| it.permissions().mode()) else { return };
-    if mode & OTHERS != 0
-        && mode & STICKY == 0
-        && let Err(error) = fs::set_permissions(directory, Permissions::from_mode(mode & !OTHERS))
-    {
-        let directory = directory.display();
-        tracing::info!(%directory, %error, "cannot close the directory to other accounts");
-    }
 }

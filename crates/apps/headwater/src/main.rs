@@ -26,6 +26,7 @@ mod launch;
 mod listener_names;
 mod nodes;
 mod object_store;
+mod permissions;
 mod remote;
 mod schema_file;
 mod security_profile;

@@ -1,7 +1,7 @@
 //! Splits CSV lines into rows of cells. A quoted cell may span lines.
 
 use headwater_csv::{
-    Cell, DELIMITERS, Dialect, ParseError, Quoting, RowParser, SPREADSHEET_DELIMITERS,
+    DELIMITERS, Dialect, ParseError, ParsedCell, Quoting, RowParser, SPREADSHEET_DELIMITERS,
     declared_delimiter, most_frequent_delimiter,
 };
 
@@ -157,7 +157,7 @@ impl Rows {
     }
 }
 
-fn table_cell(Cell { text, quoting }: Cell) -> TableCell {
+fn table_cell(ParsedCell { text, quoting }: ParsedCell) -> TableCell {
     let notation = if quoting == Quoting::Bare { Notation::Bare } else { Notation::Quoted };
     TableCell { text, notation }
 }

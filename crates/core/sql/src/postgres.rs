@@ -15,11 +15,9 @@ use crate::temporal::{DAY_MS, civil};
 use crate::types::{Field, Type};
 use crate::value::Value;
 
-pub use crate::ast::view::Parameter;
+pub use crate::ast::view::{Parameter, SYSTEM_SCHEMAS};
 pub use crate::error::Condition;
 pub use crate::planner::{Description, GenericPlan};
-
-pub const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
 
 const DAY_MICROS: i64 = DAY_MS * 1_000;
 

@@ -54,6 +54,7 @@ mod local_registry;
 mod loggers;
 mod losses;
 mod metrics;
+mod peers;
 mod pipeline;
 mod provisioning;
 mod rest;

@@ -1,8 +1,7 @@
 //! The gate for new stored formats (decision 163). Each service lists its peers, and
 //! [`Need::check`] decides.
 
-use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use axum::body::Bytes;
@@ -16,18 +15,12 @@ use tokio::time::timeout;
 
 use crate::context::Context;
 use crate::error::HttpError;
+use crate::peer_lists::List;
 
 /// How long a service may take to list its peers. It is shorter than the default request timeout.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a peer may take to name its release.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
-
-type Listing = Pin<Box<dyn Future<Output = Vec<Peer>> + Send>>;
-/// Lists a service's peers with a caller's credentials. Returns `None` after the service has stopped.
-type List = Box<dyn Fn(Option<HeaderValue>) -> Option<Listing> + Send>;
-
-#[derive(Default)]
-pub(crate) struct PeerLists(Mutex<Vec<(Role, List)>>);
 
 impl From<Refusal> for HttpError {
     fn from(refusal: Refusal) -> Self {

@@ -58,6 +58,7 @@ mod listener;
 mod loopback;
 mod metrics;
 mod oidc;
+mod peer_lists;
 mod peers;
 mod ports;
 mod process;

@@ -16,4 +16,4 @@ pub use delimiter::{
     DELIMITERS, MAX_TITLE_ROWS, SPREADSHEET_DELIMITERS, declared_delimiter, first_used_delimiter,
     most_frequent_delimiter,
 };
-pub use row_parser::{Cell, ParseError, Quoting, RowParser};
+pub use row_parser::{ParseError, ParsedCell, Quoting, RowParser};

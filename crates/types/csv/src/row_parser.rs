@@ -10,7 +10,7 @@ pub struct RowParser {
     reader: Reader,
     dialect: Dialect,
     max_bytes: usize,
-    cells: Vec<Cell>,
+    cells: Vec<ParsedCell>,
     /// The memory that `cells` takes.
     row_bytes: usize,
     /// The unfinished cell as it is written, and as it is read.
@@ -19,7 +19,7 @@ pub struct RowParser {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cell {
+pub struct ParsedCell {
     pub text: String,
     pub quoting: Quoting,
 }
@@ -57,7 +57,7 @@ impl RowParser {
     }
 
     /// Consumes `input` up to the line break that ends a row, and returns that row.
-    pub fn parse(&mut self, input: &mut &str) -> Result<Option<Vec<Cell>>, ParseError> {
+    pub fn parse(&mut self, input: &mut &str) -> Result<Option<Vec<ParsedCell>>, ParseError> {
         if !self.dialect.delimiter.is_ascii() {
             return Err(ParseError::Delimiter);
         }
@@ -126,8 +126,8 @@ impl RowParser {
             },
         };
 
-        self.row_bytes += text.len() + size_of::<Cell>();
-        self.cells.push(Cell { text: text.to_owned(), quoting });
+        self.row_bytes += text.len() + size_of::<ParsedCell>();
+        self.cells.push(ParsedCell { text: text.to_owned(), quoting });
         self.written.clear();
         self.text.clear();
     }
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
     use crate::split_row;
 
-    fn rows(pieces: &[impl AsRef<str>], dialect: Dialect) -> Vec<Vec<Cell>> {
+    fn rows(pieces: &[impl AsRef<str>], dialect: Dialect) -> Vec<Vec<ParsedCell>> {
         let mut parser = RowParser::new(dialect, usize::MAX);
         let mut rows = Vec::new();
         for mut piece in pieces.iter().map(AsRef::as_ref) {
@@ -179,7 +179,7 @@ mod tests {
                     Some(_) => Quoting::Broken,
                 };
                 let text = parts.quoted.unwrap_or_default().into_owned() + parts.unquoted;
-                (!parts.has_unclosed_quote).then_some(Cell { text, quoting })
+                (!parts.has_unclosed_quote).then_some(ParsedCell { text, quoting })
             });
             let expected = Vec::from_iter(cells.collect::<Option<Vec<_>>>());
             assert_eq!(rows(&[&row, "\n"], dialect), expected, "seed {seed}: {row}");
@@ -190,7 +190,10 @@ mod tests {
     fn a_cell_may_be_longer_than_the_buffer_and_span_lines() {
         let text = "€\"\r\n".repeat(100);
         let row = format!("\n\u{feff}\"{}\"\r\n", text.replace('"', "\"\""));
-        assert_eq!(rows(&[row], Dialect::new(',')), [[Cell { text, quoting: Quoting::Quoted }]]);
+        assert_eq!(
+            rows(&[row], Dialect::new(',')),
+            [[ParsedCell { text, quoting: Quoting::Quoted }]]
+        );
     }
 
     #[test]

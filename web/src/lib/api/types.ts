@@ -1058,7 +1058,7 @@ export type SavedSearch = { name: string, topic: string,
  */
 query: string,
 /**
- * The user who saved it; absent if nobody was signed in. It is ignored in a request. Other
+ * The user who saved it; absent without a signed-in user. It is ignored in a request. Other
  * users need `ALTER` on the cluster to replace or delete the search.
  */
 owner?: string, };

@@ -11,7 +11,7 @@ pub mod port_file;
 
 use std::io::{self, Write as _};
 use std::os::fd::AsFd as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -27,9 +27,11 @@ use headwater_runtime::{
 };
 
 use crate::cluster::waiting;
+use crate::data_directory;
 use crate::failure::Failure;
 use crate::nodes::{RunFile, Running};
-use crate::services::{Plan, Supervisor};
+use crate::permissions::close_to_others;
+use crate::services::{Plan, Supervisor, directory_beside};
 use crate::storage::directories;
 use crate::terminal::logging;
 use companion::ChildCommand;
@@ -90,7 +92,7 @@ pub type PostStartTask = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Res
 pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
     install_panic_policy();
     let config = crate::security_profile::name_services(config, ready.services.as_ref())?;
-    crate::data_directory::close_directories_of(&config);
+    close_directories_of(&config);
     ready.services.iter().for_each(Plan::close_directories);
     if let Some(file) = &ready.port_file {
         PortFile::clear(file)?;
@@ -357,4 +359,14 @@ pub fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, F
     let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
     written.map_err(|error| Failure::about("standard output", error))?;
     Ok(file)
+}
+
+/// Closes a node's log directories, and the services' directories beside them, to other accounts.
+/// One that is not formatted may be a mistyped path, and is left alone.
+fn close_directories_of(config: &NodeConfig) {
+    let logs = config.log_dirs.iter().chain([&config.metadata_log_dir]).map(Path::new);
+    for directory in logs.filter(|directory| data_directory::is_of_node(directory)) {
+        close_to_others(directory);
+        close_to_others(&directory_beside(directory));
+    }
 }

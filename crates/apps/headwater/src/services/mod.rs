@@ -110,7 +110,7 @@ impl Plan {
     pub fn close_directories(&self) {
         let directories = [DIRECTORY, FILES_PARENT].into_iter().filter_map(|key| self.get(key));
         for directory in directories.filter(|it| it.ends_with(".services")) {
-            crate::data_directory::close_to_others(Path::new(directory));
+            crate::permissions::close_to_others(Path::new(directory));
         }
     }
 

@@ -107,7 +107,7 @@ pub fn read_meta_properties(
 /// Writes the files in the given order. Each is written atomically and synced before the next.
 pub fn write_files(directory: &Path, files: &[FormattedFile]) -> io::Result<()> {
     create_synced(directory)?;
-    crate::data_directory::close_to_others(directory);
+    crate::permissions::close_to_others(directory);
     for file in files {
         let path = directory.join(&file.path);
         let parent = path.parent().unwrap_or(directory);

@@ -4,7 +4,7 @@
 use std::io;
 
 use headwater_connect_data::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
-use headwater_csv::{Cell, Dialect, ParseError, Quoting, RowParser};
+use headwater_csv::{Dialect, ParseError, ParsedCell, Quoting, RowParser};
 
 use super::row_error::RowError;
 use super::text::TextFile;
@@ -26,7 +26,7 @@ impl Rows {
     pub fn next(
         &mut self,
         file: &mut TextFile<'_>,
-    ) -> io::Result<Option<Result<Vec<Cell>, RowError>>> {
+    ) -> io::Result<Option<Result<Vec<ParsedCell>, RowError>>> {
         let first_line = file.line_number + 1;
 
         let cells = loop {
@@ -73,20 +73,24 @@ pub(super) struct Header {
 }
 
 /// The cells without the blank ones at the end, with which spreadsheets pad a row.
-pub(super) fn used(cells: &[Cell]) -> &[Cell] {
+pub(super) fn used(cells: &[ParsedCell]) -> &[ParsedCell] {
     &cells[..cells.iter().rposition(|it| !it.text.trim().is_empty()).map_or(0, |last| last + 1)]
 }
 
 impl Header {
     /// Builds the record schema from a CSV header row. `shared` is the previous header's schema,
     /// which is reused if it is equal.
-    pub fn new(cells: &[Cell], line: u64, shared: &mut Option<Schema>) -> Result<Self, RowError> {
+    pub fn new(
+        cells: &[ParsedCell],
+        line: u64,
+        shared: &mut Option<Schema>,
+    ) -> Result<Self, RowError> {
         if cells.len() > MAX_COLUMNS {
             return Err(RowError::TooManyColumns { limit: MAX_COLUMNS });
         }
         let builder = used(cells).iter().zip(1..).fold(
             SchemaBuilder::structure(),
-            |builder, (Cell { text: name, .. }, number)| {
+            |builder, (ParsedCell { text: name, .. }, number)| {
                 let name = if name.trim().is_empty() {
                     format!("column{number}")
                 } else {
@@ -111,7 +115,7 @@ impl Header {
 
     /// Converts a CSV row to a struct. An empty cell becomes a null field, and a blank row a null
     /// value.
-    pub fn value(&self, cells: &[Cell]) -> Result<SchemaAndValue, RowError> {
+    pub fn value(&self, cells: &[ParsedCell]) -> Result<SchemaAndValue, RowError> {
         let columns = self.schema.fields().len();
         let used = used(cells).len();
         if used == 0 {

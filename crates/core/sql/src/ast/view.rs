@@ -8,6 +8,9 @@ use super::{Direction, JoinKind, Literal, Name};
 use crate::error::Position;
 use crate::types::Type;
 
+/// The schemas whose tables a [`CatalogQuery`] reads.
+pub const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
+
 /// What follows the name in CREATE MATERIALIZED VIEW, or a SELECT with PostgreSQL's rules.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ViewDefinition {

@@ -12,7 +12,7 @@ use crate::store::TaskId;
 /// its tasks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Member {
+pub(crate) struct Member {
     /// The host name and worker id, which identify the worker across restarts.
     pub identity: String,
     /// The URL of the worker's REST API; empty if it has none.

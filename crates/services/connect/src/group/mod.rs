@@ -1,8 +1,7 @@
 //! This worker's membership in its group. The protocol type differs from Kafka's `connect`, so the
 //! broker refuses a mixed group.
 
-mod assignor;
-pub(crate) mod peers;
+pub(crate) mod assignor;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -21,7 +20,7 @@ use crate::store::configs::Configs;
 use crate::worker::{Assignment, Worker};
 use assignor::{Member, Plan};
 
-const PROTOCOL_TYPE: &str = "headwater-connect";
+pub(crate) const PROTOCOL_TYPE: &str = "headwater-connect";
 const PROTOCOL: &str = "incremental";
 const JAVA_PROTOCOL_TYPE: &str = "connect";
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);

@@ -31,8 +31,8 @@ use headwater_host::platform::releases::Role;
 use headwater_host::{AclOperation, Caller, HttpError, Resource};
 use serde_json::Value;
 
-use crate::group;
 use crate::instance::Instance;
+use crate::peers;
 use crate::store::configs::StoredConnector;
 use crate::worker::Worker;
 
@@ -41,7 +41,7 @@ type Result<T, E = HttpError> = std::result::Result<T, E>;
 
 pub(crate) fn router(instance: Arc<Instance>) -> Router {
     instance.context.add_report("connect", &instance, report::collect);
-    instance.context.add_peer_list(Role::ConnectWorker, &instance, group::peers::list);
+    instance.context.add_peer_list(Role::ConnectWorker, &instance, peers::list);
     let routes = [
         ("/health", get(admin::health)),
         ("/admin/loggers", get(admin::loggers)),

@@ -49,7 +49,7 @@ type PlanResponse = (Option<Extension<Effect>>, Json<Plan>);
 /// Any user may read it, because SQL asks before a statement of any user writes a new format.
 pub(super) async fn workers(instance: State, headers: HeaderMap) -> Json<Vec<Peer>> {
     let caller = headers.get(header::AUTHORIZATION).cloned();
-    Json(crate::group::peers::list(instance.0, caller).await)
+    Json(crate::peers::list(instance.0, caller).await)
 }
 
 pub(super) async fn source(instance: State, body: Bytes) -> Result<PlanResponse> {

@@ -95,7 +95,7 @@ pub struct SavedSearch {
     pub topic: String,
     /// The query string of the search page's URL, without the leading `?`.
     pub query: String,
-    /// The user who saved it; absent if nobody was signed in. It is ignored in a request. Other
+    /// The user who saved it; absent without a signed-in user. It is ignored in a request. Other
     /// users need `ALTER` on the cluster to replace or delete the search.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]

@@ -3,7 +3,9 @@
 //!
 //! An input is a byte each for the dialect, the chunk size and the row limit, and a text.
 
-use headwater_csv::{Cell, Dialect, ParseError, Quoting, RowParser, declared_delimiter, split_row};
+use headwater_csv::{
+    Dialect, ParseError, ParsedCell, Quoting, RowParser, declared_delimiter, split_row,
+};
 
 use super::Target;
 use crate::fixtures;
@@ -46,7 +48,7 @@ fn parse(
     chunk_bytes: usize,
     dialect: Dialect,
     max_bytes: usize,
-) -> (Vec<Vec<Cell>>, Option<ParseError>) {
+) -> (Vec<Vec<ParsedCell>>, Option<ParseError>) {
     let mut parser = RowParser::new(dialect, max_bytes);
     let mut rows = Vec::new();
     let mut chunk = "";

@@ -34,7 +34,7 @@ pub fn store(directory: &Path, location: Option<&str>) -> Result<(), Failure> {
             if Path::new(location).is_absolute() {
                 std::fs::create_dir_all(location)
                     .map_err(|error| Failure::about(location, error))?;
-                crate::data_directory::close_to_others(Path::new(location));
+                crate::permissions::close_to_others(Path::new(location));
             }
             files::put(directory, FILE, PUBLIC, &properties::write([(LOCATION, location)]))
         }

@@ -4,11 +4,12 @@ use sqlparser::tokenizer::Token;
 
 use super::ViewParser;
 use super::expr::{literal, negated_if, node};
-use crate::ast::view::{CatalogQuery, Expr, ExprKind, FromItem, SubqueryKind, TableFunction};
+use crate::ast::view::{
+    CatalogQuery, Expr, ExprKind, FromItem, SYSTEM_SCHEMAS, SubqueryKind, TableFunction,
+};
 use crate::ast::{Literal, Name};
 use crate::error::Result;
 use crate::parser::cursor::Cursor;
-use crate::postgres::SYSTEM_SCHEMAS;
 
 /// The functions about the session that need no parentheses.
 const SESSION_WORDS: [&str; 6] =

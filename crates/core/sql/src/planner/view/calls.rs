@@ -85,6 +85,18 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         (_, [value]) if let Some((_, ty)) = CASTS.into_iter().find(|it| it.0 == name) => {
             types::explicit_cast(value.clone(), &CastTarget::Type(ty))
         }
+        ("SUBSTRING", [_, Expr { ty: Type::String, .. }]) => {
+            operator("[]", vec![overload(Function::RegexpMatch, args)?, types::integer(1)])
+        }
+        ("SUBSTRING", [_, start, ..]) if is_untyped(start) => Err(no_overload(name, &args)),
+        ("NUM_NULLS" | "NUM_NONNULLS", [_, ..]) => Ok(call(named(name)?, Type::Integer, args)),
+        _ => time_function(name, args),
+    }
+}
+
+/// Resolves the functions of dates and times, and TO_CHAR, and then the remaining ones.
+fn time_function(name: &str, args: Vec<Expr>) -> Result<Expr> {
+    match (name, &args[..]) {
         ("OVERLAPS", [_, _, _, _]) => {
             operator(name, args.chunks(2).map(|period| types::structure(period.to_vec())).collect())
         }
@@ -124,15 +136,10 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             let call = overload(named(name)?, args)?;
             evaluate(&call, &[sample, format]).map(|_| call)
         }
-        ("SUBSTRING", [_, Expr { ty: Type::String, .. }]) => {
-            operator("[]", vec![overload(Function::RegexpMatch, args)?, types::integer(1)])
-        }
-        ("SUBSTRING", [_, start, ..]) if is_untyped(start) => Err(no_overload(name, &args)),
         ("MAKE_TIMESTAMP", [_, _, _, time @ ..]) => {
             let date = overload(Function::MakeDate, args[..3].to_vec())?;
             operator("+", vec![date, overload(Function::MakeTime, time.to_vec())?])
         }
-        ("NUM_NULLS" | "NUM_NONNULLS", [_, ..]) => Ok(call(named(name)?, Type::Integer, args)),
         _ => collection_function(name, args),
     }
 }

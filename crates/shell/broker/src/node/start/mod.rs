@@ -122,11 +122,7 @@ pub async fn start_with(
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
     let mut tasks = Tasks(shared.logins.start(runtime, &config, &shared.quorum).await?);
-    if config.listeners.bound.iter().any(|listener| listener.protocol.has_logins()) {
-        let revocations = shared.logins.revocations.clone();
-        let revocations = revocations.follow(shared.quorum.clone(), Arc::clone(&shared.config));
-        tasks.0.push(runtime.spawn_local("revoked credentials", revocations));
-    }
+    tasks.0.extend(follow_revocations(&shared, &config));
 
     // Start certificate renewal before connecting to the quorum, because an expired certificate may
     // prevent that connection.
@@ -175,6 +171,15 @@ pub async fn start_with(
     let quotas = acceptors.quotas;
     let controller_acceptors = std::mem::take(&mut of_controller.0);
     Ok(Node { broker, data, quorum, bound, tasks, controller_acceptors, quotas, metrics })
+}
+
+/// Starts the task that ends the connections of deleted credentials, if a listener has logins.
+fn follow_revocations(server: &SharedServer, config: &NodeConfig) -> Option<TaskHandle<()>> {
+    config.listeners.bound.iter().any(|listener| listener.protocol.has_logins()).then(|| {
+        let revocations = server.logins.revocations.clone();
+        let task = revocations.follow(server.quorum.clone(), Arc::clone(&server.config));
+        server.runtime.spawn_local("revoked credentials", task)
+    })
 }
 
 /// Starts a controller's tasks that fence brokers before their sessions expire.

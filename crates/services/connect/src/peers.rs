@@ -7,8 +7,8 @@ use headwater_host::platform::connect::worker_release;
 use headwater_host::platform::releases::{Peer, Role};
 use tokio::task::JoinSet;
 
-use super::PROTOCOL_TYPE;
-use super::assignor::Member;
+use crate::group::PROTOCOL_TYPE;
+use crate::group::assignor::Member;
 use crate::instance::Instance;
 
 /// Does not start this worker. Only the workers that announce nothing get a request.
