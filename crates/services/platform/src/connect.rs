@@ -12,6 +12,9 @@ use crate::json::default_if_invalid;
 
 /// The name of the gauge that counts the bad records that a task has skipped since it started.
 pub const SKIPPED_RECORDS: &str = "skipped_records";
+/// The gauges of the rows and the files that a source has skipped before they became records.
+pub const SKIPPED_ROWS: &str = "skipped_rows";
+pub const SKIPPED_FILES: &str = "skipped_files";
 /// The gauge of the log that a source's database keeps for it.
 pub const RETAINED_BYTES: &str = "retained_bytes";
 /// The gauge that a sink has from a commit within a transaction of its topic until it has caught up.

@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use crate::connect::{
-    ConnectorStatus, ExpandedConnector, OUTPUT_TOPICS, RunState, RunStatus, SKIPPED_RECORDS,
+    ConnectorStatus, ExpandedConnector, OUTPUT_TOPICS, RunState, RunStatus, SKIPPED_FILES,
+    SKIPPED_RECORDS, SKIPPED_ROWS,
 };
 use crate::{Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
 
@@ -57,8 +58,10 @@ impl ServiceReport {
         // with context headers. They are reported for that topic instead, until they are redriven.
         let has_headers = setting("errors.deadletterqueue.context.headers.enable")
             .is_some_and(|it| it.eq_ignore_ascii_case("true"));
-        let skipped = skipped_records(&job, status)
-            .filter(|_| job.dead_letter_topic.is_none() || !has_headers);
+        let skipped = skipped_input(&job, status).or_else(|| {
+            skipped_records(&job, status)
+                .filter(|_| job.dead_letter_topic.is_none() || !has_headers)
+        });
         self.problems.extend(interruption(&job, status).into_iter().chain(skipped));
         self.problems.extend(open_gaps(&job, status));
         self.jobs.push(job);
@@ -126,9 +129,29 @@ fn open_gaps(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
     Some(Problem::new(ProblemKind::ConnectorGap, &job.subject, &predicate, &causes))
 }
 
+fn total(status: &ConnectorStatus, gauge: &str) -> u64 {
+    let counts = status.runs().filter_map(|run| run.details.gauges.get(gauge));
+    counts.map(|count| count.unsigned_abs()).fold(0, u64::saturating_add)
+}
+
+/// What a source could not read. No dead-letter topic has it.
+fn skipped_input(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
+    let counted = |gauge, noun| match total(status, gauge) {
+        0 => None,
+        1 => Some(format!("1 {noun}")),
+        count => Some(format!("{count} {noun}s")),
+    };
+    let unread = [counted(SKIPPED_FILES, "file"), counted(SKIPPED_ROWS, "row")];
+    unread.iter().any(Option::is_some).then(|| {
+        let counts = unread.into_iter().chain([counted(SKIPPED_RECORDS, "record")]).flatten();
+        let predicate = format!("has skipped {}", Vec::from_iter(counts).join(" and "));
+        let detail = "It has errors.tolerance=all. The warnings in its status have the causes.";
+        Problem::new(ProblemKind::ConnectorSkipsRecords, &job.subject, &predicate, detail)
+    })
+}
+
 fn skipped_records(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
-    let counts = status.runs().filter_map(|run| run.details.gauges.get(SKIPPED_RECORDS));
-    let count = counts.map(|count| count.unsigned_abs()).fold(0, u64::saturating_add);
+    let count = total(status, SKIPPED_RECORDS);
     (count > 0).then(|| {
         let detail = match &job.dead_letter_topic {
             Some(topic) => &format!("They are in the topic {topic}."),

@@ -44,6 +44,11 @@ fn the_status_of_a_task_decides_the_problem() {
             skipping.clone(),
             "has skipped 2 records: It has errors.tolerance=all and no dead-letter topic.",
         ),
+        (
+            json!({"state": "RUNNING", "gauges": {"skipped_files": 1, "skipped_rows": 3}}),
+            "has skipped 1 file and 3 rows: It has errors.tolerance=all. The warnings in its status \
+             have the causes.",
+        ),
     ] {
         let found = problems(&with_sink("a:1", task, json!({"unset": null}))).concat();
         assert_eq!(found.trim_start_matches("Connector s "), expected);
