@@ -80,9 +80,15 @@ impl Default for Charset {
 impl FromStr for Charset {
     type Err = UnknownCharset;
 
-    /// Accepts the labels of the WHATWG Encoding Standard.
+    /// Accepts the labels of the WHATWG Encoding Standard, without its two guesses: UTF-16 needs its
+    /// byte order, and ASCII is read as UTF-8 instead of windows-1252.
     fn from_str(name: &str) -> Result<Self, UnknownCharset> {
-        Encoding::for_label_no_replacement(name.as_bytes()).map(Self).ok_or(UnknownCharset)
+        let name = name.trim().to_ascii_lowercase();
+        match Encoding::for_label_no_replacement(name.as_bytes()).map(Self) {
+            Some(charset) if charset == Self::UTF_16LE && name != "utf-16le" => Err(UnknownCharset),
+            Some(_) if name.ends_with("ascii") => Ok(Self::UTF_8),
+            charset => charset.ok_or(UnknownCharset),
+        }
     }
 }
 
@@ -164,6 +170,16 @@ mod tests {
         }
         assert_eq!(charset.decode(1, b"\x80").as_deref(), Ok("€"));
         assert_eq!("utf-9".parse::<Charset>(), Err(UnknownCharset));
+    }
+
+    #[test]
+    fn a_name_never_leads_to_a_guess() {
+        for without_byte_order in ["UTF-16", "ucs-2", "unicode"] {
+            assert_eq!(without_byte_order.parse::<Charset>(), Err(UnknownCharset));
+        }
+        assert_eq!("UTF-16LE".parse(), Ok(Charset::UTF_16LE));
+        assert_eq!("UTF-16BE".parse(), Ok(Charset::UTF_16BE));
+        assert_eq!("US-ASCII".parse(), Ok(Charset::UTF_8));
     }
 
     #[test]
