@@ -3,7 +3,7 @@
 
 use std::convert::Infallible;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::FromRequestParts;
@@ -26,16 +26,33 @@ impl<S: Sync> FromRequestParts<S> for Abandoned {
     }
 }
 
-/// Returns `response` with a receipt, which completes when an open connection takes the body. The
-/// receipt fails if the response is discarded instead.
+/// Returns `response` with a receipt, which completes when a connection has written the whole body.
+/// The receipt fails if the response is discarded, or if the connection ends before that. The body
+/// must have a known size.
 pub fn with_receipt(response: Response) -> (Response, oneshot::Receiver<()>) {
     let (sender, receipt) = oneshot::channel();
-    (response.map(|body| Body::new(Tracked { body, sender: Some(sender) })), receipt)
+    (response.map(|body| Body::new(Tracked { body, held: None, sender: Some(sender) })), receipt)
 }
 
+/// A body that holds its last byte back until the connection has released the bytes before it. A
+/// connection takes a frame of any size at once, and reports neither its write nor a failure. But
+/// it asks for the next frame only while it is open.
 struct Tracked {
     body: Body,
+    /// The last byte, and a channel that closes when the bytes before it are released.
+    held: Option<(Bytes, oneshot::Receiver<()>)>,
     sender: Option<oneshot::Sender<()>>,
+}
+
+struct Lent {
+    bytes: Bytes,
+    _in_use: oneshot::Sender<()>,
+}
+
+impl AsRef<[u8]> for Lent {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
 }
 
 impl HttpBody for Tracked {
@@ -46,17 +63,36 @@ impl HttpBody for Tracked {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        if let Some(sender) = self.sender.take() {
-            let _ = sender.send(());
+        if let Some((last, released)) = &mut self.held {
+            let _ = ready!(Pin::new(released).poll(context));
+            let frame = Frame::data(std::mem::take(last));
+            self.held = None;
+            if let Some(sender) = self.sender.take() {
+                let _ = sender.send(());
+            }
+            return Poll::Ready(Some(Ok(frame)));
         }
-        Pin::new(&mut self.body).poll_frame(context)
+
+        let mut next = ready!(Pin::new(&mut self.body).poll_frame(context));
+        if self.body.is_end_stream()
+            && let Some(Ok(frame)) = &mut next
+            && let Some(data) = frame.data_mut()
+        {
+            let (in_use, released) = oneshot::channel();
+            self.held = Some((data.split_off(data.len().saturating_sub(1)), released));
+            *data = Bytes::from_owner(Lent { bytes: std::mem::take(data), _in_use: in_use });
+        }
+        Poll::Ready(next)
     }
 
     fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
+        self.held.is_none() && self.body.is_end_stream()
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
+        match &self.held {
+            Some((last, _)) => SizeHint::with_exact(last.len() as u64),
+            None => self.body.size_hint(),
+        }
     }
 }
