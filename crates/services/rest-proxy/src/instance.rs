@@ -1,6 +1,7 @@
 //! One consumer instance: which records its client has received, its membership in the group, and
 //! its credentials.
 
+mod auto_commit;
 mod eviction;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,7 @@ use headwater_host::{Abandoned, AclOperation, Caller};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+pub(crate) use self::auto_commit::AutoCommit;
 use crate::added_partitions::AddedPartitions;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
@@ -22,8 +24,8 @@ use crate::warnings::Warnings;
 
 /// How long a request for records waits for the first assignment, in addition to its timeout.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long the next request waits for a connection to take the previous response. After that, the
-/// response's records are returned again.
+/// How long the next request waits for a connection to write the previous response. After that,
+/// the response's records are returned again.
 const RECEIPT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long an instance waits for the partitions of a subscription, or for the committed offsets of
 /// those that it gives up.
@@ -58,8 +60,9 @@ struct Delivery {
     rest: Undelivered,
 }
 
-/// The group of an instance that commits manually, and starts at the end of a partition without a
-/// committed offset. Until its first commit, only the instance knows where the group is.
+/// The group of an instance whose consumer does not commit by itself, and starts at the end of a
+/// partition without a committed offset. Until its first commit, only the instance knows where the
+/// group is.
 pub(crate) struct GroupAtLatest {
     pub name: String,
     pub warnings: Arc<Warnings>,
@@ -71,6 +74,8 @@ pub(crate) struct Instance {
     pub default_timeout: Duration,
     /// Set with `auto.offset.reset=latest`.
     pub added_partitions: Option<AddedPartitions>,
+    /// Set unless the instance or the server names `enable.auto.commit`.
+    pub auto_commit: Option<AutoCommit>,
     /// The consumer's token, if the instance was created with one.
     token: Option<RenewableToken>,
     /// Whether the current request has replaced `token`.
@@ -110,6 +115,7 @@ impl Instance {
             format,
             default_timeout,
             added_partitions: None,
+            auto_commit: None,
             token,
             is_renewed: false,
             user_groups: Some(caller.groups().to_vec()),
@@ -280,12 +286,14 @@ impl Instance {
         timeout: Duration,
         abandoned: &Abandoned,
     ) -> Result<Vec<ConsumerRecord>> {
+        self.commit_previous_response().await;
         self.evicted_at = None;
         if self.membership == Membership::Left {
             self.subscribe(self.subscription.clone()).await?;
         }
 
         let polled = self.next_records(timeout, abandoned).await;
+        self.commit_processed().await;
         self.last_used = Instant::now();
         let records = polled?;
         if !records.is_empty() {
@@ -334,6 +342,7 @@ impl Instance {
                     return Ok(records);
                 }
                 Ok(ConsumerEvent::Assigned(partitions)) => {
+                    self.commit_after_eviction().await;
                     self.accept_assignment(partitions).await?;
                     if self.membership == Membership::Joining {
                         self.membership = Membership::Settled;
@@ -342,6 +351,7 @@ impl Instance {
                 }
                 Ok(ConsumerEvent::Lost(_)) => self.lost_positions.append(&mut positions),
                 Ok(ConsumerEvent::Revoking(partitions)) => {
+                    self.commit_processed().await;
                     self.warn_of_lost_positions(partitions).await;
                 }
                 // A broker has refused an earlier token. That stops a group member until it

@@ -8,6 +8,7 @@
 //! | `schema_ids.rs` | which schema ids a topic accepts |
 //! | `encoded.rs` | the limits on the size of converted records |
 //! | `instance.rs` | one consumer instance: delivery, group membership and credentials |
+//! | `instance/auto_commit.rs` | the default commits, which only a request for records makes |
 //! | `instance/eviction.rs` | an idle instance that leaves its group, and its late commits |
 //! | `instances.rs` | all consumer instances: ownership, limits and expiry |
 //! | `settings.rs` | the settings, and those that are passed to Kafka clients |
@@ -17,8 +18,8 @@
 //! - Everything that a caller reads or changes uses the caller's own credentials, so the ACLs are
 //!   the only authorization.
 //! - A record is reported as written only after `acks=all`.
-//! - A consumer instance skips and commits no record until an open connection has taken a response
-//!   with it.
+//! - A consumer instance skips and commits no record until a connection has written a whole
+//!   response with it. By default, the client must also have asked for further records.
 
 mod added_partitions;
 mod call;

@@ -60,7 +60,7 @@ impl Instance {
     }
 
     /// Removes the offsets that would not advance the group.
-    async fn drop_passed(&self, offsets: &mut Offsets) -> Result<()> {
+    pub(super) async fn drop_passed(&self, offsets: &mut Offsets) -> Result<()> {
         let committed = self.committed_for(offsets).await?;
         offsets.retain(|partition, new| {
             committed.get(partition).is_none_or(|it| it.offset < new.offset)

@@ -19,7 +19,7 @@ use crate::added_partitions::AddedPartitions;
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
-use crate::instance::{GroupAtLatest, Instance, Subscription};
+use crate::instance::{AutoCommit, GroupAtLatest, Instance, Subscription};
 use crate::instances::{InstanceId, LockedInstance};
 use crate::settings::of_clients;
 
@@ -93,12 +93,14 @@ pub(super) async fn create(
     let mut format = Format::Binary;
     let mut timeout = call.proxy.context.settings().millis("consumer.request.timeout.ms");
 
+    let defaults = of_clients(call.proxy.context.settings(), "consumer.");
+    let mut names_auto_commit = defaults.contains_key("enable.auto.commit");
     let builder =
         call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
     let mut builder = builder
         .set("fetch.max.bytes", FETCH_MAX_BYTES)
         .set("metadata.max.age.ms", METADATA_MAX_AGE_MS)
-        .set_all(&of_clients(call.proxy.context.settings(), "consumer."));
+        .set_all(&defaults);
 
     let token = call.bearer_token().map(RenewableToken::new).transpose()?;
     if let Some(token) = &token {
@@ -118,6 +120,7 @@ pub(super) async fn create(
                 timeout = Duration::from_millis(text.parse().map_err(|_| invalid())?)
             }
             ("auto.commit.enable" | "enable.auto.commit", _) => {
+                names_auto_commit = true;
                 builder = builder.set("enable.auto.commit", &text)
             }
             ("fetch.min.bytes", "-1") => {}
@@ -129,14 +132,18 @@ pub(super) async fn create(
     }
 
     let config = builder.config().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
-    let group_at_latest = (config.auto_commit_ms.is_none() && config.reset == ResetPolicy::Latest)
+    let auto_commit = (config.auto_commit_ms.filter(|_| !names_auto_commit))
+        .map(|interval_ms| AutoCommit::new(Duration::from_millis(interval_ms)));
+    let consumer_commits = names_auto_commit && config.auto_commit_ms.is_some();
+    let group_at_latest = (!consumer_commits && config.reset == ResetPolicy::Latest)
         .then(|| GroupAtLatest { name: group.clone(), warnings: Arc::clone(&call.proxy.warnings) });
 
-    let mut consumer = builder.build()?;
+    let mut consumer = builder.set("enable.auto.commit", consumer_commits).build()?;
     consumer.report_discontinuities().await?;
 
     let mut instance =
         Instance::new(consumer, &call.caller, token, group_at_latest, format, timeout);
+    instance.auto_commit = auto_commit;
     instance.added_partitions =
         (config.reset == ResetPolicy::Latest).then(AddedPartitions::default);
 

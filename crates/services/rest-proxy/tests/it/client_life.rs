@@ -1,13 +1,13 @@
 //! Clients that disconnect, crash or store their own positions, and the settings that affect what
 //! they receive.
 
-use std::io::Write as _;
+use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
 use headwater_client::consumer::LogPosition;
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{Consumer, Error, PartitionIndex, TopicPartition};
-use headwater_testkit::wait_for;
+use headwater_testkit::{wait_for, wait_until};
 use serde_json::Value::Null;
 use serde_json::{Value, json};
 
@@ -80,6 +80,87 @@ fn an_abandoned_poll_takes_no_records() {
 }
 
 #[test]
+fn only_the_next_request_for_records_commits_a_response() {
+    let proxy = Proxy::start(&[]);
+    let committed = || proxy.committed("g").map(|position| position.offset);
+    let instance = proxy.subscribe("g", "json");
+    for value in [0, 1] {
+        proxy.produce([value]);
+        assert_eq!(proxy.next_values(&instance), json!([value]));
+        assert_eq!(committed(), Some(value.into()));
+    }
+
+    proxy.send(&format!("DELETE {instance}/subscription"), "", Null, 204);
+    proxy.send(&format!("POST {instance}/subscription"), "", json!({"topics": ["t"]}), 204);
+    assert_eq!(proxy.next_values(&instance), json!([1]));
+    proxy.send(&format!("DELETE {instance}"), "", Null, 204);
+
+    let next = proxy.subscribe("g", "json");
+    assert_eq!(proxy.next_values(&next), json!([1]));
+    assert_eq!(proxy.fetch(&next, "timeout=0", "value"), json!([]));
+    assert_eq!(committed(), Some(2));
+}
+
+#[test]
+fn the_replacement_of_a_crashed_client_gets_its_last_response() {
+    // The first instance leaves a rebalance, or expires before that.
+    for (timeout, value) in [("rebalance.timeout.ms", "500"), ("timeout.ms", "5000")] {
+        let proxy = Proxy::start(&[
+            (&format!("consumer.instance.{timeout}"), value),
+            ("consumer.heartbeat.interval.ms", "100"),
+        ]);
+        let crashed = proxy.subscribe("g", "json");
+        for value in [0, 1] {
+            proxy.produce([value]);
+            assert_eq!(proxy.next_values(&crashed), json!([value]));
+        }
+
+        assert_eq!(proxy.next_values(&proxy.subscribe("g", "json")), json!([1]), "{timeout}");
+    }
+}
+
+#[test]
+fn the_next_request_of_an_evicted_client_commits_its_last_response() {
+    let proxy = Proxy::start(&[
+        ("consumer.instance.rebalance.timeout.ms", "500"),
+        ("consumer.heartbeat.interval.ms", "100"),
+    ]);
+    proxy.produce([0]);
+    let [slow, other] = [(); 2].map(|()| {
+        let instance = proxy.subscribe("g", "json");
+        assert_eq!(proxy.next_values(&instance), json!([0]));
+        instance
+    });
+    proxy.send(&format!("DELETE {other}"), "", Null, 204);
+
+    proxy.produce([1]);
+    assert_eq!(proxy.next_values(&slow), json!([1]));
+}
+
+#[test]
+fn a_response_that_was_written_in_part_is_returned_again() {
+    let proxy = Proxy::start(&[]);
+    let admin = SharedAdmin::builder(proxy._broker.bootstrap_servers()).build().unwrap();
+    let limit = [("max.message.bytes", Some("8000000"))];
+    headwater_client::run(async |_| admin.set_topic_config("t", &limit).await).unwrap();
+
+    // In Base64, this record is larger than the buffers of a connection.
+    let large = json!({"records": [{"value": "x".repeat(7_500_000)}]});
+    wait_until("the record to be accepted", || {
+        proxy.send("POST /topics/t", "json", large.clone(), 200)["offsets"][0]["offset"] == 0
+    });
+
+    let instance = proxy.subscribe("g", "binary");
+    let mut stream = TcpStream::connect(proxy.host.url().trim_start_matches("http://")).unwrap();
+    write!(stream, "GET /rest{instance}/records HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
+    stream.read_exact(&mut [0; 1_000]).unwrap();
+    drop(stream);
+
+    assert_eq!(proxy.fetch(&instance, "", "offset"), json!([0]));
+    assert_eq!(proxy.committed("g").unwrap().offset, 0);
+}
+
+#[test]
 fn a_rebalance_continues_without_a_crashed_client() {
     let proxy = Proxy::start(&[
         ("consumer.instance.rebalance.timeout.ms", "500"),
@@ -139,6 +220,18 @@ fn a_slow_client_at_latest_loses_no_record_and_its_late_commit_counts() {
     proxy.send(&format!("POST {slow}/offsets"), "", Null, 200);
     assert_eq!(proxy.committed("g").unwrap().offset, start + 1);
     assert_eq!(first_offset(&proxy, &slow), start + 1);
+    assert_eq!(proxy.counter("lost_positions"), 0);
+}
+
+#[test]
+fn the_start_at_latest_is_committed_before_the_first_response() {
+    let proxy = Proxy::start(&[]);
+    proxy.produce([0]);
+    let first = subscribe_at_latest(&proxy, "first");
+    let start = first_offset(&proxy, &first);
+    proxy.send(&format!("DELETE {first}"), "", Null, 204);
+
+    assert_eq!(first_offset(&proxy, &subscribe_at_latest(&proxy, "second")), start);
     assert_eq!(proxy.counter("lost_positions"), 0);
 }
 

@@ -80,6 +80,7 @@ fn records_that_were_in_no_response_are_neither_skipped_nor_committed() {
     proxy.send("POST /topics/t", "binary", json!({"records": records}), 200);
     let first = proxy.subscribe("g", "json");
     assert_eq!(proxy.fetch(&first, "max_bytes=1", "value"), json!([0]));
+    proxy.send(&format!("POST {first}/offsets"), "", Null, 200);
     proxy.send(&format!("DELETE {first}"), "", Null, 204);
     proxy.fails(&format!("GET {first}/records"), "", Null, 40403);
 
