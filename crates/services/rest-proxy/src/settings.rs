@@ -38,7 +38,8 @@ pub(crate) const SETTINGS: &[Definition] = &[
     int("max.consumer.instances.per.user", NULL).at_least(0.0).doc("The most consumer instances of one authenticated user. By default three quarters of those that other users leave."),
     boolean("consumer.allow.auto.create.topics", NULL).doc(CLIENT),
     int("consumer.auto.commit.interval.ms", NULL).at_least(0.0).doc(CLIENT),
-    text("consumer.auto.offset.reset", NULL).check(Check::OneOf(&["earliest", "latest", "none"])).doc(CLIENT),
+    // With `latest`, a new group would miss the records before its first request for records.
+    text("consumer.auto.offset.reset", is("earliest")).check(Check::OneOf(&["earliest", "latest", "none"])).doc(CLIENT),
     boolean("consumer.enable.auto.commit", NULL).doc(CLIENT),
     boolean("consumer.exclude.internal.topics", NULL).doc(CLIENT),
     int("consumer.fetch.max.wait.ms", NULL).at_least(0.0).doc(CLIENT),

@@ -47,6 +47,15 @@ fn at(offset: i64) -> Value {
 }
 
 #[test]
+fn a_new_group_gets_the_records_from_before_its_first_request() {
+    let proxy = Proxy::start(&[]);
+    proxy.produce([0]);
+    let instance = proxy.subscribe("g", "json");
+    proxy.produce([1]);
+    assert_eq!(proxy.next_values(&instance), json!([0, 1]));
+}
+
+#[test]
 fn an_abandoned_poll_takes_no_records() {
     let proxy = Proxy::start(&[]);
     let first = proxy.subscribe("g", "json");
@@ -189,7 +198,8 @@ fn a_rebalance_continues_without_a_crashed_client() {
 
 /// Joins the group `g` with `auto.offset.reset=latest`, without a poll.
 fn subscribe_at_latest(proxy: &Proxy, name: &str) -> String {
-    proxy.send("POST /consumers/g", "", json!({"name": name, "format": "json"}), 200);
+    let settings = json!({"name": name, "format": "json", "auto.offset.reset": "latest"});
+    proxy.send("POST /consumers/g", "", settings, 200);
     let instance = format!("/consumers/g/instances/{name}");
     proxy.send(&format!("POST {instance}/subscription"), "", json!({"topics": ["t"]}), 204);
     instance
@@ -253,7 +263,6 @@ fn giving_up_a_partition_at_latest_without_a_commit_is_counted() {
 #[test]
 fn the_servers_consumer_settings_are_defaults() {
     let proxy = Proxy::start(&[
-        ("consumer.auto.offset.reset", "earliest"),
         ("consumer.enable.auto.commit", "false"),
         ("consumer.max.poll.records", "2"),
         ("consumer.request.timeout.ms", "30000"),
@@ -319,7 +328,7 @@ fn positions_can_be_times() {
 
 #[test]
 fn an_added_partition_is_read_soon_and_from_its_beginning() {
-    let proxy = Proxy::start(&[]);
+    let proxy = Proxy::start(&[("consumer.auto.offset.reset", "latest")]);
     proxy.produce([0]);
 
     let subscriptions = [("a", json!({"topics": ["t"]})), ("b", json!({"topic_pattern": "t"}))];

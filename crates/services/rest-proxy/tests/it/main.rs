@@ -97,7 +97,6 @@ impl Proxy {
     fn subscribe(&self, group: &str, format: &str) -> String {
         let settings = json!({
             "format": format,
-            "auto.offset.reset": "earliest",
             "consumer.request.timeout.ms": 10_000
         });
         let created = self.send(&format!("POST /consumers/{group}"), "", settings, 200);
