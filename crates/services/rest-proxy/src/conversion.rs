@@ -65,11 +65,11 @@ impl UsedSchema {
         })?;
 
         if has_digits_as_bytes {
-            // A refusal by default would break valid clients, because bytes can look like digits.
             if call.proxy.context.settings().boolean(REFUSE_QUOTED_DECIMALS) {
                 return Err(ErrorKind::Conversion.with(format!(
-                    "An Avro decimal is a string of digits, which would be read as its bytes. Send \
-                     it without quotes (headwater.rest.{REFUSE_QUOTED_DECIMALS})."
+                    "An Avro decimal is a string of digits, which would be read as its bytes and \
+                     give another number. Send the number without quotes. If such strings are \
+                     bytes, set headwater.rest.{REFUSE_QUOTED_DECIMALS}=false."
                 )));
             }
             call.warn_of_quoted_decimal(&record.topic);
@@ -82,8 +82,12 @@ impl UsedSchema {
 /// them so, but refuses one with more digits after the point than its scale.
 fn has_quoted_decimal(codec: &RecordCodec, json: &str) -> bool {
     let is_fraction = |text: &str| text.contains('.') && text.parse::<f64>().is_ok();
+    // A character above U+00FF is no byte, so it is valid only where a fraction is text.
+    let mark = |text: &str| format!("{}{text}", if is_fraction(text) { "\u{100}" } else { "" });
+    let marked = Vec::from_iter(json.split('"').map(mark)).join("\"");
+
     let plain = JsonOptions { avro_style: AvroStyle::Plain, ..json_options() };
-    json.split('"').any(is_fraction)
+    codec.encode_json(&marked, &mut Vec::new()).is_err()
         || codec.clone().with_options(plain).from_json(json, &mut Vec::new()).is_ok()
 }
 

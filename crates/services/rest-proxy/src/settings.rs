@@ -29,7 +29,7 @@ pub(crate) const SETTINGS: &[Definition] = &[
     text("schema.registry.url", NULL).doc("The Schema Registry. By default the one that runs beside this service."),
     password("schema.registry.basic.auth.user.info", NULL).doc("USER:PASSWORD for that registry. By default the caller's credentials."),
     text("schema.registry.ssl.*", NULL).doc("TLS settings for that registry. By default the services' trust store."),
-    boolean(REFUSE_QUOTED_DECIMALS, is("false")).doc("Whether to refuse an Avro decimal that is a string of digits, instead of reading that string as its bytes."),
+    boolean(REFUSE_QUOTED_DECIMALS, is("true")).doc("Whether to refuse an Avro decimal that is a string of digits, instead of reading that string as its bytes."),
     int("consumer.instance.timeout.ms", is("300000")).at_least(1.0).doc("How long a consumer instance may be idle before it is closed."),
     int("consumer.instance.rebalance.timeout.ms", is("10000")).at_least(1.0).doc("How long a consumer instance may be idle before a rebalance continues without it. An instance gets at least twice its longest pause so far."),
     int("consumer.request.timeout.ms", is("1000")).at_least(0.0).doc("How long a request waits for records, unless it sets a timeout. A value above 10000 counts as 10000."),

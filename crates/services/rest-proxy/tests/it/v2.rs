@@ -266,14 +266,15 @@ fn a_record_that_consumers_would_misread_or_that_outgrows_the_limit_is_refused()
 }
 
 #[test]
-fn a_decimal_in_quotes_is_counted_if_it_fits_the_precision_as_bytes() {
-    let proxy = Proxy::start(&[]);
+fn a_decimal_in_quotes_is_refused_unless_a_setting_reads_it_as_bytes() {
+    let default = Proxy::start(&[]);
+    let lenient = Proxy::start(&[("avro.refuse.quoted.decimals", "false")]);
     let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 18, "scale": 2});
     let fields =
-        json!([{"name": "id", "type": "string"}, {"name": "n", "type": ["null", decimal]}]);
+        json!([{"name": "version", "type": "string"}, {"name": "n", "type": ["null", decimal]}]);
     let schema = json!({"type": "record", "name": "R", "fields": fields}).to_string();
 
-    for (amount, total) in [
+    for (amount, quoted_so_far) in [
         (json!(12.5), 0),
         (json!("\u{4}\u{e2}"), 0),
         (json!("N "), 0),
@@ -281,20 +282,24 @@ fn a_decimal_in_quotes_is_counted_if_it_fits_the_precision_as_bytes() {
         (json!("1250"), 2),
         (json!("-1.505"), 3),
     ] {
-        let records = json!([{"value": {"id": "7", "n": {"bytes": amount}}}]);
-        proxy.send(
-            "POST /topics/t",
-            "avro",
-            json!({"value_schema": schema, "records": records}),
-            200,
-        );
-        assert_eq!(proxy.counter("ambiguous_decimals"), total, "{amount}");
+        let records = json!([{"value": {"version": "1.5", "n": {"bytes": amount}}}]);
+        let body = json!({"value_schema": schema, "records": records});
+        lenient.send("POST /topics/t", "avro", body.clone(), 200);
+        assert_eq!(lenient.counter("ambiguous_decimals"), quoted_so_far, "{amount}");
+
+        if quoted_so_far == 0 {
+            default.send("POST /topics/t", "avro", body, 200);
+        } else {
+            let refusal = default.fails("POST /topics/t", "avro", body, 42203);
+            assert!(refusal.contains("avro.refuse.quoted.decimals=false"), "{refusal}");
+        }
     }
+    assert_eq!(default.get("/topics/t/partitions/0/offsets")["end_offset"], 3);
 }
 
 #[test]
 fn a_consumer_can_ask_for_the_plain_json_of_avro_records() {
-    let proxy = Proxy::start(&[]);
+    let proxy = Proxy::start(&[("avro.refuse.quoted.decimals", "false")]);
     let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 999, "scale": 2});
     let schema = json!(["null", decimal]).to_string();
     let records = json!([{"value": 125.92}, {"value": {"bytes": "10"}}]);
@@ -304,17 +309,6 @@ fn a_consumer_can_ask_for_the_plain_json_of_avro_records() {
     let values = |group, query| proxy.fetch(&proxy.subscribe(group, "avro"), query, "value");
     assert_eq!(values("standard", ""), json!([{"bytes": "10"}, {"bytes": "10"}]));
     assert_eq!(values("plain", "plain_json=true"), json!([125.92, 125.92]));
-}
-
-#[test]
-fn a_setting_refuses_a_decimal_in_quotes() {
-    let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 18, "scale": 2});
-    let body = |value| json!({"value_schema": decimal.to_string(), "records": [{"value": value}]});
-
-    let proxy = Proxy::start(&[("avro.refuse.quoted.decimals", "true")]);
-    proxy.fails("POST /topics/t", "avro", body(json!("19.99")), 42203);
-    let written = proxy.send("POST /topics/t", "avro", body(json!(19.99)), 200);
-    assert_eq!(written["offsets"][0]["offset"], 0);
 }
 
 #[test]

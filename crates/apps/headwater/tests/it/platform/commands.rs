@@ -153,7 +153,8 @@ fn a_protected_group_does_not_fail_the_listing() {
 
 #[test]
 fn a_request_without_its_intended_effect_says_why() {
-    let platform = Platform::start("--topic hr");
+    let platform =
+        Platform::start("--topic hr --override headwater.rest.avro.refuse.quoted.decimals=false");
     let says =
         |line: &str, text: &str| crate::membership::says(&platform.run(line, b"").1, &[text]);
 
