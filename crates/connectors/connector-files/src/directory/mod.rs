@@ -67,8 +67,8 @@ settings! {
         minimum_age: Named<Duration> = long("file.minimum.age.ms").default(2000).at_least(0).low();
         /// How long a file must be unchanged before a last line without a line break is read, if a
         /// stalled upload may have cut that line short. If only file.minimum.age.ms is set, its
-        /// value is used.
-        upload_timeout: Named<Duration> = long("file.upload.timeout.ms").default(60_000).at_least(0).low();
+        /// value is used. If neither is set, the line waits for its line break.
+        upload_timeout: Option<Duration> = long("file.upload.timeout.ms").at_least(0).low();
         /// The most rows that are read at once.
         batch_size: usize = int("batch.size").default(2000).at_least(1).low();
         tolerance: ErrorTolerance = ErrorTolerance::declaration();

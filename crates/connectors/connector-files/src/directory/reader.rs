@@ -129,8 +129,8 @@ impl Reader<'_> {
             Some(true) => {
                 self.context.warn(format!(
                     "{} line {} has grown after it was read, so the topic has an incomplete row \
-                     before the whole one. Raise file.upload.timeout.ms, or rename files after \
-                     their upload.",
+                     before the whole one. Raise or remove file.upload.timeout.ms, or rename \
+                     files after their upload.",
                     self.name,
                     row.lines + 1
                 ));

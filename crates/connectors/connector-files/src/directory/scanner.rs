@@ -163,6 +163,13 @@ impl Scanner {
         } else if upload == Upload::Finished || stored.next.position == metadata.len() {
             tracing::info!(file = name, lines = stored.next.lines, "read a file to its end");
             self.finished.insert(name.to_owned(), stamp);
+        } else if upload == Upload::Stalled {
+            self.context.warn(format!(
+                "The last row of {name} is not read until its line ends, because its upload may \
+                 have stalled. If complete files can lack the last line break, rename them after \
+                 their upload, or set file.upload.timeout.ms, for example to 60000."
+            ));
+            self.finished.insert(name.to_owned(), stamp);
         } else if upload == Upload::Idle {
             let description =
                 format!("waiting for the end of the last row of {name} (file.upload.timeout.ms)");

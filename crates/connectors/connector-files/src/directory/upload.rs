@@ -4,8 +4,12 @@
 use std::fs::Metadata;
 use std::io;
 use std::os::unix::fs::MetadataExt;
+use std::time::Duration;
 
 use super::Settings;
+
+/// The time without a write after which a line that waits for its line break is reported.
+const STALL_TIME: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Upload {
@@ -14,6 +18,8 @@ pub(super) enum Upload {
     /// The file was not modified recently. A last line without a line break is read if its syntax
     /// proves that it is complete.
     Idle,
+    /// Like `Idle`, but for long, and no timeout will end the wait.
+    Stalled,
     /// The file is complete, so its last line needs no line break.
     Finished,
 }
@@ -27,10 +33,15 @@ impl Upload {
         // or restoring the mode or mtime after a copy.
         let is_finalized =
             (metadata.ctime(), metadata.ctime_nsec()) > (metadata.mtime(), metadata.mtime_nsec());
-        Ok(if age < *settings.minimum_age {
+        let minimum_age = &settings.minimum_age;
+        let timeout = settings.upload_timeout.or(minimum_age.is_set.then_some(minimum_age.value));
+
+        Ok(if age < minimum_age.value {
             Self::Active
-        } else if is_finalized || age >= **settings.upload_timeout.or_alias(&settings.minimum_age) {
+        } else if is_finalized || timeout.is_some_and(|timeout| age >= timeout) {
             Self::Finished
+        } else if timeout.is_none() && age >= STALL_TIME {
+            Self::Stalled
         } else {
             Self::Idle
         })

@@ -368,6 +368,38 @@ async fn a_stalled_upload_gives_no_incomplete_row() {
 }
 
 #[tokio::test]
+async fn a_last_row_waits_for_its_line_break_unless_a_timeout_is_set() {
+    // A modification time in the future counts as an age. One in the past would mark the upload as
+    // finished, because it is before the time of the last status change.
+    let scratch = TestDirectory::new();
+    let stall_after = |text: &str| {
+        scratch.append("a.csv", text);
+        let file = std::fs::File::options().write(true).open(scratch.path("a.csv")).unwrap();
+        let a_day = std::time::Duration::from_secs(86_400);
+        file.set_modified(std::time::SystemTime::now() + a_day).unwrap();
+    };
+    let directory = scratch.path("");
+    let start = async |more: &[(&str, &str)]| {
+        let common = [("directory", &*directory), ("topic", "t"), ("poll.interval.ms", "1")];
+        let (given, context) = (properties(&[&common, more].concat()), scratch.context());
+        let task = DirectorySource.start(&given, &SourceOffsets::new(), context.clone()).await;
+        (task.unwrap(), context)
+    };
+
+    stall_after("amount\n7\n12");
+    let (mut task, context) = start(&[]).await;
+    assert_eq!(drain(&mut task).await, ["Struct{amount=7}"]);
+    let warnings = context.report().warnings;
+    assert!(matches!(&warnings[..], [it] if it.contains("file.upload.timeout.ms")), "{warnings:?}");
+
+    let (mut timed, _) = start(&[("file.upload.timeout.ms", "60000")]).await;
+    assert_eq!(drain(&mut timed).await, ["Struct{amount=7}", "Struct{amount=12}"]);
+
+    stall_after("50\n");
+    assert_eq!(drain(&mut task).await, ["Struct{amount=1250}"]);
+}
+
+#[tokio::test]
 async fn a_renamed_file_does_not_wait_for_the_upload_timeout() {
     use std::os::unix::fs::MetadataExt as _;
 
