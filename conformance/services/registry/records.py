@@ -70,7 +70,7 @@ def selection(user: User) -> None:
     user.says(f"kafka-topics --bootstrap-server {user.bootstrap} --create --topic days --partitions 2 --config retention.ms=-1")
     user.says("produce days --input-format export", stdin="\n".join(reversed(lines)))
     user.says("topics create expiring --partitions 2")
-    user.says("produce expiring --input-format export", "older than the topic's retention.ms", stdin=lines[0])
+    user.says("produce expiring --input-format export", "older than the topic's retention.ms", "Nothing was written", stdin=lines[0], code=1)
     for options, numbers in [("--since 1970-01-03 --until 1970-01-06", [3, 4]), ("-p 1 --offset 7 -n 2", [7, 8]), ("-p 0", []), ("--since 1h", []),
                              ("--tail 2", [43, 44]), ("--tail 2 --filter value.n<3", [1, 2]), ("--tail 0", [])]:
         user.prints("".join(f'{{"n": {number}}}\n' for number in numbers), f"consume days {options}")

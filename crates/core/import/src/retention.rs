@@ -1,9 +1,9 @@
-//! Warns if a topic's retention would delete records right after their import. That can happen
-//! because previously exported records keep their original timestamps.
+//! Finds the records that a topic's retention would delete right after their import. That can
+//! happen because previously exported records keep their original timestamps.
 
-/// Returns a warning if the topic's retention would delete imported records that are `age_ms` old.
+/// The reason to refuse records that are `age_ms` old, if the topic's retention would delete them.
 /// Kafka's defaults are assumed for unknown settings.
-pub fn retention_warning<'a>(
+pub fn retention_refusal<'a>(
     age_ms: i64,
     setting: impl Fn(&str) -> Option<&'a str>,
 ) -> Option<&'static str> {
@@ -14,29 +14,29 @@ pub fn retention_warning<'a>(
         && setting("message.timestamp.type") != Some("LogAppendTime");
     is_expired.then_some(match retention_ms {
         Some(_) => {
-            "Some records are older than the topic's retention.ms, so the broker can delete them \
+            "Some records are older than the topic's retention.ms, so the broker would delete them \
              within minutes."
         }
         None => {
             "Some records are older than the default retention.ms of 7 days, and the topic's own \
-             cannot be read."
+             cannot be read without DESCRIBE_CONFIGS."
         }
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use super::retention_warning;
+    use super::retention_refusal;
 
     #[test]
-    fn only_records_that_retention_can_delete_cause_a_warning() {
-        let warns = |age_ms: i64, name: &str, value: &'static str| {
-            retention_warning(age_ms, |wanted| (wanted == name).then_some(value)).is_some()
+    fn only_records_that_retention_can_delete_are_refused() {
+        let refuses = |age_ms: i64, name: &str, value: &'static str| {
+            retention_refusal(age_ms, |wanted| (wanted == name).then_some(value)).is_some()
         };
-        assert!(warns(11, "retention.ms", "10") && !warns(10, "retention.ms", "10"));
-        assert!(warns(i64::MAX, "cleanup.policy", "compact,delete"));
-        assert!(!warns(i64::MAX, "cleanup.policy", "compact"));
-        assert!(!warns(i64::MAX, "retention.ms", "-1"));
-        assert!(!warns(i64::MAX, "message.timestamp.type", "LogAppendTime"));
+        assert!(refuses(11, "retention.ms", "10") && !refuses(10, "retention.ms", "10"));
+        assert!(refuses(i64::MAX, "cleanup.policy", "compact,delete"));
+        assert!(!refuses(i64::MAX, "cleanup.policy", "compact"));
+        assert!(!refuses(i64::MAX, "retention.ms", "-1"));
+        assert!(!refuses(i64::MAX, "message.timestamp.type", "LogAppendTime"));
     }
 }

@@ -1,15 +1,18 @@
 //! Reads an uploaded file as records, within the console's limits.
 
+use std::collections::HashMap;
+
 use headwater_client::Record;
 use headwater_export::SchemaTranslator;
 use headwater_import::{
     CellTypes, ColumnTypes, DecimalSeparator, ExportedPartitions, Format, Importer, KeySource,
-    Options, PartitionFit, RegisteredSchema,
+    Options, PartitionFit, RegisteredSchema, retention_refusal,
 };
 use headwater_schema::Frame;
 use headwater_serdes::block_on;
 
 use crate::api::{ApiError, DecimalSign, ImportFormat, ImportQuery};
+use crate::clock::now_ms;
 use crate::error::Result;
 
 const MAX_RECORDS: usize = 100_000;
@@ -33,6 +36,8 @@ pub(crate) struct Import {
     pub(crate) value_schema: Option<RegisteredSchema>,
     /// The partition count of the destination topic.
     pub(crate) partitions: i32,
+    /// The settings of the destination topic; none if the user may not read them.
+    pub(crate) topic_settings: HashMap<String, String>,
     pub(crate) translator: Option<SchemaTranslator>,
 }
 
@@ -97,6 +102,8 @@ impl Import {
             ));
         }
 
+        warnings.extend(self.check_retention(&records)?);
+
         let preview = records.iter().take(PREVIEWED_RECORDS).map(|it| self.preview(it)).collect();
         if let Some(translator) = &mut self.translator {
             for record in &mut records {
@@ -129,6 +136,23 @@ impl Import {
             .find(|(_, format)| Some(*format) == importer.format())
             .map(|(name, _)| name);
         Ok(Imported { format, records, warnings, preview })
+    }
+
+    /// Refuses records that the next retention check could delete. A preview returns the refusal as
+    /// a warning, because the page offers new timestamps only after a successful preview.
+    fn check_retention(&self, records: &[headwater_import::Record]) -> Result<Option<String>> {
+        let oldest_ms = records.iter().filter_map(|record| record.timestamp).min();
+        let setting = |name: &str| self.topic_settings.get(name).map(String::as_str);
+        let refusal = (oldest_ms.filter(|_| self.query.new_timestamps != Some(true)))
+            .and_then(|oldest_ms| retention_refusal(now_ms() - oldest_ms, setting))
+            .map(|cause| format!("{cause} To import them, raise it, or use new timestamps."));
+
+        match refusal {
+            Some(refusal) if self.query.validate_only != Some(true) => {
+                Err(ApiError::invalid(refusal))
+            }
+            warning => Ok(warning),
+        }
     }
 
     fn options(&self) -> Options {

@@ -1,7 +1,7 @@
 //! The console's routes for producing records: entered in a form, imported from a file, or copied
 //! from existing records.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use axum::Json;
@@ -11,7 +11,7 @@ use headwater_base::{AclOperation, Resource};
 use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::{Admin, Record};
 use headwater_export::{Mode, SchemaTranslator};
-use headwater_import::{RegisteredSchema, retention_warning};
+use headwater_import::RegisteredSchema;
 use headwater_schema::SchemaId;
 use headwater_serdes::{Part, topic_subject};
 use headwater_topic_profile::{Doubt, SEARCH_TIME};
@@ -20,7 +20,6 @@ use super::keys;
 use super::records::sources;
 use super::sql::require_no_owner;
 use crate::api::*;
-use crate::clock::now_ms;
 use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::{TopicMetadata, name_of};
@@ -232,14 +231,12 @@ pub(super) async fn import(
         key_schema: registered(&call, &name, Part::Key, query.key_schema_id).await?,
         value_schema: registered(&call, &name, Part::Value, query.schema_id).await?,
         partitions: topic.partitions.len() as i32,
+        topic_settings: readable_settings(&call, &topic).await?,
         translator,
         query,
     };
     let Imported { format, records, mut warnings, preview } =
         tokio::task::spawn_blocking(move || import.read(&file)).await??;
-    if let Some(oldest_ms) = records.iter().filter_map(|record| record.timestamp).min() {
-        warnings.extend(check_retention(&call, &name, oldest_ms).await?);
-    }
     let mut outcome = if only_validates {
         // The page shows the warnings of this trial, before anything is written.
         let mut unplaced = records;
@@ -254,17 +251,19 @@ pub(super) async fn import(
     Ok(Json(ProducedMany { format, warnings, preview, ..outcome }))
 }
 
-async fn check_retention(call: &Call, topic: &str, oldest_ms: i64) -> Result<Option<String>> {
-    let wanted = vec![(ConfigResource::new(ResourceType::Topic, topic), None)];
+async fn readable_settings(call: &Call, topic: &TopicMetadata) -> Result<HashMap<String, String>> {
+    // A request would log a denial.
+    if call.kafka.require(topic, AclOperation::DescribeConfigs).is_err() {
+        return Ok(HashMap::new());
+    }
+
+    let wanted = vec![(ConfigResource::new(ResourceType::Topic, name_of(topic)), None)];
     let mut described = call
         .kafka
         .run(async move |admin: &Admin| Ok(admin.describe_configs(wanted, false, false).await))
         .await?;
     let settings = described.pop().and_then(|(_, settings)| settings.ok()).unwrap_or_default();
-    let warning = retention_warning(now_ms() - oldest_ms, |name| {
-        settings.iter().find(|it| it.name == name)?.value.as_deref()
-    });
-    Ok(warning.map(|warning| format!("{warning} Raise it, or use new timestamps.")))
+    Ok(settings.into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
 async fn registered(

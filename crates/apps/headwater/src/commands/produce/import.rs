@@ -10,7 +10,7 @@ use headwater_export::{Mode, SchemaTranslator};
 use headwater_health::words::things;
 use headwater_import::{
     CellTypes, ErrorKind, ExportedPartitions, Format, Importer, Options, PartitionFit,
-    retention_warning,
+    retention_refusal,
 };
 
 use super::ProduceArguments;
@@ -55,7 +55,7 @@ pub async fn run<'a>(
         conventions,
         exported_settings: None,
         topic_settings: None,
-        has_warned_of_retention: false,
+        has_checked_ages: false,
         has_warned_of_keys: false,
     };
 
@@ -81,6 +81,8 @@ pub async fn run<'a>(
         import.translator = translator(Mode::Check);
         import.read_ahead(file, Pass::Check).await?;
         import.check_topic().await?;
+        import.check_retention(import.oldest_ms).await?;
+        import.has_checked_ages = true;
         import.warn_of_moving_keys(true).await?;
         needs_registration = import.translator.as_ref().is_some_and(|it| it.changes_registry());
     }
@@ -126,7 +128,8 @@ struct Import<'a, 'w> {
     exported_settings: Option<Settings>,
     /// Read before the first record that has a timestamp.
     topic_settings: Option<TopicSettings>,
-    has_warned_of_retention: bool,
+    /// Whether the oldest record of the whole input is known to fit the topic's retention.
+    has_checked_ages: bool,
     has_warned_of_keys: bool,
 }
 
@@ -224,6 +227,10 @@ impl Import<'_, '_> {
             self.check_partitions().await?;
         }
 
+        if pass == Pass::Write && !self.has_checked_ages {
+            self.check_retention(record.timestamp).await?;
+        }
+
         if let Some(translator) = &mut self.translator {
             let outcome = translator.translate(&mut record, importer.schemas()).await;
             if pass != Pass::Check {
@@ -238,7 +245,6 @@ impl Import<'_, '_> {
         }
 
         if pass == Pass::Write {
-            self.warn_of_retention().await?;
             if record.key.is_some() && self.held.is_none() {
                 self.warn_of_moving_keys(false).await?;
             }
@@ -361,9 +367,11 @@ impl Import<'_, '_> {
         Ok(())
     }
 
-    async fn warn_of_retention(&mut self) -> Result<(), Failure> {
-        let is_needed = !self.has_warned_of_retention && !self.arguments.schema.new_timestamps;
-        let Some(oldest_ms) = self.oldest_ms.filter(|_| is_needed) else { return Ok(()) };
+    /// Refuses a record with this timestamp if the next retention check could delete it.
+    async fn check_retention(&mut self, timestamp_ms: Option<i64>) -> Result<(), Failure> {
+        let given = &self.arguments.schema;
+        let is_needed = !given.new_timestamps && !given.allow_expired;
+        let Some(timestamp_ms) = timestamp_ms.filter(|_| is_needed) else { return Ok(()) };
 
         if self.topic_settings.is_none() {
             // This lets the broker create a missing topic.
@@ -371,14 +379,15 @@ impl Import<'_, '_> {
             self.topic_settings = Some(self.writer.settings().await?);
         }
 
-        let age_ms = self.writer.now_ms() - oldest_ms;
-        if let Some(warning) =
-            retention_warning(age_ms, |name| self.topic_settings.as_ref()?.get(name))
-        {
-            self.has_warned_of_retention = true;
-            eprintln!("Warning: {warning} Raise it, or use --new-timestamps.");
-        }
-        Ok(())
+        let age_ms = self.writer.now_ms() - timestamp_ms;
+        let setting = |name: &str| self.topic_settings.as_ref()?.get(name);
+        let Some(cause) = retention_refusal(age_ms, setting) else { return Ok(()) };
+        let topic = self.arguments.topic.name();
+        let advice = format!(
+            "`headwater topics config {topic} retention.ms=-1` keeps them, --new-timestamps gives \
+             them the current time, and --allow-expired imports them as they are."
+        );
+        self.writer.refuse(format!("{cause}\n{advice}")).await
     }
 
     fn to_produce(&self, imported: headwater_import::Record) -> Record {

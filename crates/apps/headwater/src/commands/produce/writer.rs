@@ -107,7 +107,12 @@ impl<'a> Writer<'a> {
         } else {
             format!("The {}s before it were written.", self.unit)
         };
-        Err(Failure(format!("{problem}\n{written}")))
+
+        // A repeated import finds the topic, and so does not add these settings.
+        let lacking = self.deferred_settings.iter().filter_map(|(name, value)| {
+            Some(format!("\nAfter the import, set {name}={} on the new topic.", value.as_ref()?))
+        });
+        Err(Failure(format!("{problem}\n{written}{}", String::from_iter(lacking))))
     }
 
     /// Waits until all records are written, and closes the producer.

@@ -143,6 +143,54 @@ fn an_import_checks_the_target_before_its_first_write() {
 }
 
 #[test]
+fn an_import_refuses_records_that_retention_would_delete() {
+    let cluster = Cluster::start();
+    let lines = [0, 20].map(|days| {
+        let timestamp = crate::client::now_ms() - days * 86_400_000;
+        let record = json!({
+            "partition": 0, "offset": days, "timestamp": timestamp, "key": null, "value": "v",
+            "headers": [],
+        });
+        format!("{record}\n")
+    });
+    let export = lines.concat();
+    cluster.0.ok("topics create t");
+    cluster.0.ok("topics create kept -c retention.ms=-1");
+
+    // A pipe is checked line by line.
+    for (reader, written) in [(Reader::File, 0), (Reader::Console, 0), (Reader::Pipe, 1)] {
+        let (is_ok, output) = cluster.import(reader, "t", &export);
+        assert!(!is_ok && output.contains("older than the topic's retention.ms"), "{output}");
+        assert_eq!(cluster.decoded("t").len(), written, "{reader:?}");
+
+        let (is_ok, output) = cluster.import(reader, "kept", &export);
+        assert!(is_ok && !output.contains("retention"), "{output}");
+    }
+    assert_eq!(cluster.decoded("kept").len(), 6);
+
+    let (is_ok, preview) = cluster.http("POST", "/api/topics/t/import?validate_only=true", &export);
+    assert!(is_ok && preview.contains("use new timestamps"), "{preview}");
+    assert!(cluster.http("POST", "/api/topics/t/import?new_timestamps=true", &export).0);
+    cluster.produce("t --input-format export --allow-expired", &export);
+    assert_eq!(cluster.decoded("t").len(), 5);
+}
+
+#[test]
+fn a_refused_import_names_the_settings_that_its_new_topic_lacks() {
+    let cluster = Cluster::start();
+    let record = json!({
+        "partition": 0, "offset": 0, "timestamp": 1, "key": null, "value": "v", "headers": [],
+        "partitionCount": 1,
+        "settings": {"retention.ms": "86400000", "message.timestamp.type": "LogAppendTime"},
+    });
+
+    let (is_ok, output) = cluster.import(Reader::File, "new", &record.to_string());
+    assert!(!is_ok && output.contains("topics config new retention.ms=-1"), "{output}");
+    assert!(output.contains("set message.timestamp.type=LogAppendTime"), "{output}");
+    assert_eq!(cluster.decoded("new"), [] as [Value; 0]);
+}
+
+#[test]
 fn the_first_export_with_schemas_stays_readable() {
     let target = Cluster::start();
     target.register("a-value", &json!({"schema": "\"int\""}));
