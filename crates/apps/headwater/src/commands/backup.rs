@@ -20,11 +20,12 @@ use crate::terminal::{OutputFormat, Reporter};
 /// The exit code for a backup that can be restored, but is incomplete or not proven consistent.
 const INCOMPLETE: u8 = 3;
 /// The options of `restore` that have no meaning with `--only`.
-const RECORD_OPTIONS: [&str; 7] = [
+const RECORD_OPTIONS: [&str; 8] = [
     "until",
     "set",
     "skip_damaged",
     "acls",
+    "allow_expired",
     "allow_more_partitions",
     "allow_stopped_brokers",
     "ignore_schemas",
@@ -85,6 +86,10 @@ pub struct RestoreArguments {
     /// Where a group continues whose state is newer than its saved offsets. Default: stop.
     #[arg(long, value_enum)]
     pub stateful_groups: Option<GroupStartOption>,
+    /// Restore records that are older than their topic's retention time, although the brokers will
+    /// delete them.
+    #[arg(long)]
+    pub allow_expired: bool,
     /// Restore into an empty topic that has more partitions, although its keys move.
     #[arg(long)]
     pub allow_more_partitions: bool,
@@ -240,6 +245,7 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
         settings: arguments.set.iter().cloned().collect(),
         skips_damaged: arguments.skip_damaged,
         allows_stopped_brokers: arguments.allow_stopped_brokers,
+        allows_expired: arguments.allow_expired,
         choices: Choices {
             acls: arguments.acls.map(Into::into),
             stateful_groups: arguments.stateful_groups.map(Into::into),

@@ -309,8 +309,8 @@ fn a_backup_reports_gaps_and_recreated_topics_and_is_restored_to_a_time() {
     succeeded(producer);
     says(&user.ok("backup saved -b HOST:9092"), &["orders was deleted and created again."]);
 
-    let restored =
-        user.ok(&format!("restore saved --until {} --execute -b HOST:9093", FIRST_MS + 149));
+    let restore = "restore saved --set retention.ms=-1 --execute -b HOST:9093";
+    let restored = user.ok(&format!("{restore} --until {}", FIRST_MS + 149));
     says(&restored, &["orders-1 lacks offsets 1500 to 1504.", "with 150 records."]);
     assert_eq!(committed(&user, 9093), [70, 75]);
 

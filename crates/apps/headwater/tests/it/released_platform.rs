@@ -12,6 +12,8 @@ use rusqlite::{Connection, OpenFlags};
 use crate::living::Home;
 use crate::released::{KEEP_OFFSETS, compare, in_namespace, unpack};
 
+/// The changelogs of windows have their own retention time, which the archived records exceed.
+const RESTORE: &str = "restore backup --execute --allow-expired";
 /// How long the services may take to catch up on a busy machine, including the session timeouts of
 /// killed group members.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(240);
@@ -168,7 +170,7 @@ fn the_services_continue_from_the_backup_of_a_release() {
             std::fs::remove_dir_all(platform.0.path(lost)).unwrap();
         }
         platform.start("off");
-        platform.run("restore backup --execute");
+        platform.run(RESTORE);
         platform.run("stop --all");
         platform.start("127.0.0.1:9021");
         platform.append_sales();
@@ -200,7 +202,7 @@ fn the_backup_of_a_release_is_continued() {
         platform.run("stop --all");
         std::fs::remove_dir_all(platform.0.path("platform/node")).unwrap();
         platform.start("off");
-        platform.run("restore backup --execute");
+        platform.run(RESTORE);
         platform.run("redrive jobs-dlt --execute");
         let restored = contents();
         platform.run("stop --all");

@@ -18,16 +18,19 @@ pub(super) struct Contents {
     omitted: u64,
     /// About how many of the records are older than the topic's retention time.
     expired: u64,
+    retention_ms: Option<i64>,
 }
 
 impl Contents {
     pub(super) fn of(
         directory: &BackupDirectory,
         topic: &Topic,
+        retention_ms: Option<i64>,
         until_ms: Option<i64>,
         now_ms: i64,
     ) -> Result<Self> {
-        let mut contents = Self { offsets: Vec::new(), records: 0, omitted: 0, expired: 0 };
+        let mut contents =
+            Self { offsets: Vec::new(), records: 0, omitted: 0, expired: 0, retention_ms };
         for (index, stored) in topic.partitions.iter().enumerate() {
             let directory = directory.of_partition(&topic.id, index)?;
             let start = stored.first_offset();
@@ -47,7 +50,7 @@ impl Contents {
                 end = first_later.unwrap_or(end);
             }
 
-            if let Some(retention_ms) = topic.retention_ms() {
+            if let Some(retention_ms) = retention_ms {
                 let expired = count_before(&directory, stored, now_ms - retention_ms)?;
                 contents.expired += expired.min(records);
             }
@@ -57,25 +60,26 @@ impl Contents {
         Ok(contents)
     }
 
-    pub(super) fn notes(&self, topic: &Topic) -> impl Iterator<Item = String> {
-        let name = &topic.name;
-        let omitted = (self.omitted > 0).then(|| {
+    pub(super) fn omission(&self, name: &str) -> Option<String> {
+        (self.omitted > 0).then(|| {
             format!(
                 "{name} omits {} from before that time, because a partition ends at its first \
                  later record. A later --until restores them.",
                 things(self.omitted, "record")
             )
-        });
-        let expired = topic.retention_ms().filter(|_| self.expired > 0).map(|ms| {
+        })
+    }
+
+    /// Describes the records that the next retention check would delete.
+    pub(super) fn expiry(&self, name: &str) -> Option<String> {
+        self.retention_ms.filter(|_| self.expired > 0).map(|ms| {
             format!(
-                "{name} has a retention time of {}, so {} of its {} will be deleted soon. To keep \
-                 them, add --set retention.ms=-1.",
+                "{name} has a retention time of {}, so {} of its {} will be deleted soon.",
                 duration(ms as f64 / 1_000.0),
                 self.expired,
                 things(self.records, "record")
             )
-        });
-        omitted.into_iter().chain(expired)
+        })
     }
 }
 

@@ -304,8 +304,14 @@ impl Topic {
 
     /// `retention.ms`, if the topic deletes records by their age.
     pub(crate) fn retention_ms(&self) -> Option<i64> {
-        self.setting("cleanup.policy").is_none_or(|it| it.contains("delete")).then_some(())?;
-        self.setting("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)
+        self.retention_ms_with(&Settings::new())
+    }
+
+    /// The same in a cluster with these defaults, which apply if the backup lacks the setting.
+    pub(crate) fn retention_ms_with(&self, defaults: &Settings) -> Option<i64> {
+        let setting = |name| self.setting(name).or(defaults.get(name).map(String::as_str));
+        setting("cleanup.policy").is_none_or(|it| it.contains("delete")).then_some(())?;
+        setting("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)
     }
 
     pub(crate) fn gaps(&self) -> impl Iterator<Item = String> {

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::contents::Contents;
 use super::directory::{BackupDirectory, file_path};
-use super::manifest::{Manifest, Partition, Topic};
+use super::manifest::{Manifest, Partition, Settings, Topic};
 use super::saved_state::SavedState;
 use super::versions::{doubt, was_replaced};
 use crate::error::{Error, Result};
@@ -19,6 +19,8 @@ use crate::planner::{Change, Choices};
 const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts of transactions, \
     and it has no share groups, group settings or quotas. A share group skips the restored \
     records, unless you set its offsets or share.auto.offset.reset before its consumers start.";
+const EXPIRY_CHOICES: &str = "--set retention.ms=-1 keeps these records, and applies to all \
+    restored topics. --allow-expired keeps each topic's retention time.";
 
 #[derive(Clone, Debug, Default)]
 pub struct RestoreOptions {
@@ -37,6 +39,8 @@ pub struct RestoreOptions {
     pub skips_damaged: bool,
     /// Whether a stopped broker may cause new offsets.
     pub allows_stopped_brokers: bool,
+    /// Whether to restore records that are older than their topic's retention time.
+    pub allows_expired: bool,
     pub choices: Choices,
     /// Whether to perform the restore. If false, the files are verified and the cluster is not
     /// changed.
@@ -182,12 +186,13 @@ impl Selection {
     }
 
     /// Gives the topics the saved state and the settings that the options select, and reads which
-    /// records they get.
+    /// records they get. `defaults` are the cluster's topic settings.
     pub(super) fn resolve(
         &mut self,
         directory: &BackupDirectory,
         manifest: &Manifest,
         options: &RestoreOptions,
+        defaults: &Settings,
         now_ms: i64,
     ) -> Result<()> {
         self.state = SavedState::choose(directory, manifest, options, &mut self.topics)?;
@@ -197,11 +202,25 @@ impl Selection {
             topic.inherited_settings.retain(|name, _| !options.settings.contains_key(name));
             topic.settings.extend(options.settings.clone());
 
-            let contents = Contents::of(directory, topic, options.until_ms, now_ms)?;
-            self.notes.extend(contents.notes(topic));
+            let retention_ms = topic.retention_ms_with(defaults);
+            let contents = Contents::of(directory, topic, retention_ms, options.until_ms, now_ms)?;
+            self.notes.extend(contents.omission(&topic.name));
             self.contents.insert(topic.name.clone(), contents);
         }
         Ok(())
+    }
+
+    /// Refuses records that the next retention check would delete, unless the user has chosen that.
+    pub(super) fn check_retention(&self, options: &RestoreOptions, change: &mut Change) {
+        let expiry = |topic: &Topic| self.contents[&topic.name].expiry(&topic.name);
+        let mut findings = Vec::from_iter(self.unfinished().filter_map(expiry));
+
+        if options.allows_expired || options.settings.contains_key("retention.ms") {
+            change.notes.append(&mut findings);
+        } else if !findings.is_empty() {
+            change.blockers.append(&mut findings);
+            change.blockers.push(EXPIRY_CHOICES.to_owned());
+        }
     }
 
     pub(super) fn plan(&self, manifest: &Manifest, brokers: usize, change: &Change) -> RestorePlan {

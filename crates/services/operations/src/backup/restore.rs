@@ -22,7 +22,7 @@ use headwater_redrive::LEDGER_TOPIC;
 
 use super::directory::BackupDirectory;
 use super::exact::ExactRestore;
-use super::manifest::{Manifest, Topic};
+use super::manifest::{Manifest, Settings, Topic};
 use super::plan::{RestoreOptions, RestorePlan, Selection};
 use super::references::References;
 use super::replay::{Replayed, Replayer, Target, foreign_records};
@@ -124,11 +124,17 @@ impl<'a> Restore<'a> {
         selection.remove_files(&self.directory, &damaged)?;
 
         let Self { runtime, admin, directory, manifest, options, .. } = &self;
-        selection.resolve(directory, manifest, options, runtime.wall_clock_ms())?;
+        let defaults = match selection.topics.iter().all(|it| it.setting("retention.ms").is_some())
+        {
+            true => Settings::new(),
+            false => settings::defaults(admin).await?,
+        };
+        selection.resolve(directory, manifest, options, &defaults, runtime.wall_clock_ms())?;
         let renumbering = self.renumbering(&mut selection, &existing).await?;
         let mut change =
             selection.plan_change(runtime, admin, directory, manifest, options.choices).await?;
         change.blockers.extend(settings::refusals(admin, &options.settings).await?);
+        selection.check_retention(options, &mut change);
         selection.renumbering_cause = match renumbering {
             Some(Renumbering::StoppedBroker(cause)) if !options.allows_stopped_brokers => {
                 // The broker may be back before the plan is carried out.

@@ -194,5 +194,8 @@ fn the_restore_of_a_stored_backup_names_its_omissions() {
     std::os::unix::fs::symlink(fixture, user.folder.path().join("saved")).unwrap();
     let node = Node::start(&user, 9092, &[]);
 
-    says(&node.ok("restore saved"), &["1 topic: salaries", "The quotas were not copied"]);
+    says(
+        &node.ok("restore saved --allow-expired"),
+        &["1 topic: salaries", "The quotas were not copied"],
+    );
 }

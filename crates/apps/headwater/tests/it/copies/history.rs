@@ -197,6 +197,28 @@ fn the_plan_counts_the_records_of_the_chosen_time_and_those_that_expire() {
 }
 
 #[test]
+fn a_restore_refuses_records_that_retention_would_delete() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &["log.initial.task.delay.ms=3600000"]);
+    let old = |topic| Record::new(topic, "0").with_timestamp(now_ms() - 20 * DAY_MS);
+    node.create("events", &[]);
+    node.create("kept", &["retention.ms=-1"]);
+    node.send("none", [old("events"), old("kept")]);
+    node.ok("backup saved");
+    node.ok("topics delete events");
+    node.ok("topics delete kept");
+
+    let refusal = node.exits(1, "restore saved --execute");
+    says(&refusal, &["events has a retention time", "--set retention.ms=-1", "--allow-expired"]);
+    assert!(!refusal.contains("kept has"), "{refusal}");
+    assert!(!node.ok("topics").contains("kept"));
+
+    says(&node.ok("restore saved --allow-expired"), &["1 of its 1 record will be deleted soon"]);
+    node.ok("restore saved --execute --set retention.ms=-1");
+    assert_eq!(node.values("events"), ["0"]);
+}
+
+#[test]
 fn records_that_were_purged_and_restored_in_place_are_backed_up_once() {
     let user = User::with_own_address();
     let node = Node::start(&user, 9092, &[]);
