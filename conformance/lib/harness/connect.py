@@ -14,6 +14,8 @@ from harness.results import eventually, must
 from harness.services import OPENER
 
 JSON_CONVERTER = "org.apache.kafka.connect.json.JsonConverter"
+# Java's default, for comparisons with what it has written.
+JAVA_NULLS = {"value.converter": JSON_CONVERTER, "value.converter.replace.null.with.default": "true"}
 STRING_CONVERTER = "org.apache.kafka.connect.storage.StringConverter"
 SMALL_JVM = ("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 

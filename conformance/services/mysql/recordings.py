@@ -9,7 +9,7 @@ import events
 import topics
 
 from harness.binlog import Server, source_config
-from harness.connect import JSON_CONVERTER, Worker
+from harness.connect import JAVA_NULLS, JSON_CONVERTER, Worker
 from harness.results import eventually, must
 
 EVENTS = Path(__file__).with_name("events")
@@ -87,7 +87,7 @@ def capture(worker: Worker, database: Server, bootstrap: str) -> dict[str, list[
     for number, (name, settings) in enumerate(CONFIGURATIONS.items()):
         settings = {"database.server.id": str(5400 + number), "snapshot.include.collection.list": rf"shop\.({tables})",
                     "include.query": str(is_mysql and name == "columns").lower(), **settings}
-        worker.put(name, source_config(database, bootstrap, name, settings))
+        worker.put(name, source_config(database, bootstrap, name, JAVA_NULLS | settings))
     eventually(lambda: await_last_table(1), 400, every=0.3)
     database.sql((EVENTS / "changes.sql").read_text(encoding="utf-8"))
     eventually(lambda: await_last_table(2), 300, every=0.3)

@@ -12,7 +12,7 @@ from typing import Any, cast
 
 import topics
 from confluent_kafka import Message
-from harness.connect import Worker
+from harness.connect import JAVA_NULLS, Worker
 from source import source_config
 
 from harness.databases import PostgreSQL
@@ -149,7 +149,7 @@ def capture(worker: Worker, database: PostgreSQL, bootstrap: str) -> dict[str, l
 
     database.sql((EVENTS / "schema.sql").read_text())
     for name, settings in CONFIGURATIONS.items():
-        worker.put(name, source_config(database, name, settings))
+        worker.put(name, source_config(database, name, JAVA_NULLS | settings))
     eventually(await_streaming, 300)
     last_row_lsn = int(database.sql((EVENTS / "changes.sql").read_text())[-1][0])
     eventually(await_ends, 120)

@@ -11,8 +11,7 @@ def source_settings(port: int) -> dict[str, str]:
         "schema.include.list": "public",
         "database.hostname": "127.0.0.1", "database.port": str(port), "database.dbname": "postgres", "database.user": "postgres",
         "database.sslmode": "disable",
-        # The guide asks for these in its text.
-        "value.converter": JSON_CONVERTER, "value.converter.replace.null.with.default": "false",
+        "value.converter": JSON_CONVERTER,
         # This only shortens the wait for the next check of the catalog.
         "status.update.interval.ms": "500"}
 

@@ -17,7 +17,7 @@ Config = dict[str, str]
 Gap = dict[str, Any]
 # A repair writes no deletes to a topic that a transform has renamed, and says so. The migrations of these tables need none.
 RENAMED, MERGED = ("existing", "words"), ("created", "partitioned")
-UNWRAP = {"type": "io.debezium.transforms.ExtractNewRecordState", "delete.tombstone.handling.mode": "tombstone", "replace.null.with.default": "false"}
+UNWRAP = {"type": "io.debezium.transforms.ExtractNewRecordState", "delete.tombstone.handling.mode": "tombstone"}
 
 
 def transforms(**chain: Config) -> Config:
@@ -61,7 +61,7 @@ class Pipeline:
         return f"{self.plan.name}.{table}"
 
     def converters(self) -> Config:
-        options = {".replace.null.with.default": "false"}
+        options: Config = {}
         if self.plan.converter != JSON_CONVERTER:
             guide = properties("converters.md", "allow.incompatible.schemas")
             options = {name.removeprefix("value.converter"): value for name, value in guide.items() if name.startswith("value.converter.")}

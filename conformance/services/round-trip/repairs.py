@@ -324,7 +324,7 @@ def miscounted(schema: CapturedSchema) -> None:
     schema.create("items", 20)
     if schema.is_postgres:
         schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
-    schema.capture(SCHEMALESS | {"value.converter.replace.null.with.default": "false"}, without=("gaps.",))
+    schema.capture(SCHEMALESS, without=("gaps.",))
     schema.eventually(lambda: schema.must_add_up("items"))
 
     schema.sql("UPDATE $.items SET n = 50 WHERE id < 9", "ALTER TABLE $.items ADD c int DEFAULT 1",

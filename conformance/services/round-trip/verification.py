@@ -192,7 +192,7 @@ class Migrations:
         self.database, self.bootstrap, self.registry, self.worker = database, bootstrap, registry, worker
         avro = {f"{part}.converter{name}": value for part in ("key", "value")
                 for name, value in {"": "io.confluent.connect.avro.AvroConverter", ".schema.registry.url": registry}.items()}
-        settings = {**avro, "table.include.list": "app.users"}
+        settings = {**avro, "value.converter.ignore.default.for.nullables": "false", "table.include.list": "app.users"}
         if isinstance(database, PostgreSQL):
             self.source = source_config(database, "migrated", {**settings, "publication.name": "migrated", "publication.autocreate.mode": "filtered"})
         else:
@@ -254,7 +254,7 @@ class Migrations:
         self.database.sql("ALTER TABLE app.users ALTER note SET DEFAULT 'none'; UPDATE app.users SET note = 'set'; UPDATE app.users SET note = NULL WHERE id = 5")
         report = verify(self.worker, "users", "--repair", code=1)
         must('{"id":5}' in [it["key"] for it in report["differences"] if it["columns"] == ["note"]], str(report))
-        must("ignore.default.for.nullables=true" in str(report["notes"]), str(report))
+        must("ignore.default.for.nullables=false" in str(report["notes"]), str(report))
 
     def skipped_event(self) -> None:
         """The converter may not register the table's new schema, and the source tolerates that."""

@@ -55,4 +55,4 @@ pub use settings::{CommonSettings, ConversionFailures};
 pub use signals::{SnapshotQueue, SnapshotRequest};
 pub use snapshot_guard::{LOCK_BACKOFF, SnapshotGuard, SnapshotSession, count_repeated_scan};
 pub use unavailable::UnavailableValue;
-pub use warnings::{list, null_default_warning, unmatched_entries_warning};
+pub use warnings::{list, unmatched_entries_warning};

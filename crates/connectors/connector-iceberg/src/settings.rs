@@ -1,9 +1,9 @@
 //! The sink's settings. Those that Apache's sink also has keep their names and defaults, except the
-//! commit interval.
+//! commit interval and the replacement of nulls.
 
 use std::time::Duration;
 
-use headwater_connect_data::{Properties, Secret, choices, java, settings};
+use headwater_connect_data::{Defaults, Properties, Secret, choices, java, settings};
 use headwater_connector_api::catalog::ADOPTION;
 use headwater_connector_api::provisioning::{
     APPENDS, Column, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, TABLE_COLUMNS,
@@ -128,8 +128,9 @@ settings! {
         evolves: bool = boolean("iceberg.tables.evolve-schema-enabled").default(false);
         /// Whether fields match columns whatever the case of their names is.
         ignores_case: bool = boolean("iceberg.tables.schema-case-insensitive").default(false).low();
-        /// Whether a null is replaced with the default value of its field.
-        uses_defaults: bool = boolean("iceberg.tables.replace-null-with-default").default(true).low();
+        /// Whether a null is replaced with the default value of its field. If it is not set, that
+        /// happens only in a required field.
+        defaults: Defaults = boolean("iceberg.tables.replace-null-with-default").low();
         /// Whether the sink adds the columns _topic, _partition, _offset and _timestamp.
         has_record_columns: bool = boolean(RECORD_COLUMNS).default(false);
         /// Whether a record replaces the row with its key, and a tombstone deletes that row.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value, json};
+use headwater_connect_data::{ConnectError, Defaults, Result, SchemaAndValue, Value, json};
 use headwater_connector_api::{Context, PutContext, SinkRecord, SinkTask, async_trait};
 use headwater_http_client::Retries;
 use headwater_http_client::delivery::{Delivery, Destination, Exchange};
@@ -102,7 +102,7 @@ fn event_json(SinkRecord { record, partition, offset }: &SinkRecord) -> Result<V
         out.extend_from_slice(prefix.as_bytes());
         // Ignore the schema of a null value, because a tombstone may carry a non-optional schema.
         let schema = data.schema.as_ref().filter(|_| !data.value.is_null());
-        let options = json::Options { replace_null_with_default: false, numeric_decimals: false };
+        let options = json::Options { defaults: Defaults::Never, numeric_decimals: false };
         json::write(out, schema, &data.value, options)
     }
     let mut out = Vec::new();

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use headwater_change_events::{gaps, list, null_default_warning, unmatched_entries_warning};
+use headwater_change_events::{gaps, list, unmatched_entries_warning};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::{Context, Problem, now_us};
@@ -117,40 +117,25 @@ async fn column_warnings(
     settings: &Settings,
     server: &Server,
 ) -> Result<Vec<Problem>> {
-    let label_warning = (server.variable("binlog_row_metadata") != "FULL").then(|| {
-"The catalog shows ? for emoji in labels. Without binlog_row_metadata=FULL the stream does too, \
- for".to_owned()
-});
-    let checks = [
-        (
-            "value.converter",
-            "is_nullable = 'YES' AND column_default <> 'NULL'",
-            null_default_warning(&settings.config.properties),
-        ),
-        ("database.hostname", "column_type LIKE '%?%'", label_warning),
-    ];
-
-    let mut warnings = Vec::new();
-    for (setting, condition, message) in checks {
-        let Some(message) = message else { continue };
-
-        let sql = format!(
-            "SELECT table_schema, table_name, column_name FROM information_schema.columns WHERE \
-             {condition}"
-        );
-        let name = |[database, table, column]: [String; 3]| {
-            let id = server.table_id(&database, &table);
-            Some(format!("{id}.{column}"))
-                .filter(|name| settings.captures(&id) && settings.common.columns.accepts(name))
-        };
-        let names: Vec<_> = connection.rows(&sql).await?.into_iter().filter_map(name).collect();
-        warnings.extend(
-            (!names.is_empty())
-                .then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
-        );
+    if server.variable("binlog_row_metadata") == "FULL" {
+        return Ok(Vec::new());
     }
 
-    Ok(warnings)
+    let sql = "SELECT table_schema, table_name, column_name FROM information_schema.columns WHERE \
+               column_type LIKE '%?%'";
+    let name = |[database, table, column]: [String; 3]| {
+        let id = server.table_id(&database, &table);
+        Some(format!("{id}.{column}"))
+            .filter(|name| settings.captures(&id) && settings.common.columns.accepts(name))
+    };
+    let names: Vec<_> = connection.rows(sql).await?.into_iter().filter_map(name).collect();
+
+    let message = format!(
+        "The catalog shows ? for emoji in labels. Without binlog_row_metadata=FULL the stream does \
+         too, for: {}.",
+        list(&names)
+    );
+    Ok(Vec::from_iter((!names.is_empty()).then(|| Problem::warning("database.hostname", message))))
 }
 
 /// The server's variables that prevent change capture, each with the value that it needs.

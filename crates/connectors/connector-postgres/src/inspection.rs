@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_change_events::{list, null_default_warning, unmatched_entries_warning};
+use headwater_change_events::{list, unmatched_entries_warning};
 use headwater_connect_data::Result;
 use headwater_connector_api::Problem;
 use headwater_connector_api::provisioning::OWNER;
@@ -97,9 +97,6 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
 /// Warnings about tables and settings that would produce unexpected change events. Both
 /// configuration validation and the task status show them.
 pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Problem>> {
-    const DEFAULTS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE atthasdef AND \
-                            attgenerated = '' AND NOT attnotnull";
-
     let settings = setup.settings;
     let captured: BTreeMap<_, _> =
         setup.captured().map(|table| (table.id.oid, &table.id)).collect();
@@ -128,13 +125,11 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
         Some(format!("{table}.{column}")).filter(|name| settings.common.columns.accepts(name))
     };
 
-    let null_warning = null_default_warning(&settings.config.properties);
     let mut checks = Vec::from(CHECKS);
     if settings.config.properties.contains_key(OWNER) {
         // SQL knows a source's char(n) columns, and compares them as PostgreSQL does.
         checks.retain(|(_, sql, _)| *sql != PADDED_COLUMNS);
     }
-    checks.extend(null_warning.as_deref().map(|message| ("value.converter", DEFAULTS, message)));
     if settings.streams() {
         let sql = match setup
             .publication

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use headwater_change_events::UnavailableValue;
 use headwater_connect_data::java::literal_text;
 use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{ConnectError, Record, Result, Value, choices};
+use headwater_connect_data::{ConnectError, Defaults, Record, Result, Value, choices};
 use redis::{Cmd, cmd};
 
 use crate::settings::TTL;
@@ -185,7 +185,7 @@ fn bytes(value: &Value) -> Result<Cow<'_, [u8]>> {
                 &mut text,
                 schema,
                 value,
-                Options { numeric_decimals: true, replace_null_with_default: false },
+                Options { numeric_decimals: true, defaults: Defaults::Never },
             )?;
             text.into()
         }

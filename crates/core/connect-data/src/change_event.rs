@@ -43,6 +43,14 @@ pub fn truncated_table(record: &Record) -> Option<String> {
     Some(format!("{}.{}", text("schema").or_else(|| text("db"))?, text("table")?))
 }
 
+/// Whether this is the schema of an event's `source.snapshot`. Debezium's versions allow different
+/// markers between these.
+pub(crate) fn is_snapshot_marker(schema: &Schema) -> bool {
+    let has_markers = |list: &str| list.starts_with("true,") && list.contains(",last,false");
+    schema.name() == Some("io.debezium.data.Enum")
+        && schema.parameter("allowed").is_some_and(has_markers)
+}
+
 /// Whether a field of `parent` holds a user's data. Debezium's own structs do not, and the `before`
 /// of an event has nulls in place of unknown values.
 pub(crate) fn is_data(parent: &Schema, field: &str) -> bool {

@@ -20,6 +20,7 @@
 pub mod change_event;
 mod config;
 pub mod converters;
+mod defaults;
 mod error;
 pub mod java;
 pub mod json;
@@ -37,6 +38,7 @@ pub use config::{
     Config, ConfigDef, ConfigProblem, Declaration, ErrorTolerance, FromSetting, Importance, Named,
     Properties, RawValue, Secret, Setting, SettingType, Support, Validator, Verbatim, declare,
 };
+pub use defaults::Defaults;
 pub use error::{ConnectError, ErrorKind, Result};
 pub use plugin::{Converter, Plugin, Predicate, Transform, Written};
 pub use record::{Header, Record, SchemaAndValue};

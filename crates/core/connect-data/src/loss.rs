@@ -9,9 +9,7 @@ use crate::{Field, Value};
 /// for that. A setting that is given is the user's choice, and its effect is no loss.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// A field's default replaces its null. `setting` is the `NAME=VALUE` that keeps the null.
-    ReplacedNull { field: Arc<str>, setting: Arc<str> },
-    /// A null is read as zero or as the empty string.
+    /// A null is read as zero or as the empty string. `setting` is the `NAME=VALUE` that keeps it.
     NullAsZero { field: Arc<str>, setting: Arc<str> },
     /// A null is read as an empty array or map.
     NullAsEmpty { field: Arc<str> },
@@ -23,14 +21,6 @@ pub enum Loss {
     Truncate { table: String, source_time: String },
 }
 
-impl Loss {
-    /// The loss of a converter that writes defaults in place of the nulls of `value`.
-    pub fn of_replacing_nulls(value: &Value, setting: &str) -> Option<Self> {
-        let field = find_field(value, &is_replaceable_null)?;
-        Some(Self::ReplacedNull { field, setting: setting.into() })
-    }
-}
-
 /// What a transform that reduces change events to their rows makes of a delete event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnwrappedDelete {
@@ -38,18 +28,6 @@ pub enum UnwrappedDelete {
     NullValue,
     /// The event becomes its row, with a field that marks it as deleted.
     MarkedRow,
-}
-
-/// The setting with which Kafka's transforms and its JSON converter keep nulls.
-pub(crate) const REPLACES_NULL: &str = "replace.null.with.default";
-pub(crate) const KEEPING_NULLS: &str = "replace.null.with.default=false";
-
-pub(crate) fn has_default_for_null(field: &Field) -> bool {
-    field.schema.is_optional() && field.schema.default_value().is_some()
-}
-
-pub(crate) fn is_replaceable_null(field: &Field, value: &Value) -> bool {
-    value.is_null() && has_default_for_null(field)
 }
 
 /// The name of the first field, at any depth, that has a user's data and passes `test`.

@@ -18,14 +18,6 @@ pub trait Converter: Send {
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written>;
 
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue>;
-
-    /// Adds what [`Self::serialize`] would lose of `data`.
-    fn report_write_losses(&self, _data: &SchemaAndValue, _losses: &mut Vec<Loss>) {}
-
-    /// What the last call of [`Self::deserialize`] has lost.
-    fn read_loss(&self) -> Option<Loss> {
-        None
-    }
 }
 
 /// A single message transform.
@@ -33,8 +25,7 @@ pub trait Transform: Send {
     /// Transforms a record, or returns `None` to drop it.
     fn apply(&mut self, record: Record) -> Result<Option<Record>>;
 
-    /// Adds what [`Self::apply`] would lose of `record`. `losses` has those of the earlier
-    /// transforms, and a transform that removes a field also removes that field's.
+    /// Adds what [`Self::apply`] would lose of `record`.
     fn report_losses(&self, _record: &Record, _losses: &mut Vec<Loss>) {}
 
     /// `None` unless the transform reduces change events to their rows.

@@ -3,14 +3,14 @@
 
 use std::sync::{Arc, OnceLock};
 
-use crate::{Field, Result, Struct, Value};
+use crate::{Defaults, Field, Result, Struct, Value};
 
 /// A format in which a struct's fields follow each other, with all options that affect their bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Encoding {
-    Json { replace_null_with_default: bool, numeric_decimals: bool },
-    Avro { replace_null_with_default: bool },
+    Json { defaults: Defaults, numeric_decimals: bool },
+    Avro { defaults: Defaults },
 }
 
 /// Makes structs that differ only in some fields. They behave like any other [`Struct`], but cost

@@ -132,18 +132,10 @@ impl TaskConverter {
 
     pub(crate) fn write_losses(&self, data: &SchemaAndValue) -> Vec<Loss> {
         let mut losses = Vec::new();
-        match &self.instance {
-            Instance::Local(converter) => converter.report_write_losses(data, &mut losses),
-            Instance::Registry(converter) => converter.report_write_losses(data, &mut losses),
+        if let Instance::Registry(converter) = &self.instance {
+            converter.report_write_losses(data, &mut losses);
         }
         losses
-    }
-
-    pub(crate) fn read_loss(&self) -> Option<Loss> {
-        match &self.instance {
-            Instance::Local(converter) => converter.read_loss(),
-            Instance::Registry(converter) => converter.read_loss(),
-        }
     }
 
     /// The class, and those of its [`FORMAT_SETTINGS`] that differ from their defaults, such as
@@ -235,16 +227,6 @@ pub(crate) fn create(
     connector: &Properties,
     part: Part,
 ) -> Result<TaskConverter> {
-    create_with(worker, connector, part, &[])
-}
-
-/// Like [`create`], with other defaults for some of the converter's settings.
-pub(crate) fn create_with(
-    worker: &WorkerConfig,
-    connector: &Properties,
-    part: Part,
-    defaults: &[(&str, &str)],
-) -> Result<TaskConverter> {
     let prefix = format!("{}.", part.setting());
     let (name, mut settings) = match connector.get(part.setting()) {
         Some(name) => {
@@ -255,9 +237,6 @@ pub(crate) fn create_with(
         }
         None => (worker.text(part.setting()), worker.settings.with_prefix(&prefix)),
     };
-    for (name, value) in defaults {
-        settings.entry((*name).to_owned()).or_insert_with(|| (*value).to_owned());
-    }
     settings.insert(
         "converter.type".to_owned(),
         part.setting().trim_end_matches(".converter").to_owned(),

@@ -1,10 +1,9 @@
 //! Turns the losses that a task's transforms and value converter report into gauges and warnings. A
-//! change event that is changed or dropped is also a gap, because a copy of its table then differs.
+//! shortened key or a dropped truncate event is a gap, because a copy of its table then differs.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use headwater_connect_data::change_event::is_change_event;
 use headwater_connect_data::loss::Loss;
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConnectError, Record};
@@ -13,7 +12,6 @@ use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
 
 use crate::converters::TaskConverter;
 
-const TRANSFORMED_NULLS: &str = "nulls_replaced_by_transforms";
 const CONVERTED_NULLS: &str = "nulls_replaced_by_converter";
 const LOST_TYPES: &str = "time_types_lost";
 
@@ -22,7 +20,6 @@ const MAX_WARNINGS: usize = 100;
 
 pub(crate) struct LossReporter {
     context: Context,
-    is_sink: bool,
     /// The topics and gauges that have had their warning.
     warned: HashSet<(Arc<str>, &'static str)>,
     /// The topics and kinds that have had the gap of a lasting condition.
@@ -34,16 +31,11 @@ struct Affected {
     topic: Arc<str>,
     /// The offset and partition of a sink's record.
     place: Option<(i64, i32)>,
-    is_change_event: bool,
 }
 
 impl Affected {
     fn of(record: &Record) -> Self {
-        Self {
-            topic: Arc::clone(&record.topic),
-            place: record.offset.zip(record.partition),
-            is_change_event: is_change_event(record),
-        }
+        Self { topic: Arc::clone(&record.topic), place: record.offset.zip(record.partition) }
     }
 
     fn gap(&self, kind: &str, cause: String) -> Gap {
@@ -52,8 +44,8 @@ impl Affected {
 }
 
 impl LossReporter {
-    pub(crate) fn new(context: Context, is_sink: bool) -> Self {
-        Self { context, is_sink, warned: HashSet::new(), reported: HashSet::new() }
+    pub(crate) fn new(context: Context) -> Self {
+        Self { context, warned: HashSet::new(), reported: HashSet::new() }
     }
 
     pub(crate) fn transform(
@@ -68,21 +60,8 @@ impl LossReporter {
             affected.topic = Arc::clone(&record.topic);
         }
 
-        // The gauge counts records, and not their fields.
-        let mut has_null = false;
         for loss in losses {
-            match loss {
-                Loss::ReplacedNull { .. } if std::mem::replace(&mut has_null, true) => {}
-                Loss::ReplacedNull { setting, .. } => {
-                    self.count(TRANSFORMED_NULLS, &affected, || {
-                        format!(
-                            "a transform puts a field's default in place of null. Set {setting}."
-                        )
-                    });
-                    self.report_replaced_nulls(&affected, || format!("Set {setting}"));
-                }
-                other => self.report(other, &affected),
-            }
+            self.report(loss, &affected);
         }
         Ok(transformed)
     }
@@ -94,33 +73,8 @@ impl LossReporter {
         }
     }
 
-    /// Checks the record whose value a sink's converter has read last.
-    pub(crate) fn check_read(&mut self, converter: &TaskConverter, record: &Record) {
-        if let Some(loss) = converter.read_loss() {
-            self.report(loss, &Affected::of(record));
-        }
-    }
-
     fn report(&mut self, loss: Loss, affected: &Affected) {
         match loss {
-            Loss::ReplacedNull { field, setting } => {
-                let is_sink = self.is_sink;
-                let place = if is_sink { "" } else { " on the source and its sinks" };
-                let advice = || format!("Set value.converter and value.converter.{setting}{place}");
-                self.count(CONVERTED_NULLS, affected, || match is_sink {
-                    true => format!(
-                        "the converter reads null in a field such as {field} as the field's \
-                         default. {}.",
-                        advice()
-                    ),
-                    false => format!(
-                        "the converter writes the default of a field such as {field} in place of \
-                         null. {}.",
-                        advice()
-                    ),
-                });
-                self.report_replaced_nulls(affected, advice);
-            }
             Loss::NullAsZero { field, setting } => self.count(CONVERTED_NULLS, affected, || {
                 format!(
                     "null in a field such as {field} is read as zero or the empty string. Set \
@@ -145,31 +99,6 @@ impl LossReporter {
                 self.context.report_gap(dropped_truncate(table, &source_time, affected))
             }
         }
-    }
-
-    fn report_replaced_nulls(&mut self, affected: &Affected, advice: impl FnOnce() -> String) {
-        let topic = &affected.topic;
-        if !affected.is_change_event
-            || !self.reported.insert((Arc::clone(topic), kinds::REPLACED_NULLS))
-        {
-            return;
-        }
-
-        let (advice, connector) = (advice(), self.context.connector_name());
-        let (effect, remedy) = match self.is_sink {
-            true => (
-                format!("The sink gets records of {topic} with"),
-                format!(
-                    "{advice}. To write the rows again, stop the connector and reset its offsets."
-                ),
-            ),
-            false => (
-                format!("Records of {topic} have"),
-                format!("{advice}, and run: headwater connectors verify {connector} --repair"),
-            ),
-        };
-        let cause = format!("{effect} a column's default where the row has NULL.");
-        self.context.report_gap(affected.gap(kinds::REPLACED_NULLS, cause).with_remedy(remedy));
     }
 
     fn report_partial_key(&mut self, affected: &Affected) {
@@ -224,7 +153,7 @@ fn dropped_truncate(table: String, source_time: &str, affected: &Affected) -> Ga
 mod tests {
     use headwater_client::config::properties;
     use headwater_connect_data::{
-        Header, Properties, Schema, SchemaAndValue, SchemaBuilder, Struct, Value, converters,
+        Properties, Schema, SchemaAndValue, SchemaBuilder, Struct, Value, converters,
     };
     use headwater_connector_api::FileAccess;
     use serde_json::json;
@@ -232,7 +161,6 @@ mod tests {
     use super::*;
     use crate::converters::{Class, Part};
 
-    const REPLACES_NULL: &str = "replace.null.with.default";
     const LABELS_OPTIONAL: &str = "optional.for.nullables";
     const WRAPS_OPTIONAL: &str = "wrapper.for.nullables";
 
@@ -252,14 +180,14 @@ mod tests {
             "payload": {"before": unknown, "after": after, "op": "u"},
         });
 
-        let settings = properties([(REPLACES_NULL, "false")]);
+        let settings = Properties::new();
         let converter = converters::find("JsonConverter").expect("a class").create(&settings);
         let value = converter.expect("a converter").deserialize(Some(text.to_string().as_bytes()));
         Record::new("orders", SchemaAndValue::NULL, value.expect("a value"))
     }
 
     fn reporter() -> LossReporter {
-        LossReporter::new(Context::new("shop", 0, FileAccess::Unrestricted), false)
+        LossReporter::new(Context::new("shop", 0, FileAccess::Unrestricted))
     }
 
     fn converter(class: &str, given: &Properties) -> TaskConverter {
@@ -274,11 +202,9 @@ mod tests {
         let null_tier = json!({"tier": null, "note": "a", "day": 1});
         let null_note = json!({"tier": 3, "note": null, "day": 1});
         for (class, given, after, expected) in [
-            ("JsonConverter", None, &null_tier, vec!["replace.null.with.default=false"]),
-            ("JsonConverter", Some(REPLACES_NULL), &null_tier, vec![]),
-            ("JsonConverter", None, &null_note, vec![]),
+            ("JsonConverter", None, &null_tier, vec![]),
             ("StringConverter", None, &null_note, vec![]),
-            ("AvroConverter", None, &null_tier, vec!["ignore.default.for.nullables=true"]),
+            ("AvroConverter", None, &null_tier, vec![]),
             ("ProtobufConverter", None, &null_note, vec!["optional.for.nullables", "such as day"]),
             ("ProtobufConverter", Some(WRAPS_OPTIONAL), &null_note, vec!["such as day"]),
         ] {
@@ -286,14 +212,9 @@ mod tests {
             let mut checked = reporter();
             (0..2).for_each(|_| checked.check_write(&converter(class, &given), &event(after)));
 
-            // A report also lists each open gap as a warning.
-            let gaps = checked.context.open_gaps();
-            let mut report = checked.context.report();
-            report.warnings.retain(|text| gaps.iter().all(|it| !text.starts_with(&it.gap.cause)));
+            let report = checked.context.report();
             assert_eq!(report.warnings.len(), expected.len(), "{class}: {report:?}");
             assert!(report.warnings.iter().zip(&expected).all(|(text, part)| text.contains(part)));
-            let replaces_default = after == &null_tier && !expected.is_empty();
-            assert_eq!(gaps.len(), usize::from(replaces_default));
             assert_eq!(Vec::from_iter(report.gauges.into_values()), vec![2; expected.len()]);
         }
     }
@@ -353,65 +274,5 @@ mod tests {
         assert_eq!(subject, Some(GapSubject::Table("shop.orders".to_owned())));
         assert_eq!(gap(&unwraps, &event(&json!({}))), None);
         assert_eq!(gap(&Properties::new(), &truncate), None);
-    }
-
-    #[test]
-    fn only_a_null_that_a_transform_replaces_in_its_output_is_counted() {
-        for (setting, value, expected) in [
-            ("delete.tombstone.handling.mode", "rewrite", Some(&1)),
-            ("drop.fields.header.name", "drop", Some(&1)),
-            ("add.fields", "op", None),
-        ] {
-            let connector = properties([
-                ("transforms", "unwrap"),
-                ("transforms.unwrap.type", "io.debezium.transforms.ExtractNewRecordState"),
-                (&format!("transforms.unwrap.{setting}"), value),
-            ]);
-            let mut transforms = TransformChain::new(&connector).expect("valid settings");
-            let mut checked = reporter();
-
-            for tier in [json!(3), json!(null), json!(4)] {
-                let mut record = event(&json!({"tier": tier, "note": null, "day": null}));
-                let dropped = SchemaAndValue::schemaless(Value::Array(vec!["day".into()]));
-                record.headers.push(Header::new("drop", dropped));
-
-                checked.transform(&mut transforms, record).expect("a valid record");
-            }
-
-            let report = checked.context.report();
-            let advice = "transforms.unwrap.replace.null.with.default=false";
-            assert_eq!(report.gauges.get(TRANSFORMED_NULLS), expected, "{setting}");
-            assert_eq!(report.warnings.concat().contains(advice), expected.is_some());
-            assert_eq!(checked.context.open_gaps().len(), usize::from(expected.is_some()));
-        }
-    }
-
-    #[test]
-    fn a_removed_field_and_a_chosen_replacement_are_no_loss() {
-        for (setting, value, is_lost) in [
-            ("transforms.last.exclude", "note", true),
-            ("transforms.last.exclude", "tier", false),
-            ("transforms.cast.replace.null.with.default", "true", false),
-        ] {
-            let connector = properties([
-                ("transforms", "unwrap,cast,last"),
-                ("transforms.unwrap.type", "ExtractNewRecordState"),
-                ("transforms.cast.type", "Cast$Value"),
-                ("transforms.cast.spec", "note:string"),
-                ("transforms.last.type", "ReplaceField$Value"),
-                (setting, value),
-            ]);
-            let mut transforms = TransformChain::new(&connector).expect("valid settings");
-            let mut checked = reporter();
-
-            checked
-                .transform(&mut transforms, event(&json!({"tier": null})))
-                .expect("a valid record");
-            assert_eq!(
-                checked.context.open_gaps().len(),
-                usize::from(is_lost),
-                "{setting}={value}"
-            );
-        }
     }
 }

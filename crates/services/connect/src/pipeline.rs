@@ -12,7 +12,7 @@ use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
     ConnectError, ErrorKind, ErrorTolerance, Header, Record, Result, SchemaAndValue, Value, Written,
 };
-use headwater_connector_api::{Context, Plugin};
+use headwater_connector_api::Context;
 use tokio::task::coop::consume_budget;
 
 use crate::config::ConnectorConfig;
@@ -20,10 +20,6 @@ use crate::converters::{self, Part, TaskConverter};
 use crate::encoded::{EncodedRecord, EncodedRecords, Span};
 use crate::losses::LossReporter;
 use crate::settings::WorkerConfig;
-
-/// The settings with which each converter keeps null in a field that has a default.
-const KEEPING_NULLS: [(&str, &str); 2] =
-    [("replace.null.with.default", "false"), ("ignore.default.for.nullables", "true")];
 
 /// A record's processing error, with the failed stage and class for the dead-letter headers.
 pub(crate) struct StageError {
@@ -75,25 +71,7 @@ type StageResult<T> = std::result::Result<T, StageError>;
 
 impl Pipeline {
     pub(crate) fn new(worker: &WorkerConfig, connector: &ConnectorConfig) -> Result<Self> {
-        Self::with_defaults(worker, connector, &[])
-    }
-
-    /// A pipeline whose converters keep null in a field with a default, unless the user has chosen
-    /// otherwise.
-    pub(crate) fn keeping_nulls(
-        worker: &WorkerConfig,
-        connector: &ConnectorConfig,
-    ) -> Result<Self> {
-        Self::with_defaults(worker, connector, &KEEPING_NULLS)
-    }
-
-    fn with_defaults(
-        worker: &WorkerConfig,
-        connector: &ConnectorConfig,
-        defaults: &[(&str, &str)],
-    ) -> Result<Self> {
-        let converter =
-            |part| converters::create_with(worker, connector.properties(), part, defaults);
+        let converter = |part| converters::create(worker, connector.properties(), part);
         Ok(Self {
             transforms: TransformChain::new(connector.properties())?,
             key: converter(Part::Key)?,
@@ -110,10 +88,9 @@ impl Pipeline {
         connector: &ConnectorConfig,
         context: &Context,
     ) -> Result<Self> {
-        let is_sink = matches!(connector.plugin, Plugin::Sink(_));
         let is_tolerant = connector.common.tolerance == ErrorTolerance::All;
         Ok(Self {
-            losses: Some(LossReporter::new(context.clone(), is_sink)),
+            losses: Some(LossReporter::new(context.clone())),
             event_topics: is_tolerant.then(HashSet::new),
             ..Self::new(worker, connector)?
         })
@@ -200,9 +177,6 @@ impl Pipeline {
         (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
         record.timestamp_ms = Some(consumed.timestamp()).filter(|timestamp| *timestamp >= 0);
 
-        if let Some(losses) = &mut self.losses {
-            losses.check_read(&self.value, &record);
-        }
         if let Some(topics) = &mut self.event_topics
             && envelope(&record).is_some()
         {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Weak};
 
-use headwater_connect_data::json::NullWatch;
 use headwater_connect_data::loss::Loss;
 use headwater_connect_data::{
     ConnectError, ErrorKind, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
@@ -13,7 +12,7 @@ use headwater_serdes::{
     SchemaType, Version, topic_subject,
 };
 
-use crate::losses::{LossRules, replaced_null};
+use crate::losses::LossRules;
 use crate::settings::{Options, Selection};
 use crate::{avro, json_schema, protobuf};
 
@@ -37,7 +36,6 @@ pub struct RegistryConverter {
     /// The readers for [`Self::read_back`], whose schemas need not be registered.
     own_readers: SchemaCache<Reader>,
     loss_rules: LossRules,
-    read_loss: Option<Loss>,
 }
 
 struct Readers {
@@ -89,18 +87,12 @@ impl RegistryConverter {
             readers: HashMap::new(),
             own_readers: SchemaCache::default(),
             loss_rules: LossRules::new(format == SchemaType::Protobuf, properties),
-            read_loss: None,
         })
     }
 
     /// Adds what [`Self::serialize`] would lose of `data`.
     pub fn report_write_losses(&self, data: &SchemaAndValue, losses: &mut Vec<Loss>) {
         self.loss_rules.report_write(&data.value, losses);
-    }
-
-    /// What the last call of [`Self::deserialize`] has lost.
-    pub fn read_loss(&self) -> Option<Loss> {
-        self.read_loss.clone()
     }
 
     /// Serializes `data` and appends it to `out`, preceded by its schema id. After an error, `out`
@@ -153,14 +145,14 @@ impl RegistryConverter {
         let schema = data.schema.as_ref();
         if let Some(reader) = schema.and_then(|schema| self.own_readers.get(schema)) {
             self.write(data, &mut bytes)?;
-            return reader.read(&bytes, None);
+            return reader.read(&bytes);
         }
 
         let text = SchemaText::new(self.format, self.schema_text(schema, &self.options)?);
         let own = self.client.resolve(text).await.map_err(failure)?;
         let reader = self.reader(&own, own.codec().map_err(failure)?)?;
         self.write(data, &mut bytes)?;
-        let read = reader.read(&bytes, None);
+        let read = reader.read(&bytes);
         if let Some(schema) = schema {
             self.own_readers.insert(schema, reader);
         }
@@ -304,7 +296,6 @@ impl RegistryConverter {
         bytes: Option<&[u8]>,
         id_header: Option<&[u8]>,
     ) -> Result<SchemaAndValue> {
-        self.read_loss = None;
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         let frame = Frame::read(id_header, bytes).map_err(bad_record)?;
 
@@ -332,15 +323,13 @@ impl RegistryConverter {
             .get(&address)
             .and_then(|readers| readers.by_name.iter().find(|(known, _)| known.as_deref() == name));
         if let Some((_, reader)) = cached {
-            return reader
-                .read(record, self.loss_rules.replaces_nulls.then_some(&mut self.read_loss));
+            return reader.read(record);
         }
 
         let reader = self
             .reader(&registered, &codec)
             .map_err(|error| error.context(format_args!("Schema {}", frame.id)))?;
-        let data =
-            reader.read(record, self.loss_rules.replaces_nulls.then_some(&mut self.read_loss));
+        let data = reader.read(record);
 
         if self.readers.len() >= MAX_CACHED {
             self.readers.clear();
@@ -369,19 +358,11 @@ impl RegistryConverter {
 }
 
 impl Reader {
-    /// Avro and Protobuf replace a null only when they write it, so only JSON can set `loss`.
-    fn read(&self, record: &[u8], loss: Option<&mut Option<Loss>>) -> Result<SchemaAndValue> {
+    fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
         match self {
             Self::Avro(reader) => reader.read(record),
             Self::Protobuf(reader) => reader.read(record),
-            Self::Json(reader) => {
-                let mut field = None;
-                let data = reader.read(record, NullWatch(loss.is_some().then_some(&mut field)));
-                if let Some(loss) = loss {
-                    *loss = field.map(replaced_null);
-                }
-                data
-            }
+            Self::Json(reader) => reader.read(record),
         }
     }
 }

@@ -1,16 +1,11 @@
 //! The data that each format loses with a converter's default settings.
 
-use std::sync::Arc;
-
 use headwater_connect_data::loss::{Loss, find_field};
 use headwater_connect_data::{Field, Properties, SchemaType, Value};
 
-const KEEPING_NULLS: &str = "ignore.default.for.nullables=true";
 const LABELING_OPTIONAL: &str = "optional.for.nullables=true";
 
 pub(crate) struct LossRules {
-    /// Whether a field's default replaces its null, and the user has not chosen that.
-    pub replaces_nulls: bool,
     /// Whether a null scalar is written so that it is read as zero.
     writes_zero: bool,
     /// Protobuf has no null list, and its readers in Connect do not get the names of Debezium's types.
@@ -21,7 +16,6 @@ impl LossRules {
     pub(crate) fn new(is_protobuf: bool, given: &Properties) -> Self {
         let is_default = |name: &str| !given.contains_key(name);
         Self {
-            replaces_nulls: is_default("ignore.default.for.nullables"),
             writes_zero: is_protobuf
                 && is_default("optional.for.nullables")
                 && is_default("wrapper.for.nullables"),
@@ -34,11 +28,7 @@ impl LossRules {
             applies.then(|| find_field(value, &test)).flatten()
         };
 
-        if self.replaces_nulls
-            && let Some(loss) = Loss::of_replacing_nulls(value, KEEPING_NULLS)
-        {
-            losses.push(loss);
-        } else if let Some(field) = find(self.writes_zero, is_null_scalar) {
+        if let Some(field) = find(self.writes_zero, is_null_scalar) {
             losses.push(Loss::NullAsZero { field, setting: LABELING_OPTIONAL.into() });
         } else if let Some(field) = find(self.is_protobuf, is_null_collection) {
             losses.push(Loss::NullAsEmpty { field });
@@ -46,10 +36,6 @@ impl LossRules {
         losses
             .extend(find(self.is_protobuf, is_debezium_time).map(|field| Loss::TimeType { field }));
     }
-}
-
-pub(crate) fn replaced_null(field: Arc<str>) -> Loss {
-    Loss::ReplacedNull { field, setting: KEEPING_NULLS.into() }
 }
 
 /// Kafka's logical types are Protobuf messages, which can be absent.

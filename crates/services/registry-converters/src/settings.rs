@@ -2,7 +2,7 @@
 
 use headwater_connect_data::json::{self, DecimalFormat};
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, Properties, Secret, Setting, choices, settings,
+    ConfigDef, ConfigProblem, Defaults, Properties, Secret, Setting, choices, settings,
 };
 use headwater_serdes::{SchemaType, SubjectNameStrategy};
 
@@ -85,8 +85,9 @@ settings! {
         value_strategy: StrategyClass = class("value.subject.name.strategy")
             .default(StrategyClass::Topic)
             .low();
-        /// Whether a null stays null although its field has a default value.
-        keeps_nulls: bool = boolean("ignore.default.for.nullables").default(false).low();
+        /// Whether a null stays null although its field has a default value. If it is not set,
+        /// the default replaces null only in a required field or a key.
+        keeps_nulls: Option<bool> = boolean("ignore.default.for.nullables").low();
         .define(only("generalized.sum.type.support", false));
         .define(only("key.schema.id.serializer", PREFIX_SERIALIZER));
         .define(only("value.schema.id.serializer", PREFIX_SERIALIZER));
@@ -231,6 +232,7 @@ impl Options {
         let avro = config.avro.unwrap_or_default();
         let protobuf = config.protobuf.unwrap_or_default();
         let json = config.json.unwrap_or_default();
+        let defaults = Defaults::of(config.keeps_nulls.map(|keeps| !keeps));
 
         Ok(Self {
             selection: match config.schema_id {
@@ -247,7 +249,7 @@ impl Options {
             normalizes: config.normalizes,
             allows_incompatible: config.allows_incompatible,
             json: json::Options {
-                replace_null_with_default: !config.keeps_nulls,
+                defaults: if is_key { defaults.or_always() } else { defaults },
                 numeric_decimals: json.decimal_format == Some(DecimalFormat::Numeric),
             },
             scrubs_names: avro.scrubs_names || protobuf.scrubs_names,

@@ -22,14 +22,13 @@ pub(crate) fn out_of_range(schema: &Schema) -> ConnectError {
 }
 
 /// Checks that `value` matches `schema`, and returns the value to serialize. Null becomes the
-/// schema's default if `replace_null_with_default` is set.
+/// schema's default as the options say.
 pub(crate) fn checked<'a>(
     value: &'a Value,
     schema: &'a Schema,
     options: &Options,
 ) -> Result<&'a Value> {
-    let value =
-        if options.json.replace_null_with_default { value.or_default(schema) } else { value };
+    let value = options.json.defaults.resolve(value, schema);
     match value {
         Value::Null if schema.is_optional() => Ok(value),
         Value::Null => Err(ConnectError::data("Found null value for non-optional schema")),

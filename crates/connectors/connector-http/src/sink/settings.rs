@@ -3,7 +3,8 @@
 use headwater_connect_data::java::literal_text;
 use headwater_connect_data::json::{self, Members};
 use headwater_connect_data::{
-    ErrorTolerance, Named, Result, SchemaAndValue, Secret, Value, Verbatim, choices, settings,
+    Defaults, ErrorTolerance, Named, Result, SchemaAndValue, Secret, Value, Verbatim, choices,
+    settings,
 };
 use headwater_connector_api::reporter::ReporterConfig;
 use headwater_connector_api::{Problem, SinkRecord};
@@ -184,7 +185,7 @@ impl Settings {
             return Ok(bytes.to_vec());
         }
         let mut part = Vec::new();
-        let options = json::Options { numeric_decimals: true, replace_null_with_default: false };
+        let options = json::Options { numeric_decimals: true, defaults: Defaults::Never };
         json::write(&mut part, schema.as_ref(), value, options)?;
         Ok(part)
     }

@@ -2,6 +2,7 @@
 //!
 //! It accepts only plain records. `declared.rs` reads the others, and explains what is wrong.
 
+use headwater_connect_data::Defaults;
 use headwater_connector_api::provisioning::Column;
 use headwater_iceberg::datum::Datum;
 use headwater_iceberg::schema::Schema;
@@ -77,8 +78,9 @@ impl<'de> Visitor<'de> for RowVisitor<'_> {
             seen |= 1 << index;
 
             let at = fields[index].1;
-            row[at] =
-                Input::Json(value.get()).convert(&schema.fields[at], false).ok_or_else(unusual)?;
+            row[at] = Input::Json(value.get())
+                .convert(&schema.fields[at], Defaults::Never)
+                .ok_or_else(unusual)?;
             next = index + 1;
         }
         Ok(())

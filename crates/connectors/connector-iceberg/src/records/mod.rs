@@ -421,7 +421,7 @@ impl Mapper {
         }
 
         row[index] =
-            input.convert(field, self.config().uses_defaults).ok_or_else(|| self.misfit(field))?;
+            input.convert(field, self.config().defaults).ok_or_else(|| self.misfit(field))?;
         Ok(())
     }
 

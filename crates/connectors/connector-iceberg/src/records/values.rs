@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use headwater_connect_data::bigdecimal::ToPrimitive as _;
 use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{BigDecimal, Schema, Value, decimal_from_bytes};
+use headwater_connect_data::{BigDecimal, Defaults, Schema, Value, decimal_from_bytes};
 use headwater_iceberg::datum::Datum;
 use headwater_iceberg::schema::{Field, Type};
 use jiff::civil::{DateTime, Time};
@@ -116,10 +116,10 @@ impl<'a> Input<'a> {
     }
 
     /// The same value in the type of `field`; `None` if that cannot hold it.
-    pub(super) fn convert(self, field: &Field, uses_defaults: bool) -> Option<Datum> {
+    pub(super) fn convert(self, field: &Field, defaults: Defaults) -> Option<Datum> {
         let input = match self {
-            Self::Value(value, Some(schema)) if uses_defaults => {
-                Self::Value(value.or_default(schema), Some(schema))
+            Self::Value(value, Some(schema)) => {
+                Self::Value(defaults.resolve(value, schema), Some(schema))
             }
             other => other,
         };
@@ -129,31 +129,26 @@ impl<'a> Input<'a> {
                 return (!field.is_required).then_some(Datum::Null);
             }
             (_, Type::List(element)) => {
-                input.items()?.into_iter().map(|it| it.convert(element, uses_defaults)).collect()
+                input.items()?.into_iter().map(|it| it.convert(element, defaults)).collect()
             }
             (Self::Value(Value::Map(entries), schema), Type::Map(entry)) => {
                 let schemas =
                     [schema.and_then(Schema::key_schema), schema.and_then(Schema::value_schema)];
                 let parts = entries.iter().flat_map(|(key, value)| [(key, 0), (value, 1)]);
                 parts
-                    .map(|(it, at)| Self::Value(it, schemas[at]).convert(&entry[at], uses_defaults))
+                    .map(|(it, at)| Self::Value(it, schemas[at]).convert(&entry[at], defaults))
                     .collect()
             }
             (_, Type::Map(entry)) => {
                 let parts = input.members()?.into_iter().flat_map(|(key, value)| {
-                    [
-                        scalar(&(*key).into(), None, &entry[0].ty),
-                        value.convert(&entry[1], uses_defaults),
-                    ]
+                    [scalar(&(*key).into(), None, &entry[0].ty), value.convert(&entry[1], defaults)]
                 });
                 parts.collect()
             }
             (_, Type::Struct(fields)) => {
                 let members = input.members()?;
                 let value = |it: &Field| {
-                    member(&members, &it.name)
-                        .unwrap_or(Self::Json("null"))
-                        .convert(it, uses_defaults)
+                    member(&members, &it.name).unwrap_or(Self::Json("null")).convert(it, defaults)
                 };
                 fields.iter().map(value).collect()
             }
@@ -232,7 +227,7 @@ fn text(value: &Value, schema: Option<&Schema>) -> Option<String> {
             return None;
         }
         _ => {
-            let options = Options { replace_null_with_default: false, numeric_decimals: true };
+            let options = Options { defaults: Defaults::Never, numeric_decimals: true };
             let mut out = Vec::new();
             json::write(&mut out, schema, value, options).ok()?;
             String::from_utf8(out).ok()?

@@ -186,3 +186,18 @@ async fn appended_rows_fill_several_row_groups_and_files_of_their_partitions() {
     assert!(lake.total("shop.items", "data-files") > 2);
     lake.assert_rows(&records, "after the commit").await;
 }
+
+#[tokio::test]
+async fn a_null_is_written_unless_the_default_is_chosen() {
+    let plan = SchemaBuilder::new(SchemaType::String).optional().default_value("free").build();
+    let chosen = [RECORD_COLUMNS, ("iceberg.tables.replace-null-with-default", "true")];
+    for (settings, stored) in [(&chosen[..1], Value::Null), (&chosen[..], "free".into())] {
+        let lake = Lake::new(settings);
+        let mut task = lake.start().await.expect("a task");
+        let written = record(0, 0, row(&[("plan", plan.clone(), Value::Null)]));
+        commit(&mut *task, &[written]).await.expect("a commit");
+
+        let expected = row(&[("plan", Schema::optional(SchemaType::String), stored)]);
+        lake.assert_rows(&[record(0, 0, expected)], "the plan").await;
+    }
+}

@@ -411,16 +411,6 @@ impl Mapping {
                 },
             );
         }
-
-        // Give the warning about optional fields with defaults for only one table: the task status
-        // holds only a few warnings.
-        if let Some(message) = &settings.null_warning
-            && !context.report().warnings.iter().any(|warning| warning.starts_with(message))
-        {
-            warn(message, |it| {
-                it.field.schema.is_optional() && it.field.schema.default_value().is_some()
-            });
-        }
     }
 
     /// The columns whose NOT NULL constraints schema evolution must remove before `change` can be
@@ -531,10 +521,10 @@ impl Mapping {
     /// Whether [`Self::change`] writes a field's default in place of a null of `row`.
     pub(super) fn replaces_null(&self, row: &Struct, settings: &Settings) -> bool {
         let is_replaced = |Binding { field, .. }: &Binding| {
-            field.schema.default_value().is_some()
+            settings.defaults.replacement(&field.schema).is_some()
                 && matches!(field.origin, Origin::RowField(at) if row.values()[at].is_null())
         };
-        settings.replaces_null && self.columns.iter().any(is_replaced)
+        self.columns.iter().any(is_replaced)
     }
 
     pub(super) fn layout(&self) -> &Layout {
@@ -579,8 +569,9 @@ impl Mapping {
                     &coordinate
                 }
             };
-            let value =
-                if settings.replaces_null { value.or_default(&field.schema) } else { value };
+            let defaults =
+                if field.is_key { settings.defaults.or_always() } else { settings.defaults };
+            let value = defaults.resolve(value, &field.schema);
 
             let refused = |why: &str| {
                 ConnectError::data(format!(

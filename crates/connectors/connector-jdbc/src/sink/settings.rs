@@ -1,7 +1,7 @@
 //! The sink's settings, under Confluent's names and under Debezium's.
 
-use headwater_change_events::{UnavailableValue, null_default_warning};
-use headwater_connect_data::{ConfigDef, Named, Properties, choices, settings};
+use headwater_change_events::UnavailableValue;
+use headwater_connect_data::{ConfigDef, Defaults, Named, Properties, choices, settings};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::{Database, Dialect};
 use jiff::tz::TimeZone;
@@ -129,8 +129,7 @@ settings! {
         /// Whether table and column names keep their case, like quoted identifiers. With never,
         /// they are converted to lower case on PostgreSQL.
         quoting: Quoting = string("quote.sql.identifiers").default("always").low();
-        /// Whether null is written as the default of the field's schema.
-        replaces_null: bool = boolean("replace.null.with.default").default(true).low();
+        defaults: Defaults = Defaults::setting().low();
         .only("date.timezone", "UTC", "dates are never shifted");
         .only("date.calendar.system", "PROLEPTIC_GREGORIAN", "dates are Gregorian");
         .refuse(
@@ -205,10 +204,7 @@ pub(super) struct Settings {
     pub owned: Option<OwnedTable>,
     pub creates_tables: bool,
     pub adds_columns: bool,
-    pub replaces_null: bool,
-    /// The warning that NULL in an optional field may be replaced by the field's default; the
-    /// affected fields are listed after it. Not set if NULL is known to be preserved.
-    pub null_warning: Option<String>,
+    pub defaults: Defaults,
     /// Whether table and column names are converted to the letter case that PostgreSQL gives to
     /// unquoted names. The generated SQL always quotes names.
     folds_names: bool,
@@ -279,10 +275,6 @@ impl Settings {
         let marker = config.placeholder.as_deref().unwrap_or(UNAVAILABLE);
         let is_given = |name: &str| config.connection.properties.contains_key(name);
 
-        let replaces_null = confluent.is_some_and(|it| it.replaces_null);
-        let warning = "Unless replace.null.with.default=false, the sink writes the default in \
-                       place of NULL for";
-
         Self {
             flavor,
             time_zone: time_zone.0.clone(),
@@ -299,11 +291,7 @@ impl Settings {
             owned: None,
             creates_tables: evolves || confluent.is_some_and(|it| it.creates_tables),
             adds_columns: evolves || confluent.is_some_and(|it| it.adds_columns),
-            replaces_null,
-            null_warning: match replaces_null {
-                true => Some(warning.to_owned()),
-                false => null_default_warning(&config.connection.properties),
-            },
+            defaults: confluent.map_or(Defaults::Never, |it| it.defaults),
             folds_names: !quotes && database.dialect() == Dialect::Postgres,
             included_fields: config.included_fields.clone(),
             excluded_fields: debezium.map(|it| it.excluded_fields.clone()).unwrap_or_default(),

@@ -392,7 +392,7 @@ async fn only_statements_about_captured_tables_give_warnings() {
     database.read(&[("table.include.list", "warned.t")], 1).await.expect("a row");
     let warnings = database.context.report().warnings.concat();
     assert!(warnings.contains("partition of warned.t") && !warnings.contains("XA"), "{warnings}");
-    assert!(warnings.contains("in place of NULL for: warned.t.n"), "{warnings}");
+    assert!(!warnings.contains("warned.t.n"), "{warnings}");
 }
 
 #[tokio::test]

@@ -72,7 +72,6 @@ async fn validation_warns_of_surprises_and_changes_nothing() {
     let problems = PostgresConnector.check(&database.properties, &context()).await;
     assert!(problems.iter().all(|problem| problem.is_warning), "{problems:?}");
     let expected = [
-        "NULL for: public.t.state.",
         "stream them: public.t.twice.",
         "publication: public.unpublished.",
         "pg_drop_replication_slot",

@@ -75,26 +75,16 @@ async fn later_constraints_do_not_change_earlier_events() {
 #[ignore = "needs PostgreSQL"]
 async fn unreliable_keys_and_values_are_reported() {
     let schema = format!(
-        "{ITEMS} CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, bits varbit(8), code char(8), at date DEFAULT now());
+        "{ITEMS} CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, bits varbit(8), code char(8));
         ALTER TABLE t REPLICA IDENTITY FULL"
     );
-    let settings = [
-        ("value.converter", "io.confluent.connect.avro.AvroConverter"),
-        ("value.converter.replace.null.with.default", "false"),
-    ];
-    let mut database = Database::create("unreliable", &schema, &settings).await;
+    let mut database = Database::create("unreliable", &schema, &[]).await;
     let mut task = database.start().await;
     database
         .sql("INSERT INTO items VALUES (1, 0, repeat('x', 3000)); UPDATE items SET n = 1")
         .await;
     task.catch_up(&mut database).await;
-    for words in [
-        "deferrable",
-        "public.t.bits",
-        "public.t.code",
-        "ignore.default.for.nullables=true",
-        "placeholder",
-    ] {
+    for words in ["deferrable", "public.t.bits", "public.t.code", "placeholder"] {
         assert!(task.warnings().contains(words), "{words}: {}", task.warnings());
     }
 }

@@ -6,12 +6,12 @@ use bytes::Bytes;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{Result, Schema, SchemaAndValue, Value};
+use headwater_connect_data::{Defaults, Result, Schema, SchemaAndValue, Value};
 
 use super::{Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, unreadable, unwritable};
 
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
-const OPTIONS: Options = Options { replace_null_with_default: false, numeric_decimals: false };
+const OPTIONS: Options = Options { defaults: Defaults::Never, numeric_decimals: false };
 
 pub(super) struct Writer {
     schema: Option<Schema>,

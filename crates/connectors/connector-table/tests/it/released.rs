@@ -22,6 +22,14 @@ mod common;
 
 const RELEASES: &[&str] = &["ec0ba18"];
 
+/// The settings whose default has changed on purpose, each with its present default as a row has
+/// it. `docs/reference/changes.md` has their upgrade steps.
+const CHANGED_DEFAULTS: &[(&str, &str)] = &[
+    ("iceberg.tables.replace-null-with-default", "null"),
+    ("ignore.default.for.nullables", "null"),
+    ("replace.null.with.default", "null"),
+];
+
 /// Sample setting values. The test describes a setting's custom validator by listing which of these
 /// values it accepts.
 const SAMPLES: &[&str] = &[
@@ -148,6 +156,14 @@ fn is_compatible(released: &str, current: &str) -> bool {
     }
 }
 
+fn with_changed_default(released: &str) -> String {
+    let mut cells = Vec::from_iter(released.split('\t'));
+    if let Some((_, default)) = CHANGED_DEFAULTS.iter().find(|(name, _)| *name == cells[0]) {
+        cells[3] = default;
+    }
+    cells.join("\t")
+}
+
 fn changes(recorded: &str, definitions: &BTreeMap<String, ConfigDef>) -> Vec<String> {
     let mut changes = Vec::new();
     for mut lines in recorded.split("\n\n").map(str::lines) {
@@ -159,7 +175,7 @@ fn changes(recorded: &str, definitions: &BTreeMap<String, ConfigDef>) -> Vec<Str
         for released in lines {
             let name = released.split('\t').next().unwrap();
             let current = definition.setting(name).map_or("missing".to_owned(), row);
-            if !is_compatible(released, &current) {
+            if !is_compatible(&with_changed_default(released), &current) {
                 changes.push(format!("{plugin}\n  released: {released}\n  current:  {current}"));
             }
         }

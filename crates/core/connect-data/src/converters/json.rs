@@ -1,12 +1,10 @@
 //! `JsonConverter`, with and without the envelope of `schema` and `payload`.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use crate::json::{self, DecimalFormat, Members, NullWatch, Options};
-use crate::loss::{KEEPING_NULLS, Loss};
+use crate::json::{self, DecimalFormat, Members, Options};
 use crate::{
-    ConfigDef, ConnectError, Converter, ErrorKind, Named, Properties, Result, Schema,
+    ConfigDef, ConnectError, Converter, Defaults, ErrorKind, Properties, Result, Schema,
     SchemaAndValue, SchemaCache, Written, settings,
 };
 
@@ -24,8 +22,7 @@ settings! {
         .group("Serialization");
         /// How decimals are written. Both formats are read.
         decimal_format: DecimalFormat = string("decimal.format").default("BASE64").low();
-        /// Whether a null becomes the default value of its field.
-        replaces_null: Named<bool> = boolean("replace.null.with.default").default(true).low();
+        defaults: Defaults = Defaults::setting().low();
     }
 }
 
@@ -34,14 +31,17 @@ pub(super) fn config_def() -> ConfigDef {
 }
 
 pub(super) fn create(properties: &Properties) -> Result<Box<dyn Converter>> {
-    let config = JsonConfig::declaration().parse(properties)?;
+    let mut config = JsonConfig::declaration().parse(properties)?;
+    if properties.get("converter.type").is_some_and(|it| it == "key") {
+        config.defaults = config.defaults.or_always();
+    }
     config.converter()
 }
 
 impl JsonConfig {
     pub(super) fn converter(&self) -> Result<Box<dyn Converter>> {
         let options = Options {
-            replace_null_with_default: *self.replaces_null,
+            defaults: self.defaults,
             numeric_decimals: self.decimal_format == DecimalFormat::Numeric,
         };
         let fixed_schema =
@@ -60,8 +60,6 @@ impl JsonConfig {
             parsed: BTreeMap::new(),
             parsed_bytes: 0,
             last: None,
-            loses_nulls: !self.replaces_null.is_set,
-            replaced_null: None,
         }))
     }
 }
@@ -79,20 +77,15 @@ struct JsonConverter {
     /// The schema makes up most of a record, and comparing its text is far cheaper than parsing it
     /// again.
     last: Option<(String, Option<Schema>)>,
-    /// Whether nulls are replaced by default, and not by the user's choice.
-    loses_nulls: bool,
-    /// A field of the last record that was read as its default.
-    replaced_null: Option<Arc<str>>,
 }
 
 impl JsonConverter {
-    fn read(&mut self, text: &str, schema: Option<Schema>) -> Result<SchemaAndValue> {
-        let watch = NullWatch(self.loses_nulls.then_some(&mut self.replaced_null));
-        let value = json::read_watching(text, schema.as_ref(), self.options, watch)?;
+    fn read(&self, text: &str, schema: Option<Schema>) -> Result<SchemaAndValue> {
+        let value = json::read(text, schema.as_ref(), self.options)?;
         Ok(SchemaAndValue { value, schema })
     }
 
-    fn read_with_last_schema(&mut self, bytes: &[u8]) -> Option<SchemaAndValue> {
+    fn read_with_last_schema(&self, bytes: &[u8]) -> Option<SchemaAndValue> {
         let (start, schema) = self.last.as_ref()?;
         let payload = bytes.strip_prefix(start.as_bytes())?.strip_suffix(b"}")?;
         self.read(str::from_utf8(payload).ok()?, schema.clone()).ok()
@@ -153,19 +146,7 @@ impl Converter for JsonConverter {
         Ok(Written::Bytes)
     }
 
-    fn report_write_losses(&self, data: &SchemaAndValue, losses: &mut Vec<Loss>) {
-        if self.loses_nulls {
-            losses.extend(Loss::of_replacing_nulls(&data.value, KEEPING_NULLS));
-        }
-    }
-
-    fn read_loss(&self) -> Option<Loss> {
-        let field = self.replaced_null.clone()?;
-        Some(Loss::ReplacedNull { field, setting: KEEPING_NULLS.into() })
-    }
-
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue> {
-        self.replaced_null = None;
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         if let Some(data) = self.read_with_last_schema(bytes) {
             return Ok(data);

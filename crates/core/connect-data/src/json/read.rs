@@ -10,29 +10,17 @@ use serde::de::{
 };
 use serde_json::value::RawValue;
 
-use super::{NullWatch, Options};
+use super::Options;
 use crate::java::{parse_decimal, parse_float};
 use crate::value::DAY_MS;
-use crate::{
-    ConnectError, Field, Logical, Result, Schema, SchemaType, Struct, Value, decimal_from_bytes,
-};
+use crate::{ConnectError, Logical, Result, Schema, SchemaType, Struct, Value, decimal_from_bytes};
 
 /// Parses JSON into a Connect value. Without a schema, an object becomes a map, an integer an
 /// `Int64`, and any other number a `Float64`. With a schema, unknown members are ignored, and a
 /// value of the wrong type is an error.
 pub fn read(text: &str, schema: Option<&Schema>, options: Options) -> Result<Value> {
-    read_watching(text, schema, options, NullWatch::default())
-}
-
-/// Like [`read`], and notes the nulls for `watch`.
-pub fn read_watching(
-    text: &str,
-    schema: Option<&Schema>,
-    options: Options,
-    watch: NullWatch<'_>,
-) -> Result<Value> {
     let mut parser = serde_json::Deserializer::from_str(text);
-    let value = Reader { schema, options, watch }.deserialize(&mut parser);
+    let value = Reader { schema, options }.deserialize(&mut parser);
     value.and_then(|value| parser.end().map(|()| value)).map_err(invalid)
 }
 
@@ -92,17 +80,11 @@ impl<'de> Visitor<'de> for Members<'de> {
 struct Reader<'a> {
     schema: Option<&'a Schema>,
     options: Options,
-    watch: NullWatch<'a>,
 }
 
 impl<'a> Reader<'a> {
-    fn with(&mut self, schema: Option<&'a Schema>) -> Reader<'_> {
-        Reader { schema, options: self.options, watch: self.watch.reborrow() }
-    }
-
-    /// Reads the key of a map's entry.
-    fn of_key(schema: Option<&'a Schema>, options: Options) -> Self {
-        Self { schema, options, watch: NullWatch::default() }
+    fn with(&self, schema: Option<&'a Schema>) -> Self {
+        Self { schema, options: self.options }
     }
 
     /// The schema's type, or `default` if there is no schema.
@@ -112,8 +94,8 @@ impl<'a> Reader<'a> {
 
     fn null<E: de::Error>(&self, name: &str) -> Result<Value, E> {
         let Some(schema) = self.schema else { return Ok(Value::Null) };
-        match schema.default_value() {
-            Some(default) if self.options.replace_null_with_default => Ok(default.clone()),
+        match self.options.defaults.replacement(schema) {
+            Some(default) => Ok(default.clone()),
             _ if schema.is_optional() => Ok(Value::Null),
             _ => Err(E::custom(format_args!(
                 "Invalid null value for required {} field {name}",
@@ -154,24 +136,23 @@ impl<'a> Reader<'a> {
     }
 
     fn structure<'de, A: MapAccess<'de>>(
-        mut self,
+        self,
         schema: &'a Schema,
         mut members: A,
     ) -> Result<Value, A::Error> {
-        let mut value = Struct::new(schema.clone());
+        let of_absent = self.options.defaults.or_always();
+        let absent = schema.fields().iter().map(|it| of_absent.replacement(&it.schema).cloned());
+        let mut value =
+            Struct::from_values(schema.clone(), absent.map(Option::unwrap_or_default).collect());
+
         let mut expected = 0;
         while let Some(index) = members.next_key_seed(FieldIndex { schema, expected })? {
             let Some(index) = index else {
                 members.next_value::<IgnoredAny>()?;
                 continue;
             };
-            let field = &schema.fields()[index];
-            let watch = self.watch.within(schema, field);
-            let reader = Reader { schema: Some(&field.schema), options: self.options, watch };
-            value.values_mut()[index] = match reader.watch.covers(field) {
-                true => members.next_value_seed(WatchedField(reader, field))?,
-                false => members.next_value_seed(reader)?,
-            };
+            let reader = self.with(Some(&schema.fields()[index].schema));
+            value.values_mut()[index] = members.next_value_seed(reader)?;
             expected = index + 1;
         }
         for (field, value) in
@@ -266,7 +247,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
         }
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(mut self, mut items: A) -> Result<Value, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
         let keys = self.schema.and_then(Schema::key_schema);
         let values = self.schema.and_then(Schema::value_schema);
         match self.schema_type(SchemaType::Array) {
@@ -277,12 +258,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
             }
             SchemaType::Map if keys.is_none_or(|keys| keys.schema_type() != SchemaType::String) => {
                 let pairs = std::iter::from_fn(|| {
-                    items
-                        .next_element_seed(Pair(
-                            Reader::of_key(keys, self.options),
-                            self.with(values),
-                        ))
-                        .transpose()
+                    items.next_element_seed(Pair(self.with(keys), self.with(values))).transpose()
                 });
                 pairs.collect::<Result<_, _>>().map(Value::map)
             }
@@ -290,7 +266,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
         }
     }
 
-    fn visit_map<A: MapAccess<'de>>(mut self, mut members: A) -> Result<Value, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Value, A::Error> {
         let keys = self.schema.and_then(Schema::key_schema);
         let values = self.schema.and_then(Schema::value_schema);
         match (self.schema, self.schema_type(SchemaType::Map)) {
@@ -299,42 +275,12 @@ impl<'de> Visitor<'de> for Reader<'_> {
                 if keys.is_none_or(|it| it.schema_type() == SchemaType::String) =>
             {
                 let entries = std::iter::from_fn(|| {
-                    members
-                        .next_entry_seed(Reader::of_key(keys, self.options), self.with(values))
-                        .transpose()
+                    members.next_entry_seed(self.with(keys), self.with(values)).transpose()
                 });
                 entries.collect::<Result<_, _>>().map(Value::map)
             }
             _ => Err(self.unexpected("an object")),
         }
-    }
-}
-
-/// Reads the member of a field that has a default, and notes a null.
-struct WatchedField<'a>(Reader<'a>, &'a Field);
-
-impl<'de> DeserializeSeed<'de> for WatchedField<'_> {
-    type Value = Value;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
-        deserializer.deserialize_option(self)
-    }
-}
-
-impl<'de> Visitor<'de> for WatchedField<'_> {
-    type Value = Value;
-
-    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.expecting(formatter)
-    }
-
-    fn visit_none<E: de::Error>(mut self) -> Result<Value, E> {
-        self.0.watch.note_null(self.1);
-        self.0.null(&self.1.name)
-    }
-
-    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
-        self.0.deserialize(deserializer)
     }
 }
 

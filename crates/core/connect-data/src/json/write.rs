@@ -62,10 +62,8 @@ pub fn write(
 }
 
 fn write_null(out: &mut Vec<u8>, schema: &Schema, options: Options) -> Result<()> {
-    match schema.default_value() {
-        Some(default) if options.replace_null_with_default => {
-            write(out, Some(schema), default, options)
-        }
+    match options.defaults.replacement(schema) {
+        Some(default) => write(out, Some(schema), default, options),
         _ if schema.is_optional() => {
             out.extend_from_slice(b"null");
             Ok(())
@@ -105,8 +103,8 @@ fn write_struct(
         )));
     }
 
-    let Options { replace_null_with_default, numeric_decimals } = options;
-    let encoding = Encoding::Json { replace_null_with_default, numeric_decimals };
+    let Options { defaults, numeric_decimals } = options;
+    let encoding = Encoding::Json { defaults, numeric_decimals };
     let has_plain_names = value.schema().has_plain_field_names();
 
     out.push(b'{');

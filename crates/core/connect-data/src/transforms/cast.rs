@@ -105,10 +105,6 @@ impl Configurable for Cast {
 }
 
 impl PartTransform for Cast {
-    fn defaults(&self) -> Defaults {
-        self.defaults
-    }
-
     fn apply(&mut self, data: SchemaAndValue, _: &mut Record) -> Result<SchemaAndValue> {
         if data.value.is_null() {
             return Ok(data);

@@ -1,8 +1,6 @@
 //! The transforms of one connector, with their predicates.
 
-use std::sync::Arc;
-
-use crate::loss::{KEEPING_NULLS, Loss, REPLACES_NULL, UnwrappedDelete};
+use crate::loss::{Loss, UnwrappedDelete};
 use crate::{
     Config, ConfigDef, ConfigProblem, ConnectError, Named, Plugin, Predicate, Properties, Record,
     Result, Transform, parsed_by, predicates, settings,
@@ -20,8 +18,6 @@ struct Stage {
     transform: Box<dyn Transform>,
     predicate: Option<Box<dyn Predicate>>,
     negate: bool,
-    /// The full setting with which the transform keeps nulls; `None` if the user has chosen.
-    keeping_nulls: Option<Arc<str>>,
 }
 
 settings! {
@@ -149,7 +145,7 @@ impl TransformChain {
                 continue;
             }
             if let Some(losses) = &mut losses {
-                stage.report_losses(&record, losses);
+                stage.transform.report_losses(&record, losses);
             }
             match stage.transform.apply(record).map_err(|error| (stage.class, error))? {
                 Some(transformed) => record = transformed,
@@ -186,22 +182,7 @@ impl Stage {
             None => None,
         };
         let transform = plugin.create(&config.with_prefix(&prefix))?;
-        let has_chosen = config.originals().contains_key(&format!("{prefix}{REPLACES_NULL}"));
-        let keeping_nulls = (!has_chosen).then(|| format!("{prefix}{KEEPING_NULLS}").into());
-        Ok(Self { class: plugin.class, transform, predicate, negate: *negate, keeping_nulls })
-    }
-
-    /// A transform knows neither its alias nor whether its setting was given.
-    fn report_losses(&self, record: &Record, losses: &mut Vec<Loss>) {
-        self.transform.report_losses(record, losses);
-        losses.retain_mut(|loss| match loss {
-            Loss::ReplacedNull { setting, .. } if **setting == *KEEPING_NULLS => {
-                let Some(full) = &self.keeping_nulls else { return false };
-                *setting = Arc::clone(full);
-                true
-            }
-            _ => true,
-        });
+        Ok(Self { class: plugin.class, transform, predicate, negate: *negate })
     }
 }
 

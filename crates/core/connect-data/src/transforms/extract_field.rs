@@ -73,10 +73,6 @@ fn parse_path(text: &str) -> Result<Vec<String>> {
 }
 
 impl PartTransform for ExtractField {
-    fn defaults(&self) -> Defaults {
-        self.defaults
-    }
-
     fn removes(&self, field: &Arc<str>) -> bool {
         *self.path[0] != **field
     }
@@ -93,8 +89,11 @@ impl PartTransform for ExtractField {
             if !value.is_null() {
                 let mut fields = require_struct(value, PURPOSE)?;
                 let index = fields.schema().field_index(name);
-                let defaults =
-                    if depth + 1 == self.path.len() { self.defaults } else { Defaults(true) };
+                // Java's setting applies only to the last field of a path.
+                let defaults = match self.defaults {
+                    Defaults::Never if depth + 1 < self.path.len() => Defaults::Always,
+                    defaults => defaults,
+                };
                 value = defaults.apply(
                     index.map_or(Value::Null, |index| {
                         std::mem::take(&mut fields.values_mut()[index])

@@ -2,12 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::change_event::is_data;
-use crate::loss::{KEEPING_NULLS, Loss, REPLACES_NULL, is_replaceable_null};
-use crate::{
-    ConfigProblem, ConnectError, FromSetting, RawValue, Result, Schema, SchemaBuilder, Setting,
-    Struct, Value, choices,
-};
+pub(super) use crate::Defaults;
+use crate::{ConnectError, Result, Schema, SchemaBuilder, Struct, Value, choices};
 
 choices! {
     /// Whether a transform between fields and headers removes the original.
@@ -17,47 +13,13 @@ choices! {
     }
 }
 
-/// Whether a null field is read as its default value.
-#[derive(Clone, Copy)]
-pub(super) struct Defaults(pub bool);
-
-impl FromSetting for Defaults {
-    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
-        bool::parse(value).map(Self)
-    }
-}
-
 impl Defaults {
-    pub fn setting() -> Setting {
-        Setting::boolean(REPLACES_NULL)
-            .default(true)
-            .doc("Whether a null becomes the default value of its field.")
-    }
-
-    pub fn apply(self, value: Value, schema: &Schema) -> Value {
-        if self.0 && value.is_null() {
-            schema.default_value().cloned().unwrap_or_default()
-        } else {
-            value
-        }
-    }
-
-    /// Adds a loss for each null that [`Self::values`] replaces.
-    pub fn report(self, value: &Struct, losses: &mut Vec<Loss>) {
-        for (field, _) in
-            value.iter().filter(|(field, it)| self.0 && is_replaceable_null(field, it))
-        {
-            if is_data(value.schema(), &field.name) {
-                losses.push(Loss::ReplacedNull {
-                    field: Arc::clone(&field.name),
-                    setting: KEEPING_NULLS.into(),
-                });
-            }
-        }
+    pub(super) fn apply(self, value: Value, schema: &Schema) -> Value {
+        if value.is_null() { self.replacement(schema).cloned().unwrap_or_default() } else { value }
     }
 
     /// The values of all fields.
-    pub fn values(self, value: Struct) -> Vec<Value> {
+    pub(super) fn values(self, value: Struct) -> Vec<Value> {
         let schema = value.schema().clone();
         value
             .into_values()
@@ -68,17 +30,12 @@ impl Defaults {
     }
 
     /// A copy of one field, with its schema.
-    pub fn field(self, value: &Struct, name: &str) -> Result<(Schema, Value)> {
+    pub(super) fn field(self, value: &Struct, name: &str) -> Result<(Schema, Value)> {
         let index = value.schema().field_index(name).ok_or_else(|| unknown_field(name))?;
         let schema = value.schema().fields()[index].schema.clone();
         let value = self.apply(value.values()[index].clone(), &schema);
         Ok((schema, value))
     }
-}
-
-/// Removes the losses of the fields that are not in a transform's output.
-pub(super) fn withdraw_losses(losses: &mut Vec<Loss>, is_removed: impl Fn(&Arc<str>) -> bool) {
-    losses.retain(|it| !matches!(it, Loss::ReplacedNull { field, .. } if is_removed(field)));
 }
 
 pub(super) fn unknown_field(name: &str) -> ConnectError {

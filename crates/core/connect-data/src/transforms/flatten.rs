@@ -11,6 +11,7 @@ const PURPOSE: &str = "flattening";
 
 pub(super) struct Flatten {
     delimiter: Delimiter,
+    defaults: Defaults,
     schemas: SchemaCache<Schema>,
 }
 
@@ -21,6 +22,7 @@ settings! {
         /// The delimiter with which the names of nested fields are joined into one flattened field
         /// name.
         delimiter: String = string("delimiter").default(".");
+        defaults: Defaults = Defaults::setting();
     }
 }
 
@@ -30,8 +32,9 @@ impl Configurable for Flatten {
     }
 
     fn new(properties: &Properties) -> Result<Self> {
-        let config = FlattenConfig::declaration().parse(properties)?;
-        Ok(Self { delimiter: Delimiter(config.delimiter), schemas: SchemaCache::default() })
+        let FlattenConfig { delimiter, defaults } =
+            FlattenConfig::declaration().parse(properties)?;
+        Ok(Self { delimiter: Delimiter(delimiter), defaults, schemas: SchemaCache::default() })
     }
 }
 
@@ -59,7 +62,7 @@ impl PartTransform for Flatten {
             struct_like(&nested).fields(fields).try_build()
         })?;
         let mut values = Vec::with_capacity(schema.fields().len());
-        flatten_values(&nested, original.into(), &mut values)?;
+        flatten_values(&nested, original.into(), self.defaults, &mut values)?;
         Ok(Struct::from_values(schema.clone(), values).into())
     }
 }
@@ -121,8 +124,13 @@ impl Delimiter {
 
 /// Appends the values of a struct's fields to `flat`, recursing into nested structs. A null struct
 /// yields a null for each of its fields.
-fn flatten_values(schema: &Schema, value: Value, flat: &mut Vec<Value>) -> Result<()> {
-    let defaults = Defaults(!value.is_null());
+fn flatten_values(
+    schema: &Schema,
+    value: Value,
+    defaults: Defaults,
+    flat: &mut Vec<Value>,
+) -> Result<()> {
+    let defaults = if value.is_null() { Defaults::Never } else { defaults };
     let values = match value {
         Value::Null => vec![Value::Null; schema.fields().len()],
         Value::Struct(value) if value.has_fields_of(schema) => value.into_values(),
@@ -130,7 +138,7 @@ fn flatten_values(schema: &Schema, value: Value, flat: &mut Vec<Value>) -> Resul
     };
     for (field, value) in schema.fields().iter().zip(values) {
         match field.schema.schema_type() {
-            SchemaType::Struct => flatten_values(&field.schema, value, flat)?,
+            SchemaType::Struct => flatten_values(&field.schema, value, defaults, flat)?,
             _ => flat.push(defaults.apply(value, &field.schema)),
         }
     }

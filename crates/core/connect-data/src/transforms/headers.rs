@@ -108,10 +108,6 @@ impl Configurable for HeaderFrom {
 }
 
 impl PartTransform for HeaderFrom {
-    fn defaults(&self) -> Defaults {
-        Defaults(self.moves && self.defaults.0)
-    }
-
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue> {
         let purpose = if self.moves { "header move" } else { "header copy" };
         let pairs = self.fields.iter().zip(&self.headers);

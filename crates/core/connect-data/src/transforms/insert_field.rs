@@ -115,10 +115,6 @@ impl InsertField {
 }
 
 impl PartTransform for InsertField {
-    fn defaults(&self) -> Defaults {
-        self.defaults
-    }
-
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue> {
         if data.value.is_null() {
             return Ok(data);

@@ -91,10 +91,6 @@ impl MaskField {
 }
 
 impl PartTransform for MaskField {
-    fn defaults(&self) -> Defaults {
-        self.defaults
-    }
-
     fn apply(&mut self, data: SchemaAndValue, _: &mut Record) -> Result<SchemaAndValue> {
         if data.value.is_null() {
             return Ok(data);

@@ -23,8 +23,7 @@ use std::sync::Arc;
 
 use crate::change_event::primary_key;
 use crate::loss::Loss;
-use crate::{ConfigDef, Plugin, Properties, Record, Result, SchemaAndValue, Transform};
-use fields::{Defaults, withdraw_losses};
+use crate::{ConfigDef, Defaults, Plugin, Properties, Record, Result, SchemaAndValue, Transform};
 
 /// A transform's settings and constructor.
 trait Configurable: Sized + Send + 'static {
@@ -38,11 +37,6 @@ trait Configurable: Sized + Send + 'static {
 trait PartTransform: Configurable {
     /// Transforms `data`, the key or value that has been taken out of `record`.
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue>;
-
-    /// Whether the transform's settings replace the nulls of a struct's fields.
-    fn defaults(&self) -> Defaults {
-        Defaults(false)
-    }
 
     /// Whether the output lacks this field of a struct.
     fn removes(&self, _field: &Arc<str>) -> bool {
@@ -74,9 +68,6 @@ impl<T: PartTransform> Transform for OnPart<T> {
             let columns = primary_key(record).map_or(&[][..], |key| key.schema().fields());
             let is_shortened = columns.iter().any(|it| self.transform.removes(&it.name));
             losses.extend(is_shortened.then_some(Loss::KeyColumn));
-        } else if let Some(value) = record.value.value.as_struct() {
-            self.transform.defaults().report(value, losses);
-            withdraw_losses(losses, |it| value.get(it).is_some() && self.transform.removes(it));
         }
     }
 }
@@ -93,7 +84,12 @@ const fn on_key<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform> 
     Plugin {
         class,
         config_def: T::config_def,
-        create: |properties| Ok(Box::new(OnPart { transform: T::new(properties)?, is_key: true })),
+        create: |properties| {
+            // A row must keep its key, so a null in it becomes the default, as in Java.
+            let mut properties = properties.clone();
+            properties.entry(Defaults::SETTING.to_owned()).or_insert_with(|| "true".to_owned());
+            Ok(Box::new(OnPart { transform: T::new(&properties)?, is_key: true }))
+        },
     }
 }
 

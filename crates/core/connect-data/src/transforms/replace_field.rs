@@ -80,10 +80,6 @@ impl Configurable for ReplaceField {
 }
 
 impl PartTransform for ReplaceField {
-    fn defaults(&self) -> Defaults {
-        self.defaults
-    }
-
     fn removes(&self, field: &Arc<str>) -> bool {
         self.selection.new_name(field).is_none()
     }

@@ -40,10 +40,6 @@ impl Configurable for SetSchemaMetadata {
 }
 
 impl PartTransform for SetSchemaMetadata {
-    fn defaults(&self) -> Defaults {
-        self.defaults
-    }
-
     fn apply(&mut self, data: SchemaAndValue, _: &mut Record) -> Result<SchemaAndValue> {
         let original = match data.schema {
             Some(schema) => schema,

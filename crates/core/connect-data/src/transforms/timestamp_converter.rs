@@ -151,10 +151,6 @@ impl Conversion {
 }
 
 impl PartTransform for TimestampConverter {
-    fn defaults(&self) -> Defaults {
-        self.defaults
-    }
-
     fn apply(&mut self, data: SchemaAndValue, _: &mut Record) -> Result<SchemaAndValue> {
         let conversion = &self.conversion;
         let derive = |original: &Schema| {

@@ -33,7 +33,7 @@ impl Configurable for ValueToKey {
     fn new(properties: &Properties) -> Result<Self> {
         let ValueToKeyConfig { fields, defaults } =
             ValueToKeyConfig::declaration().parse(properties)?;
-        Ok(Self { fields, defaults, schemas: SchemaCache::default() })
+        Ok(Self { fields, defaults: defaults.or_always(), schemas: SchemaCache::default() })
     }
 }
 

@@ -8,7 +8,7 @@ use crate::recorded::Interpreter;
 
 /// Runs test script commands in a new interpreter, and returns the last command's output or error
 /// message.
-fn last(commands: &[&str]) -> String {
+pub fn last(commands: &[&str]) -> String {
     let mut interpreter = Interpreter::default();
     let results: Vec<_> = commands.iter().map(|command| interpreter.run(command)).collect();
     results.last().unwrap().clone().map_or_else(|error| error.to_string(), |lines| lines.join("\n"))

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod differences;
+mod nulls;
 mod recorded;
 mod seeded;
 mod settings;

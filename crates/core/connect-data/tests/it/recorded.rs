@@ -14,14 +14,16 @@ use std::path::Path;
 
 use headwater_connect_data::json::{self, Options};
 use headwater_connect_data::{
-    Converter, Header, Predicate, Properties, Record, Result, Schema, SchemaAndValue, SchemaType,
-    Transform, Value, Written, converters, predicates, transforms,
+    Converter, Defaults, Header, Predicate, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaType, Transform, Value, Written, converters, predicates, transforms,
 };
 use headwater_testkit::script::{self, Format};
 
 #[derive(Default)]
 pub struct Interpreter {
     macros: Vec<(String, String)>,
+    /// The settings that a converter or a transform has unless its command names them.
+    presets: Properties,
     converter: Option<Box<dyn Converter>>,
     transform: Option<Box<dyn Transform>>,
     predicate: Option<Box<dyn Predicate>>,
@@ -40,7 +42,7 @@ pub fn settings(text: &str) -> Properties {
 }
 
 fn data(text: &str) -> SchemaAndValue {
-    let options = Options { replace_null_with_default: false, ..Options::default() };
+    let options = Options { defaults: Defaults::Never, ..Options::default() };
     let (schema, payload) = text.split_once(" => ").unwrap_or(("null", text));
     let schema = json::read_schema(schema, options).expect(text);
     SchemaAndValue { value: json::read(payload, schema.as_ref(), options).expect(text), schema }
@@ -67,6 +69,8 @@ impl Interpreter {
             self.macros.iter().fold(line.to_owned(), |line, (name, text)| line.replace(name, text));
         let (command, argument) = split(&line, " ");
         let (name, rest) = split(argument, " ");
+        let configured =
+            Properties::from_iter(self.presets.clone().into_iter().chain(settings(rest)));
 
         match command {
             "let" => self.macros.push((format!("@{name}@"), rest.to_owned())),
@@ -75,14 +79,14 @@ impl Interpreter {
                     converters::find_header(name)
                         .or(converters::find(name))
                         .expect(name)
-                        .create(&settings(rest))?,
+                        .create(&configured)?,
                 )
             }
             "transform" => {
-                self.transform = Some(transforms::find(name).expect(name).create(&settings(rest))?)
+                self.transform = Some(transforms::find(name).expect(name).create(&configured)?)
             }
             "predicate" => {
-                self.predicate = Some(predicates::find(name).expect(name).create(&settings(rest))?)
+                self.predicate = Some(predicates::find(name).expect(name).create(&configured)?)
             }
             "write" => {
                 let mut bytes = Vec::new();
@@ -232,7 +236,9 @@ fn unescape(text: &str) -> Option<Vec<u8>> {
 }
 
 fn replay(name: &str) {
-    let mut interpreter = Interpreter::default();
+    // This is Java's default, with which the output was recorded.
+    let presets = settings("replace.null.with.default=true");
+    let mut interpreter = Interpreter { presets, ..Interpreter::default() };
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
     script::check_recording(&path, Format::Prompt, |line| {
         interpreter.run(line).unwrap_or_else(|_| vec!["error".to_owned()])

@@ -3,7 +3,7 @@
 use std::sync::mpsc::channel;
 
 use headwater_connect_data::{
-    Encoding, Field, Result, Schema, SchemaBuilder, Struct, StructTemplate, Value, json,
+    Defaults, Encoding, Field, Result, Schema, SchemaBuilder, Struct, StructTemplate, Value, json,
 };
 use headwater_testkit::{Random, seeds};
 
@@ -54,7 +54,8 @@ fn a_struct_from_a_template_has_the_same_values_bytes_and_errors() {
             }
             let filled = template.fill(values);
             let options = json::Options {
-                replace_null_with_default: random.one_in(2),
+                defaults: [Defaults::Always, Defaults::Never, Defaults::IfRequired]
+                    [random.below(3)],
                 numeric_decimals: random.one_in(4),
             };
 
@@ -81,7 +82,7 @@ fn constant_fields_are_encoded_once() {
     let fields = ["a", "b", "c"].map(|name| Field { name: name.into(), schema: Schema::string() });
     let schema = SchemaBuilder::structure().fields(fields).build();
     let template = StructTemplate::new(Struct::new(schema), &["b"]);
-    let encoding = Encoding::Avro { replace_null_with_default: true };
+    let encoding = Encoding::Avro { defaults: Defaults::Always };
 
     let (calls, indexes) = channel();
     let mut out = Vec::new();

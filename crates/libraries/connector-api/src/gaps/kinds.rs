@@ -111,7 +111,7 @@ kinds! {
     EXPIRED_TOMBSTONES = "expired-tombstones", DELETES, Event;
     /// `errors.tolerance` has skipped change events.
     SKIPPED_EVENTS = "skipped-events", ALL, Event;
-    /// A transform or a converter has replaced nulls with defaults.
+    /// A transform or a converter of release 0.5.0 or earlier has replaced nulls with defaults.
     REPLACED_NULLS = "replaced-nulls", UPDATES, Condition;
     /// A key lacks a column of its table's primary key.
     PARTIAL_KEY = "partial-key", WRITES, Condition;

@@ -150,28 +150,6 @@ fn a_running_sink_soon_reads_an_added_partition() {
 }
 
 #[test]
-fn a_null_that_a_transform_replaces_is_counted() {
-    let broker = broker();
-    let worker = Worker::open(&options(&broker));
-    let field = json!({"field": "tier", "type": "int32", "optional": true, "default": 3});
-    let schema = json!({"type": "struct", "fields": [field]});
-    let rows = [json!(null), json!(3)]
-        .map(|tier| json!({"schema": schema, "payload": {"tier": tier}}).to_string());
-    produce(&broker, "t", &[&rows[0], &rows[1]]);
-
-    let settings = json!({
-        "value.converter": "JsonConverter",
-        "value.converter.replace.null.with.default": false,
-        "transforms": "tier",
-        "transforms.tier.type": "org.apache.kafka.connect.transforms.ExtractField$Value",
-        "transforms.tier.field": "tier",
-    });
-    worker.put_sink("defaults", "t", settings);
-    eventually(|| stored("defaults").concat(), "33".to_owned());
-    assert_eq!(worker.tasks("defaults", "gauges"), json!([{"nulls_replaced_by_transforms": 1}]));
-}
-
-#[test]
 fn the_gap_of_a_rename_stays_open_while_a_consumer_reads_only_the_former_topic() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));

@@ -1,4 +1,4 @@
-//! Tests that a sink's converter does not replace a null without a sign.
+//! Tests that a sink's converter keeps a null, and does not skip a change event without a sign.
 
 use serde_json::{Value, json};
 
@@ -18,33 +18,20 @@ fn event(before: Value, after: Value) -> String {
 }
 
 #[test]
-fn a_null_that_a_sinks_converter_replaces_is_counted_and_is_a_gap() {
+fn a_sink_gets_a_null_unless_its_converter_is_set_to_replace_it() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
-    let events = [
-        event(Value::Null, json!({"tier": null})),
-        event(Value::Null, json!({"tier": null})).replace(':', " : "),
-        event(Value::Null, json!({"tier": 3})),
-        event(Value::Null, json!({})),
-        event(json!({"tier": null}), json!({"tier": 3})),
-    ];
-    produce(&broker, "t", &Vec::from_iter(events.iter().map(String::as_str)));
+    produce(&broker, "t", &[&event(Value::Null, json!({"tier": null}))]);
 
     let converter = json!({"value.converter": "JsonConverter"});
     let chosen = json!({"value.converter.replace.null.with.default": true});
     worker.put_sink("unaware", "t", converter.clone());
     worker.put_sink("aware", "t", merged(converter, chosen));
-    for name in ["unaware", "aware"] {
-        eventually(|| worker.first_offset(name), json!({"kafka_offset": 5}));
-        assert!(with(name, |system| system.stored[0].contains("tier=3")), "{name}");
+    for (name, is_replaced) in [("unaware", false), ("aware", true)] {
+        eventually(|| worker.first_offset(name), json!({"kafka_offset": 1}));
+        assert_eq!(with(name, |system| system.stored[0].contains("tier=3")), is_replaced);
+        assert_eq!(open_gaps(&worker, name, &["kind"]), json!([]));
     }
-
-    assert_eq!(worker.tasks("unaware", "gauges"), json!([{"nulls_replaced_by_converter": 2}]));
-    let warnings = worker.tasks("unaware", "warnings").to_string();
-    assert!(warnings.contains("such as tier") && warnings.contains("with.default=false"));
-    let gaps = |name| open_gaps(&worker, name, &["subject", "kind"]);
-    assert_eq!(gaps("unaware"), json!([["t", "replaced-nulls"]]));
-    assert_eq!((gaps("aware"), worker.tasks("aware", "gauges")), (json!([]), json!([null])));
 }
 
 #[test]

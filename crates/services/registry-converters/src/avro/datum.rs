@@ -2,7 +2,7 @@
 //! value has a length prefix here, which it lacks in a Kafka record.
 
 use headwater_connect_data::{
-    ConnectError, ErrorKind, Result, Schema, SchemaAndValue, Value, json,
+    ConnectError, Defaults, ErrorKind, Result, Schema, SchemaAndValue, Value, json,
 };
 use headwater_schema::SchemaType;
 
@@ -15,7 +15,7 @@ fn options(has_connect_metadata: bool) -> Options {
     Options {
         has_connect_metadata,
         scrubs_names: true,
-        json: json::Options { replace_null_with_default: false, numeric_decimals: false },
+        json: json::Options { defaults: Defaults::Never, numeric_decimals: false },
         ..Options::default()
     }
 }

@@ -260,8 +260,7 @@ pub(super) fn write_value(
             write_value(out, nested(), value, options)
         })?,
         Value::Struct(fields) => {
-            let replace_null_with_default = options.json.replace_null_with_default;
-            let encoding = Encoding::Avro { replace_null_with_default };
+            let encoding = Encoding::Avro { defaults: options.json.defaults };
             fields.write_fields(out, encoding, |out, _, field, value| {
                 write_value(out, &field.schema, value, options).map_err(in_field(&field.name))
             })?;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_connect_data::json::{self, Members, NullWatch};
+use headwater_connect_data::json::{self, Members};
 use headwater_connect_data::{
     ConnectError, Result, Schema, SchemaAndValue, SchemaType, Struct, Value,
 };
@@ -44,14 +44,14 @@ impl Reader {
         Ok(Self { schema, options: options.json, is_slow: mapper.needs_slow_reader })
     }
 
-    pub fn read(&self, record: &[u8], watch: NullWatch<'_>) -> Result<SchemaAndValue> {
+    pub fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
         let text = str::from_utf8(record).map_err(|error| {
             ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
         })?;
         let value = if self.is_slow {
-            read_slowly(text.trim(), &self.schema, self.options, watch)
+            read_slowly(text.trim(), &self.schema, self.options)
         } else {
-            json::read_watching(text, Some(&self.schema), self.options, watch)
+            json::read(text, Some(&self.schema), self.options)
         };
         Ok(SchemaAndValue::new(self.schema.clone(), value?))
     }
@@ -59,19 +59,15 @@ impl Reader {
 
 /// The slow JSON reader, which also supports `oneOf`, embedded JSON text, and maps encoded as
 /// arrays of entries. It reparses the text at each nesting level.
-pub(super) fn read_slowly(
-    text: &str,
-    schema: &Schema,
-    options: json::Options,
-    mut watch: NullWatch<'_>,
-) -> Result<Value> {
+pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -> Result<Value> {
     let invalid = |error: serde_json::Error| {
         ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
     };
 
-    let member = |members: &Members<'_>, name: &str, schema, watch: NullWatch<'_>| {
-        read_slowly(members.get(name).unwrap_or("null"), schema, options, watch)
-            .map_err(in_field(name))
+    let member = |members: &Members<'_>, name: &str, schema| {
+        let of_absent = json::Options { defaults: options.defaults.or_always(), ..options };
+        let (text, options) = members.get(name).map_or(("null", of_absent), |it| (it, options));
+        read_slowly(text, schema, options).map_err(in_field(name))
     };
     let object = |text| {
         Members::parse(text)?.ok_or_else(|| {
@@ -85,30 +81,21 @@ pub(super) fn read_slowly(
         _ if schema.name() == Some(JSON_TEXT) && schema.version().is_none() => {
             serde_json::from_str::<&RawValue>(text).map(|_| text.into()).map_err(invalid)
         }
-        _ if schema.name() == Some(ONE_OF) => one_of(text, schema, options, watch),
+        _ if schema.name() == Some(ONE_OF) => one_of(text, schema, options),
         (SchemaType::Struct, ..) => {
             let members = object(text)?;
-            let values = schema.fields().iter().map(|field| {
-                let mut watch = watch.within(schema, field);
-                if members.get(&field.name) == Some("null") {
-                    watch.note_null(field);
-                }
-                member(&members, &field.name, &field.schema, watch)
-            });
+            let values = schema.fields().iter().map(|it| member(&members, &it.name, &it.schema));
             Ok(Struct::from_values(schema.clone(), values.collect::<Result<_>>()?).into())
         }
         (SchemaType::Array, _, Some(item), Some(b'[')) => items()?
             .iter()
-            .map(|json| read_slowly(json.get(), item, options, watch.reborrow()))
+            .map(|json| read_slowly(json.get(), item, options))
             .collect::<Result<_>>()
             .map(Value::Array),
         (_, Some(keys), Some(values), Some(b'[')) => {
             let entries = items()?.into_iter().map(|json| {
                 object(json.get()).and_then(|entry| {
-                    Ok((
-                        member(&entry, "key", keys, watch.reborrow())?,
-                        member(&entry, "value", values, watch.reborrow())?,
-                    ))
+                    Ok((member(&entry, "key", keys)?, member(&entry, "value", values)?))
                 })
             });
             entries.collect::<Result<_>>().map(Value::map)
@@ -116,9 +103,7 @@ pub(super) fn read_slowly(
         (_, Some(keys), Some(values), Some(b'{')) if keys.schema_type() == SchemaType::String => {
             object(text)?
                 .iter()
-                .map(|(key, json)| {
-                    Ok((key.into(), read_slowly(json, values, options, watch.reborrow())?))
-                })
+                .map(|(key, json)| Ok((key.into(), read_slowly(json, values, options)?)))
                 .collect::<Result<_>>()
                 .map(Value::map)
         }
@@ -128,12 +113,7 @@ pub(super) fn read_slowly(
 
 /// Reads a `oneOf` value with the first alternative that accepts it. For an object, alternatives
 /// that declare more of its members are tried first.
-fn one_of(
-    text: &str,
-    schema: &Schema,
-    options: json::Options,
-    mut watch: NullWatch<'_>,
-) -> Result<Value> {
+fn one_of(text: &str, schema: &Schema, options: json::Options) -> Result<Value> {
     let members = Members::parse(text)?;
     let known = |branch: &Schema| {
         members
@@ -152,9 +132,9 @@ fn one_of(
             text.starts_with('"') && branch.schema_type() != SchemaType::String,
         )
     });
-    let found = branches.into_iter().find_map(|(index, branch)| {
-        Some((index, read_slowly(text, branch, options, watch.reborrow()).ok()?))
-    });
+    let found = branches
+        .into_iter()
+        .find_map(|(index, branch)| Some((index, read_slowly(text, branch, options).ok()?)));
     let (index, value) =
         found.ok_or_else(|| ConnectError::data("The JSON fits no branch of its oneOf"))?;
     let mut result = Struct::new(schema.clone());

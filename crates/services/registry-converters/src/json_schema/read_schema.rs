@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use headwater_connect_data::json::NullWatch;
 use headwater_connect_data::{
     ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType, Value,
 };
@@ -138,13 +137,7 @@ impl<'a> Mapper<'a> {
         let schema = document::read_connect_metadata(builder, json).try_build()?;
 
         let default = json.get("default").and_then(|default| {
-            read_slowly(
-                &document::print(default).ok()?,
-                &schema,
-                self.options.json,
-                NullWatch::default(),
-            )
-            .ok()
+            read_slowly(&document::print(default).ok()?, &schema, self.options.json).ok()
         });
         Ok(default
             .map_or(schema.clone(), |default| schema.to_builder().default_value(default).build()))

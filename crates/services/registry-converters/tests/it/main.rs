@@ -7,7 +7,7 @@
 mod reading;
 mod writing;
 
-use headwater_connect_data::{Properties, Result, SchemaAndValue, json};
+use headwater_connect_data::{Defaults, Properties, Result, SchemaAndValue, json};
 use headwater_host::{Host, Options};
 use headwater_registry::REGISTRY;
 use headwater_registry_converters::RegistryConverter;
@@ -53,8 +53,7 @@ fn read(converter: &mut RegistryConverter, bytes: &[u8]) -> Result<SchemaAndValu
     block_on(converter.deserialize("t", Some(bytes), None))
 }
 
-const EXACT: json::Options =
-    json::Options { replace_null_with_default: false, numeric_decimals: true };
+const EXACT: json::Options = json::Options { defaults: Defaults::Never, numeric_decimals: true };
 
 /// Serializes a Connect value as JSON, which also validates it against its schema.
 fn as_json(data: &SchemaAndValue) -> String {

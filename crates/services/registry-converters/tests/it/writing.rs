@@ -4,6 +4,7 @@ use headwater_connect_data::{
     ErrorKind, Properties, Schema, SchemaAndValue, SchemaBuilder, SchemaType, StructTemplate,
     Value, json,
 };
+use headwater_registry_converters::RegistryConverter;
 use headwater_serdes::{Part, SchemaText, Version, block_on};
 use headwater_testkit::{Random, seeds};
 
@@ -219,6 +220,30 @@ fn settings_select_the_subject_and_the_schema() {
 }
 
 #[test]
+fn a_null_stays_null_unless_the_default_is_chosen_or_it_is_in_a_key() {
+    let registry = Registry::start();
+    let row = data(row_schema().build(), &ROW.replace("\"Zoë\"", "null"));
+    let name_of = |converter: &mut RegistryConverter, topic: &str| {
+        let bytes = write(converter, topic, &row).unwrap();
+        read(converter, &bytes).unwrap().value.get("name").cloned()
+    };
+
+    let labels = ("optional.for.nullables", "true");
+    for (class, settings) in [("Avro", vec![]), ("JsonSchema", vec![]), ("Protobuf", vec![labels])]
+    {
+        assert_eq!(name_of(&mut registry.converter(class, &settings), class), Some(Value::Null));
+
+        let chosen = [settings, vec![("ignore.default.for.nullables", "false")]].concat();
+        assert_eq!(name_of(&mut registry.converter(class, &chosen), class), Some("none".into()));
+    }
+
+    let url = Properties::from([("schema.registry.url".to_owned(), registry.url.clone())]);
+    let mut of_keys =
+        headwater_registry_converters::find("Avro").unwrap().create(&url, true).unwrap();
+    assert_eq!(name_of(&mut of_keys, "keyed"), Some("none".into()));
+}
+
+#[test]
 fn an_outage_is_retriable_and_a_foreign_record_is_not() {
     let closed = headwater_testkit::unused_address();
     let converter = &mut converter(&format!("http://{closed}"), "Avro", &[("max.retries", "0")]);
@@ -233,7 +258,7 @@ fn a_struct_from_a_template_has_the_same_bytes_and_errors_in_each_format() {
     let registry = Registry::start();
     let mut converters = [
         ("avro", registry.converter("Avro", &[])),
-        ("avro", registry.converter("Avro", &[("ignore.default.for.nullables", "true")])),
+        ("avro", registry.converter("Avro", &[("ignore.default.for.nullables", "false")])),
         ("json", registry.converter("JsonSchema", &[])),
         ("protobuf", registry.converter("Protobuf", &[])),
     ];

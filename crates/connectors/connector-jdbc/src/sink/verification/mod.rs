@@ -156,10 +156,9 @@ impl Targets {
             )));
         }
 
-        // What the sink skips or replaces by default, and not by the user's choice, is a difference.
+        // What the sink skips by default, and not by the user's choice, is a difference.
         settings.deletes = !settings.keeps_deleted_rows;
         settings.truncates = !settings.keeps_truncated_rows;
-        settings.replaces_null &= properties.contains_key("replace.null.with.default");
 
         let mut connection = Connection::open(&settings.database).await?;
         Ok(Self {

@@ -456,13 +456,6 @@ async fn every_kind_of_value_arrives() {
             [r#"{"a\"",NULL}"#, r#"["a\"",null]"#, r#"["a\"",null]"#],
         ),
         ((nested.schema().clone(), nested.into()), [r#"{"a": 1}"#, r#"{"a":1}"#, r#"{"a":1}"#]),
-        (
-            (
-                SchemaBuilder::new(SchemaType::Int32).optional().default_value(5).build(),
-                Value::Null,
-            ),
-            ["5"; 3],
-        ),
     ];
     let names: Vec<String> = (0..cases.len()).map(|index| format!("c{index}")).collect();
 
@@ -478,5 +471,18 @@ async fn every_kind_of_value_arrives() {
         let expected: Vec<&str> =
             cases.iter().map(|(_, expected)| database.dialect.choose(*expected)).collect();
         assert_eq!(database.rows("SELECT * FROM kinds").await, [expected.join("|")]);
+    }
+}
+
+#[tokio::test]
+async fn a_null_is_written_unless_the_default_is_chosen() {
+    let plan = SchemaBuilder::new(SchemaType::String).optional().default_value("free").build();
+    for (choice, expected) in [("", "Null"), ("; replace.null.with.default=true", "free")] {
+        for mut database in databases("plans").await {
+            let mut task = start(&JdbcSink, &database, &format!("auto.create=true{choice}")).await;
+            let row = typed("row", vec![("plan", plan.clone(), Value::Null)]);
+            put(&mut *task, vec![keyed("plans", 1, Some(row))]).await;
+            assert_eq!(database.rows("SELECT plan FROM plans").await, [expected]);
+        }
     }
 }

@@ -24,6 +24,7 @@ pub(in crate::transforms) struct EventRouter {
     fails_on_update: bool,
     tombstone_on_empty_payload: bool,
     json_payload: Option<JsonPayload>,
+    defaults: Defaults,
     router: RegexRouter,
     /// A cache of recently built value schemas. An equal schema is reused, because converters key
     /// their caches by the schema instance.
@@ -151,6 +152,7 @@ settings! {
         topic_replacement: String = string("route.topic.replacement").default("outbox.event.${routedByValue}");
         /// Whether an empty payload becomes a tombstone.
         tombstone_on_empty_payload: bool = boolean("route.tombstone.on.empty.payload").default(false).low();
+        defaults: Defaults = Defaults::setting().low();
         .only("field.name.adjustment.mode", "none", "the names in a payload are not changed");
         .ignore(&["table.field.event.type", "tracing.*"]);
     }
@@ -179,14 +181,16 @@ impl Configurable for EventRouter {
                 keeps_nulls: config.on_null == OnNull::OptionalBytes,
                 keeps_empty_arrays: config.on_empty_array == OnEmptyArray::OptionalString,
             }),
+            defaults: config.defaults,
             router: RegexRouter::with(&config.topic_regex, &config.topic_replacement)?,
             schemas: Vec::new(),
         })
     }
 }
 
+/// A column that identifies or places an event, and so gets its default in place of null.
 fn column(row: &Struct, name: &str) -> Result<(Schema, Value)> {
-    Defaults(true).field(row, name)
+    Defaults::Always.field(row, name)
 }
 
 fn int32(value: &Value, name: &str) -> Result<Option<i32>> {
@@ -279,7 +283,7 @@ impl EventRouter {
         record.timestamp_ms = self.timestamp_ms(event, row)?;
         record.headers.push(Header::new("id", SchemaAndValue::new(id_schema, id)));
 
-        let (mut schema, mut payload) = column(row, &self.payload_field)?;
+        let (mut schema, mut payload) = self.defaults.field(row, &self.payload_field)?;
         let is_empty =
             payload.is_null() || payload.as_str().is_some_and(|text| text.trim().is_empty());
         if let Some(expanded) = self
@@ -294,7 +298,7 @@ impl EventRouter {
             .map(|builder| builder.field("payload", schema.clone()));
         let mut values = vec![payload];
         for AdditionalField { field, placement, alias } in &self.additional_fields {
-            let (schema, value) = match column(row, field) {
+            let (schema, value) = match self.defaults.field(row, field) {
                 Err(_) if self.ignores_missing_fields => continue,
                 found => found?,
             };
@@ -302,7 +306,7 @@ impl EventRouter {
                 Placement::Header => record
                     .headers
                     .push(Header::new(alias.clone(), SchemaAndValue::new(schema, value))),
-                Placement::Partition => record.partition = int32(&value, field)?,
+                Placement::Partition => record.partition = int32(value.or_default(&schema), field)?,
                 Placement::Envelope => {
                     builder = builder.map(|builder| builder.field(alias.clone(), schema));
                     values.push(value);

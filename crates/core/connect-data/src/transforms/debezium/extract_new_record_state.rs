@@ -6,9 +6,7 @@ use super::envelope;
 use crate::change_event::truncated_table;
 use crate::loss::{Loss, UnwrappedDelete};
 use crate::transforms::Configurable;
-use crate::transforms::fields::{
-    Defaults, Projection, require_struct, struct_like, unknown_field, withdraw_losses,
-};
+use crate::transforms::fields::{Defaults, Projection, require_struct, struct_like, unknown_field};
 use crate::{
     ConfigDef, ConnectError, Field, Header, Named, Properties, Record, Result, Schema,
     SchemaAndValue, SchemaCache, SchemaType, Struct, Transform, Value, choices, settings,
@@ -290,23 +288,11 @@ fn routed_topic(row: &Struct, field: &str) -> Result<Option<Arc<str>>> {
 impl Transform for ExtractNewRecordState {
     fn report_losses(&self, record: &Record, losses: &mut Vec<Loss>) {
         let Some(event) = envelope(record) else { return };
-        let Some(row) = event.get("after").and_then(Value::as_struct) else {
-            let time = event.get("source").and_then(|it| it.get("ts_us").or(it.get("ts_ms")));
-            return losses.extend(truncated_table(record).map(|table| Loss::Truncate {
-                table,
-                source_time: time.unwrap_or(&Value::Null).to_string(),
-            }));
-        };
+        let Some(table) = truncated_table(record) else { return };
 
-        let is_dropped = |name: &Arc<str>| {
-            self.dropped_fields
-                .as_ref()
-                .is_some_and(|it| it.is_dropped(it.names(&record.headers), row.schema(), name))
-        };
-        if self.deletes == Deletes::Rewrite || row.iter().any(|(it, _)| is_dropped(&it.name)) {
-            self.defaults.report(row, losses);
-            withdraw_losses(losses, is_dropped);
-        }
+        let time = event.get("source").and_then(|it| it.get("ts_us").or(it.get("ts_ms")));
+        let source_time = time.unwrap_or(&Value::Null).to_string();
+        losses.push(Loss::Truncate { table, source_time });
     }
 
     fn unwrapped_delete(&self) -> Option<UnwrappedDelete> {
@@ -382,7 +368,8 @@ impl Transform for ExtractNewRecordState {
                 value: Value::Null,
             },
             _ => {
-                let mut values = Defaults(rewrites && self.defaults.0).values(row);
+                let defaults = if rewrites { self.defaults } else { Defaults::Never };
+                let mut values = defaults.values(row);
                 values.extend(
                     rewrites.then(|| Value::from(if is_delete { "true" } else { "false" })),
                 );

@@ -58,7 +58,7 @@ impl Decoder {
 
         let bypass = Bypass {
             transforms,
-            header: converters::create_with(worker, properties, Part::Header, &[])?,
+            header: converters::create(worker, properties, Part::Header)?,
             has_null_deletes: deletes.iter().all(|it| *it == UnwrappedDelete::NullValue),
             has_rewritten_deletes: deletes.contains(&UnwrappedDelete::MarkedRow),
             keeps_truncates: false,

@@ -57,9 +57,8 @@ impl Topic {
         if !self.changed_columns.is_empty() {
             job.note(&format!(
                 "The converter or a transform changes values of {} in {name}, so a repair cannot \
-                 write them. To keep NULL, set replace.null.with.default=false for JSON and for \
-                 ExtractNewRecordState, ignore.default.for.nullables=true for the Schema Registry's \
-                 converters, and also optional.for.nullables=true for Protobuf.",
+                 write them. To keep NULL, remove replace.null.with.default=true and \
+                 ignore.default.for.nullables=false, and set optional.for.nullables=true for Protobuf.",
                 Vec::from_iter(self.changed_columns.iter().cloned()).join(", ")
             ));
         }

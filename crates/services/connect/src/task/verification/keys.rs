@@ -2,12 +2,12 @@
 //! not on the schema that a key had when its record was written.
 
 use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{Result, Schema, SchemaAndValue, SchemaType, Struct, Value};
+use headwater_connect_data::{Defaults, Result, Schema, SchemaAndValue, SchemaType, Struct, Value};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 pub(super) const KEY_FORMAT: Options =
-    Options { replace_null_with_default: false, numeric_decimals: true };
+    Options { defaults: Defaults::Never, numeric_decimals: true };
 
 pub(super) fn key_text(key: &SchemaAndValue) -> Result<String> {
     let mut text = Vec::new();

@@ -35,7 +35,7 @@ pub(super) async fn verify<V: KeyVisitor>(
     awaits_sink: bool,
     visitor: V,
 ) -> Result<V> {
-    let pipeline = Pipeline::keeping_nulls(&job.worker.config, &job.connector)?;
+    let pipeline = Pipeline::new(&job.worker.config, &job.connector)?;
     let mut decoder =
         Decoder::new(pipeline, &job.worker.config, &job.connector)?.keeping_truncates();
     let topics = commits::topics(&job.worker, &job.connector).await?;

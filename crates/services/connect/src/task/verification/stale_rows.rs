@@ -59,7 +59,7 @@ pub(crate) async fn remove_stale_rows(
 
 async fn keep_keys_of_topics(job: &Job, pruner: &mut dyn Pruner) -> Result<()> {
     let Job { worker, connector, .. } = job;
-    let pipeline = Pipeline::keeping_nulls(&worker.config, connector)?;
+    let pipeline = Pipeline::new(&worker.config, connector)?;
     let mut decoder = Decoder::new(pipeline, &worker.config, connector)?;
     let mut reader = TopicReader::open(job, commits::topics(worker, connector).await?)?;
     let mut has_begun = false;
