@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_connect_data::json::{Members, write_string};
 use headwater_connect_data::{ConnectError, Record, Result, Value};
-use headwater_connector_api::{Partition, SinkRecord};
+use headwater_connector_api::{Choice, Partition, SinkRecord};
 
 use crate::config::{IdSource, OnNull};
 use crate::document::{self, write_document};
@@ -85,11 +85,27 @@ fn is_versioned(settings: &Settings, topic: &str) -> bool {
 /// Whether a record is a tombstone that the sink skips: null values are ignored, or they mean
 /// deletion but the key identifies no document.
 pub(crate) fn is_skipped(settings: &Settings, record: &Record) -> bool {
-    let names_document =
-        settings.id_source(&record.topic) == IdSource::Key && !record.key.value.is_null();
     record.is_tombstone()
         && (settings.on_null == OnNull::Ignore
-            || settings.on_null == OnNull::Delete && !names_document)
+            || settings.on_null == OnNull::Delete && !names_document(settings, record))
+}
+
+fn names_document(settings: &Settings, record: &Record) -> bool {
+    settings.id_source(&record.topic) == IdSource::Key && !record.key.value.is_null()
+}
+
+/// The choice for a tombstone that would be skipped by default, although it could delete a document.
+pub(crate) fn tombstone_choice(settings: &Settings, record: &Record) -> Option<Choice> {
+    let is_needed = !settings.has_chosen_on_null
+        && is_skipped(settings, record)
+        && names_document(settings, record)
+        && settings.data_stream.is_none();
+
+    is_needed.then_some(Choice {
+        cause: "is a tombstone",
+        setting: "behavior.on.null.values",
+        values: &[("delete", "delete its document"), ("ignore", "keep deleted documents")],
+    })
 }
 
 impl Action {

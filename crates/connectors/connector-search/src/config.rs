@@ -99,8 +99,9 @@ settings! {
         unavailable: UnavailableValue = string("unavailable.value.placeholder")
             .default("__debezium_unavailable_value").non_empty().low();
         .group("Tombstones and errors");
-        /// Whether a tombstone is skipped, deletes its document, or is a bad record.
-        on_null: OnNull = string("behavior.on.null.values").default(default_on_null);
+        /// Whether a tombstone is skipped, deletes its document, or is a bad record. If it is not
+        /// set, a tombstone that names a document is never skipped: the task stops.
+        on_null: Named<OnNull> = string("behavior.on.null.values").default(default_on_null);
         /// Whether a document that does not match the index mapping is skipped or treated as a
         /// failed record.
         on_malformed: OnError = string("behavior.on.malformed.documents").default("fail");

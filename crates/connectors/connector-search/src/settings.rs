@@ -30,6 +30,8 @@ pub(crate) struct Settings {
     pub version_header: Option<String>,
     pub data_stream: Option<DataStream>,
     pub on_null: OnNull,
+    /// Whether `on_null` is the user's choice, and not the default of the connector's class.
+    pub has_chosen_on_null: bool,
     pub on_invalid: OnError,
     pub on_malformed: OnError,
     pub on_conflict: OnError,
@@ -63,7 +65,8 @@ impl Settings {
                 == WriteMethod::Upsert,
             unavailable: config.unavailable,
             version_header: config.version_header,
-            on_null: config.on_null,
+            on_null: *config.on_null,
+            has_chosen_on_null: config.on_null.is_set,
             on_invalid: unless_tolerant(if config.drops_invalid {
                 OnError::Warn
             } else {

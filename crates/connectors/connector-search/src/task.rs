@@ -4,13 +4,13 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result};
 use headwater_connector_api::{
-    Context, Durable, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
+    Choice, Context, Durable, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
 use headwater_http_client::Retries;
 
-use crate::action::{Action, Operation, Version, is_skipped};
+use crate::action::{Action, Operation, Version, is_skipped, tombstone_choice};
 use crate::cluster::{Cluster, json};
 use crate::config::{OnError, OnNull};
 use crate::indexes::Indexes;
@@ -57,6 +57,10 @@ impl SinkTask for Task {
         self.end_offsets.clear();
         self.origins.forget(&topic.name);
         self.indexes.set_topic(topic);
+    }
+
+    fn required_choice(&self, record: &Record, _: bool) -> Option<Choice> {
+        tombstone_choice(&self.settings, record)
     }
 
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {

@@ -513,3 +513,23 @@ async fn the_marker_of_an_unchanged_value_is_not_merged_or_is_a_gap() {
         assert_eq!(fixture.context.open_gaps().first().map(|it| &*it.gap.kind), expected);
     }
 }
+
+#[tokio::test]
+async fn a_tombstone_that_names_a_document_needs_a_choice_in_aivens_class() -> Result<()> {
+    let fixture = Fixture::new().await;
+    let setting = "behavior.on.null.values";
+    for (given, expected) in [
+        (None, Some(setting)),
+        (Some((setting, "ignore")), None),
+        (Some(("key.ignore", "true")), None),
+    ] {
+        let mut properties = fixture.properties();
+        properties.remove(setting);
+        properties.extend(given.map(|(name, value)| (name.to_owned(), value.to_owned())));
+
+        let task = OPENSEARCH_SINK.start(&properties, fixture.context.clone()).await?;
+        let choice = |value| task.required_choice(&record("k", value), true).map(|it| it.setting);
+        assert_eq!([choice(Value::Null), choice("{}".into())], [expected, None], "{given:?}");
+    }
+    Ok(())
+}

@@ -23,6 +23,18 @@ pub fn is_change_event(record: &Record) -> bool {
     envelope(record).is_some() || record.headers.iter().any(|it| is_event_header(it.key.as_bytes()))
 }
 
+/// Whether the record is the change event of an update: whole, or unwrapped with `op` among the
+/// fields or headers that `ExtractNewRecordState` adds.
+pub fn is_update(record: &Record) -> bool {
+    const ADDED: &str = "__op";
+    let header = || record.headers.iter().find(|it| &*it.key == ADDED).map(|it| &it.value.value);
+    let operation = match envelope(record) {
+        Some(event) => event.get("op"),
+        None => record.value.value.get(ADDED).or_else(header),
+    };
+    operation.is_some_and(|it| it.as_str() == Some("u"))
+}
+
 /// Whether only change events have a header of this name.
 pub fn is_event_header(name: &[u8]) -> bool {
     name.starts_with(b"__debezium.")

@@ -23,6 +23,7 @@
 #![warn(missing_docs)]
 
 pub mod catalog;
+mod choice;
 mod clock;
 mod connector;
 mod context;
@@ -48,6 +49,7 @@ mod warnings;
 pub use async_trait::async_trait;
 pub use headwater_connect_data::{ConnectError, Properties, Result};
 
+pub use choice::Choice;
 pub use clock::{now_ms, now_us};
 pub use connector::Connector;
 pub use context::{Context, Progress, Report};

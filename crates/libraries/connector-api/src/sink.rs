@@ -1,8 +1,9 @@
 //! Sinks: from topics into an external system.
 
 use async_trait::async_trait;
-use headwater_connect_data::{Properties, Result};
+use headwater_connect_data::{Properties, Record, Result};
 
+use crate::choice::Choice;
 use crate::connector::Connector;
 use crate::context::Context;
 use crate::destination::Destination;
@@ -56,6 +57,13 @@ pub trait SinkTask: Send {
     /// Follows `set_topic` with the topic's setting `headwater.copy.origin`, which has the ids and
     /// end offsets of the topics from which it was restored or mirrored.
     fn set_topic_origins(&mut self, _topic: &str, _origins: String) {}
+
+    /// The setting that the user must give before this record is written. The worker passes the
+    /// earlier records to `put`, commits them, and fails the task whatever `errors.tolerance` says.
+    /// `is_update` says that the record is, or was before a transform, the change event of an update.
+    fn required_choice(&self, _record: &Record, _is_update: bool) -> Option<Choice> {
+        None
+    }
 
     /// Writes or buffers records, which are in order within each partition. A record that can never
     /// be written is reported through the `PutContext` and skipped; all others must be written or

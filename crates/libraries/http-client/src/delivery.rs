@@ -3,9 +3,11 @@
 
 use std::sync::Arc;
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result};
 use headwater_connector_api::reporter::{ReporterConfig, ReporterTopic};
-use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
+use headwater_connector_api::{
+    Choice, Context, Durable, PutContext, SinkRecord, SinkTask, async_trait,
+};
 
 use crate::response::Response;
 use crate::retry::Retries;
@@ -20,6 +22,12 @@ pub trait Destination: Send {
     /// Whether `send` skips this record instead of delivering it to the destination.
     fn omits(&self, _record: &SinkRecord) -> bool {
         false
+    }
+
+    /// The setting that the user must give before this record is sent. See
+    /// [`SinkTask::required_choice`].
+    fn required_choice(&self, _record: &Record) -> Option<Choice> {
+        None
     }
 
     /// Handles a record that the destination's HTTP API rejected, by skipping it or reporting it as
@@ -141,6 +149,10 @@ impl<D: Destination> Delivery<D> {
 
 #[async_trait]
 impl<D: Destination> SinkTask for Delivery<D> {
+    fn required_choice(&self, record: &Record, _: bool) -> Option<Choice> {
+        self.destination.required_choice(record)
+    }
+
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
         while let rest @ [_, ..] = &records[put.acknowledged()..] {
             if put.should_yield() {

@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
-use headwater_connect_data::change_event::{envelope, is_event_header};
+use headwater_connect_data::change_event::{envelope, is_event_header, is_update};
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
     ConnectError, ErrorKind, ErrorTolerance, Header, Record, Result, SchemaAndValue, Value, Written,
@@ -65,6 +65,8 @@ pub(crate) struct Pipeline {
     losses: Option<LossReporter>,
     /// The topics from which a sink that tolerates errors has decoded a change event.
     event_topics: Option<HashSet<Arc<str>>>,
+    /// Whether the last decoded record was the change event of an update before the transforms.
+    has_decoded_update: bool,
 }
 
 type StageResult<T> = std::result::Result<T, StageError>;
@@ -79,6 +81,7 @@ impl Pipeline {
             header: converter(Part::Header)?,
             losses: None,
             event_topics: None,
+            has_decoded_update: false,
         })
     }
 
@@ -177,12 +180,17 @@ impl Pipeline {
         (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
         record.timestamp_ms = Some(consumed.timestamp()).filter(|timestamp| *timestamp >= 0);
 
+        self.has_decoded_update = is_update(&record);
         if let Some(topics) = &mut self.event_topics
             && envelope(&record).is_some()
         {
             topics.insert(Arc::clone(topic));
         }
         self.transform(record)
+    }
+
+    pub(crate) fn has_decoded_update(&self) -> bool {
+        self.has_decoded_update
     }
 
     /// Deserializes the key and value of a record that a source connector has produced.

@@ -3,10 +3,11 @@
 
 mod settings;
 
-use headwater_connect_data::{ConfigDef, ConnectError, ErrorKind, Properties, Result};
+use headwater_connect_data::{ConfigDef, ConnectError, ErrorKind, Properties, Record, Result};
 use headwater_connector_api::reporter::ReporterConfig;
 use headwater_connector_api::{
-    Connector, Context, Problem, PutContext, SinkConnector, SinkRecord, SinkTask, async_trait,
+    Choice, Connector, Context, Problem, PutContext, SinkConnector, SinkRecord, SinkTask,
+    async_trait,
 };
 use headwater_http_client::delivery::{Delivery, Destination, Exchange};
 use headwater_http_client::{Method, Response};
@@ -123,6 +124,10 @@ impl Destination for HttpApi {
     fn omits(&self, source: &SinkRecord) -> bool {
         source.record.is_tombstone()
             && matches!(self.settings.on_null, OnNull::Ignore | OnNull::Log)
+    }
+
+    fn required_choice(&self, record: &Record) -> Option<Choice> {
+        self.settings.tombstone_choice.filter(|_| record.is_tombstone())
     }
 
     fn reject(

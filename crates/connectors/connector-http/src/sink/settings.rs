@@ -7,7 +7,7 @@ use headwater_connect_data::{
     settings,
 };
 use headwater_connector_api::reporter::ReporterConfig;
-use headwater_connector_api::{Problem, SinkRecord};
+use headwater_connector_api::{Choice, Problem, SinkRecord};
 use headwater_http_client::Method;
 use headwater_http_client::header::{CONTENT_TYPE, HeaderValue};
 
@@ -16,6 +16,12 @@ use crate::template::{HeaderTemplates, UrlTemplate};
 
 pub(super) const URL: &str = "http.api.url";
 const ON_NULL: &str = "behavior.on.null.values";
+
+const TOMBSTONE_CHOICE: Choice = Choice {
+    cause: "is a tombstone",
+    setting: ON_NULL,
+    values: &[("delete", "send a DELETE request"), ("ignore", "skip tombstones")],
+};
 
 choices! {
     pub(super) enum BodyFormat {
@@ -60,8 +66,9 @@ settings! {
         header_separator: Verbatim = string("header.separator").default("|").low();
         /// Whether the body is plain text or JSON.
         body_format: BodyFormat = string("request.body.format").default("string");
-        /// Whether a tombstone is skipped, is sent as DELETE, or is a bad record.
-        on_null: OnNull = string(ON_NULL).default("ignore");
+        /// Whether a tombstone is skipped, is sent as DELETE, or is a bad record. If it is not set,
+        /// the task stops at the first tombstone.
+        on_null: Named<OnNull> = string(ON_NULL).default("ignore");
         /// Whether a record that the HTTP endpoint rejects is skipped or treated as a failed
         /// record.
         on_error: OnError = string("behavior.on.error").default("fail");
@@ -101,6 +108,8 @@ pub(super) struct Settings {
     pub has_variables: bool,
     pub max_records: usize,
     pub on_null: OnNull,
+    /// `None` if the user has chosen.
+    pub tombstone_choice: Option<Choice>,
     pub on_error: OnError,
     pub bad_statuses: Statuses,
 }
@@ -120,7 +129,7 @@ impl Settings {
             if is_array && !text.is_set { bracket.to_owned() } else { text.0.clone() }
         };
 
-        if config.on_null == OnNull::Delete
+        if *config.on_null == OnNull::Delete
             && url.names().chain(headers.names()).all(|name| name != "key")
         {
             let message = format!(
@@ -143,7 +152,8 @@ impl Settings {
                 or_bracket(&config.batch_suffix, "]"),
             ],
             max_records: config.max_records,
-            on_null: config.on_null,
+            on_null: *config.on_null,
+            tombstone_choice: (!config.on_null.is_set).then_some(TOMBSTONE_CHOICE),
             bad_statuses: config.bad_statuses.clone(),
             // With `errors.tolerance=all`, report failed records to the worker, so that they reach
             // the dead-letter queue instead of being skipped by `behavior.on.error`.

@@ -254,3 +254,16 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() ->
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_tombstone_needs_a_choice() -> Result<()> {
+    let fixture = Fixture::new().await;
+    let setting = "behavior.on.null.values";
+    for (given, expected) in [(&[][..], Some(setting)), (&[(setting, "ignore")], None)] {
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+        let task = HttpSink.start(&fixture.settings("/", given), context).await?;
+        let choice = |value| task.required_choice(&record("k", value), true).map(|it| it.setting);
+        assert_eq!([choice(Value::Null), choice("v".into())], [expected, None]);
+    }
+    Ok(())
+}

@@ -3,6 +3,7 @@
 
 mod alteration;
 mod catalog;
+mod choices;
 mod coercion;
 mod column_marks;
 mod deferral;

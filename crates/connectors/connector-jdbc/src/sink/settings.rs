@@ -96,16 +96,18 @@ settings! {
         time_zone: Named<Zone> = string(flavor.name("db.timezone", "use.time.zone")).default("UTC");
         .group("Writes");
         /// The kind of SQL statement used to write each record. Only upsert and update are
-        /// idempotent if a record is delivered again.
-        insert_mode: InsertMode = string("insert.mode").default("insert").high();
+        /// idempotent if a record is delivered again. If it is not set, the task stops at the first
+        /// change event of an update.
+        insert_mode: Named<InsertMode> = string("insert.mode").default("insert").high();
         /// Where the primary key comes from.
         key_mode: KeyMode = string(flavor.key_mode()).default("none").high();
         /// The fields of the primary key; by default all fields of the key or value.
         key_fields: Vec<String> = list(flavor.key_fields());
-        /// Whether tombstones and delete events delete rows.
-        deletes: bool = boolean("delete.enabled").default(false);
-        /// Whether truncate events empty tables.
-        truncates: bool = boolean("truncate.enabled").default(false);
+        /// Whether tombstones and delete events delete rows. If it is not set, the task stops at the
+        /// first one.
+        deletes: Named<bool> = boolean("delete.enabled").default(false);
+        /// Whether truncate events empty tables. If it is not set, the task stops at the first one.
+        truncates: Named<bool> = boolean("truncate.enabled").default(false);
         /// The marker that a change event carries in place of an unavailable value. A field with
         /// this value leaves its column unchanged.
         placeholder: Option<String> = string("unavailable.value.placeholder").default(UNAVAILABLE).low();
@@ -191,6 +193,7 @@ pub(super) struct Settings {
     pub database: Database,
     pub time_zone: TimeZone,
     pub insert_mode: InsertMode,
+    pub has_chosen_insert_mode: bool,
     pub key_mode: KeyMode,
     pub key_fields: Vec<String>,
     pub deletes: bool,
@@ -228,7 +231,7 @@ impl Settings {
         let key_mode = flavor.key_mode();
         let key_fields = flavor.key_fields();
         if settings.insert_mode != InsertMode::Insert && settings.key_mode == KeyMode::None {
-            let mode = config.insert_mode;
+            let mode = settings.insert_mode;
             return Err(Problem::error(
                 key_mode,
                 format!("insert.mode={mode} needs a primary key: set {key_mode}."),
@@ -273,18 +276,18 @@ impl Settings {
             config.table_format.or_alias(&it.former_table_format)
         });
         let marker = config.placeholder.as_deref().unwrap_or(UNAVAILABLE);
-        let is_given = |name: &str| config.connection.properties.contains_key(name);
 
         Self {
             flavor,
             time_zone: time_zone.0.clone(),
-            insert_mode: config.insert_mode,
+            insert_mode: *config.insert_mode,
+            has_chosen_insert_mode: config.insert_mode.is_set,
             key_mode: config.key_mode,
             key_fields: config.key_fields.clone(),
-            deletes: config.deletes,
-            truncates: config.truncates,
-            keeps_deleted_rows: !config.deletes && is_given("delete.enabled"),
-            keeps_truncated_rows: !config.truncates && is_given("truncate.enabled"),
+            deletes: *config.deletes,
+            truncates: *config.truncates,
+            keeps_deleted_rows: config.deletes.is_set && !*config.deletes,
+            keeps_truncated_rows: config.truncates.is_set && !*config.truncates,
             unavailable_value: UnavailableValue::parse(marker)
                 .unwrap_or_else(|| UnavailableValue::new(marker.into())),
             table_format: table_format.value.clone(),

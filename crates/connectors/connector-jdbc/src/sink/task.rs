@@ -6,15 +6,16 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result, Struct};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Struct};
 use headwater_connector_api::{
-    Context, Durable, Flush, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
+    Choice, Context, Durable, Flush, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
 use headwater_database::{Connection, TableName};
 use tokio::time::timeout;
 use tracing::info;
 
 use super::catalog::has_independent_rows;
+use super::choices;
 use super::deferral::Deferral;
 use super::event::{Event, SOURCE_FIELD, table_name};
 use super::gaps::{
@@ -131,7 +132,7 @@ impl Task {
             }
             Err(error) => Err(error),
             Ok(()) => {
-                batch.losses.report(&self.settings, &self.context);
+                batch.losses.report(&self.context);
                 self.deferral.report(&self.context)?;
                 Ok(self.durable(records))
             }
@@ -500,6 +501,10 @@ impl SinkTask for Task {
 
     fn set_topic(&mut self, topic: TopicInfo) {
         self.partition_counts.insert(topic.name, topic.partitions);
+    }
+
+    fn required_choice(&self, record: &Record, is_update: bool) -> Option<Choice> {
+        choices::required(record, is_update, &self.settings)
     }
 
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {

@@ -8,8 +8,8 @@ use std::time::Duration;
 use headwater_connect_data::{ConfigDef, Record, SchemaAndValue, Setting};
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::{
-    Boundary, ConnectError, Connector, Context, Durable, Fields, Flush, Plugin, Problem, Progress,
-    Properties, PutContext, RecordFailure, Result, SinkConnector, SinkRecord, SinkTask,
+    Boundary, Choice, ConnectError, Connector, Context, Durable, Fields, Flush, Plugin, Problem,
+    Progress, Properties, PutContext, RecordFailure, Result, SinkConnector, SinkRecord, SinkTask,
     SourceBatch, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
@@ -327,6 +327,12 @@ impl MemoryTask {
 
 #[async_trait]
 impl SinkTask for MemoryTask {
+    fn required_choice(&self, _: &Record, is_update: bool) -> Option<Choice> {
+        let values = &[("replace", "replace the item"), ("add", "add one")];
+        let choice = Choice { cause: "is an update", setting: "updates", values };
+        (is_update && !self.properties.contains_key("updates")).then_some(choice)
+    }
+
     fn keeps_transactions(&self) -> bool {
         with(&self.properties["name"], |system| system.commits_early)
     }

@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod choices;
 mod connectors;
 mod errors;
 mod gaps;

@@ -156,7 +156,7 @@ impl Targets {
             )));
         }
 
-        // What the sink skips by default, and not by the user's choice, is a difference.
+        // A removed row that the user has not chosen to keep is a difference.
         settings.deletes = !settings.keeps_deleted_rows;
         settings.truncates = !settings.keeps_truncated_rows;
 

@@ -153,21 +153,43 @@ async fn a_tombstone_whose_delete_event_was_compacted_deletes_its_row_or_is_a_ga
 }
 
 #[tokio::test]
-async fn deletes_and_truncations_that_the_defaults_skip_are_counted() {
-    const KEYED: &str = "insert.mode=upsert; primary.key.mode=record_key; schema.evolution=basic";
-    for (choice, warnings) in [("", 2), ("; delete.enabled=false; truncate.enabled=false", 0)] {
-        for mut database in databases("skipping").await {
-            let (mut task, context) = start(&database, &format!("{KEYED}{choice}")).await;
-            let event = |operation| event("skipping", operation, 1, vec![required("name", "a")]);
-            let [repeated, alone] = [1, 2].map(|id| tombstone("skipping", id));
-            put(&mut *task, vec![event("c"), event("d"), repeated, alone, event("t")]).await;
+async fn an_update_a_delete_and_a_truncation_each_need_a_choice() {
+    let [mode, deletes, truncates] =
+        ["insert.mode", "delete.enabled", "truncate.enabled"].map(Some);
+    let archive = "insert.mode=insert; delete.enabled=false; truncate.enabled=false";
+    for (settings, expected) in [
+        ("schema.evolution=basic", [None, mode, deletes, truncates, deletes]),
+        ("primary.key.mode=kafka", [None, None, deletes, truncates, deletes]),
+        (archive, [None; 5]),
+        (DEBEZIUM, [None; 5]),
+    ] {
+        for mut database in databases("undecided").await {
+            database.run("CREATE TABLE undecided (id BIGINT)").await;
+            let (task, _) = start(&database, settings).await;
 
-            let report = context.report();
-            assert_eq!(database.rows("SELECT id FROM skipping").await, ["1"]);
-            assert_eq!(report.gauges, [("skipped_deletes", 2), ("skipped_truncates", 1)].into());
-            let naming = report.warnings.iter().filter(|it| it.contains(".enabled=true"));
-            assert_eq!(naming.count(), warnings, "{report:?}");
+            let events =
+                ["c", "u", "d", "t"].map(|it| (event("undecided", it, 1, vec![]), it == "u"));
+            let records = events.into_iter().chain([(tombstone("undecided", 1), false)]);
+            let choices = records.map(|(it, is_update)| task.required_choice(&it, is_update));
+            assert_eq!(Vec::from_iter(choices.map(|it| Some(it?.setting))), expected, "{settings}");
         }
+    }
+}
+
+#[tokio::test]
+async fn deletes_and_truncations_that_the_settings_skip_are_counted() {
+    let settings = "insert.mode=upsert; primary.key.mode=record_key; schema.evolution=basic; \
+                    delete.enabled=false; truncate.enabled=false";
+    for mut database in databases("skipping").await {
+        let (mut task, context) = start(&database, settings).await;
+        let event = |operation| event("skipping", operation, 1, vec![required("name", "a")]);
+        let [repeated, alone] = [1, 2].map(|id| tombstone("skipping", id));
+        put(&mut *task, vec![event("c"), event("d"), repeated, alone, event("t")]).await;
+
+        let report = context.report();
+        assert_eq!(database.rows("SELECT id FROM skipping").await, ["1"]);
+        assert_eq!(report.gauges, [("skipped_deletes", 2), ("skipped_truncates", 1)].into());
+        assert_eq!(report.warnings, [""; 0]);
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_client::{Batch, ConsumedRecord};
 use headwater_connect_data::Result;
-use headwater_connector_api::{Partition, SinkRecord};
+use headwater_connector_api::{Choice, Partition, SinkRecord, SinkTask};
 
 use super::decoder::Decoder;
 use crate::pipeline::StageError;
@@ -15,6 +15,8 @@ pub(super) struct Backlog {
     /// For each converted record in `records`, the index of the consumed record in `batch` from
     /// which it came.
     origins: Vec<usize>,
+    /// For each converted record, whether it came from the change event of an update.
+    updates: Vec<bool>,
     /// The records that failed conversion, by index in `batch`. Each is reported only when the
     /// records around it are written, so that retries during an outage do not duplicate dead
     /// letters.
@@ -44,6 +46,7 @@ impl Backlog {
     ) -> Result<Self> {
         let mut records = Vec::with_capacity(batch.len());
         let mut origins = Vec::with_capacity(batch.len());
+        let mut updates = Vec::with_capacity(batch.len());
         let mut failures = BTreeMap::new();
         let mut partition = Partition { topic: "".into(), index: 0 };
 
@@ -60,6 +63,7 @@ impl Backlog {
                         offset: consumed.offset(),
                     });
                     origins.push(origin);
+                    updates.push(decoder.pipeline.has_decoded_update());
                 }
                 Ok(None) => {}
                 Err(failure) if !failure.is_fault_of_record() => return Err(failure.error),
@@ -72,7 +76,7 @@ impl Backlog {
             }
         }
 
-        Ok(Self { batch, records, origins, failures, next_record: 0, next_consumed: 0 })
+        Ok(Self { batch, records, origins, updates, failures, next_record: 0, next_consumed: 0 })
     }
 
     pub(super) fn has_failures(&self) -> bool {
@@ -85,6 +89,14 @@ impl Backlog {
 
     pub(super) fn records(&self) -> &[SinkRecord] {
         &self.records[self.next_record..]
+    }
+
+    /// The index in [`Self::records`] of the first record for which `sink` lacks a setting.
+    pub(super) fn first_choice(&self, sink: &dyn SinkTask) -> Option<(usize, Choice)> {
+        let records = self.records().iter().zip(&self.updates[self.next_record..]);
+        records.enumerate().find_map(|(index, (it, is_update))| {
+            Some((index, sink.required_choice(&it.record, *is_update)?))
+        })
     }
 
     /// The original Kafka record from which the entry at `index` in [`Self::records`] was

@@ -10,7 +10,9 @@ use headwater_client::shared::SharedConsumer;
 use headwater_client::{ConsumedRecord, PartitionIndex, TopicPartition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::reporter::ReporterRecord;
-use headwater_connector_api::{Durable, Partition, PutContext, PutHost, SinkRecord, async_trait};
+use headwater_connector_api::{
+    Durable, Flush, Partition, PutContext, PutHost, SinkRecord, async_trait,
+};
 use headwater_host::platform::RecordLocation;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -105,7 +107,19 @@ impl Running<'_, '_> {
             }
             return Ok(());
         };
-        let offered = backlog.records().len().min(self.throttle.max_records);
+
+        let writable = match backlog.first_choice(&*self.sink) {
+            None => backlog.records().len(),
+            Some((0, choice)) => {
+                let error = choice.error(&backlog.records()[0]);
+                // Without a backlog, the flush would advance the offsets past this record.
+                self.backlogs.push_front(backlog);
+                return self.flush(Flush::Final).await.and(Err(error));
+            }
+            Some((index, _)) => index,
+        };
+
+        let offered = writable.min(self.throttle.max_records);
         let has_more = offered < backlog.records().len()
             || backlog.has_failures()
             || !self.backlogs.is_empty();
