@@ -1,7 +1,7 @@
 //! The sink's settings.
 
-use headwater_connect_data::{ConnectError, Result, choices, settings};
-use headwater_connector_api::Problem;
+use headwater_connect_data::{ConnectError, Named, Result, choices, settings};
+use headwater_connector_api::{Choice, Problem};
 
 use super::partitioner::{Partitioner, PartitionerConfig};
 use crate::bucket::BucketConfig;
@@ -9,9 +9,16 @@ use crate::format::{Codec, Encoding, Format};
 use crate::key;
 
 const ON_NULL: &str = "behavior.on.null.values";
+const STORES_KEYS: &str = "store.kafka.keys";
 const TAGS: &str = "s3.object.tagging.key.value.pairs";
 /// S3 allows ten tags on an object, and the sink sets three itself.
 const MAX_EXTRA_TAGS: usize = 7;
+
+const KEY_CHOICE: Choice = Choice {
+    cause: "has a key",
+    setting: STORES_KEYS,
+    values: &[("true", "store keys, so that a restore has them"), ("false", "store only values")],
+};
 
 fn check_delimiter(text: &str) -> Result<()> {
     let is_valid = !text.is_empty() && key::escape(text) == text || text == "#";
@@ -48,8 +55,9 @@ settings! {
         .group("Format");
         /// The file format in which record values are written to S3.
         value_format: Format = class("format.class").required();
-        /// Whether record keys are written to S3 in addition to the values.
-        stores_keys: bool = boolean("store.kafka.keys").default(false);
+        /// Whether record keys are written to S3 in addition to the values. If it is not set, the
+        /// task stops at the first record with a key.
+        stores_keys: Named<bool> = boolean(STORES_KEYS).default(false);
         /// The format of the files with keys.
         key_format: Format = class("keys.format.class").default(Format::Avro).low();
         /// Whether headers are written too.
@@ -148,6 +156,8 @@ pub(super) struct Settings {
     pub partitioner: Partitioner,
     /// The encodings of values, keys and headers; `None` for a part that is not stored.
     pub encodings: [Option<Encoding>; 3],
+    /// `None` if the user has chosen whether keys are stored.
+    pub key_choice: Option<Choice>,
     pub on_null: OnNull,
     pub flush_size: usize,
     pub rotate_interval_ms: Option<i64>,
@@ -167,13 +177,13 @@ impl Settings {
         let on_null = match config.on_null {
             NullBehavior::Fail => OnNull::Fail,
             NullBehavior::Ignore => OnNull::Ignore,
-            NullBehavior::Write if config.stores_keys => {
+            NullBehavior::Write if *config.stores_keys => {
                 OnNull::Write(key::escape(&config.tombstone_directory))
             }
             NullBehavior::Write => {
                 return Err(Problem::error(
                     ON_NULL,
-                    format!("{ON_NULL}=write needs store.kafka.keys=true."),
+                    format!("{ON_NULL}=write needs {STORES_KEYS}=true."),
                 ));
             }
         };
@@ -186,6 +196,7 @@ impl Settings {
                 config.stores_keys.then(|| encoding(config, config.key_format)),
                 config.stores_headers.then(|| encoding(config, config.header_format)),
             ],
+            key_choice: (!config.stores_keys.is_set).then_some(KEY_CHOICE),
             on_null,
             flush_size: config.flush_size,
             rotate_interval_ms: Some(config.rotate_interval_ms).filter(|ms| *ms > 0),

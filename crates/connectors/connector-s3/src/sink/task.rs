@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use headwater_connect_data::Result;
+use headwater_connect_data::{Record, Result};
 use headwater_connector_api::{
-    Context, Durable, Flush, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
+    Choice, Context, Durable, Flush, Partition, PutContext, SinkRecord, SinkTask, TopicInfo,
+    async_trait,
 };
 
 use super::batch::Batch;
@@ -179,6 +180,10 @@ impl SinkTask for Task {
 
     fn set_topic(&mut self, topic: TopicInfo) {
         self.topic_ids.insert(topic.name, topic.id);
+    }
+
+    fn required_choice(&self, record: &Record, _: bool) -> Option<Choice> {
+        self.settings.key_choice.filter(|_| !record.key.value.is_null())
     }
 
     async fn put(&mut self, records: &[SinkRecord], bad: &mut PutContext) -> Result<Durable> {

@@ -1,6 +1,6 @@
 //! Tests the S3 sink's object key layout, upload options and configuration errors.
 
-use headwater_connect_data::{ErrorKind, Value};
+use headwater_connect_data::{ErrorKind, Record, SchemaAndValue, Value};
 use headwater_connector_api::Connector;
 use headwater_connector_s3::S3Sink;
 
@@ -141,4 +141,16 @@ async fn a_time_zone_may_be_an_offset_and_milliseconds_may_be_text() {
         mock.files(),
         ["topics/orders/year=2023/month=11/day=15/hour=06/orders+0+0000000000.json"]
     );
+}
+
+#[tokio::test]
+async fn a_record_with_a_key_needs_a_choice() {
+    let mock = Mock::start().await;
+    let keyed = Record { key: SchemaAndValue::string("k"), ..grouped(1, 1) };
+    let setting = "store.kafka.keys";
+    for (given, expected) in [(&[][..], Some(setting)), (&[(setting, "false")], None)] {
+        let task = mock.sink(given).await;
+        let choice = |record: &Record| task.required_choice(record, false).map(|it| it.setting);
+        assert_eq!([choice(&keyed), choice(&grouped(1, 1))], [expected, None]);
+    }
 }
