@@ -8,6 +8,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from captured_schema import CapturedSchema
+from defaults import CASES as DEFAULT_CASES
 from destinations import CASES as DESTINATION_CASES
 from destinations import prune, remove
 from harness.connect import JSON_CONVERTER, Worker
@@ -474,7 +475,7 @@ def rekeyed(schema: CapturedSchema) -> None:
 
 
 CASES = {case.__name__: case for case in (locks, archive, unpublished, moved, expired, resets, sums, batches, unordered, cancelled, kept, relocated, rekeyed,
-                                          reloaded, swapped, recaptured, overtaken, miscounted, extended, *DESTINATION_CASES)}
+                                          reloaded, swapped, recaptured, overtaken, miscounted, extended, *DESTINATION_CASES, *DEFAULT_CASES)}
 
 
 def run(checks: Checks, servers: Servers, names: list[str], patience_s: float) -> None:

@@ -6,10 +6,31 @@ use headwater_connector_api::Plugin;
 use headwater_connector_api::provisioning::OWNER;
 
 use crate::config::ConnectorConfig;
+use crate::config::common::TRUNCATE_AS_TOMBSTONES;
 use crate::settings::WorkerConfig;
 
 /// The header of a change event that identifies one start of its task.
 pub(crate) const RUN_HEADER: &str = "__debezium.context.runId";
+
+/// A table's topic keeps tombstones for 100 years, so that a consumer misses no delete however long
+/// it was away.
+pub(crate) const TOMBSTONE_RETENTION_MS: &str = "3153600000000";
+
+const SKIPPED_OPERATIONS: &str = "skipped.operations";
+
+/// Whether the user has listed this operation in `skipped.operations`.
+fn skips(properties: &Properties, operation: &str) -> bool {
+    let skipped = properties.get(SKIPPED_OPERATIONS).map_or("", String::as_str);
+    skipped.split(',').any(|code| code.trim().eq_ignore_ascii_case(operation))
+}
+
+/// Whether the user has asked for truncate events in the topics.
+pub(crate) fn has_truncate_events(properties: &Properties) -> bool {
+    let are_tombstones = properties.get(TRUNCATE_AS_TOMBSTONES);
+    properties.contains_key(SKIPPED_OPERATIONS)
+        && !skips(properties, "t")
+        && !are_tombstones.is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
+}
 
 /// Whether the connector is a source of SQL, whose ADD TABLES includes the tables' snapshots.
 pub(crate) fn expects_added_tables(properties: &Properties) -> bool {
@@ -32,10 +53,8 @@ impl Capture {
         let Some(tables) = source.tables() else { return Self::default() };
 
         let (properties, context) = (connector.properties(), connector.context(worker));
-        let skipped = properties.get("skipped.operations").map_or("", String::as_str);
-        let skips_updates = skipped.split(',').any(|code| code.trim().eq_ignore_ascii_case("u"));
         Self {
-            has_update_events: !skips_updates
+            has_update_events: !skips(properties, "u")
                 && TransformChain::new(properties).is_ok_and(|chain| chain.is_empty()),
             omits_existing_rows: !tables.captures_existing_rows(properties, &context),
         }

@@ -7,7 +7,9 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
-use headwater_connect_data::change_event::{envelope, is_event_header, is_update};
+use headwater_connect_data::change_event::{
+    envelope, is_event_header, is_update, primary_key, truncated_table,
+};
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
     ConnectError, ErrorKind, ErrorTolerance, Header, Record, Result, SchemaAndValue, Value, Written,
@@ -221,6 +223,18 @@ impl Pipeline {
     pub(crate) fn topic_of(&mut self, record: &Record) -> Arc<str> {
         let routed = self.transforms.apply(record.clone()).ok().flatten();
         routed.map_or_else(|| Arc::clone(&record.topic), |routed| routed.topic)
+    }
+
+    /// Whether a source record has the key of a captured table, and the transforms leave it in its
+    /// topic with a key that cannot be null. `None` if they drop or reject it, and for a truncate
+    /// event, which never has a key.
+    pub(crate) fn is_keyed_row(&mut self, record: &Record) -> Option<bool> {
+        if primary_key(record).is_none() {
+            return truncated_table(record).is_none().then_some(false);
+        }
+
+        let sent = self.transforms.apply(record.clone()).ok()??;
+        Some(sent.topic == record.topic && sent.key.schema.is_some_and(|it| !it.is_optional()))
     }
 
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {

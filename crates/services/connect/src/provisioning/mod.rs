@@ -21,6 +21,7 @@ use headwater_host::platform::provisioning::{
     TableColumns, TableName,
 };
 
+use crate::capture::TOMBSTONE_RETENTION_MS;
 use crate::config::common::TRUNCATE_AS_TOMBSTONES;
 use crate::config::{ConnectorConfig, variables};
 use crate::worker::Worker;
@@ -29,10 +30,9 @@ const AVRO: &str = "io.confluent.connect.avro.AvroConverter";
 const TEXT: &str = "org.apache.kafka.connect.storage.StringConverter";
 const MAX_RECORD_BYTES: &str = "33554432";
 
-/// Tombstones stay for 100 years, so that a consumer misses no delete however long it was away.
 const TOPIC_SETTINGS: [(&str, &str); 3] = [
     ("cleanup.policy", "compact"),
-    ("delete.retention.ms", "3153600000000"),
+    ("delete.retention.ms", TOMBSTONE_RETENTION_MS),
     ("max.message.bytes", MAX_RECORD_BYTES),
 ];
 

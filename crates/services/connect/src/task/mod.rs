@@ -15,6 +15,7 @@
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
+//! | `row_topics.rs` | creates compacted topics for captured tables with a key |
 
 mod bulk;
 mod cuts;
@@ -23,6 +24,7 @@ mod foreign_records;
 mod gaps;
 mod ownership;
 mod recreated_topics;
+mod row_topics;
 mod signals;
 mod sink;
 mod source;

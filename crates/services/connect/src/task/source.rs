@@ -16,6 +16,7 @@ use super::cuts::CutWatch;
 use super::foreign_records::ForeignRecords;
 use super::ownership::request_snapshots_of_returned_tables;
 use super::recreated_topics::TopicWatch;
+use super::row_topics::RowTopics;
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
 use super::topic_ends::EndListing;
@@ -45,6 +46,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     let worker = &attempt.task.worker;
     let pipeline = Pipeline::of_task(&worker.config, attempt.connector, &task.status.context)?;
     let topics = TopicCreation::new(worker, attempt.connector)?;
+    let row_topics = RowTopics::new(attempt)?;
 
     let mut end_listing = EndListing::new(attempt)?;
 
@@ -109,6 +111,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         source,
         pipeline,
         topics,
+        row_topics,
         topic_watch,
         writer,
         offsets,
@@ -198,6 +201,7 @@ struct Running<'a, 'b> {
     source: GuardedTask,
     pipeline: Pipeline,
     topics: TopicCreation,
+    row_topics: Option<RowTopics>,
     topic_watch: TopicWatch,
     writer: Writer,
     offsets: Arc<ConnectorOffsets>,
@@ -353,6 +357,7 @@ impl Running<'_, '_> {
         let is_idle = records.is_empty() && offsets.is_empty() && !confirm;
         let has_tables = self.attempt.has_tables();
         let size_limit = self.attempt.size_limit_of_isolated_tables();
+        self.create_row_topics(&records).await?;
         if has_tables && !confirm && records.iter().any(|it| it.key.value.is_null()) {
             records = self.replace_truncates(records).await?;
         }
@@ -373,6 +378,8 @@ impl Running<'_, '_> {
                     }
                     if let Some(table) = truncated {
                         self.withdraw_refused_truncate(table, index, &mut encoded).await?;
+                    } else if may_truncate {
+                        self.withdraw_keyless_change(index, &mut encoded).await?;
                     }
                 }
                 Err(failure) if !failure.is_fault_of_record() => return Err(failure.error),
@@ -416,6 +423,53 @@ impl Running<'_, '_> {
         let Some(failure) = failures.first() else { return Ok(()) };
         self.source.wait(self.attempt.store_repairs(&repairs, Some(&failure.message))).await??;
         self.source.rejected(&failures).await
+    }
+
+    /// Creates the topics of captured tables that have a key, before their first records.
+    async fn create_row_topics(&mut self, records: &[Record]) -> Result<()> {
+        let Some(row_topics) = &mut self.row_topics else { return Ok(()) };
+        for run in records.chunk_by(|left, right| left.topic == right.topic) {
+            let topic = &run[0].topic;
+            if !row_topics.is_undecided(topic) {
+                continue;
+            }
+
+            match run.iter().find_map(|record| self.pipeline.is_keyed_row(record)) {
+                Some(true) => {
+                    let creation = Box::pin(row_topics.create(self.topics.describe(topic)));
+                    self.source.wait(creation).await??
+                }
+                Some(false) => row_topics.skip(topic),
+                None => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the change that was encoded last with a gap if its table has lost its key since its
+    /// topic was created. The brokers would refuse it, which would stop all tables.
+    async fn withdraw_keyless_change(
+        &mut self,
+        index: usize,
+        encoded: &mut EncodedRecords,
+    ) -> Result<()> {
+        let change = encoded.records.last().filter(|it| it.index == index && it.key.is_none());
+        let Some((change, row_topics)) = change.zip(self.row_topics.as_mut()) else {
+            return Ok(());
+        };
+
+        let is_compacted = match row_topics.known_policy(&change.topic) {
+            Some(is_compacted) => is_compacted,
+            None => {
+                let topic = self.topics.describe(&change.topic);
+                self.source.wait(Box::pin(row_topics.read_policy(topic))).await??
+            }
+        };
+        if is_compacted {
+            table_topics::report_keyless_change(&self.attempt.task.status.context, &change.topic);
+            encoded.records.pop();
+        }
+        Ok(())
     }
 
     /// Commits the `earlier` records of a batch, and then writes a tombstone for each key that the

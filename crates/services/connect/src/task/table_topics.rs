@@ -6,10 +6,10 @@ use headwater_client::ErrorCode;
 use headwater_client::admin::OffsetSpec;
 use headwater_client::shared::SharedAdmin;
 use headwater_connect_data::{Properties, Result};
-use headwater_connector_api::gaps::kinds::UNSENT_TRUNCATE;
-use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
-use headwater_connector_api::now_us;
+use headwater_connector_api::gaps::kinds::{MISSED_CHANGES, UNSENT_TRUNCATE};
+use headwater_connector_api::gaps::{Gap, GapState, GapSubject, Repair};
 use headwater_connector_api::tables::SourceTables;
+use headwater_connector_api::{Context, now_us};
 
 use super::Attempt;
 use super::verification::{list_offsets, partitions_of};
@@ -101,6 +101,24 @@ pub(super) fn unsent_truncate(table: String, topic: &str, deletes: u64) -> Gap {
     }
     repairable_gap(GapSubject::Table(table), UNSENT_TRUNCATE, cause)
         .with_remedy("Its repair writes a delete for each remaining row.")
+}
+
+/// Reports that a change without a key is skipped.
+pub(super) fn report_keyless_change(context: &Context, topic: &str) {
+    let cause = format!(
+        "Changes without a key are skipped, because the compacted topic {topic} cannot hold them."
+    );
+    let gap = repairable_gap(GapSubject::Topic(topic.to_owned()), MISSED_CHANGES, cause)
+        .with_remedy(
+            "Give the table a primary key again, and repair this gap. If it is to have none, set \
+             the topic's cleanup.policy to delete.",
+        );
+
+    // The repair of an open gap has yet to begin, so it will include this change.
+    let id = gap.id();
+    if !context.open_gaps().iter().any(|it| it.id == id && it.state == GapState::Open) {
+        context.report_gap(gap);
+    }
 }
 
 /// Only the time distinguishes such a gap from an acknowledged one.

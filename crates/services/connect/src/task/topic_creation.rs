@@ -30,17 +30,22 @@ impl TopicCreation {
         self.admin.is_some() && !self.existing.contains(topic)
     }
 
+    /// The topic as the connector's settings describe it.
+    pub(super) fn describe(&self, topic: &str) -> NewTopic {
+        match self.groups.split_last().filter(|_| self.admin.is_some()) {
+            Some((default, groups)) => new_topic(groups, default, topic),
+            None => NewTopic::new(topic),
+        }
+    }
+
     /// The value of a setting with which the task creates this topic.
     pub(super) fn setting(&self, topic: &str, name: &str) -> Option<String> {
-        let (default, groups) = self.groups.split_last().filter(|_| self.admin.is_some())?;
-        new_topic(groups, default, topic).configs.into_iter().find(|(key, _)| key == name)?.1
+        self.describe(topic).configs.into_iter().find(|(key, _)| key == name)?.1
     }
 
     pub(super) async fn create(&mut self, topic: &str) -> Result<()> {
-        if let Some(admin) = &self.admin
-            && let Some((default, groups)) = self.groups.split_last()
-        {
-            ensure_topic(admin, new_topic(groups, default, topic)).await?;
+        if let Some(admin) = &self.admin {
+            ensure_topic(admin, self.describe(topic)).await?;
             self.existing.insert(topic.to_owned());
         }
         Ok(())

@@ -1,0 +1,57 @@
+"""A source that has no setting beside its database and its tables keeps its copies equal, and does not harm the database."""
+import re
+
+from captured_schema import CapturedSchema
+from harness.results import must
+from pipeline import Config, regex_router, transforms
+from verification import headwater
+
+DAY_MS = "86400000"
+ADVICE = ("gaps.", "skipped.", "publication.autocreate.", "topic.creation.")
+
+
+def own_settings(schema: CapturedSchema, topic: str) -> Config:
+    def describe() -> str:
+        must(schema.servers.read(topic, "%o"), f"{topic} has no record")
+        return headwater("kafka-configs", "--bootstrap-server", schema.servers.bootstrap, "--describe", "--topic", topic).stdout
+    schema.eventually(lambda: must(topic in schema.worker.request("GET", f"/connectors/{schema.name}/topics")[schema.name]["topics"], f"{topic} is not used"))
+    return dict(re.findall(r"(?m)^  ([\w.]+)=(\S*)", schema.eventually(describe)))
+
+
+def retained(schema: CapturedSchema) -> None:
+    """The topic of a table with a key keeps every row, and all that the broker would have kept. Other topics have the broker's settings."""
+    arguments = "--alter", "--entity-type", "brokers", "--entity-default", "--add-config", f"log.retention.ms={DAY_MS}"
+    headwater("kafka-configs", "--bootstrap-server", schema.servers.bootstrap, *arguments).check_returncode()
+    for table in "items", "routed", "keyless":
+        schema.create(table, 3)
+
+    def drop_key(table: str) -> str:
+        return f"ALTER TABLE $.{table} " + (f"REPLICA IDENTITY FULL, DROP CONSTRAINT {table}_pkey" if schema.is_postgres else "DROP PRIMARY KEY")
+    schema.sql(drop_key("keyless"))
+    schema.capture(transforms(route=regex_router(r"(.*)\.routed", "$1.elsewhere")), without=ADVICE)
+
+    found = own_settings(schema, schema.topic("items"))
+    must(found == {"cleanup.policy": "compact", "min.compaction.lag.ms": DAY_MS, "delete.retention.ms": "3153600000000"}, f"items has {found}")
+    for table in "elsewhere", "keyless":
+        must(not (found := own_settings(schema, schema.topic(table))), f"{table} has {found}")
+
+    # A compacted topic refuses a record without a key, which must not stop the other tables.
+    schema.sql(drop_key("items"), "INSERT INTO $.items VALUES (7, 7)", "INSERT INTO $.keyless VALUES (7, 7)")
+    schema.eventually(lambda: must(len(schema.events("keyless")) == 4, "the other tables have stopped"))
+    must("Changes without a key are skipped" in schema.await_gap("missed-changes", "OPEN")["cause"], str(schema.gaps()))
+
+
+def chosen(schema: CapturedSchema) -> None:
+    """The settings of `topic.creation` keep their meaning, and only a choice of what the topic keeps replaces the default."""
+    for table in "items", "brief":
+        schema.create(table, 3)
+    groups = {"default.partitions": "2", "default.replication.factor": "1", "default.delete.retention.ms": "5000", "groups": "brief",
+              "brief.include": ".*brief", "brief.retention.ms": DAY_MS}
+    schema.capture({f"topic.creation.{name}": value for name, value in groups.items()}, without=ADVICE)
+
+    found = own_settings(schema, schema.topic("items"))
+    must((found["cleanup.policy"], found["delete.retention.ms"]) == ("compact", "5000"), f"items has {found}")
+    must((found := own_settings(schema, schema.topic("brief"))) == {"retention.ms": DAY_MS}, f"brief has {found}")
+
+
+CASES = (retained, chosen)
