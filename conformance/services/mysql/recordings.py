@@ -86,7 +86,7 @@ def capture(worker: Worker, database: Server, bootstrap: str) -> dict[str, list[
     tables = "defaults|keyless|numbers|people|shapes|texts|times|uniques|zz_end" + ("|edges" if is_mysql else "")
     for number, (name, settings) in enumerate(CONFIGURATIONS.items()):
         settings = {"database.server.id": str(5400 + number), "snapshot.include.collection.list": rf"shop\.({tables})",
-                    "include.query": str(is_mysql and name == "columns").lower(), **settings}
+                    "include.query": str(is_mysql and name == "columns").lower(), "gaps.auto.repair": "false", **settings}
         worker.put(name, source_config(database, bootstrap, name, JAVA_NULLS | settings))
     eventually(lambda: await_last_table(1), 400, every=0.3)
     database.sql((EVENTS / "changes.sql").read_text(encoding="utf-8"))

@@ -25,6 +25,9 @@ def only(tables: str) -> dict[str, str]:
     return {"table.include.list": ",".join(rf"public\.{table}" for table in [*tables.split(), "zz_end"])}
 
 
+# Debezium's behaviour, where our default differs.
+DEBEZIUM_DEFAULTS = {"gaps.auto.repair": "false"}
+
 CONFIGURATIONS = {
     "defaults": {},
     "strings": {"decimal.handling.mode": "string", "time.precision.mode": "connect", "binary.handling.mode": "hex", "interval.handling.mode": "string",
@@ -149,7 +152,7 @@ def capture(worker: Worker, database: PostgreSQL, bootstrap: str) -> dict[str, l
 
     database.sql((EVENTS / "schema.sql").read_text())
     for name, settings in CONFIGURATIONS.items():
-        worker.put(name, source_config(database, name, JAVA_NULLS | settings))
+        worker.put(name, source_config(database, name, JAVA_NULLS | DEBEZIUM_DEFAULTS | settings))
     eventually(await_streaming, 300)
     last_row_lsn = int(database.sql((EVENTS / "changes.sql").read_text())[-1][0])
     eventually(await_ends, 120)

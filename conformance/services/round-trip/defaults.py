@@ -1,4 +1,5 @@
 """A source that has no setting beside its database and its tables keeps its copies equal, and does not harm the database."""
+import json
 import re
 
 from captured_schema import CapturedSchema
@@ -54,4 +55,33 @@ def chosen(schema: CapturedSchema) -> None:
     must((found := own_settings(schema, schema.topic("brief"))) == {"retention.ms": DAY_MS}, f"brief has {found}")
 
 
-CASES = (retained, chosen)
+def migrated(schema: CapturedSchema) -> None:
+    """The copy gets the values that a migration has given to existing rows."""
+    schema.create("items", 20)
+    schema.capture(without=ADVICE)
+    schema.copy("items")
+    schema.sql("ALTER TABLE $.items ADD rate int DEFAULT " + ("random() * 1000" if schema.is_postgres else "7"))
+    schema.await_gap("altered", "REPAIRED")
+    schema.await_equal("items")
+
+
+def inherited(schema: CapturedSchema) -> None:
+    """A source that continues the topics of another has its values repaired, but deletes nothing from what may be an archive."""
+    schema.create("events", 30, is_partitioned=True)
+    schema.create("scratch", 5)
+    schema.servers.kafka_topics("--create", "--topic", schema.topic("scratch"))
+    earlier = json.dumps({"schema": None, "payload": {"id": 0}})
+    arguments = "--bootstrap-server", schema.servers.bootstrap, "--topic", schema.topic("scratch"), "--property", "parse.key=true", "--property", "null.marker=NULL"
+    headwater("kafka-console-producer", *arguments, stdin=f"{earlier}\tNULL\n").check_returncode()
+    schema.capture(without=ADVICE)
+    schema.eventually(lambda: must(len(schema.events("scratch")) == 5, "the snapshot is incomplete"))
+
+    schema.drop_partition("events", "p0")
+    schema.sql("TRUNCATE $.scratch", "ALTER TABLE $.events ADD c int DEFAULT 1")
+    schema.await_gap("altered", "REPAIRED")
+    for kind in "missed-changes", "truncated":
+        must(not schema.await_gap(kind, "OPEN")["repair_error"], f"the repair of {kind} was attempted")
+    must(all(event["op"] != "d" for table in ("events", "scratch") for event in schema.events(table)), "rows are deleted")
+
+
+CASES = (retained, chosen, migrated, inherited)

@@ -17,6 +17,7 @@ Config = dict[str, str]
 Gap = dict[str, Any]
 # A repair writes no deletes to a topic that a transform has renamed, and says so. The migrations of these tables need none.
 RENAMED, MERGED = ("existing", "words"), ("created", "partitioned")
+MANUAL_REPAIRS = {"gaps.auto.repair": "false"}
 UNWRAP = {"type": "io.debezium.transforms.ExtractNewRecordState", "delete.tombstone.handling.mode": "tombstone"}
 
 
@@ -76,8 +77,7 @@ class Pipeline:
         own = [table for table in self.tables if table.endswith("covered")]
         shared = "|".join(table.removeprefix("origin.") for table in [*self.tables, "origin.respelled"] if table not in own)
         settings = {**self.converters(), "table.include.list": ",".join([rf"origin\.({shared})", *own])}
-        if plan.follows_guide:
-            settings |= source_advice(plan.is_postgres)
+        settings |= source_advice(plan.is_postgres) if plan.follows_guide else MANUAL_REPAIRS
         if plan.has_truncate_events:
             settings["topic.creation.keyed.exclude"] = r".*\.truncated"
         if Feature.UNWRAP_SOURCE in plan.features:

@@ -14,6 +14,7 @@ from destinations import prune, remove
 from harness.connect import JSON_CONVERTER, Worker
 from harness.results import Checks, Failed, must
 from harness.session import Session
+from pipeline import MANUAL_REPAIRS
 from servers import Postgres, Servers
 from verification import verify
 
@@ -55,7 +56,7 @@ def locks(schema: CapturedSchema) -> None:
     """A repair that waits for one table holds no lock on another, and takes no global lock."""
     for table in "accounts", "invoices":
         schema.create(table, 40)
-    schema.capture({"snapshot.mode": "when_needed"} | ({} if schema.is_postgres else WITHOUT_GTIDS), without=("gaps.",))
+    schema.capture({"snapshot.mode": "when_needed"} | ({} if schema.is_postgres else WITHOUT_GTIDS) | MANUAL_REPAIRS)
     schema.copy("accounts", "invoices")
     lose_log(schema, *(f"DELETE FROM $.{table} WHERE id IN (15, 16); INSERT INTO $.{table} VALUES (99, 0)" for table in ("accounts", "invoices")))
     schema.worker.request("PUT", f"/connectors/{schema.name}/resume")
@@ -83,7 +84,7 @@ def archive(schema: CapturedSchema) -> None:
     """An acknowledged archive survives the forced repair of another table, and later repairs of its own."""
     schema.create("events", 60, is_partitioned=True)
     schema.create("scratch", 5)
-    schema.capture(without=("gaps.", "skipped."))
+    schema.capture(MANUAL_REPAIRS, without=("skipped.",))
     schema.copy("events", "scratch")
     schema.drop_partition("events", "p0")
     schema.command("acknowledge", schema.await_gap("missed-changes", "OPEN")["id"])
@@ -236,7 +237,7 @@ def reloaded(schema: CapturedSchema) -> None:
     schema.worker.request("PUT", f"/connectors/{schema.name}/resume")
     must_be_exact()
 
-    reconfigure(schema, {"gaps.auto.repair": "false"})
+    reconfigure(schema, MANUAL_REPAIRS)
     reload("(0, 5), (1, 5)")
     schema.command("repair", schema.await_gap("unsent-truncate", "OPEN")["id"], "--no-wait")
     summary = schema.await_gap("unsent-truncate", "REPAIRED")["repair_summary"]
@@ -302,7 +303,7 @@ def overtaken(schema: CapturedSchema) -> None:
     schema.create("items", 20)
     if schema.is_postgres:
         schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
-    schema.capture({"topic.creation.default.partitions": "3"}, without=("gaps.",))
+    schema.capture({"topic.creation.default.partitions": "3"} | MANUAL_REPAIRS)
     schema.copy("items")
     schema.sql("ALTER TABLE $.items ALTER id SET DEFAULT 7", "DELETE FROM $.items WHERE id < 9")
     schema.await_equal("items")
@@ -325,7 +326,7 @@ def miscounted(schema: CapturedSchema) -> None:
     schema.create("items", 20)
     if schema.is_postgres:
         schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
-    schema.capture(SCHEMALESS, without=("gaps.",))
+    schema.capture(SCHEMALESS | MANUAL_REPAIRS)
     schema.eventually(lambda: schema.must_add_up("items"))
 
     schema.sql("UPDATE $.items SET n = 50 WHERE id < 9", "ALTER TABLE $.items ADD c int DEFAULT 1",
@@ -389,7 +390,7 @@ def unordered(schema: CapturedSchema) -> None:
 def cancelled(schema: CapturedSchema) -> None:
     """The route of verifications shows and cancels a gap's repair."""
     schema.create("items", 5)
-    schema.capture(without=("gaps.", "skipped."))
+    schema.capture(MANUAL_REPAIRS, without=("skipped.",))
     schema.sql("TRUNCATE $.items")
     gap, path = schema.await_gap("truncated", "OPEN"), f"/connectors/{schema.name}/verification"
 
@@ -408,7 +409,7 @@ def cancelled(schema: CapturedSchema) -> None:
 def kept(schema: CapturedSchema) -> None:
     """The rows that an acknowledged lost log has left survive the repair of a later gap."""
     schema.create("events", 60, is_partitioned=True)
-    schema.capture(without=("gaps.",))
+    schema.capture(MANUAL_REPAIRS)
     schema.copy("events")
     lose_log(schema, "DELETE FROM $.events WHERE id >= 55")
     reset_offsets(schema)

@@ -47,7 +47,8 @@ class Scenario:
         self.bootstrap = bootstrap
         self.workers = workers
         self.worker = workers[0]
-        settings = {"table.include.list": "shop.items,shop.keyless,shop.misspelled", "column.mask.with.3.chars": "shop.items.card", "signal.enabled.channels": "kafka"}
+        settings = {"table.include.list": "shop.items,shop.keyless,shop.misspelled", "column.mask.with.3.chars": "shop.items.card", "signal.enabled.channels": "kafka",
+                    "gaps.auto.repair": "false"}
         if isinstance(database, PostgreSQL):
             self.source = source_config(database, "checked", {**settings, "publication.autocreate.mode": "filtered",
                                                               "replica.identity.autoset.values": "shop.keyless:FULL"})
@@ -192,7 +193,7 @@ class Migrations:
         self.database, self.bootstrap, self.registry, self.worker = database, bootstrap, registry, worker
         avro = {f"{part}.converter{name}": value for part in ("key", "value")
                 for name, value in {"": "io.confluent.connect.avro.AvroConverter", ".schema.registry.url": registry}.items()}
-        settings = {**avro, "value.converter.ignore.default.for.nullables": "false", "table.include.list": "app.users"}
+        settings = {**avro, "value.converter.ignore.default.for.nullables": "false", "table.include.list": "app.users", "gaps.auto.repair": "false"}
         if isinstance(database, PostgreSQL):
             self.source = source_config(database, "migrated", {**settings, "publication.name": "migrated", "publication.autocreate.mode": "filtered"})
         else:

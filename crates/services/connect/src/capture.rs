@@ -1,8 +1,10 @@
 //! What the worker needs to know of a source that captures tables.
 
-use headwater_connect_data::transforms::TransformChain;
+use headwater_connect_data::transforms::{self, TransformChain};
 use headwater_connect_data::{Properties, Record};
 use headwater_connector_api::Plugin;
+use headwater_connector_api::gaps::Gap;
+use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::provisioning::OWNER;
 
 use crate::config::ConnectorConfig;
@@ -38,6 +40,51 @@ pub(crate) fn expects_added_tables(properties: &Properties) -> bool {
         && properties.get("gaps.auto.repair").is_some_and(|it| it == "true")
 }
 
+/// The gaps that are repaired without a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AutomaticRepairs {
+    None,
+    /// Those whose repair deletes nothing, because a copy may be an archive.
+    WithoutDeletes,
+    All,
+}
+
+impl AutomaticRepairs {
+    /// The default of a source that captures tables. `is_copy` says whether it has a
+    /// [note](crate::store::notes::NoteType::Copy) that its topics are no archive.
+    pub(crate) fn by_default(properties: &Properties, is_copy: bool) -> Self {
+        let skips = |operation| skips(properties, operation);
+        if makes_events_of_rows(properties) || skips("c") || skips("u") {
+            Self::None
+        } else if !is_copy || skips("d") || skips("t") {
+            Self::WithoutDeletes
+        } else {
+            Self::All
+        }
+    }
+
+    pub(crate) fn includes(self, gap: &Gap) -> bool {
+        match self {
+            Self::None => false,
+            Self::WithoutDeletes => !Losses::of(gap).deletes,
+            Self::All => true,
+        }
+    }
+}
+
+/// Whether a transform sends each change on as an event of its own, to a topic that depends on its
+/// content or its time. A row that is written again would then be a second event.
+fn makes_events_of_rows(properties: &Properties) -> bool {
+    let text = |name: &str| properties.get(name).map_or("", |value| value.trim());
+    text("transforms").split(',').map(str::trim).any(|alias| {
+        let class = transforms::find(text(&format!("transforms.{alias}.type")));
+        let class = class.map_or("", |plugin| plugin.class);
+        class.ends_with(".EventRouter")
+            || class.ends_with(".TimestampRouter")
+            || !text(&format!("transforms.{alias}.route.by.field")).is_empty()
+    })
+}
+
 /// The settings that decide how a gap is repaired. All are false for other connectors.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Capture {
@@ -69,4 +116,33 @@ pub(crate) fn run_id(event: &Record) -> Option<&str> {
 /// plain rows, so repeating one changes nothing.
 pub(crate) fn may_be_summed(connector: &ConnectorConfig) -> bool {
     !connector.properties().contains_key(OWNER)
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::config::properties;
+
+    use super::*;
+
+    #[test]
+    fn a_default_repair_repeats_no_event_and_empties_no_archive() {
+        use AutomaticRepairs::{All, None, WithoutDeletes};
+        const TYPE: &str = "transforms.a.type";
+
+        for (setting, is_copy, expected) in [
+            ((TYPE, "io.debezium.transforms.ExtractNewRecordState"), true, All),
+            ((TYPE, "io.debezium.transforms.ExtractNewRecordState"), false, WithoutDeletes),
+            ((TYPE, "io.debezium.transforms.outbox.EventRouter"), true, None),
+            ((TYPE, "org.apache.kafka.connect.transforms.TimestampRouter"), true, None),
+            (("transforms.a.route.by.field", "kind"), true, None),
+            (("transforms.unlisted.type", "io.debezium.transforms.outbox.EventRouter"), true, All),
+            ((SKIPPED_OPERATIONS, "none"), true, All),
+            ((SKIPPED_OPERATIONS, "t"), true, WithoutDeletes),
+            ((SKIPPED_OPERATIONS, "d"), true, WithoutDeletes),
+            ((SKIPPED_OPERATIONS, "d, U"), true, None),
+        ] {
+            let given = properties([("transforms", "a"), setting]);
+            assert_eq!(AutomaticRepairs::by_default(&given, is_copy), expected, "{setting:?}");
+        }
+    }
 }

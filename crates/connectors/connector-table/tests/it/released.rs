@@ -25,6 +25,7 @@ const RELEASES: &[&str] = &["ec0ba18"];
 /// The settings whose default has changed on purpose, each with its present default as a row has
 /// it. `docs/reference/changes.md` has their upgrade steps.
 const CHANGED_DEFAULTS: &[(&str, &str)] = &[
+    ("gaps.auto.repair", "null"),
     ("iceberg.tables.replace-null-with-default", "null"),
     ("ignore.default.for.nullables", "null"),
     ("replace.null.with.default", "null"),

@@ -27,6 +27,7 @@
 //!
 //! An operator requests a repair with `headwater connectors repair`. With the worker's connector
 //! setting `gaps.auto.repair=true`, each gap that has a [`Repair`] is requested when it is stored.
+//! That is the default for a source that captures [tables](crate::tables).
 //!
 //! [`Context::report_gap`]: crate::Context::report_gap
 //! [`Context::warn`]: crate::Context::warn

@@ -81,9 +81,9 @@ settings! {
         /// offset.
         logs_record_locations: bool = boolean("errors.log.include.messages").default(false)
             .display_name("Log Error Details");
-        /// Whether each gap that the connector can repair is repaired without a request. A repair
-        /// reads tables again, which loads the database and can repeat events.
-        repairs_gaps: bool = boolean("gaps.auto.repair").default(false)
+        /// Whether each gap that the connector can repair is repaired without a request. By default
+        /// those of captured tables are, unless that could repeat events or empty an archive.
+        repairs_gaps: Option<bool> = boolean("gaps.auto.repair")
             .display_name("Repair gaps automatically");
     }
 }

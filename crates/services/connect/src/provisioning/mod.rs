@@ -104,6 +104,7 @@ impl<'a> Draft<'a> {
                 ("name", name),
                 ("connector.class", class),
                 ("headwater.worker", "native"),
+                // A worker of 0.5.0 repairs nothing by default, and no worker repairs a sink.
                 ("gaps.auto.repair", "true"),
                 (OWNER, owner),
                 (OWNER_CLUSTER, &cluster),

@@ -23,6 +23,9 @@ pub(crate) enum NoteType {
     Pruned,
     /// A table that was dropped from a source of SQL, by the name of its topic.
     Excluded,
+    /// A source has begun with empty topics, under a release whose repairs delete rows by default.
+    /// So no copy of its tables relies on keeping the rows that they have lost.
+    Copy,
 }
 
 impl NoteType {
@@ -34,12 +37,20 @@ impl NoteType {
             Self::CaughtUp => "caught-up",
             Self::Pruned => "pruned",
             Self::Excluded => "excluded",
+            Self::Copy => "copy",
         }
     }
 
     pub(super) fn of(key: &Fields) -> Option<Self> {
-        let all =
-            [Self::Run, Self::Database, Self::Check, Self::CaughtUp, Self::Pruned, Self::Excluded];
+        let all = [
+            Self::Run,
+            Self::Database,
+            Self::Check,
+            Self::CaughtUp,
+            Self::Pruned,
+            Self::Excluded,
+            Self::Copy,
+        ];
         all.into_iter().find(|it| key.text("type") == Some(it.name()))
     }
 

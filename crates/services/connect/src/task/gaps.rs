@@ -6,10 +6,10 @@ use headwater_connect_data::{Record, Result, Value};
 use headwater_connector_api::gaps::{
     FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome, kinds,
 };
-use headwater_connector_api::{Plugin, now_us};
+use headwater_connector_api::{Fields, Plugin, now_us};
 
 use super::Attempt;
-use crate::capture::{Capture, may_be_summed};
+use crate::capture::{AutomaticRepairs, Capture, may_be_summed};
 use crate::store::notes::NoteType;
 
 impl Attempt<'_> {
@@ -46,14 +46,43 @@ impl Attempt<'_> {
         }
     }
 
+    fn is_copy(&self) -> bool {
+        !self.task.worker.offsets.notes_if_open(self.connector.name(), NoteType::Copy).is_empty()
+    }
+
+    /// Notes that a source begins with empty topics, so that its repairs may delete rows by default.
+    pub(super) async fn note_copy(&self) -> Result<()> {
+        let (store, name) = (&self.task.worker.offsets, self.connector.name());
+        if !self.is_copy() {
+            let note = (String::new(), Some(Fields::new()));
+            store.write_notes(name, NoteType::Copy, vec![note]).await?;
+        }
+        self.announce_repairs();
+        Ok(())
+    }
+
+    fn automatic_repairs(&self) -> AutomaticRepairs {
+        match self.connector.common.repairs_gaps {
+            Some(true) => AutomaticRepairs::All,
+            None if self.has_tables() => {
+                AutomaticRepairs::by_default(self.connector.properties(), self.is_copy())
+            }
+            _ => AutomaticRepairs::None,
+        }
+    }
+
+    /// Tells the task what it can leave to the worker.
+    fn announce_repairs(&self) {
+        let repairs_all = self.automatic_repairs() == AutomaticRepairs::All;
+        self.ledger().set_repairs_with_updates(
+            repairs_all && Capture::of(&self.task.worker.config, self.connector).has_update_events,
+        );
+    }
+
     /// Gives the task the stored gaps and repair requests, before its connector starts.
     pub(super) async fn load_gaps(&self) -> Result<()> {
-        self.ledger().set_repairs_with_updates(
-            self.connector.common.repairs_gaps
-                && Capture::of(&self.task.worker.config, self.connector).has_update_events,
-        );
-
         self.task.worker.gaps.refresh().await?;
+        self.announce_repairs();
         self.request_automatic_repairs().await?;
         self.task.worker.load_gaps(&self.task.id, self.ledger());
         Ok(())
@@ -169,12 +198,10 @@ impl Attempt<'_> {
     }
 
     async fn request_automatic_repairs(&self) -> Result<()> {
-        if !self.connector.common.repairs_gaps {
-            return Ok(());
-        }
-
         let (worker, name) = (&self.task.worker, self.connector.name());
-        let gaps = worker.gaps.untried(name);
+        let repairs = self.automatic_repairs();
+        let mut gaps = worker.gaps.untried(name);
+        gaps.retain(|it| repairs.includes(&it.gap));
         if gaps.is_empty() {
             return Ok(());
         }

@@ -20,15 +20,18 @@ use crate::store::checks::{Check, CheckKind};
 pub(super) const CLEANUP_POLICY: &str = "cleanup.policy";
 
 /// Requests the check of a task without offsets, and returns it if it is new. That precedes the start,
-/// because a new replication slot hides from the next attempt that the log was skipped.
+/// because a new replication slot hides from the next attempt that the log was skipped. A task whose
+/// topics are empty needs no check, and is noted as a copy instead.
 pub(super) async fn request_start_check(
     attempt: &Attempt<'_>,
     tables: &dyn SourceTables,
 ) -> Result<Option<Check>> {
     let (store, name) = (&attempt.task.worker.offsets, attempt.connector.name());
     let pending = || store.checks(name).into_iter().find(|it| it.kind == CheckKind::EarlierRecords);
-    if !has_earlier_records(attempt, tables).await? {
-        return Ok(None);
+    match has_earlier_records(attempt, tables).await? {
+        Some(true) => {}
+        Some(false) => return attempt.note_copy().await.map(|()| None),
+        None => return Ok(None),
     }
 
     let is_new = pending().is_none();
@@ -36,19 +39,23 @@ pub(super) async fn request_start_check(
     Ok(pending().filter(|_| is_new))
 }
 
-/// Whether the topics of a task's tables have had records. It is false if an open gap already covers
-/// their lost deletes.
-async fn has_earlier_records(attempt: &Attempt<'_>, tables: &dyn SourceTables) -> Result<bool> {
+/// Whether the topics of a task's tables have had records. `None` if the tables are unknown, or if an
+/// open gap already covers their lost deletes.
+async fn has_earlier_records(
+    attempt: &Attempt<'_>,
+    tables: &dyn SourceTables,
+) -> Result<Option<bool>> {
     let (worker, connector) = (&attempt.task.worker, attempt.connector);
     if attempt.has_lost_log() {
-        return Ok(false);
+        return Ok(None);
     }
 
     // If the tables cannot be listed, the task does not stream, or its start has a better message.
     let context = connector.context(&worker.config);
     let tables = match tables.list(connector.properties(), &context).await {
         Err(error) if error.is_retriable() => return Err(error),
-        listed => listed.unwrap_or_default(),
+        Err(_) => return Ok(None),
+        Ok(tables) => tables,
     };
 
     let mut pipeline = Pipeline::new(&worker.config, connector)?;
@@ -64,10 +71,10 @@ async fn has_earlier_records(attempt: &Attempt<'_>, tables: &dyn SourceTables) -
         let partitions = partitions_of(&admin, topic).await?;
         let ends = list_offsets(&admin, &partitions, OffsetSpec::Latest).await?;
         if ends.values().any(|end| *end > 0) {
-            return Ok(true);
+            return Ok(Some(true));
         }
     }
-    Ok(false)
+    Ok(Some(false))
 }
 
 /// `None` if the topic does not exist, or if the connector may not describe its settings.

@@ -200,7 +200,8 @@ pub(super) const ROWS: &[Suite] = &[
         // These seeds have every feature but the routers. Seed 13 combines the sink's
         // ExtractNewRecordState with compaction and TRUNCATE.
         run: "conformance/services/round-trip/run postgresql --from 2 --seeds 2 --planted \
-              --repairs locks archive expired resets sums cancelled pruned failover retained && \
+              --repairs locks archive expired resets sums cancelled pruned failover retained \
+              migrated inherited && \
               conformance/services/round-trip/run mariadb --from 13 --seeds 1 --repairs locks",
         full: &[
             Area {
