@@ -18,7 +18,7 @@ TOPIC = "shop.public.stock"
 def connector_config(database: PostgreSQL) -> dict[str, str]:
     return example("postgresql.md", "io.debezium.connector.postgresql.PostgresConnector") | {
         "database.hostname": "127.0.0.1", "database.port": str(database.port), "database.dbname": "postgres", "database.user": "postgres",
-        "database.sslmode": "disable", "table.include.list": "public.stock", "topic.creation.keyed.include": TOPIC,
+        "database.sslmode": "disable", "table.include.list": "public.stock",
         "value.converter": "org.apache.kafka.connect.json.JsonConverter", "value.converter.schemas.enable": "false",
     }
 

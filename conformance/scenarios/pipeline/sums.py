@@ -38,7 +38,7 @@ def summed_migrations(world: World) -> Iterator[None]:
 
     config = {name: value for name, value in world.pipeline.source().items() if not name.startswith(("transforms", "key.", "value."))}
     config |= advice("postgresql.md", config["connector.class"]) | dict.fromkeys(("slot.name", "publication.name", "topic.prefix"), SOURCE)
-    config |= {"table.include.list": "public.stock", "topic.creation.keyed.include": STOCK, "value.converter": JSON_CONVERTER}
+    config |= {"table.include.list": "public.stock", "value.converter": JSON_CONVERTER}
     world.shop.execute(CREATE)
     world.pipeline.apply({SOURCE: config})
     eventually(must_add_up, WAIT_S, 2)

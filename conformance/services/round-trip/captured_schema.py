@@ -57,17 +57,16 @@ class CapturedSchema:
     def drop_partition(self, table: str, partition: str) -> None:
         self.sql(f"DROP TABLE $.{partition}" if self.is_postgres else f"ALTER TABLE $.{table} DROP PARTITION {partition}")
 
-    def capture(self, overrides: Config | None = None, without: tuple[str, ...] = ()) -> None:
-        """Starts the source with the guide's settings, except those that begin with a prefix in `without`."""
+    def capture(self, overrides: Config | None = None) -> None:
+        """Starts the source with the guide's settings."""
         database = self.servers.database
         if isinstance(database, PostgreSQL):
             own = source_config(database, self.name, {"publication.name": self.name, "status.update.interval.ms": "1000"})
         else:
             own = binlog.source_config(database, self.servers.bootstrap, self.name, {"include.schema.changes": "false"})
 
-        advice = {name: value for name, value in source_advice(self.is_postgres).items() if not name.startswith(without)}
         own |= {"table.include.list": rf"{self.name}\.[a-z]+", "incremental.snapshot.chunk.size": "16"}
-        self.worker.put(self.name, own | advice | (overrides or {}))
+        self.worker.put(self.name, own | source_advice(self.is_postgres) | (overrides or {}))
         self.eventually(lambda: self.worker.offset(self.name))
 
     def sink_config(self, *tables: str) -> Config:

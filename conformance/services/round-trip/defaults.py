@@ -3,12 +3,12 @@ import json
 import re
 
 from captured_schema import CapturedSchema
+from harness.connect import JSON_CONVERTER
 from harness.results import must
-from pipeline import Config, regex_router, transforms
+from pipeline import UNWRAP, Config, regex_router, topic_creation, transforms
 from verification import headwater
 
 DAY_MS = "86400000"
-ADVICE = ("gaps.", "skipped.", "publication.autocreate.", "topic.creation.")
 
 
 def own_settings(schema: CapturedSchema, topic: str) -> Config:
@@ -29,7 +29,7 @@ def retained(schema: CapturedSchema) -> None:
     def drop_key(table: str) -> str:
         return f"ALTER TABLE $.{table} " + (f"REPLICA IDENTITY FULL, DROP CONSTRAINT {table}_pkey" if schema.is_postgres else "DROP PRIMARY KEY")
     schema.sql(drop_key("keyless"))
-    schema.capture(transforms(route=regex_router(r"(.*)\.routed", "$1.elsewhere")), without=ADVICE)
+    schema.capture(transforms(route=regex_router(r"(.*)\.routed", "$1.elsewhere")))
 
     found = own_settings(schema, schema.topic("items"))
     must(found == {"cleanup.policy": "compact", "min.compaction.lag.ms": DAY_MS, "delete.retention.ms": "3153600000000"}, f"items has {found}")
@@ -46,9 +46,9 @@ def chosen(schema: CapturedSchema) -> None:
     """The settings of `topic.creation` keep their meaning, and only a choice of what the topic keeps replaces the default."""
     for table in "items", "brief":
         schema.create(table, 3)
-    groups = {"default.partitions": "2", "default.replication.factor": "1", "default.delete.retention.ms": "5000", "groups": "brief",
+    groups = {"default.partitions": "2", "default.delete.retention.ms": "5000", "groups": "brief",
               "brief.include": ".*brief", "brief.retention.ms": DAY_MS}
-    schema.capture({f"topic.creation.{name}": value for name, value in groups.items()}, without=ADVICE)
+    schema.capture(topic_creation(groups))
 
     found = own_settings(schema, schema.topic("items"))
     must((found["cleanup.policy"], found["delete.retention.ms"]) == ("compact", "5000"), f"items has {found}")
@@ -58,7 +58,7 @@ def chosen(schema: CapturedSchema) -> None:
 def migrated(schema: CapturedSchema) -> None:
     """The copy gets the values that a migration has given to existing rows."""
     schema.create("items", 20)
-    schema.capture(without=ADVICE)
+    schema.capture()
     schema.copy("items")
     schema.sql("ALTER TABLE $.items ADD rate int DEFAULT " + ("random() * 1000" if schema.is_postgres else "7"))
     schema.await_gap("altered", "REPAIRED")
@@ -73,7 +73,7 @@ def inherited(schema: CapturedSchema) -> None:
     earlier = json.dumps({"schema": None, "payload": {"id": 0}})
     arguments = "--bootstrap-server", schema.servers.bootstrap, "--topic", schema.topic("scratch"), "--property", "parse.key=true", "--property", "null.marker=NULL"
     headwater("kafka-console-producer", *arguments, stdin=f"{earlier}\tNULL\n").check_returncode()
-    schema.capture(without=ADVICE)
+    schema.capture()
     schema.eventually(lambda: must(len(schema.events("scratch")) == 5, "the snapshot is incomplete"))
 
     schema.drop_partition("events", "p0")
@@ -84,4 +84,48 @@ def inherited(schema: CapturedSchema) -> None:
     must(all(event["op"] != "d" for table in ("events", "scratch") for event in schema.events(table)), "rows are deleted")
 
 
-CASES = (retained, chosen, migrated, inherited)
+def truncated(schema: CapturedSchema) -> None:
+    """A TRUNCATE deletes the rows before the next ones arrive, also in a topic that is not compacted. No consumer gets or awaits its event."""
+    schema.create("items", 3)
+    schema.servers.kafka_topics("--create", "--topic", schema.topic("items"))
+    schema.capture({"provide.transaction.metadata": "true"})
+    schema.copy("items")
+
+    schema.sql("TRUNCATE $.items", "INSERT INTO $.items VALUES (1, 0)")
+    schema.await_gap("unsent-truncate", "REPAIRED")
+    schema.await_equal("items")
+    must((operations := "".join(event["op"] for event in schema.events("items"))) == "rrrdddc", f"the events are {operations}")
+
+    def must_count_only_the_insert() -> None:
+        ends = [json.loads(it)["payload"]["event_count"] for it in schema.servers.read(f"{schema.name}.transaction", "%s")]
+        must(sum(count or 0 for count in ends) == 1, f"the transactions count {ends} events")
+    schema.eventually(must_count_only_the_insert)
+
+
+def unwrapped(schema: CapturedSchema) -> None:
+    """The deletes of a TRUNCATE pass through the source's transforms, and precede the next rows there too."""
+    schema.create("items", 3)
+    schema.capture(transforms(unwrap=UNWRAP) | {"value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false"})
+    schema.eventually(lambda: must(len(schema.events("items")) == 3, "the snapshot is incomplete"))
+
+    schema.sql("TRUNCATE $.items", "INSERT INTO $.items VALUES (1, 0)")
+    schema.await_gap("unsent-truncate", "REPAIRED")
+    values = schema.servers.read(schema.topic("items"), "%s")[3:]
+    must(len(values) > 3 and not any("id" in it for it in values[:-1]) and json.loads(values[-1]) == {"id": 1, "n": 0}, f"the records are {values}")
+    must("adds and subtracts" not in schema.command("status"), "a source with a transform has that warning")
+
+
+def archived(schema: CapturedSchema) -> None:
+    """A TRUNCATE deletes nothing from a copy in which an operator has chosen to keep rows."""
+    schema.create("events", 12, is_partitioned=True)
+    schema.capture()
+    schema.copy("events")
+    schema.drop_partition("events", "p0")
+    schema.command("acknowledge", schema.await_gap("missed-changes", "OPEN", "more keys would be deleted")["id"])
+
+    schema.sql("TRUNCATE $.events")
+    schema.await_gap("truncated", "OPEN", "keeps 12 rows")
+    must(len(schema.events("events")) == 12, "the archive is deleted")
+
+
+CASES = (retained, chosen, migrated, inherited, truncated, unwrapped, archived)

@@ -122,7 +122,7 @@ def rebuilt(schema: CapturedSchema) -> None:
     """A sink that starts after keys have moved applies some former records last. That is a gap, whose remedy makes the copy equal."""
     schema.create("items", 40)
     schema.sql("CREATE TABLE $.signals (id varchar(42) PRIMARY KEY, type varchar(32) NOT NULL, data text)")
-    schema.capture({"topic.creation.default.partitions": "3", "signal.data.collection": f"{schema.name}.signals"})
+    schema.capture({"topic.creation.default.partitions": "3", "topic.creation.default.replication.factor": "-1", "signal.data.collection": f"{schema.name}.signals"})
     schema.sql("ALTER TABLE $.items " + ("ALTER id TYPE bigint" if schema.is_postgres else "MODIFY id bigint"), "INSERT INTO $.items VALUES (99, 0)")
     schema.await_gap("keys-moved", "REPAIRED")
     schema.sql("UPDATE $.items SET n = -1", "DELETE FROM $.items WHERE id < 15")

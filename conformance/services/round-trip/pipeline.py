@@ -31,7 +31,12 @@ def regex_router(regex: str, replacement: str) -> Config:
 
 def source_advice(is_postgres: bool) -> Config:
     guide = ("postgresql.md", "io.debezium.connector.postgresql.PostgresConnector") if is_postgres else ("mysql.md", binlog.CLASSES["mysql"])
-    return advice(*guide) | {"topic.creation.keyed.include": ".*"}
+    return advice(*guide)
+
+
+def topic_creation(settings: Config) -> Config:
+    counts = {"default.partitions": "-1", "default.replication.factor": "-1"}
+    return {f"topic.creation.{name}": value for name, value in (counts | settings).items()}
 
 
 def sink_advice() -> Config:
@@ -77,9 +82,11 @@ class Pipeline:
         own = [table for table in self.tables if table.endswith("covered")]
         shared = "|".join(table.removeprefix("origin.") for table in [*self.tables, "origin.respelled"] if table not in own)
         settings = {**self.converters(), "table.include.list": ",".join([rf"origin\.({shared})", *own])}
-        settings |= source_advice(plan.is_postgres) if plan.follows_guide else MANUAL_REPAIRS
+        settings |= source_advice(plan.is_postgres) if plan.follows_guide else MANUAL_REPAIRS | topic_creation({"default.cleanup.policy": "delete"})
         if plan.has_truncate_events:
-            settings["topic.creation.keyed.exclude"] = r".*\.truncated"
+            compacted = {"groups": "keyed", "keyed.include": ".*", "keyed.exclude": r".*\.truncated", "keyed.cleanup.policy": "compact",
+                         "keyed.min.compaction.lag.ms": "604800000", "keyed.delete.retention.ms": "3153600000000"}
+            settings |= {"skipped.operations": "none"} | topic_creation(compacted)
         if Feature.UNWRAP_SOURCE in plan.features:
             settings |= transforms(unwrap=UNWRAP)
         if Feature.ROUTERS in plan.features:

@@ -73,14 +73,14 @@ class Plan:
 
     @property
     def follows_guide(self) -> bool:
-        """Half of the seeds have the guides' settings. The others have the defaults, and an operator who runs the repairs."""
+        """Half of the seeds have the defaults, as the guides do. The others have Debezium's, and an operator who runs the repairs."""
         return (self.seed + self.seed // BLOCK) % 2 == 0
 
     @property
     def has_truncate_events(self) -> bool:
-        """The guides' compacted topics cannot hold them, so some seeds leave the truncated table out of that group."""
+        """Some seeds ask for them, and compact all topics but that of the truncated table."""
         return self.follows_guide and (Feature.UNWRAP_SINK in self.features or self.seed // BLOCK % 3 == 1)
 
     def __str__(self) -> str:
-        settings = "the guides' settings" if self.follows_guide else "default settings"
+        settings = "the guides' settings" if self.follows_guide else "Debezium's defaults"
         return f"{self.converter.rsplit('.')[-1]}, {settings}, features: {' '.join(sorted(self.features))}"

@@ -14,11 +14,12 @@ from destinations import prune, remove
 from harness.connect import JSON_CONVERTER, Worker
 from harness.results import Checks, Failed, must
 from harness.session import Session
-from pipeline import MANUAL_REPAIRS
+from pipeline import MANUAL_REPAIRS, topic_creation
 from servers import Postgres, Servers
 from verification import verify
 
 SCHEMALESS = {"value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false"}
+THREE_PARTITIONS = topic_creation({"default.partitions": "3"})
 # With this setting, the connector treats MySQL like a server without GTIDs.
 WITHOUT_GTIDS = {"gtid.ignore.on.recovery": "true"}
 
@@ -84,7 +85,7 @@ def archive(schema: CapturedSchema) -> None:
     """An acknowledged archive survives the forced repair of another table, and later repairs of its own."""
     schema.create("events", 60, is_partitioned=True)
     schema.create("scratch", 5)
-    schema.capture(MANUAL_REPAIRS, without=("skipped.",))
+    schema.capture(MANUAL_REPAIRS)
     schema.copy("events", "scratch")
     schema.drop_partition("events", "p0")
     schema.command("acknowledge", schema.await_gap("missed-changes", "OPEN")["id"])
@@ -131,7 +132,7 @@ def moved(schema: CapturedSchema) -> None:
                 schema.sql(f"UPDATE $.items SET n = n + 1 WHERE id = {numbers.randrange(600)}", session=session)
 
     schema.create("items", 600)
-    schema.capture({"topic.creation.default.partitions": "3", "incremental.snapshot.chunk.size": "100"} | ({} if schema.is_postgres else WITHOUT_GTIDS))
+    schema.capture(THREE_PARTITIONS | {"incremental.snapshot.chunk.size": "100"} | ({} if schema.is_postgres else WITHOUT_GTIDS))
     schema.copy("items")
 
     stop = threading.Event()
@@ -148,7 +149,7 @@ def moved(schema: CapturedSchema) -> None:
 def expired(schema: CapturedSchema) -> None:
     """A topic that has lost records keeps the gap open, whose remedy makes the copy equal."""
     schema.create("events", 40, is_partitioned=True)
-    schema.capture(without=("topic.creation.",))
+    schema.capture(topic_creation({"default.cleanup.policy": "delete"}))
     schema.copy("events")
     schema.servers.expire_records(schema.topic("events"), 30)
 
@@ -223,7 +224,7 @@ def reloaded(schema: CapturedSchema) -> None:
         must("adds and subtracts" not in schema.command("status"), "an exact repair has a warning")
 
     schema.create("items", 5)
-    schema.capture({"topic.creation.default.partitions": "3"})
+    schema.capture(THREE_PARTITIONS)
     schema.copy("items")
     reload("(0, 0), (1, 11), (9, 9)")
     must_be_exact()
@@ -237,7 +238,7 @@ def reloaded(schema: CapturedSchema) -> None:
     schema.worker.request("PUT", f"/connectors/{schema.name}/resume")
     must_be_exact()
 
-    reconfigure(schema, MANUAL_REPAIRS)
+    reconfigure(schema, MANUAL_REPAIRS | {"skipped.operations": "none"})
     reload("(0, 5), (1, 5)")
     schema.command("repair", schema.await_gap("unsent-truncate", "OPEN")["id"], "--no-wait")
     summary = schema.await_gap("unsent-truncate", "REPAIRED")["repair_summary"]
@@ -303,7 +304,7 @@ def overtaken(schema: CapturedSchema) -> None:
     schema.create("items", 20)
     if schema.is_postgres:
         schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
-    schema.capture({"topic.creation.default.partitions": "3"} | MANUAL_REPAIRS)
+    schema.capture(THREE_PARTITIONS | MANUAL_REPAIRS)
     schema.copy("items")
     schema.sql("ALTER TABLE $.items ALTER id SET DEFAULT 7", "DELETE FROM $.items WHERE id < 9")
     schema.await_equal("items")
@@ -390,7 +391,7 @@ def unordered(schema: CapturedSchema) -> None:
 def cancelled(schema: CapturedSchema) -> None:
     """The route of verifications shows and cancels a gap's repair."""
     schema.create("items", 5)
-    schema.capture(MANUAL_REPAIRS, without=("skipped.",))
+    schema.capture(MANUAL_REPAIRS)
     schema.sql("TRUNCATE $.items")
     gap, path = schema.await_gap("truncated", "OPEN"), f"/connectors/{schema.name}/verification"
 
@@ -461,7 +462,7 @@ def rekeyed(schema: CapturedSchema) -> None:
     schema.create("items", 20)
     if schema.is_postgres:
         schema.sql("ALTER TABLE $.items REPLICA IDENTITY FULL")
-    schema.capture({"topic.creation.default.partitions": "3", "topic.creation.keyed.delete.retention.ms": "2000"})
+    schema.capture(THREE_PARTITIONS | {"topic.creation.default.delete.retention.ms": "2000"})
     schema.copy("items")
 
     schema.sql(f"ALTER TABLE $.items {'ALTER id TYPE' if schema.is_postgres else 'MODIFY id'} bigint")

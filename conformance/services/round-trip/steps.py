@@ -154,7 +154,7 @@ class RoundTrip:
             agreement.check_before_repairs(replica)
         with concurrent_writers(replica, self.migrated):
             replica.eventually(lambda: self.pipeline.require_no_open_gap([self.pipeline.source]))
-        if replica.plan.follows_guide and {Feature.TRUNCATE, Feature.UNWRAP_SINK} <= self.features:
+        if replica.plan.has_truncate_events and {Feature.TRUNCATE, Feature.UNWRAP_SINK} <= self.features:
             self.delete_truncated_rows()
         replica.await_equal()
         self.check_reported_gaps()

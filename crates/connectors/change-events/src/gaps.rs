@@ -101,8 +101,10 @@ pub(crate) fn abandoned(table: &impl Display, cause: String) -> Gap {
 
 pub fn truncated(table: &impl Display) -> Gap {
     let cause = format!("The table {table} was truncated, and no event says so.");
-    gap(table, kinds::TRUNCATED, cause, Repair::Verification)
-        .with_remedy(format!("{FORCE} With skipped.operations=none, TRUNCATE has an event."))
+    gap(table, kinds::TRUNCATED, cause, Repair::Verification).with_remedy(format!(
+        "{FORCE} With skipped.operations=none, TRUNCATE has an event. With skipped.operations=t, \
+         the copies keep the rows without a gap."
+    ))
 }
 
 /// Rows may have been added, changed or removed without events. All such causes have one kind, so

@@ -51,7 +51,7 @@ pub use envelope::{
 pub use headwater_connect_data::transforms::Adjustment;
 pub use mappers::{ColumnDescription, Mapper, Mappers};
 pub use patterns::{Filter, Patterns, topic_name};
-pub use settings::{CommonSettings, ConversionFailures};
+pub use settings::{CommonSettings, ConversionFailures, Truncation};
 pub use signals::{SnapshotQueue, SnapshotRequest};
 pub use snapshot_guard::{LOCK_BACKOFF, SnapshotGuard, SnapshotSession, count_repeated_scan};
 pub use unavailable::UnavailableValue;

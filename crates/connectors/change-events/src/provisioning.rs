@@ -17,6 +17,7 @@ pub const INCLUDED_TABLES: &str = "table.include.list";
 /// The settings with which events have the database's exact values, under names that suit Avro.
 pub fn settings(own: &[(&str, &str)]) -> Properties {
     let shared = [
+        // A worker of 0.5.0 deletes a truncated table's rows only if it gets this event.
         ("skipped.operations", "none"),
         ("snapshot.mode", "when_needed"),
         ("schema.name.adjustment.mode", "avro"),

@@ -53,6 +53,16 @@ impl CommonSettings {
         self.skipped_operations.codes.contains(operation)
     }
 
+    /// What the task does about a TRUNCATE.
+    pub fn truncation(&self, context: &Context) -> Truncation {
+        match (self.skips('t'), self.skipped_operations.is_set) {
+            (false, _) => Truncation::Event,
+            (true, true) => Truncation::Skipped,
+            (true, false) if context.replaces_truncates() => Truncation::Deletes,
+            (true, false) => Truncation::Gap,
+        }
+    }
+
     pub fn is_signal_table(&self, table: &impl Display) -> bool {
         let names = &self.incremental.signal_tables;
         names
@@ -87,6 +97,17 @@ impl CommonSettings {
         Some(matching.map(ToString::to_string).collect::<Vec<_>>())
             .filter(|names| !names.is_empty())
     }
+}
+
+/// What a task does about the TRUNCATE of a captured table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Truncation {
+    Event,
+    /// The task returns an event, which the worker replaces with deletes. No consumer gets that
+    /// event, so its transaction does not count it.
+    Deletes,
+    Gap,
+    Skipped,
 }
 
 /// How to handle a column value that cannot be converted

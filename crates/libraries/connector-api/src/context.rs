@@ -240,6 +240,13 @@ impl Context {
         self.gaps.repairs_with_updates()
     }
 
+    /// Whether the worker replaces each truncate event with deletes for the table's rows. The task
+    /// then returns those events, although `skipped.operations` skips them by default.
+    #[must_use]
+    pub fn replaces_truncates(&self) -> bool {
+        self.gaps.replaces_truncates()
+    }
+
     /// The worker's side of the gaps; for the worker and for tests.
     #[must_use]
     pub fn gap_ledger(&self) -> &GapLedger {

@@ -18,7 +18,7 @@ pub(crate) const RUN_HEADER: &str = "__debezium.context.runId";
 /// it was away.
 pub(crate) const TOMBSTONE_RETENTION_MS: &str = "3153600000000";
 
-const SKIPPED_OPERATIONS: &str = "skipped.operations";
+pub(crate) const SKIPPED_OPERATIONS: &str = "skipped.operations";
 
 /// Whether the user has listed this operation in `skipped.operations`.
 fn skips(properties: &Properties, operation: &str) -> bool {

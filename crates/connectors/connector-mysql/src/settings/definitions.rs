@@ -91,7 +91,7 @@ settings! {
         /// Whether the server's own databases are left out.
         ignores_builtin: bool = boolean("table.ignore.builtin").default(true).low();
         /// The operations for which no change events are emitted: c (create), u (update), d
-        /// (delete), t (truncate), or none.
+        /// (delete), t (truncate), or none. If it is not set, a TRUNCATE becomes deletes or a gap.
         skipped_operations: SkippedOperations = list("skipped.operations").default("t");
         /// Whether updates that change no captured column are left out.
         skips_unchanged: bool = boolean("skip.messages.without.change").default(false);

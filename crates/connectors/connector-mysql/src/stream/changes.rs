@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_change_events::{Batch, Change, Operation, gaps, transaction_block};
+use headwater_change_events::{Batch, Change, Operation, Truncation, gaps, transaction_block};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use headwater_connector_api::gaps::kinds;
 use mysql_async::binlog::events::Event;
@@ -283,8 +283,8 @@ impl Changes {
     }
 
     fn truncate(&mut self, id: &TableId, schemas: &Schemas, batch: &mut Batch) -> Result<()> {
-        let common = &self.session.settings.common;
-        if common.skips('t') && !common.skipped_operations.is_set {
+        let truncation = self.session.settings.common.truncation(&self.session.context);
+        if truncation == Truncation::Gap {
             self.reporter().report(gaps::truncated(id));
         }
         // Use an empty table definition if none is known: a truncate event has no row data, so it
@@ -297,11 +297,16 @@ impl Changes {
             Ok(table) => table,
             Err(reason) => return self.stop_table(id, reason),
         };
-        self.send(
-            &table,
-            Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null),
-            batch,
-        );
+
+        let change =
+            Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
+        if truncation == Truncation::Deletes {
+            self.has_events = true;
+            let events = &self.session.events;
+            table.push_event(events, change, &self.source, Value::Null, &mut batch.records);
+        } else {
+            self.send(&table, change, batch);
+        }
         Ok(())
     }
 

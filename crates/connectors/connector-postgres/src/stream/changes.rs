@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use headwater_change_events::fingerprints::key_fingerprint;
-use headwater_change_events::{Batch, Change, Operation, gaps};
+use headwater_change_events::{Batch, Change, Operation, Truncation, gaps};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, StructTemplate, Value};
 use headwater_connector_api::gaps::GapSubject;
 use headwater_connector_api::now_us;
@@ -402,14 +402,18 @@ impl Changes {
             return Ok(());
         }
         self.incremental.table_changed(oid);
-        if session.settings.common.skips('t') && !session.settings.common.skipped_operations.is_set
-        {
-            let gap = gaps::truncated(&captured.table.id);
-            session.context.report_gap(gap.at(format_args!("LSN {lsn}")));
-        }
+
         let change =
             Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
-        self.send(&captured, change, session, batch);
+        match session.settings.common.truncation(&session.context) {
+            Truncation::Event => self.send(&captured, change, session, batch),
+            Truncation::Deletes => self.push(&captured, change, Value::Null, session, batch),
+            Truncation::Gap => {
+                let gap = gaps::truncated(&captured.table.id);
+                session.context.report_gap(gap.at(format_args!("LSN {lsn}")));
+            }
+            Truncation::Skipped => {}
+        }
         Ok(())
     }
 
@@ -520,13 +524,23 @@ impl Changes {
         session: &mut Session,
         batch: &mut Batch,
     ) {
-        if session.settings.common.skips(change.operation.code()) {
-            return;
+        if !session.settings.common.skips(change.operation.code()) {
+            let block = self.count(&captured.table.id);
+            self.push(captured, change, block, session, batch);
         }
+    }
 
+    /// Adds a change's records to the batch. `block` is the event's `transaction` field.
+    fn push(
+        &self,
+        captured: &CapturedRelation,
+        change: Change,
+        block: Value,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) {
         let CapturedRelation { table, source_template, .. } = captured;
         let operation = change.operation;
-        let block = self.count(&table.id);
         let source = session.events.streamed_source(&table.id, source_template, &self.source);
         let record = session.events.change(table, change, source, block);
         session.events.envelopes.push(record, operation, &mut batch.records);

@@ -65,7 +65,7 @@ kinds! {
     LOGGED_STATEMENT = "logged-statement", ALL, Event;
     /// A table was truncated, and no event arrives.
     TRUNCATED = "truncated", DELETES, Event;
-    /// A compacted topic cannot hold a truncate event that the settings ask for.
+    /// Deletes take the place of a truncate event, by default or because its topic is compacted.
     UNSENT_TRUNCATE = "unsent-truncate", DELETES, Event;
     /// Events lack a table's generated columns.
     GENERATED_COLUMNS = "generated-columns", UPDATES, Condition;

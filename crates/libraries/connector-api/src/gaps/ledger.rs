@@ -44,6 +44,7 @@ struct Entries {
     delivered: BTreeMap<String, i64>,
     scrubber: Option<Scrubber>,
     repairs_with_updates: bool,
+    replaces_truncates: bool,
 }
 
 struct Scrubber(Box<dyn Fn(&str) -> String + Send>);
@@ -67,6 +68,15 @@ impl GapLedger {
 
     pub(crate) fn repairs_with_updates(&self) -> bool {
         self.lock().repairs_with_updates
+    }
+
+    /// Sets the result of [`Context::replaces_truncates`](crate::Context::replaces_truncates).
+    pub fn set_replaces_truncates(&self, is_enabled: bool) {
+        self.lock().replaces_truncates = is_enabled;
+    }
+
+    pub(crate) fn replaces_truncates(&self) -> bool {
+        self.lock().replaces_truncates
     }
 
     /// Replaces the gaps with the stored ones, and keeps the changes that are not stored yet. A

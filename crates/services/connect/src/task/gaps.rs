@@ -9,7 +9,7 @@ use headwater_connector_api::gaps::{
 use headwater_connector_api::{Fields, Plugin, now_us};
 
 use super::Attempt;
-use crate::capture::{AutomaticRepairs, Capture, may_be_summed};
+use crate::capture::{AutomaticRepairs, Capture, SKIPPED_OPERATIONS, may_be_summed};
 use crate::store::notes::NoteType;
 
 impl Attempt<'_> {
@@ -77,6 +77,9 @@ impl Attempt<'_> {
         self.ledger().set_repairs_with_updates(
             repairs_all && Capture::of(&self.task.worker.config, self.connector).has_update_events,
         );
+
+        let has_chosen = self.connector.properties().contains_key(SKIPPED_OPERATIONS);
+        self.ledger().set_replaces_truncates(repairs_all && self.is_copy() && !has_chosen);
     }
 
     /// Gives the task the stored gaps and repair requests, before its connector starts.

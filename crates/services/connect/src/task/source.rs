@@ -370,6 +370,12 @@ impl Running<'_, '_> {
                 self.write_tombstones(std::mem::take(&mut encoded), record).await?;
                 continue;
             }
+            if let Some(table) = &truncated
+                && self.attempt.task.status.context.replaces_truncates()
+            {
+                table_topics::report_truncate(self.attempt, table.clone(), &topic, 0);
+                continue;
+            }
 
             match self.pipeline.encode(index, record, &mut encoded).await {
                 Ok(()) => {
@@ -505,8 +511,7 @@ impl Running<'_, '_> {
         let Some(EncodedRecord { topic, .. }) = event else { return Ok(()) };
 
         if self.is_compacted(topic).await? {
-            let gap = table_topics::unsent_truncate(table, topic, 0);
-            self.attempt.task.status.context.report_gap(gap);
+            table_topics::report_truncate(self.attempt, table, topic, 0);
             encoded.records.pop();
         }
         Ok(())
@@ -518,15 +523,17 @@ impl Running<'_, '_> {
         Ok(policy.is_some_and(|policy| policy.contains("compact")))
     }
 
-    /// Replaces the truncate events of compacted topics with deletes, if repairs are automatic.
+    /// Replaces truncate events with deletes, if repairs are automatic: by default those of all
+    /// tables but archives, and with `skipped.operations` those of compacted topics.
     async fn replace_truncates(&mut self, records: Vec<Record>) -> Result<Vec<Record>> {
         let (task, config) = (self.attempt.task, &self.attempt.connector.source);
         // The deletes need commits of their own, which would split the source's transaction.
         let keeps_transactions = task.worker.config.is_exactly_once()
             && config.transaction_boundary == TransactionBoundary::Connector;
+        let is_default = task.status.context.replaces_truncates();
         if keeps_transactions
             || config.expands_truncates
-            || !task.status.context.repairs_with_updates()
+            || !(is_default || task.status.context.repairs_with_updates())
         {
             return Ok(records);
         }
@@ -534,11 +541,13 @@ impl Running<'_, '_> {
         let mut replaced = Vec::with_capacity(records.len());
         for record in records {
             if let Some(table) = truncated_table(&record)
-                && self.is_compacted(&record.topic).await?
+                && match is_default {
+                    true => !table_topics::is_archive(self.attempt, &table, &record.topic),
+                    false => self.is_compacted(&record.topic).await?,
+                }
             {
                 let deletes = self.delete_rows(&table, &record, &mut replaced).await?;
-                let gap = table_topics::unsent_truncate(table, &record.topic, deletes);
-                task.status.context.report_gap(gap);
+                table_topics::report_truncate(self.attempt, table, &record.topic, deletes);
             } else {
                 replaced.push(record);
             }
@@ -582,7 +591,10 @@ impl Running<'_, '_> {
         }
         unwritten.extend(deletes.of_unwritten_rows().await?);
 
-        if let Some(warning) = deletes.warning() {
+        // No consumer adds and subtracts the records of a source with transforms.
+        if let Some(warning) = deletes.warning()
+            && task.status.context.repairs_with_updates()
+        {
             task.status.context.warn(warning);
         }
         Ok(deletes.count)

@@ -6,13 +6,13 @@ use headwater_client::ErrorCode;
 use headwater_client::admin::OffsetSpec;
 use headwater_client::shared::SharedAdmin;
 use headwater_connect_data::{Properties, Result};
-use headwater_connector_api::gaps::kinds::{MISSED_CHANGES, UNSENT_TRUNCATE};
+use headwater_connector_api::gaps::kinds::{MISSED_CHANGES, TRUNCATED, UNSENT_TRUNCATE};
 use headwater_connector_api::gaps::{Gap, GapState, GapSubject, Repair};
 use headwater_connector_api::tables::SourceTables;
 use headwater_connector_api::{Context, now_us};
 
 use super::Attempt;
-use super::verification::{list_offsets, partitions_of};
+use super::verification::{archive_gap, list_offsets, partitions_of};
 use crate::clients::connect_error;
 use crate::pipeline::Pipeline;
 use crate::store::checks::{Check, CheckKind};
@@ -99,15 +99,33 @@ pub(crate) async fn topic_settings(admin: &SharedAdmin, topic: &str) -> Result<P
     Ok(settings.into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
-pub(super) fn unsent_truncate(table: String, topic: &str, deletes: u64) -> Gap {
-    let mut cause = format!(
-        "The table {table} was truncated, and the compacted topic {topic} cannot hold that event."
-    );
+/// Whether an operator has decided that the copies of a table keep the rows that it loses.
+pub(super) fn is_archive(attempt: &Attempt<'_>, table: &str, topic: &str) -> bool {
+    archive_gap(&attempt.task.worker, attempt.connector.name(), table, topic).is_some()
+}
+
+/// Reports a truncate event that its topic does not get, and for which the task has written this
+/// many `deletes`.
+pub(super) fn report_truncate(attempt: &Attempt<'_>, table: String, topic: &str, deletes: u64) {
+    let context = &attempt.task.status.context;
+    let is_default = context.replaces_truncates();
+    let mut cause = match is_default {
+        true => format!("The table {table} was truncated, and {topic} gets no event for that."),
+        false => format!(
+            "The table {table} was truncated, and the compacted topic {topic} cannot hold that event."
+        ),
+    };
     if deletes > 0 {
         cause = format!("{cause} The task wrote {deletes} deletes in its place.");
     }
-    repairable_gap(GapSubject::Table(table), UNSENT_TRUNCATE, cause)
-        .with_remedy("Its repair writes a delete for each remaining row.")
+
+    // The repair of the first kind spares an archive.
+    let kind = match is_default && is_archive(attempt, &table, topic) {
+        true => TRUNCATED,
+        false => UNSENT_TRUNCATE,
+    };
+    let gap = repairable_gap(GapSubject::Table(table), kind, cause);
+    context.report_gap(gap.with_remedy("Its repair writes a delete for each remaining row."));
 }
 
 /// Reports that a change without a key is skipped.

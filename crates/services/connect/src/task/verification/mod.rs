@@ -55,7 +55,9 @@ use crate::status::LiveStatus;
 use crate::status::barrier::Barrier;
 use crate::worker::Worker;
 pub(crate) use old_records::OldRecords;
-pub(crate) use repair::{Pass, PassRequest, TruncateDeletes, Truncation, Written, run_pass};
+pub(crate) use repair::{
+    Pass, PassRequest, TruncateDeletes, Truncation, Written, archive_gap, run_pass,
+};
 pub(crate) use stale_rows::remove_stale_rows;
 pub(crate) use topics::{Offsets, list_offsets, partitions_of};
 pub(crate) use writers::shares_prefix;

@@ -2,12 +2,10 @@
 
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::destination::DestinationTable;
-use headwater_connector_api::gaps::GapSubject;
-use headwater_connector_api::gaps::kinds::LOST_LOG;
 
 use super::Prune;
 use super::routes::Route;
-use crate::task::verification::repair::leaves_archive;
+use crate::task::verification::archive_gap;
 use crate::task::verification::writers::other_sources;
 
 #[derive(Debug, thiserror::Error)]
@@ -80,16 +78,8 @@ impl Prune {
             return Ok(());
         }
 
-        let store = &self.worker.gaps;
         for (connector, table) in [(self.source.name(), captured), (self.sink.name(), table)] {
-            let subjects =
-                [GapSubject::Table(table.to_owned()), GapSubject::Topic(topic.to_owned())];
-            let archive = store.of(connector).unwrap_or_default().into_iter().find(|it| {
-                (it.gap.kind == LOST_LOG || subjects.contains(&it.gap.subject))
-                    && leaves_archive(&it.gap)
-                    && store.details(connector, &it.id).was_acknowledged
-            });
-            if let Some(gap) = archive {
+            if let Some(gap) = archive_gap(&self.worker, connector, table, topic) {
                 return Err(Refusal::Archive { connector: connector.to_owned(), id: gap.id }.into());
             }
         }

@@ -56,7 +56,7 @@ use crate::worker::Worker;
 pub(crate) use outcome::{Pass, Written};
 use plan::Plan;
 use reading::{Rows, Source, starts};
-pub(super) use scope::leaves_archive;
+pub(crate) use scope::archive_gap;
 pub(crate) use truncate::{TruncateDeletes, Truncation};
 use writing::{ChangedKeys, Writing};
 
@@ -228,8 +228,8 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         written.topics.entry(topic.clone()).or_default().miscounted = tally.miscounted;
     }
 
-    // The settings have asked for the truncate event, which would have deleted all rows. The skipped
-    // changes of a stopped table can include one.
+    // The deletes stand for a truncate event, which would have deleted all rows. The skipped changes
+    // of a stopped table can include one.
     let may_delete_all = [UNSENT_TRUNCATE, STOPPED_TABLE].contains(&&*gap.gap.kind);
     let limits_deletes =
         |topic: &str| losses.deletes && !may_delete_all && limits[topic].archive.is_none();

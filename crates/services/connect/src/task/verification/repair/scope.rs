@@ -115,7 +115,22 @@ pub(super) async fn do_tombstones_suffice(
     Ok(tombstone_retention_ms(&settings).is_some())
 }
 
+/// The acknowledged gap by which an operator has decided that a table's copies keep their rows.
+pub(crate) fn archive_gap(
+    worker: &Worker,
+    connector: &str,
+    table: &str,
+    topic: &str,
+) -> Option<StoredGap> {
+    let subjects = [GapSubject::Table(table.to_owned()), GapSubject::Topic(topic.to_owned())];
+    worker.gaps.of(connector).unwrap_or_default().into_iter().find(|it| {
+        (it.gap.kind == LOST_LOG || subjects.contains(&it.gap.subject))
+            && leaves_archive(&it.gap)
+            && worker.gaps.details(connector, &it.id).was_acknowledged
+    })
+}
+
 /// Whether an operator who acknowledges this gap decides to keep the rows that the source has lost.
-pub(in crate::task::verification) fn leaves_archive(gap: &Gap) -> bool {
+fn leaves_archive(gap: &Gap) -> bool {
     Losses::of(gap).deletes && ![KEYS_MOVED, FORMER_KEYS, UNREAD_ROWS].contains(&&*gap.kind)
 }

@@ -1,5 +1,6 @@
-//! Builds the delete events that replace a truncate event in a compacted topic. The task writes them
-//! before the table's next rows, which would otherwise overtake the repair and count twice.
+//! Builds the delete events that replace a truncate event, by default or in a compacted topic. The
+//! task writes them before the table's next rows, which would otherwise overtake the repair and
+//! count twice.
 //!
 //! It deletes only rows that a stored run of the connector has written. The gap's pass follows, and
 //! decides about all others.
