@@ -88,8 +88,7 @@ def copy(postgres: Postgres, maria: Maria, broker: Broker, work: Path, rows: int
             ends.callback(worker.close)
             worker.start()
         with writers(postgres, 2, lambda numbers: "".join(changes(numbers, rows) for _ in range(3))):
-            # Other checks leave tables without a primary key in this database, which a publication of all tables must not have.
-            settings = {"table.include.list": "public.items", "publication.autocreate.mode": "filtered", "producer.override.compression.type": "lz4"}
+            settings = {"table.include.list": "public.items", "producer.override.compression.type": "lz4"}
             workers[0].put("source", source_config(postgres, "copy", settings))
             workers[0].put("sink", {"connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "topics": "copy.public.items", "tasks.max": "2",
                                     "connection.url": maria.url, "insert.mode": "upsert", "primary.key.mode": "record_key", "delete.enabled": "true",

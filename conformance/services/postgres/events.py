@@ -26,7 +26,7 @@ def only(tables: str) -> dict[str, str]:
 
 
 # Debezium's behaviour, where our default differs.
-DEBEZIUM_DEFAULTS = {"gaps.auto.repair": "false"}
+DEBEZIUM_DEFAULTS = {"gaps.auto.repair": "false", "publication.autocreate.mode": "all_tables"}
 
 CONFIGURATIONS = {
     "defaults": {},

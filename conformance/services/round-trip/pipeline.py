@@ -97,6 +97,8 @@ class Pipeline:
             settings |= {"include.schema.changes": "false", "bigint.unsigned.handling.mode": "precise"}
             return binlog.source_config(database, self.servers.bootstrap, plan.name, settings)
         settings |= {"publication.name": plan.name, "status.update.interval.ms": "3000", "include.unknown.datatypes": "true"}
+        if not plan.follows_guide:
+            settings["publication.autocreate.mode"] = "all_tables"
         return source_config(database, plan.name, settings)
 
     def plain_sink_config(self, name: str) -> Config:

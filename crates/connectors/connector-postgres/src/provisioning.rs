@@ -210,14 +210,16 @@ impl Inspector {
         let Settings { config, common, publication, .. } = &mut self.settings;
         let owner = config.properties.get(OWNER).map_or("", String::as_str);
         config.slot = object_name(&common.prefix, &format!("_{owner}"));
-        (*publication, config.publication_mode.value) = match may_publish {
+        let mode;
+        (*publication, mode) = match may_publish {
             true => (config.slot.clone(), PublicationMode::Filtered),
             false => (object_name(&common.prefix, ""), PublicationMode::Disabled),
         };
+        config.publication_mode = Some(mode);
 
         self.found.set("slot.name", config.slot.as_str());
         self.found.set("publication.name", publication.as_str());
-        self.found.set("publication.autocreate.mode", config.publication_mode.value.to_string());
+        self.found.set("publication.autocreate.mode", mode.to_string());
         if self.catalog.connection.major_version() >= 13 {
             self.found.set("publish.via.partition.root", "true");
         }
@@ -507,7 +509,7 @@ impl Inspector {
         planned: &Publication,
         tables: Vec<&TableEntry>,
     ) -> Result<()> {
-        let is_own = self.settings.config.publication_mode.value == PublicationMode::Filtered;
+        let is_own = self.settings.config.publication_mode == Some(PublicationMode::Filtered);
         let mut missing = Vec::new();
         for table in tables {
             let is_published = existing.is_some_and(|it| it.delivery(table).is_some());

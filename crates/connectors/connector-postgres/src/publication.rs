@@ -143,9 +143,9 @@ impl Publication {
 
     /// Whether the connector adds its captured tables to this PostgreSQL publication itself.
     pub fn is_managed(&self, settings: &Settings) -> bool {
-        let is_fallback = self.is_created_by_connector && !settings.config.publication_mode.is_set;
+        let mode = settings.config.publication_mode;
         !self.has_all_tables
-            && (settings.config.publication_mode.value == PublicationMode::Filtered || is_fallback)
+            && mode.map_or(self.is_created_by_connector, |it| it == PublicationMode::Filtered)
     }
 
     /// The operations that the publication must publish: its current ones, and those that the

@@ -162,10 +162,10 @@ impl<'a> Setup<'a> {
 
     fn create(&self, phase: SetupPhase) -> Result<Plan> {
         let Settings { publication: name, config, common, .. } = self.settings;
-        let mode = config.publication_mode.value;
+        let mode = config.publication_mode;
 
         let mut publication = Publication {
-            has_all_tables: mode == PublicationMode::AllTables,
+            has_all_tables: mode == Some(PublicationMode::AllTables),
             is_via_root: self.wants_root(),
             has_generated_columns: self.major_version >= 18,
             // As in Debezium, the publication includes TRUNCATE by default, although the connector
@@ -175,20 +175,16 @@ impl<'a> Setup<'a> {
             ..Publication::default()
         };
         publication.operations = publication.required_operations(self.settings);
-        if !config.publication_mode.is_set {
-            let blocks_none = self.newly_blocked(&publication, phase).next().is_none();
-            publication.has_all_tables = blocks_none;
-        }
 
         let added = self.add_captured(&mut publication, phase);
         let tables = match (mode, table_list(added.iter().copied())) {
-            (PublicationMode::Disabled, _) => {
+            (Some(PublicationMode::Disabled), _) => {
                 return Err(ConnectError::fatal(format!(
                     "The publication {name} does not exist, and publication.autocreate.mode is \
                      disabled."
                 )));
             }
-            (PublicationMode::Filtered, None) => {
+            (Some(PublicationMode::Filtered), None) => {
                 return Err(ConnectError::fatal(format!(
                     "No table matches the include lists, so the publication {name} cannot be \
                      created."
@@ -216,8 +212,8 @@ impl<'a> Setup<'a> {
 
     fn repair(&self, existing: &Publication, phase: SetupPhase) -> Result<Plan> {
         let Settings { publication: name, config, .. } = self.settings;
-        let mode = config.publication_mode.value;
-        if mode == PublicationMode::Filtered && existing.has_all_tables {
+        let mode = config.publication_mode;
+        if mode == Some(PublicationMode::Filtered) && existing.has_all_tables {
             return Err(ConnectError::fatal(format!(
                 "The publication {name} is for all tables, so publication.autocreate.mode=filtered \
                  cannot change it. Choose another publication.name."
@@ -228,7 +224,7 @@ impl<'a> Setup<'a> {
         let mut clauses = Vec::new();
         if existing.is_created_by_connector
             && !existing.may_be_shared
-            && mode != PublicationMode::Disabled
+            && mode != Some(PublicationMode::Disabled)
         {
             publication.operations = existing.required_operations(self.settings);
             publication.is_via_root |= self.wants_root();
@@ -237,8 +233,10 @@ impl<'a> Setup<'a> {
             }
         }
 
+        // By default no table is removed. Connectors share the default name, and one that has just
+        // added its tables may have no slot yet.
         if phase == SetupPhase::Start
-            && existing.is_managed(self.settings)
+            && mode == Some(PublicationMode::Filtered)
             && !existing.may_be_shared
             && self.captured().next().is_some()
         {
@@ -264,8 +262,10 @@ impl<'a> Setup<'a> {
         if !publication.is_managed(self.settings) {
             return Vec::new();
         }
+        // PostgreSQL 12 can publish only the partitions of a partitioned table.
         let mut missing: Vec<_> = self
             .captured()
+            .filter(|it| !it.is_partitioned || self.major_version >= 13)
             .filter(|it| it.is_logged && publication.delivery(it).is_none())
             .collect();
         publication.tables.extend(missing.iter().map(|table| (table.id.oid, Member::default())));

@@ -70,8 +70,9 @@ settings! {
         /// The publication to stream.
         publication: String = string("publication.name").default("dbz_publication").non_empty();
         /// Which tables to include when the connector creates a missing publication. The value
-        /// filtered also updates an existing publication.
-        publication_mode: Named<PublicationMode> = string("publication.autocreate.mode").default("all_tables");
+        /// filtered also updates an existing publication. By default the captured tables are
+        /// published, and only a publication that a connector has created is updated.
+        publication_mode: Option<PublicationMode> = string("publication.autocreate.mode");
         /// Whether a new publication reports changes of partitions under their root table.
         publishes_via_root: Named<bool> = boolean("publish.via.partition.root").default(false);
         /// The replica identities that the connector sets on tables at startup, as

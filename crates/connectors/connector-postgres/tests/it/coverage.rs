@@ -177,6 +177,43 @@ async fn the_application_can_still_update_after_the_connector_starts() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
+async fn by_default_a_later_table_is_published_only_if_it_can_still_be_updated() {
+    let mut database = Database::create("later_tables", ITEMS, &[]).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+    assert_eq!(task.warnings(), "");
+
+    database.sql("CREATE TABLE keyless AS SELECT 1 AS n").await;
+    database.sql("CREATE TABLE keyed (LIKE items INCLUDING ALL)").await;
+    database.sql("INSERT INTO keyed VALUES (1, 0, 'a')").await;
+    let records = task.read(&mut database, 1).await;
+    assert_eq!(replica(&records, "keyed"), database.rows("keyed").await);
+    database.sql("UPDATE keyless SET n = 2; DELETE FROM keyless").await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn by_default_an_existing_publication_keeps_its_tables() {
+    const PUBLISHED: &str =
+        "SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_publication_tables";
+    let schema = format!("{ITEMS} CREATE TABLE other (id int PRIMARY KEY)");
+    let mut database = Database::create("kept_tables", &schema, &[ONLY_ITEMS]).await;
+    database.start().await;
+    assert_eq!(database.text(PUBLISHED).await, "items");
+
+    database.set("table.include.list", "public.other");
+    database.start().await;
+    assert_eq!(database.text(PUBLISHED).await, "items other");
+
+    database
+        .sql("DROP PUBLICATION dbz_publication; CREATE PUBLICATION dbz_publication FOR ALL TABLES")
+        .await;
+    database.start().await;
+    assert_eq!(database.text("SELECT puballtables FROM pg_publication").await, "true");
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn a_new_table_that_cannot_be_published_is_a_warning_until_it_can() {
     let settings = [FILTERED, ("table.include.list", "public.items,public.keyless,public.scratch")];
     let mut database = Database::create("ordinary_ddl", ITEMS, &settings).await;

@@ -9,6 +9,8 @@ use headwater_connector_api::tables::{NEW_TOPIC, RENAMED};
 use crate::database::{Database, ITEMS, connect, field, replica};
 
 const FILTERED: (&str, &str) = ("publication.autocreate.mode", "filtered");
+/// A table's changes then arrive from its creation on, also while no task runs.
+const ALL_TABLES: (&str, &str) = ("publication.autocreate.mode", "all_tables");
 
 const MASKS: [(&str, &str); 2] = [
     ("column.exclude.list", "public.users.card"),
@@ -133,7 +135,7 @@ async fn the_gap_precedes_the_next_row_and_a_snapshot_repairs_it() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_table_that_is_created_and_migrated_while_the_task_is_down_is_checked_too() {
-    let mut database = Database::create("unseen", ITEMS, &[]).await;
+    let mut database = Database::create("unseen", ITEMS, &[ALL_TABLES]).await;
     database.start().await.catch_up(&mut database).await;
     for (table, migration) in [
         ("harmless", "ADD c int"),
@@ -159,7 +161,7 @@ async fn a_truncated_partition_and_a_converted_partitioned_table_are_gaps() {
     let schema = "CREATE TABLE items (id int PRIMARY KEY, n int) PARTITION BY LIST (id);
         CREATE TABLE one PARTITION OF items FOR VALUES IN (1); CREATE TABLE rest PARTITION OF items DEFAULT;
         INSERT INTO items VALUES (1, 0), (2, 0)";
-    let settings = [("table.include.list", "public.items,public.itmes")];
+    let settings = [("table.include.list", "public.items,public.itmes"), ALL_TABLES];
     let mut database = Database::create("truncated_partition", schema, &settings).await;
     let mut task = database.start().await;
     task.catch_up(&mut database).await;
@@ -187,7 +189,7 @@ async fn masks_cover_partitions_and_shadow_tables() {
         CREATE TABLE attached PARTITION OF users FOR VALUES IN (1, 2); CREATE TABLE users_3 PARTITION OF users FOR VALUES IN (3);
         CREATE TABLE dropped PARTITION OF users DEFAULT; INSERT INTO users VALUES (1, 'secret', 'secret');
         CREATE TABLE unrelated (LIKE users INCLUDING ALL)";
-    let mut database = Database::create("masked", schema, &MASKS).await;
+    let mut database = Database::create("masked", schema, &[MASKS[0], MASKS[1], ALL_TABLES]).await;
     let mut records = database.start().await.catch_up(&mut database).await;
 
     let repacked = format!("repack.table_{}", database.text("'attached'::regclass::oid").await);

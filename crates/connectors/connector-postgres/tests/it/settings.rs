@@ -33,7 +33,8 @@ fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
         // extension.
         let Some(default) = default.filter(|_| name != "plugin.name") else { continue };
         assert_eq!(problems(&[(name, default)]), [""; 0], "{line}");
-        if setting.support != Support::Ignored {
+        // Debezium's publication of all tables blocks updates of later tables without a key.
+        if setting.support != Support::Ignored && name != "publication.autocreate.mode" {
             assert_eq!(setting.default.as_deref(), Some(default), "{name}");
         }
     }

@@ -28,6 +28,7 @@ const CHANGED_DEFAULTS: &[(&str, &str)] = &[
     ("gaps.auto.repair", "null"),
     ("iceberg.tables.replace-null-with-default", "null"),
     ("ignore.default.for.nullables", "null"),
+    ("publication.autocreate.mode", "null"),
     ("replace.null.with.default", "null"),
 ];
 
