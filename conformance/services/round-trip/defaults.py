@@ -28,8 +28,15 @@ def retained(schema: CapturedSchema) -> None:
 
     def drop_key(table: str) -> str:
         return f"ALTER TABLE $.{table} " + (f"REPLICA IDENTITY FULL, DROP CONSTRAINT {table}_pkey" if schema.is_postgres else "DROP PRIMARY KEY")
-    schema.sql(drop_key("keyless"))
+    schema.sql(drop_key("keyless"), "DELETE FROM $.items")
     schema.capture(transforms(route=regex_router(r"(.*)\.routed", "$1.elsewhere")))
+
+    # The sink has subscribed before the table has its first row.
+    schema.worker.put(schema.sink, schema.sink_config("items"))
+    group = "--bootstrap-server", schema.servers.bootstrap, "--describe", "--group", f"connect-{schema.sink}", "--state"
+    schema.eventually(lambda: must("Stable" in headwater("kafka-consumer-groups", *group).stdout, "the sink has not joined its group"))
+    schema.sql("INSERT INTO $.items VALUES (1, 1)")
+    schema.await_equal("items")
 
     found = own_settings(schema, schema.topic("items"))
     must(found == {"cleanup.policy": "compact", "min.compaction.lag.ms": DAY_MS, "delete.retention.ms": "3153600000000"}, f"items has {found}")

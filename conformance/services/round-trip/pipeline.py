@@ -40,8 +40,7 @@ def topic_creation(settings: Config) -> Config:
 
 
 def sink_advice() -> Config:
-    # The sink's consumer would create a missing topic with the broker's defaults.
-    return advice("jdbc-sink.md", "io.debezium.connector.jdbc.JdbcSinkConnector") | {"consumer.override.allow.auto.create.topics": "false"}
+    return advice("jdbc-sink.md", "io.debezium.connector.jdbc.JdbcSinkConnector")
 
 
 class Pipeline:

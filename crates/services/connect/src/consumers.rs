@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::ErrorCode;
-use headwater_connect_data::{ConnectError, Result, java};
-use headwater_connector_api::Fields;
+use headwater_connect_data::{ConnectError, Properties, Result, java};
+use headwater_connector_api::{Fields, Plugin};
 
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
@@ -39,6 +39,21 @@ pub(crate) async fn require_consumers_moved(
         }
     }
     Ok(())
+}
+
+/// Whether a sink names a topic that begins with the prefix of a source that captures tables.
+pub(crate) fn reads_captured_table(worker: &Worker, sink: &ConnectorConfig) -> bool {
+    let is_source_of_sink = |source: &Properties| {
+        let prefix = source.get("topic.prefix")?.trim();
+        let plugin = worker.config.plugin(source.get("connector.class")?).ok()?;
+        Some(
+            matches!(plugin, Plugin::Source(it) if it.tables().is_some())
+                && sink.sink.topics.iter().any(|topic| topic.starts_with(prefix)),
+        )
+    };
+    worker.configs.table.read(|configs| {
+        configs.connectors.values().any(|it| is_source_of_sink(&it.config) == Some(true))
+    })
 }
 
 /// Stores that a sink's copy of `topic` has no row that the source's gaps up to `revision` have left.

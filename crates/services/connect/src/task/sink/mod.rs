@@ -41,6 +41,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use super::recreated_topics::{self, COMPARE_DESTINATION, TopicWatch};
 use super::{Attempt, Command, stop_in_time};
 use crate::clients::{ClientSettings, connect_error};
+use crate::consumers::reads_captured_table;
 use crate::pipeline::Pipeline;
 use backlog::Backlog;
 pub(super) use decoder::Decoder;
@@ -128,6 +129,10 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     let mut settings =
         ClientSettings::new(&worker.base, &worker.config, attempt.connector, "consumer")?;
     settings.set_default("client.id", format!("connector-consumer-{}", attempt.task.id));
+    if reads_captured_table(worker, attempt.connector) {
+        // The brokers would create the topic with their retention, before its source compacts it.
+        settings.set_default("allow.auto.create.topics", false);
+    }
     if !settings
         .overrides
         .get("group.protocol")
