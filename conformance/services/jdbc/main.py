@@ -8,6 +8,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+import defaults
 import relays
 import replica
 import standby
@@ -50,6 +51,7 @@ def main() -> int:
             "outbox-postgresql": lambda: relays.kills(postgres, broker, work, options.events, options.faults),
             "outbox-mariadb": lambda: relays.kills(maria, broker, work, options.events, options.faults),
             "copy": lambda: replica.copy(postgres, maria, broker, work, options.rows, options.faults),
+            "defaults": lambda: defaults.run(postgres, broker, work),
             "standby": lambda: standby.late_commit(broker, work),
             "frozen": lambda: takeovers.run(postgres, broker, work),
         }

@@ -113,7 +113,7 @@ pub(super) const ROWS: &[Suite] = &[
             "crates/connectors/connector-jdbc",
             "crates/connectors/connector-outbox",
         ],
-        run: "conformance/services/jdbc/run crates example failures outbox-postgresql copy",
+        run: "conformance/services/jdbc/run crates example failures outbox-postgresql copy defaults",
         full: &[Area {
             name: "jdbc",
             what: "100,000 outbox events and a copy of a million rows, while relays, workers, \
