@@ -6,6 +6,7 @@ import re
 import select
 import signal
 import struct
+import subprocess
 import termios
 from pathlib import Path
 
@@ -38,6 +39,22 @@ def exit_codes(url: str) -> None:
     must("NOTES" in failed.stdout and "line 2:8" in failed.stderr and "TEXT" in failed.stderr, f"{failed}")
     must(rows(url, "SELECT COUNT(*) FROM notes") == [["2"]], "a statement ran after the failure")
     must("No response" in sql(f"127.0.0.1:{free_port()}", "-e", "SHOW STREAMS", code=2).stderr, "the cause is not named")
+
+
+def deletions(url: str) -> None:
+    sql(url, "-e", "CREATE TABLE stock (item STRING PRIMARY KEY, n INT) WITH (kafka_topic='stock', value_format='JSON', partitions=1)")
+    query = "SELECT n FROM stock WHERE n > 0 EMIT CHANGES LIMIT 2"
+    for form, code, ending in [("json", 0, '{"N":7,"@tombstone":true}'), ("table", 0, "7 <deleted>"), ("csv", 1, "CSV cannot express")]:
+        sql(url, "-e", "INSERT INTO stock VALUES ('tea', 7)")
+        command = [HEADWATER, "sql", "--url", url, "--format", form, "-e", query]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as shell:
+            try:
+                must(any("7" in line for line in shell.stdout or []), f"{form}: the current row is missing")
+                sql(url, "-e", "INSERT INTO stock VALUES ('tea', 0)")
+                printed = shell.communicate(timeout=60)[0]
+            finally:
+                shell.kill()
+        must(shell.returncode == code and ending in printed, f"{form}: exit code {shell.returncode}: {printed}")
 
 
 class Terminal:
@@ -112,5 +129,6 @@ def run(checks: Checks, broker: Broker, work: Path) -> None:
         checks.check("scripts, JSON and CSV", scripts, url, work)
         checks.check("exit codes", exit_codes, url)
         checks.check("completion, several lines, a narrow terminal, Ctrl-C and history", terminal, url, broker, work)
+        checks.check("a deleted row in each format", deletions, url)
     finally:
         server.close()

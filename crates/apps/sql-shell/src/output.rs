@@ -15,6 +15,8 @@ const LAYOUT_ROWS: usize = 1_000;
 /// The minimum column width for a streaming query result. It leaves room for later rows, whose
 /// widths are unknown.
 const LIVE_WIDTH: usize = 13;
+/// Marks a deleted row in a table. It replaces the NULLs, or else follows the last value.
+const DELETED: &str = "<deleted>";
 
 /// How results are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,6 +124,10 @@ impl Output {
 
         let texts = cells.iter().map(|cell| text_of(cell));
         match self.format {
+            Format::Csv if is_deleted => Err(io::Error::other(
+                "CSV cannot express that a row has left the result. Use --format json, or ignore \
+                 deletions with SET 'ksql.query.push.tombstones' = 'skip'.",
+            )),
             Format::Csv => writeln!(self.out, "{}", csv_line(texts)),
             Format::Json => {
                 let names =
@@ -137,12 +143,18 @@ impl Output {
             }
             Format::Table => {
                 let null = match (is_deleted, self.is_interactive) {
-                    (true, _) => "<deleted>",
+                    (true, _) => DELETED,
                     (false, true) => "NULL",
                     (false, false) => "null",
                 };
-                let cells: Vec<_> =
+                let mut cells: Vec<_> =
                     texts.map(|text| printable(text.as_deref().unwrap_or(null))).collect();
+                if is_deleted
+                    && cells.iter().all(|cell| cell != DELETED)
+                    && let Some(last) = cells.last_mut()
+                {
+                    last.extend([" ", DELETED]);
+                }
 
                 self.table_row(cells)
             }

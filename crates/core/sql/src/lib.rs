@@ -82,8 +82,8 @@ pub use record::{
     describe_bytes, describe_with_columns,
 };
 pub use runtime::{
-    Built, Decoded, IndexKeys, InputDecoder, Interrupter, LeftOut, Next, RangeCutoff, ResultRow,
-    Run, TableStore, ViewFailures, WriteLimits,
+    Built, Decoded, IndexKeys, InitialRows, InputDecoder, Interrupter, LeftOut, Next, RangeCutoff,
+    ResultRow, Run, TableStore, ViewFailures, WriteLimits,
 };
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};

@@ -18,6 +18,7 @@ pub(crate) const STREAMS: &str = "ksql.streams.";
 pub(crate) const ERROR_POLICY: &str = "ksql.errors.policy";
 const DIALECT: &str = "ksql.dialect";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
+pub(crate) const TOMBSTONES: &str = "ksql.query.push.tombstones";
 /// ksqlDB's flags for features that are always enabled here. They are accepted because existing
 /// scripts set them.
 const WITHOUT_EFFECT: &[&str] = &[
@@ -58,7 +59,7 @@ pub(crate) fn is_ignored(name: &str) -> bool {
 
 fn settable() -> impl Iterator<Item = &'static Definition> {
     let is_settable = |name: &str| {
-        ["dialect", "streams.", "output.", "persistence.", "errors.", "source."]
+        ["dialect", "streams.", "output.", "persistence.", "errors.", "source.", "query.push."]
             .iter()
             .any(|it| name.starts_with(it))
     };
@@ -134,6 +135,7 @@ pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     let mut properties = effective(settings, session);
     let follows_server = |name: &str| name.starts_with(STREAMS) || name == ERROR_POLICY;
     properties.remove(DIALECT);
+    properties.remove(TOMBSTONES);
     properties.retain(|name, _| !follows_server(name) || session.contains_key(name));
     properties
 }

@@ -46,6 +46,9 @@ pub struct Select {
     /// For each result column that comes from the record key: which key column or window bound it
     /// is. Used to fill in the result row for a tombstone.
     pub(crate) key_parts: Vec<Option<KeyPart>>,
+    /// Whether the result is a table whose columns do not have its whole key, so that a push query
+    /// keeps each row for its tombstone. It keeps no windows, because they expire without one.
+    pub(crate) lacks_key: bool,
     pub(crate) is_windowed: bool,
     /// Whether the time of its planning has become a constant of the plan.
     pub(crate) has_planning_time: bool,
@@ -111,6 +114,12 @@ impl Select {
             });
         }
         rows.into_iter().max()
+    }
+
+    /// Whether a push query that returns only new changes of a table must still read its rows, to
+    /// say which of them a tombstone deletes.
+    pub fn needs_earlier_rows(&self) -> bool {
+        self.lacks_key && !self.pipeline.steps.iter().any(Step::groups)
     }
 
     /// Whether the query has a windowed aggregation or a stream-stream join. Later records close
@@ -219,6 +228,8 @@ impl Planner<'_> {
                 .or(bound)
         });
         let key_parts: Vec<_> = key_parts.collect();
+        let has_key =
+            flow.keys.iter().all(|key| items.iter().any(|it| key.names.contains(&it.expr)));
         let columns =
             items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
 
@@ -258,6 +269,7 @@ impl Planner<'_> {
             order,
             distinct: query.distinct,
             key_parts,
+            lacks_key: flow.kind == CollectionKind::Table && flow.window.is_none() && !has_key,
             is_windowed: flow.window.is_some(),
             has_planning_time: false,
         })

@@ -7,6 +7,7 @@ mod decoder;
 mod history;
 mod index;
 mod push;
+mod push_results;
 mod relational;
 mod sink;
 mod source;
@@ -28,6 +29,7 @@ use push::Push;
 pub use counts::LeftOut;
 pub use history::{Decoded, InputDecoder};
 pub use index::{IndexKeys, RangeCutoff};
+pub use push_results::InitialRows;
 pub use sink::{TableStore, WriteLimits};
 pub use topology::{Built, ViewFailures};
 
@@ -35,7 +37,8 @@ pub use topology::{Built, ViewFailures};
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResultRow {
     pub values: Row,
-    /// Whether the row deletes its key from a table. Its non-key columns are then NULL.
+    /// Whether the row deletes its key from a table. It then has only the key's columns and NULLs,
+    /// or the row's last values if the query does not select the whole key.
     pub tombstone: bool,
 }
 
@@ -145,6 +148,23 @@ impl Run {
         }
     }
 
+    /// Makes a push query whose result is a table hold back its updates. The caller feeds the
+    /// existing records, and then calls [`Run::release_initial_rows`].
+    pub fn hold_initial_rows(&mut self, initial: InitialRows) {
+        if let Engine::Push(push) = &mut self.engine {
+            push.hold(initial);
+        }
+    }
+
+    /// Emits some of the rows that the held updates have left, in the order of their keys. The
+    /// caller takes them, and repeats the call until it returns false.
+    pub fn release_initial_rows(&mut self) -> Result<bool> {
+        match &mut self.engine {
+            Engine::Push(push) => push.release(),
+            Engine::History(_) => Ok(false),
+        }
+    }
+
     /// Emits the updates that a push query has cached.
     pub fn flush(&mut self) -> Result<()> {
         match &mut self.engine {
@@ -165,7 +185,7 @@ impl Run {
     /// Takes the result rows produced since the last call.
     pub fn take_rows(&mut self) -> Vec<ResultRow> {
         let mut rows = match &mut self.engine {
-            Engine::Push(push) => push.take_rows(),
+            Engine::Push(push) => push.results.take_rows(),
             Engine::History(history) => history.take_rows(),
         };
         rows.truncate(usize::try_from(self.remaining).unwrap_or(usize::MAX));
@@ -182,7 +202,7 @@ impl Run {
 
     fn ready(&self) -> usize {
         match &self.engine {
-            Engine::Push(push) => push.rows.len(),
+            Engine::Push(push) => push.results.rows.len(),
             Engine::History(history) => history.ready(),
         }
     }

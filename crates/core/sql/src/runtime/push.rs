@@ -13,19 +13,19 @@ use headwater_topology::{
 };
 
 use super::decoder::Decoder;
+use super::push_results::{self, InitialRows, PushResults};
 use super::source::TopicFormat;
 use super::source::split_key;
 use super::topology::Builder;
-use super::{ResultRow, out_of_memory, report};
+use super::{out_of_memory, report};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::Step;
-use crate::planner::{KeyPart, Select};
-use crate::value::{Row, Value, row_bytes};
+use crate::planner::Select;
+use crate::value::Row;
 
-/// The in-memory sink topic of a push query; no record reaches a broker. The first column of each
-/// result says whether it is a tombstone.
+/// The in-memory sink topic of a push query; no record reaches a broker.
 const RESULTS: &str = "__push-query-results";
 /// Expired windows are removed each time this many records have been processed.
 const FLUSH_INTERVAL: u64 = 1_000;
@@ -44,8 +44,7 @@ pub(super) struct Push {
     max_bytes: usize,
     host: Arc<dyn Host>,
     fed: u64,
-    pub rows: Vec<ResultRow>,
-    row_bytes: usize,
+    pub results: PushResults,
 }
 
 /// The task environment with a fixed clock, because no step of a push query depends on the wall
@@ -86,27 +85,15 @@ impl Push {
         let rows = builder.pipeline(&select.pipeline)?;
         let updates = builder.updates(&rows);
 
-        let key_parts = select.key_parts.clone();
-        let is_table = select.is_table;
+        let key_parts = select.is_table.then(|| select.key_parts.clone());
         let is_windowed = select.is_windowed;
         let results = builder.graph.transform(&updates, false, move |record, out| {
-            let (key, window) = split_key(record.key.as_ref(), is_windowed);
-            let from_key = |part: &Option<KeyPart>| match part {
-                Some(KeyPart::Column(index)) => key.get(*index).cloned(),
-                Some(KeyPart::WindowStart) => window.map(|window| window.start.into()),
-                Some(KeyPart::WindowEnd) => window.map(|window| window.end.into()),
-                None => None,
-            };
-
-            let mut result: Row = vec![record.value.is_none().into()];
-            match &record.value {
-                Some(row) => result.extend_from_slice(row.get::<Row>()),
-                None if is_table => {
-                    result.extend(key_parts.iter().map(|part| from_key(part).unwrap_or_default()))
-                }
-                None => return Ok(()),
+            let key = split_key(record.key.as_ref(), is_windowed);
+            let row = record.value.as_ref().map(|row| &row.get::<Row>()[..]);
+            match push_results::update(key_parts.as_deref(), key, row) {
+                Some(update) => out.emit(record.with(None, Some(graph::Value::new(update)))),
+                None => Ok(()),
             }
-            out.emit(record.with(None, Some(graph::Value::new(result))))
         });
 
         builder.graph.sink(
@@ -147,8 +134,7 @@ impl Push {
             time_decoders: time_decoders(select, host)?,
             is_cached: cache_bytes > 0,
             fed: 0,
-            rows: Vec::new(),
-            row_bytes: 0,
+            results: PushResults::new(select),
         })
     }
 
@@ -211,10 +197,22 @@ impl Push {
             };
             self.process(reader, record, &mut internal)?;
         }
-        if self.stored_bytes.load(Ordering::Relaxed) + self.row_bytes > self.max_bytes {
-            return Err(out_of_memory(self.max_bytes));
+        self.check_memory()
+    }
+
+    fn check_memory(&self) -> Result<()> {
+        let PushResults { last_row_bytes, row_bytes, .. } = self.results;
+        let stored_bytes = self.stored_bytes.load(Ordering::Relaxed);
+        if stored_bytes + last_row_bytes + row_bytes <= self.max_bytes {
+            return Ok(());
         }
-        Ok(())
+
+        let mut error = out_of_memory(self.max_bytes);
+        if last_row_bytes > stored_bytes {
+            error.message += " It keeps its rows to report their deletion. Select the key, which \
+                              is ROWID in a view, to avoid that.";
+        }
+        Err(error)
     }
 
     /// Finds the task that reads `topic`. Returns the task's index, and the topic's index among
@@ -250,12 +248,7 @@ impl Push {
             .try_for_each(|unusable| self.report(unusable))?;
         for record in self.tasks[task].output() {
             if record.topic == RESULTS {
-                let mut values = read_row(record.value.unwrap_or_default())?;
-                self.row_bytes += row_bytes(&values);
-                self.rows.push(ResultRow {
-                    tombstone: values.remove(0) == Value::Boolean(true),
-                    values,
-                });
+                self.results.add(read_row(record.value.unwrap_or_default())?)?;
             } else {
                 let key = record.key.map(<[u8]>::to_vec);
                 let value = record.value.map(<[u8]>::to_vec);
@@ -269,9 +262,14 @@ impl Push {
         Ok(())
     }
 
-    pub fn take_rows(&mut self) -> Vec<ResultRow> {
-        self.row_bytes = 0;
-        std::mem::take(&mut self.rows)
+    pub fn hold(&mut self, initial: InitialRows) {
+        self.results.hold(initial, self.max_bytes / 2, &self.host);
+    }
+
+    pub fn release(&mut self) -> Result<bool> {
+        self.flush()?;
+        let has_released = self.results.release()?;
+        self.check_memory().map(|()| has_released)
     }
 }
 

@@ -35,6 +35,8 @@ use output::{Layout, Output};
 
 /// The ksqlDB version that the REST API reports. Clients enable features based on it.
 const VERSION: &str = concat!("8.0.0+headwater.", env!("CARGO_PKG_VERSION"));
+/// The start of the User-Agent of ksqlDB's Java client, which delivers a tombstone as a row.
+const JAVA_CLIENT: &[u8] = b"ksqlDB Java Client";
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) fn router(server: Arc<Server>) -> Router {
@@ -156,13 +158,8 @@ async fn ksql(call: Call, body: Bytes) -> Result<Response> {
 }
 
 async fn query(call: Call, headers: HeaderMap, body: Bytes) -> Result<Response> {
-    respond_with_rows(
-        call,
-        Layout::Objects { is_delimited: accepts(&headers, DELIMITED) },
-        &body,
-        "ksql",
-    )
-    .await
+    let layout = Layout::Objects { is_delimited: accepts(&headers, DELIMITED) };
+    respond_with_rows(call, layout, &headers, &body, "ksql").await
 }
 
 async fn query_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<Response> {
@@ -170,12 +167,13 @@ async fn query_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<Res
         true => Layout::Objects { is_delimited: false },
         false => Layout::Arrays { is_delimited: !accepts(&headers, "application/json") },
     };
-    respond_with_rows(call, layout, &body, "sql").await
+    respond_with_rows(call, layout, &headers, &body, "sql").await
 }
 
 async fn respond_with_rows(
     call: Call,
     layout: Layout,
+    headers: &HeaderMap,
     body: &[u8],
     field: &str,
 ) -> Result<Response> {
@@ -189,6 +187,8 @@ async fn respond_with_rows(
         Err(failure) => return Ok(failure.in_statement(text, Vec::new())),
     };
     let (mut output, response) = Output::new(if query.is_print() { Layout::Text } else { layout });
+    output.ignores_tombstone_field =
+        headers.get(header::USER_AGENT).is_some_and(|it| it.as_bytes().starts_with(JAVA_CLIENT));
     tokio::spawn(async move {
         let outcome = query.run(&call, &mut output).await;
         output.finish(outcome).await;

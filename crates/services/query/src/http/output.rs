@@ -37,8 +37,8 @@ pub(super) enum Layout {
     Objects {
         is_delimited: bool,
     },
-    /// The `/query-stream` response format: a header, then one JSON array per row. It does not
-    /// include tombstones.
+    /// The `/query-stream` response format: a header, then one JSON array per row. ksqlDB has no
+    /// tombstones in it, so they are an extension for clients that ask for them.
     Arrays {
         is_delimited: bool,
     },
@@ -61,6 +61,8 @@ impl futures_core::Stream for BodyChunks {
 /// [`RowSink::until_closed`] detects that.
 pub(super) struct Output {
     layout: Layout,
+    /// Whether the client ignores the `tombstone` field of a row.
+    pub(super) ignores_tombstone_field: bool,
     sender: mpsc::Sender<Vec<u8>>,
     /// Response bytes that are not sent yet. The buffer never ends inside an item.
     buffer: Vec<u8>,
@@ -90,6 +92,7 @@ impl Output {
         let headers = [("content-type", content_type), ("x-accel-buffering", "no")];
         let output = Output {
             layout,
+            ignores_tombstone_field: false,
             sender,
             buffer: Vec::new(),
             columns: Vec::new(),
@@ -214,8 +217,7 @@ impl Output {
                 (Layout::Objects { .. }, true) => {
                     (r#"{"row":{"columns":["#, r#"],"tombstone":true}}"#)
                 }
-                (Layout::Script, true) => (r#"{"tombstone":["#, "]}"),
-                (_, true) => continue,
+                (_, true) => (r#"{"tombstone":["#, "]}"),
                 (_, false) => ("[", "]"),
             };
 
@@ -307,6 +309,11 @@ impl RowSink for Output {
 
     fn is_live(&self) -> bool {
         self.is_live
+    }
+
+    fn client_knows_tombstones(&self) -> bool {
+        matches!(self.layout, Layout::Objects { .. } | Layout::Script)
+            && !self.ignores_tombstone_field
     }
 
     fn rows(&mut self, rows: Vec<ResultRow>) -> BoxFuture<'_, ()> {

@@ -133,6 +133,8 @@ pub(crate) struct Scan {
     parts: BTreeMap<TopicPartition, Part>,
     /// Whether the scan continues with new records after the end offsets.
     follows: bool,
+    /// Whether a scan that follows its topics continues in one that was truncated or recreated.
+    pub accepts_new_logs: bool,
     buffered_bytes: usize,
     /// The time spent in polls since a position last moved.
     stalled: Duration,
@@ -178,6 +180,7 @@ impl Scan {
             discover_at: Instant::now() + DISCOVERY_INTERVAL,
             parts,
             follows,
+            accepts_new_logs: true,
             buffered_bytes: 0,
             stalled: Duration::ZERO,
             gap: None,
@@ -258,7 +261,7 @@ impl Scan {
     /// recreated, so that its result does not mix two logs.
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
         if discontinuity.kind != DiscontinuityKind::RecordsDeleted {
-            if !self.follows {
+            if !self.follows || !self.accepts_new_logs {
                 return Err(Failure::unavailable(format!("{discontinuity}.")));
             }
             self.parts

@@ -12,6 +12,7 @@ mod push;
 mod sink;
 mod steps;
 mod survey;
+mod tombstones;
 mod topics;
 
 use std::sync::Arc;

@@ -4,10 +4,11 @@ use std::iter::Peekable;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_sql::{CollectionKind, QueuedRecord, ResultRow, Run, Select};
+use headwater_sql::{CollectionKind, InitialRows, QueuedRecord, ResultRow, Run, Select};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
+use super::tombstones::Tombstones;
 use super::{Header, MAX_ROW_BYTES, RowSink, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
@@ -28,11 +29,28 @@ const IDLE_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Push {
     select: Box<Select>,
     run: Run,
-    /// The offset ranges of joined tables' existing rows, which are loaded first if the query reads
-    /// its streams from the latest offset.
+    /// The offset ranges of tables' existing rows, which are loaded first unless the query also
+    /// reads the existing records of a stream.
     preloaded: Vec<Range>,
     followed: Vec<Range>,
     idle_timeout: Option<Duration>,
+    tombstones: Tombstones,
+}
+
+/// Whether the result is a table that depends only on the current rows of other tables.
+fn is_of_tables(select: &Select) -> bool {
+    select.is_table && select.inputs.iter().all(|it| it.source.kind == CollectionKind::Table)
+}
+
+/// `None` if the query reads a stream, or only the new records of a table.
+fn initial_rows(select: &Select, reset: Option<&str>) -> Option<InitialRows> {
+    if !is_of_tables(select) {
+        None
+    } else if select.inputs.len() == 1 && reset == Some("latest") {
+        select.needs_earlier_rows().then_some(InitialRows::Hidden)
+    } else {
+        Some(InitialRows::Returned)
+    }
 }
 
 impl Push {
@@ -47,6 +65,7 @@ impl Push {
             .get_or_init(|| select.inputs.iter().map(|it| it.source.topic.clone()).collect());
 
         let reset = properties.get(OFFSET_RESET).map(String::as_str);
+        let initial = initial_rows(&select, reset);
         let mut preloaded = Vec::new();
         let mut followed = Vec::new();
         for input in &select.inputs {
@@ -70,8 +89,8 @@ impl Push {
                             .map_or(range.end, |it| it.start);
                     }
                 }
-                (_, Some("earliest")) => {}
-                (CollectionKind::Table, _) if select.inputs.len() > 1 => {
+                (_, Some("earliest")) if initial.is_none() => {}
+                (CollectionKind::Table, _) if initial.is_some() || select.inputs.len() > 1 => {
                     preloaded.extend_from_slice(&ranges);
                     skip_to_end(&mut ranges);
                 }
@@ -86,13 +105,17 @@ impl Push {
             .and_then(|it| it.parse().ok())
             .unwrap_or(0);
         let max_bytes = call.server.context.settings().size("query.max.bytes");
-        let run = block_in_place(|| Run::new(&select, &host.as_host(), max_bytes))?;
+        let mut run = block_in_place(|| Run::new(&select, &host.as_host(), max_bytes))?;
+        if let Some(initial) = initial {
+            run.hold_initial_rows(initial);
+        }
 
         let idle_ms: Option<u64> =
             properties.get("ksql.streams.watermark.idle.timeout.ms").and_then(|it| it.parse().ok());
         let idle_timeout =
             select.closes_windows().then_some(idle_ms.map_or(IDLE_TIMEOUT, Duration::from_millis));
-        Ok(Push { select, run, preloaded, followed, idle_timeout })
+        let tombstones = Tombstones::of(properties);
+        Ok(Push { select, run, preloaded, followed, idle_timeout, tombstones })
     }
 
     pub(super) async fn run(
@@ -109,10 +132,16 @@ impl Push {
                     .await?;
             self.process_scan(scan, host, output).await?;
         }
+        while !self.run.is_done() && block_in_place(|| self.run.release_initial_rows())? {
+            output.rows(self.run.take_rows()).await;
+        }
+
         let mut scan =
             Scan::open(call.caller.clients(), std::mem::take(&mut self.followed), true).await?;
         scan.topics.extend(self.select.inputs.iter().map(|input| input.source.topic.clone()));
         scan.idle_timeout = self.idle_timeout;
+        // The rows of the former log would get no tombstones.
+        scan.accepts_new_logs = !is_of_tables(&self.select);
         self.process_scan(scan, host, output).await
     }
 
@@ -122,7 +151,7 @@ impl Push {
         host: &QueryHost,
         output: &mut dyn RowSink,
     ) -> Result<()> {
-        let Push { select, run, .. } = self;
+        let Push { select, run, tombstones, .. } = self;
         let input_of = |record: QueuedRecord<'_>| {
             select
                 .inputs
@@ -146,14 +175,14 @@ impl Push {
             while let Some(rows) = feed_some(run, &mut records, |run, it| {
                 run.feed(input_of(it), it.partition(), it.to_input())
             })? {
-                output.rows(rows).await;
+                tombstones.write(rows, output).await?;
             }
 
             if scan.has_caught_up() || Instant::now() >= flush_at {
                 block_in_place(|| run.flush())?;
                 flush_at = Instant::now() + FLUSH_INTERVAL;
             }
-            output.rows(run.take_rows()).await;
+            tombstones.write(run.take_rows(), output).await?;
             if !run.is_done()
                 && Instant::now() >= warn_at
                 && output.warn_while_live(&|| host.take_warnings())

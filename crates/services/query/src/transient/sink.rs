@@ -46,6 +46,11 @@ pub(crate) trait RowSink: Send {
     /// Whether the header of a live result has been written.
     fn is_live(&self) -> bool;
 
+    /// Whether the client can be expected to tell a tombstone from a row.
+    fn client_knows_tombstones(&self) -> bool {
+        false
+    }
+
     /// Writes rows, and waits while the client is behind. A query that has no rows yet calls it
     /// with none, also before the header, so that the sink can keep its connection alive.
     fn rows(&mut self, rows: Vec<ResultRow>) -> BoxFuture<'_, ()>;

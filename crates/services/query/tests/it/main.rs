@@ -19,6 +19,7 @@ mod scans;
 mod security;
 mod sharing;
 mod snapshots;
+mod subscriptions;
 mod support;
 mod table_topics;
 mod tables;

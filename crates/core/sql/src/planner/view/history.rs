@@ -98,6 +98,7 @@ impl Planner<'_> {
             subqueries: Vec::new(),
             is_provisional: false,
             key_parts: Vec::new(),
+            lacks_key: false,
             is_windowed: false,
             has_planning_time,
         };

@@ -7,6 +7,7 @@
 mod groups;
 mod input;
 mod join;
+mod latest_rows;
 mod numbering;
 mod operators;
 mod output;
@@ -35,6 +36,7 @@ use groups::Groups;
 pub use input::{Decoded, InputDecoder};
 use input::{Progress, Shared, StreamRow, TopicInput};
 use join::Lookup;
+pub(super) use latest_rows::LatestRows;
 use numbering::Numbering;
 use operators::Operators;
 use output::Output;
