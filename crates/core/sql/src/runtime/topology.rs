@@ -374,10 +374,14 @@ impl Builder {
         self.read(pipeline, TopicFormat::of_source(pipeline, &self.compared, &self.host)?)
     }
 
-    fn read(&mut self, pipeline: &Pipeline, [key, value]: [TopicFormat; 2]) -> Result<Rows> {
+    fn read(&mut self, pipeline: &Pipeline, [mut key, value]: [TopicFormat; 2]) -> Result<Rows> {
         let source = &pipeline.source;
         let host = self.host.clone();
-        let migrations = MigrationCheck::new(source).filter(|_| value.reader.notes_migrations);
+        // A push query checks only the keys, as a history query does.
+        let checks_values = value.reader.notes_migrations;
+        let migrations =
+            MigrationCheck::new(source).filter(|_| checks_values || self.local.is_some());
+        key.reader.notes_migrations |= migrations.is_some();
         let formats = Formats { key: key_format(key, source.window), value: AnyFormat::new(value) };
         let topic = AnyTopic::new(&source.topic, formats);
 
@@ -412,10 +416,19 @@ impl Builder {
                 }
 
                 let offset = record.offset();
-                let value = record.value.as_mut().map(graph::Value::get_mut::<Row>);
+                let mut unchecked = Row::new();
+                let value = match &mut record.value {
+                    Some(value) if checks_values => Some(value.get_mut::<Row>()),
+                    Some(_) => Some(&mut unchecked),
+                    None => None,
+                };
                 match migrations.check(offset, split_key(record.key.as_ref(), false).0, value) {
                     Verdict::Use => {}
                     Verdict::Skip => return Ok(()),
+                    Verdict::Stop(reason) if local.is_some() => {
+                        let message = format!("{reason} Run ALTER SOURCE … REFRESH.");
+                        return Err(headwater_topology::Error::Processor(message));
+                    }
                     Verdict::Stop(reason) => return out.refuse(&record, Cause::Unreadable, reason),
                 }
             }

@@ -5,6 +5,7 @@ use headwater_sql::{Capture, Change, Collection, Command, PostgresType, parse};
 
 use super::oracle::{Oracle, sorted};
 use super::view::{View, record, select, world};
+use crate::scripts::Session;
 use crate::world::World;
 
 const TYPES: [(&str, PostgresType); 9] = [
@@ -91,6 +92,16 @@ fn columns_have_the_types_of_their_database() {
         assert_eq!(selected, rows, "{query}");
     }
     oracle.check("captured.digests");
+}
+
+#[test]
+fn the_removal_of_a_former_key_deletes_no_row_of_a_push_query() {
+    let mut session = Session::new();
+    session.world = with_captured_table();
+    session.run("SELECT id FROM t EMIT CHANGES;");
+    assert_eq!(session.run("send t 1 {}"), ["push: 1"]);
+    assert_eq!(session.run("send t 1 - #__headwater.repair.former.key=-"), [""; 0]);
+    assert_eq!(session.run("send t 1 -"), ["push: 1 (tombstone)"]);
 }
 
 #[test]
