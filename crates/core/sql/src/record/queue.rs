@@ -100,6 +100,10 @@ impl RecordBlock {
         }
     }
 
+    pub fn record_count(&self) -> usize {
+        self.entries.len()
+    }
+
     pub fn shrink_to_fit(&mut self) {
         self.entries.shrink_to_fit();
         self.bytes.shrink_to_fit();

@@ -36,6 +36,8 @@ const MAX_BUFFERED_BYTES: usize = 16 << 20;
 /// exceed the limit.
 const MAX_MERGED_BYTES: usize = 1 << 20;
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+/// How many offsets a scan of tables may read beyond twice the length of a range.
+const MAX_EXTENSION_OFFSETS: i64 = 10_000_000;
 const SAMPLED_PARTITIONS: usize = 16;
 /// How often a scan that follows its topics looks for new partitions.
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(3);
@@ -53,6 +55,10 @@ struct Part {
     /// times out, the records below this offset are returned without further waiting
     /// (`released_end`).
     waiting_end: i64,
+    /// The number of records that were fetched within the range.
+    record_count: i64,
+    /// In a scan of tables, the offset up to which the range may be extended.
+    max_end: Option<i64>,
 }
 
 impl Part {
@@ -64,7 +70,30 @@ impl Part {
             range,
             queue: RecordQueue::default(),
             is_paused: false,
+            record_count: 0,
+            max_end: None,
         }
+    }
+
+    /// Extends the range to the end of the log, after a poll of `count` records, if an offset has
+    /// had no record. Compaction may have removed it for a record beyond the range. A transaction
+    /// marker looks the same.
+    ///
+    /// The scan therefore ends only at an offset that was the end of the log when it was fetched,
+    /// so that no later record can have replaced one that the scan has missed.
+    fn extend(&mut self, count: i64, Fetched { position, lag }: Fetched) -> Result<()> {
+        let Some(max_end) = self.max_end.filter(|_| self.lags()) else { return Ok(()) };
+        if self.record_count + count < position - self.range.start {
+            self.range.end = self.range.end.max(position + lag);
+        }
+
+        if self.range.end > max_end {
+            return Err(Failure::unavailable(format!(
+                "The topic {} grows faster than the query reads it. Try again later.",
+                self.range.partition.topic
+            )));
+        }
+        Ok(())
     }
 
     fn lags(&self) -> bool {
@@ -82,6 +111,14 @@ impl Part {
     fn is_unreleased(&self) -> bool {
         self.queue.front().is_some_and(|record| record.offset() >= self.released_end)
     }
+}
+
+/// The consumer's place in a partition after a poll.
+#[derive(Clone, Copy)]
+struct Fetched {
+    position: i64,
+    /// The distance to the last stable offset in the latest fetch response.
+    lag: i64,
 }
 
 /// Copies of the records of one poll.
@@ -103,6 +140,11 @@ impl Polled {
                 block.push_header(name, value);
             }
         }
+    }
+
+    fn record_count(&self, partition: &TopicPartition) -> i64 {
+        let blocks = self.blocks.iter().filter(|(own, _)| own == partition);
+        blocks.map(|(_, block)| block.record_count() as i64).sum()
     }
 
     /// The last block if it can take a record of this partition, or else a new one.
@@ -188,6 +230,24 @@ impl Scan {
             is_waiting: false,
             release_at: None,
         })
+    }
+
+    /// Opens a scan that has a record of every row of some tables. It can end after `ranges`.
+    pub(crate) async fn of_tables(clients: &Clients, ranges: Vec<Range>) -> Result<Scan> {
+        let mut scan = Scan::open(clients, ranges, false).await?;
+        for Part { range, max_end, .. } in scan.parts.values_mut() {
+            *max_end = Some(range.end + (range.end - range.start) + MAX_EXTENSION_OFFSETS);
+        }
+        Ok(scan)
+    }
+
+    /// The ranges that are not empty, with their present ends.
+    pub(crate) fn ranges(&self) -> Vec<Range> {
+        self.parts.values().map(|part| part.range.clone()).collect()
+    }
+
+    pub(crate) fn record_count(&self) -> i64 {
+        self.parts.values().map(|part| part.record_count).sum()
     }
 
     /// The number of offsets fetched within the scan's offset ranges, summed over its partitions.
@@ -336,7 +396,11 @@ impl Scan {
             consumer
                 .poll_in_place(timeout, |topic, index, records| polled.add(topic, index, records))
                 .await?;
-            Ok((polled, consumer.positions()))
+            let positions = consumer.positions().into_iter().map(|(partition, position)| {
+                let lag = consumer.lag(&partition).unwrap_or(0);
+                (partition, Fetched { position: position.offset, lag })
+            });
+            Ok((polled, Vec::from_iter(positions)))
         };
 
         let began = Instant::now();
@@ -349,12 +413,15 @@ impl Scan {
             }
         };
 
-        self.enqueue(polled);
-        for (partition, position) in positions {
-            self.parts
-                .entry(partition)
-                .and_modify(|part| part.position = part.position.max(position.offset));
+        for (partition, fetched) in positions {
+            if let Some(part) = self.parts.get_mut(&partition)
+                && fetched.position > part.position
+            {
+                part.extend(polled.record_count(&partition), fetched)?;
+                part.position = fetched.position;
+            }
         }
+        self.enqueue(polled);
 
         self.stalled = if self.follows || self.offsets_read() > read_before {
             Duration::ZERO
@@ -377,6 +444,7 @@ impl Scan {
                 block.truncate(part.range.end);
             }
 
+            part.record_count += block.record_count() as i64;
             self.buffered_bytes -= part.queue.byte_size();
             part.queue.push(block);
             self.buffered_bytes += part.queue.byte_size();

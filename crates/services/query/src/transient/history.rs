@@ -21,6 +21,7 @@ use super::pull::Table;
 use super::pull::index::IndexRead;
 use super::pull::snapshot::StoreScan;
 use super::steps::Steps;
+use super::table_scans::TableScans;
 use super::{Header, MAX_ROW_BYTES, RowSink, Survey, length, row_bytes};
 use crate::api::QueryState;
 use crate::catalog::State;
@@ -44,7 +45,8 @@ const MAX_LOOKUP_ROWS: usize = 100_000;
 /// Where the records of one input come from.
 #[derive(Clone)]
 pub(super) enum Read {
-    Topic(Vec<Range>),
+    /// The scans are set for a table.
+    Topic(Vec<Range>, Option<TableScans>),
     /// The input consists of table rows that were already looked up by key, each with its
     /// partition.
     Found(Vec<(i32, RawRecord)>),
@@ -173,9 +175,9 @@ impl Read {
             host.warn(warning.message);
         }
 
-        Ok(Read::Topic(
-            offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?,
-        ))
+        let ranges =
+            offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?;
+        Ok(Read::Topic(ranges, (source.kind == CollectionKind::Table).then(TableScans::default)))
     }
 
     fn of_index(mut read: IndexRead) -> Read {
@@ -204,12 +206,12 @@ impl Read {
         match self {
             Read::Store(scan) => scan.next(call).await,
             Read::Index(read) => read.next(call).await,
-            Read::Topic(_) | Read::Found(_) => Ok(None),
+            Read::Topic(..) | Read::Found(_) => Ok(None),
         }
     }
 
     fn ranges(&self) -> &[Range] {
-        if let Read::Topic(ranges) = self { ranges } else { &[] }
+        if let Read::Topic(ranges, _) = self { ranges } else { &[] }
     }
 }
 
@@ -329,10 +331,13 @@ impl History {
                     response.rows(Vec::new()).await?;
                 }
             }
-            Read::Topic(ranges) => {
+            Read::Topic(ranges, table_scans) => {
                 let [before, total] = [&self.reads[..input], &self.reads]
                     .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
-                let mut scan = Scan::open(call.caller.clients(), ranges.clone(), false).await?;
+                let mut scan = match table_scans {
+                    Some(scans) => scans.open(call, ranges).await?,
+                    None => Scan::open(call.caller.clients(), ranges.clone(), false).await?,
+                };
                 let decoder = steps.run().decoder().expect("the run has asked for this input");
                 let mut decoder = ParallelDecoder::new(decoder);
                 let mut has_more = true;
@@ -356,8 +361,13 @@ impl History {
                             response.rows(steps.run().take_rows()).await?;
                         }
                     }
-                    response.output.progress(before + scan.offsets_read(), total);
+                    response.output.progress(total.min(before + scan.offsets_read()), total);
                     response.rows(Vec::new()).await?;
+                }
+
+                // The query emits no row of a table before it has advanced.
+                if let Some(scans) = table_scans.as_ref().filter(|_| !has_more) {
+                    scans.check(call, &self.select.inputs[input].source.name, &scan).await?;
                 }
             }
         }

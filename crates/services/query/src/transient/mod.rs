@@ -12,6 +12,7 @@ mod push;
 mod sink;
 mod steps;
 mod survey;
+mod table_scans;
 mod tombstones;
 mod topics;
 

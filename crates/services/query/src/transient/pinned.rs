@@ -89,7 +89,7 @@ impl Pinned {
             _ if !source.is_inferred() && *source != self.source => "has been replaced",
             Read::Store(_) if input.reads_positions => "was first read without its offsets",
             // Compaction can remove a row of the pinned range as soon as the row has changed.
-            Read::Topic(ranges)
+            Read::Topic(ranges, _)
                 if source.kind == CollectionKind::Table
                     && ends(&offsets::of_source(call, state, source).await?) != ends(ranges) =>
             {

@@ -127,10 +127,15 @@ impl Push {
         output.warn(host.take_warnings());
         output.header(Header::of(&host.query_id, &self.select)).await;
         if !self.preloaded.is_empty() {
-            let scan =
-                Scan::open(call.caller.clients(), std::mem::take(&mut self.preloaded), false)
-                    .await?;
-            self.process_scan(scan, host, output).await?;
+            let preloaded = std::mem::take(&mut self.preloaded);
+            let mut scan = Scan::of_tables(call.caller.clients(), preloaded).await?;
+            self.process_scan(&mut scan, host, output).await?;
+
+            for Range { partition, end, .. } in scan.ranges() {
+                for range in self.followed.iter_mut().filter(|it| it.partition == partition) {
+                    (range.start, range.end) = (end, end);
+                }
+            }
         }
         while !self.run.is_done() && block_in_place(|| self.run.release_initial_rows())? {
             output.rows(self.run.take_rows()).await;
@@ -142,12 +147,12 @@ impl Push {
         scan.idle_timeout = self.idle_timeout;
         // The rows of the former log would get no tombstones.
         scan.accepts_new_logs = !is_of_tables(&self.select);
-        self.process_scan(scan, host, output).await
+        self.process_scan(&mut scan, host, output).await
     }
 
     async fn process_scan(
         &mut self,
-        mut scan: Scan,
+        scan: &mut Scan,
         host: &QueryHost,
         output: &mut dyn RowSink,
     ) -> Result<()> {

@@ -5,6 +5,7 @@
 mod assumptions;
 mod backlog;
 mod chains;
+mod compaction;
 mod connectors;
 mod damaged_topics;
 mod event_time;
