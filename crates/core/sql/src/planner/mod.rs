@@ -85,6 +85,8 @@ pub struct Prepared {
     /// The Kafka topic to create, if any, before the statement's change is applied to the SQL
     /// catalog.
     pub create_topic: Option<NewTopic>,
+    /// The topics whose retention the new topic must at least have, if the statement names none.
+    pub retention_inputs: Vec<String>,
     /// The subjects and schemas to register in the schema registry before the statement is applied
     /// to the SQL catalog.
     pub schemas: Vec<(String, Schema)>,
@@ -242,6 +244,7 @@ impl Planner<'_> {
             command,
             message: message.into(),
             create_topic: None,
+            retention_inputs: Vec::new(),
             schemas: Vec::new(),
             delete_topic: None,
             reads,

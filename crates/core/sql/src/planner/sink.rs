@@ -10,7 +10,7 @@ use super::projection::Item;
 use super::properties::{WithClause, of_part};
 use super::query::{self, Mode, QueryBody};
 use super::rebuild::with_rebuild_steps;
-use super::{Planner, Prepared, volatile};
+use super::{NewTopic, Planner, Prepared, volatile};
 use crate::ast::{Create, Query};
 use crate::catalog::Change;
 use crate::collection::{Collection, CollectionKind};
@@ -21,6 +21,21 @@ use crate::limits::MAX_DURATION_MS;
 use crate::plan::{JoinMethod, Options, Pipeline, Plan, Step, retention_ms};
 use crate::record::holds;
 use crate::types::Field;
+
+/// Gives the topic of a query without RETENTION_MS the retention of its windows. Returns
+/// [`Prepared::retention_inputs`].
+fn default_retention(topic: &mut NewTopic, query: &Query, pipeline: &Pipeline) -> Vec<String> {
+    if let Some(window) = query.window {
+        topic.configs.push(("retention.ms".to_owned(), retention_ms(&window).to_string()));
+        if window.retention_ms.is_some() {
+            return Vec::new();
+        }
+    }
+
+    // A joined table does not determine the timestamps of the results.
+    let streams = pipeline.all().filter(|it| it.source.kind == CollectionKind::Stream);
+    streams.map(|it| it.source.topic.clone()).collect()
+}
 
 impl QueryBody {
     /// Removes the key columns from the SELECT items and returns them. A persistent query must
@@ -178,11 +193,10 @@ impl Planner<'_> {
             Error::new(format!("The topic {} no longer exists.", pipeline.source.topic))
         })?;
         let mut create_topic = self.topic_to_create(&sink, with, Some(like))?;
-        if let (Some(topic), Some(window), None) =
-            (&mut create_topic, query.window, with.text("RETENTION_MS"))
-        {
-            topic.configs.push(("retention.ms".to_owned(), retention_ms(&window).to_string()));
-        }
+        let retention_inputs = match (&mut create_topic, with.text("RETENTION_MS")) {
+            (Some(topic), None) if !sink.keeps_rows() => default_retention(topic, query, &pipeline),
+            _ => Vec::new(),
+        };
 
         let prefix =
             format!("C{}AS_{name}", if create.kind == CollectionKind::Stream { 'S' } else { 'T' });
@@ -205,6 +219,7 @@ impl Planner<'_> {
         };
         Ok(Prepared {
             create_topic,
+            retention_inputs,
             schemas: schemas.into_iter().flatten().collect(),
             ..self.prepare(change, message)?
         })

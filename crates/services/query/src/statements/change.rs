@@ -24,7 +24,7 @@ use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::{self, cleanup, replacement};
 use crate::server::{Call, path_segment};
 use crate::topics::topic_settings::require_deletable;
-use crate::topics::{new_topics, offsets, table_topics};
+use crate::topics::{inherited_retention, new_topics, offsets, table_topics};
 
 /// How long a statement waits for the other servers to stop a query.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -260,8 +260,10 @@ impl Execution<'_> {
             )?;
         }
 
-        if let Some(topic) = &prepared.create_topic {
-            new_topics::create(&self.call.caller.clients().admin()?, topic).await?;
+        if let Some(mut topic) = prepared.create_topic.clone() {
+            inherited_retention::inherit(&self.call.server, &mut topic, &prepared.retention_inputs)
+                .await?;
+            new_topics::create(&self.call.caller.clients().admin()?, &topic).await?;
         }
         if let Change::BuildView(next) = &prepared.command.change {
             self.widen_sinks(state, next).await?;

@@ -1,5 +1,6 @@
 //! Creates, inspects and reads the topics of streams, tables and views.
 
+pub(crate) mod inherited_retention;
 pub(crate) mod keys;
 pub(crate) mod new_topics;
 pub(crate) mod offsets;

@@ -16,6 +16,7 @@ mod persistent;
 mod postgres;
 mod registry;
 mod rest;
+mod retention;
 mod scans;
 mod security;
 mod sharing;
