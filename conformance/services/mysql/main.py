@@ -18,6 +18,7 @@ from harness.results import Checks, Failed
 
 # The connector must notice what these leave out of the binary log.
 FILTERS = ["--binlog-ignore-db=ignored", "--log-slave-updates=OFF"]
+TESTS = ["tests::binlog_server", "tests::column_lists", "tests::migrations"]
 
 
 class FilteringMySQL(MySQL):
@@ -32,7 +33,7 @@ class FilteringMariaDB(MariaDB):
 
 def connector_tests(server: str) -> int:
     with (FilteringMySQL if server == "mysql" else FilteringMariaDB)() as database:
-        return subprocess.call(["xtask/cargo-checked", "test", "--quiet", "--lib", "--", "--ignored", "--test-threads=1", "tests::binlog_server", "tests::migrations"],
+        return subprocess.call(["xtask/cargo-checked", "test", "--quiet", "--lib", "--", "--ignored", "--test-threads=1", *TESTS],
                                cwd=CONFORMANCE.parent, env=os.environ | {"MYSQL_PORT": str(database.port)})
 
 

@@ -1,9 +1,10 @@
 """A source captures only the listed columns, so a password hash reaches no topic and no schema."""
 import re
 import subprocess
+from functools import partial
 from pathlib import Path
 
-from shop import WAIT_S
+from shop import WAIT_S, must_become_equal
 from stopped_tables import SKIPPED, Pipeline, Step, run_steps
 
 from harness.results import Checks, must
@@ -92,6 +93,37 @@ def a_secret_is_renamed_to_a_listed_name(it: Pipeline) -> None:
     must_hide(it, "renamed")
 
 
+def a_secret_takes_a_listed_name_while_the_log_is_lost(it: Pipeline) -> None:
+    """On MySQL this stops every table with a list, so no other one may have been added yet."""
+    def purge() -> list[list[str]]:
+        it.sql(f"PURGE BINARY LOGS TO '{it.sql('SHOW BINARY LOGS')[-1][0]}'")
+        return it.sql("SHOW BINARY LOGS")[:-1]
+
+    it.capture("lost", "id INT PRIMARY KEY, name TEXT, note TEXT", "(1, 'ann', 'a')", "(id, name, note)")
+    it.node.request("PUT", "/connect/connectors/shop/stop")
+    must_become_equal(lambda: it.node.request("GET", "/connect/connectors/shop/status")["tasks"], [])
+    if it.is_postgres:
+        must_become_equal(partial(it.sql, "SELECT active FROM pg_replication_slots"), [["f"]])
+
+    it.sql(f"ALTER TABLE lost ADD pin TEXT; UPDATE lost SET pin = '{SECRET}'; ALTER TABLE lost DROP note; ALTER TABLE lost RENAME COLUMN pin TO note")
+    if it.is_postgres:
+        it.sql("GRANT SELECT ON lost TO capture; SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+    else:
+        it.sql("FLUSH BINARY LOGS")
+        must_become_equal(purge, [])
+
+    it.node.sql("ALTER SOURCE shop RESUME;")
+    it.node.problem("SHOW SOURCES;", SKIPPED, "lost", "may be confidential")
+    it.node.headwater("connectors", "verify", "shop", "--repair", codes=(0, 1, 3))
+    it.sql("UPDATE lost SET name = 'anna'; UPDATE healthy SET n = n + 1")
+    it.must_equal("healthy")
+    must_hide(it, "lost")
+
+    it.node.sql("ALTER SOURCE shop ADD TABLES (lost (id, name));")
+    it.must_recover("lost", "id, name")
+    must_hide(it, "lost")
+
+
 def a_rename_is_reverted_while_the_source_is_paused(it: Pipeline) -> None:
     """The new list must not allow the changes from before it."""
     it.capture("reverted", USERS, ROWS, "(id, name, email)")
@@ -170,7 +202,8 @@ def an_administrators_publication_has_a_column_list(it: Pipeline) -> None:
     must_hide(it, "staff")
 
 
-STEPS: list[Step] = [a_list_needs_its_columns_and_the_key, unlisted_columns_stay_out_through_migrations, a_list_gets_another_column,
+STEPS: list[Step] = [a_secret_takes_a_listed_name_while_the_log_is_lost,
+                     a_list_needs_its_columns_and_the_key, unlisted_columns_stay_out_through_migrations, a_list_gets_another_column,
                      an_unlisted_column_becomes_part_of_the_key, a_secret_is_renamed_to_a_listed_name,
                      a_rename_is_reverted_while_the_source_is_paused, a_listed_column_gets_another_type_by_a_copy]
 OF_POSTGRESQL: list[Step] = [an_administrators_publication_has_a_column_list]

@@ -3,6 +3,7 @@
 //! MySQL's columns have no identity, so the stream marks such a column in the table's definition
 //! when it reads the rename. The mark has the version of the list's baseline, which is a binlog
 //! position. A newer baseline confirms the column, but only for the changes after its position.
+//! Statements that cannot be read may have replaced any column, so all listed ones are marked then.
 
 use std::sync::Arc;
 
@@ -10,6 +11,7 @@ use headwater_change_events::captured_columns::Baseline;
 use headwater_connect_data::Result;
 use headwater_connector_api::now_us;
 
+use crate::binlog;
 use crate::offset::Position;
 use crate::schema::{Definition, TableId, is_same_name};
 use crate::server::Server;
@@ -25,15 +27,35 @@ pub fn baseline(server: &Server, position: &Position, definition: &Definition) -
     }
 }
 
+/// The baseline's position, if it belongs to this server's binlog.
+fn position_of(baseline: &Baseline, server: &Server) -> Option<Position> {
+    let parts = Vec::from_iter(baseline.version.splitn(4, ' '));
+    let [_, identity, offset, file] = parts[..] else { return None };
+    let position = Position { file: file.to_owned(), offset: offset.parse().ok()?, gtids: None };
+    (identity == server.identity()).then_some(position)
+}
+
 /// Whether a position precedes the baseline. A source moves to another server only after that
 /// server has its changes, so the baseline of a former server counts as passed.
 pub fn precedes(baseline: &Baseline, (file, offset): (&str, u64), server: &Server) -> bool {
-    let parts = Vec::from_iter(baseline.version.splitn(4, ' '));
-    let [_, identity, listed_offset, listed_file] = parts[..] else { return false };
-    let Ok(listed_offset) = listed_offset.parse() else { return false };
+    position_of(baseline, server).is_some_and(|listed| !listed.is_reached_at(file, offset))
+}
 
-    let listed = Position { file: listed_file.to_owned(), offset: listed_offset, gtids: None };
-    identity == server.identity() && !listed.is_reached_at(file, offset)
+/// Whether the binlog proves that no statement has changed the table since its list was given.
+pub async fn is_unchanged(id: &TableId, baseline: &Baseline, session: &Session) -> Result<bool> {
+    let Session { settings, server, .. } = session;
+    let Some(position) = position_of(baseline, server) else { return Ok(false) };
+    Ok(binlog::missing(settings, server, &position).await?.is_none()
+        && !binlog::changed_since(settings, server, &position).await?.contains(id))
+}
+
+/// Marks all `listed` columns, so that the table stops until it gets a newer list.
+pub fn mark_all(definition: &mut Definition, listed: &[String], baseline: &Baseline) {
+    for name in listed {
+        if definition.position(name).is_some() {
+            definition.replaced_columns.insert(name.clone(), baseline.version.clone());
+        }
+    }
 }
 
 /// Fails if a column has taken a listed name since the list was given.
@@ -88,12 +110,13 @@ pub fn adopt(
         None => baseline.columns.clone(),
     };
     let mut marks = tracked.map(|it| it.replaced_columns.clone()).unwrap_or_default();
-    if !has_same_order(&former, listed, &catalog) {
-        marks.extend(listed.iter().map(|name| (name.clone(), baseline.version.clone())));
-    }
-
     marks.retain(|name, _| catalog.position(name).is_some());
-    Arc::new(Definition { replaced_columns: marks, ..Arc::unwrap_or_clone(catalog) })
+
+    let mut adopted = Definition { replaced_columns: marks, ..Arc::unwrap_or_clone(catalog) };
+    if !has_same_order(&former, listed, &adopted) {
+        mark_all(&mut adopted, listed, baseline);
+    }
+    Arc::new(adopted)
 }
 
 /// Whether `present` has the `former` columns in their order, apart from listed ones that are gone.

@@ -27,6 +27,7 @@ pub async fn begin(
     stored: Option<Offset>,
     schemas: &mut Schemas,
 ) -> Result<(Offset, Option<Snapshot>)> {
+    let had_offset = stored.is_some();
     let resumed = resumable(&mut connection, session, stored).await?;
     if let Some(mut offset) = resumed.clone().filter(|offset| offset.snapshot.is_none()) {
         if offset.schema_version.is_none() && session.settings.streams() {
@@ -50,9 +51,10 @@ pub async fn begin(
         )));
     }
 
+    catalog.adopt(schemas, session);
     match &resumed {
         Some(offset) => catalog.defer_altered(&mut connection, session, &offset.position).await?,
-        None => catalog.adopt(schemas, session),
+        None => catalog.mark_unfollowed(had_offset, session).await?,
     }
 
     // When resuming an interrupted snapshot, keep the first attempt's binlog position. Streaming
@@ -243,7 +245,7 @@ async fn recover(
     schemas: &mut Schemas,
 ) -> Result<()> {
     let mut catalog = Catalog::read(connection, session).await?;
-    catalog.adopt(schemas, session);
+    catalog.mark_unfollowed(false, session).await?;
     let changed = match session.settings.config.snapshot_mode {
         SnapshotMode::Recovery => ChangedTables::default(),
         _ => Catalog::changed_since(connection, session, &offset.position).await?,

@@ -118,16 +118,8 @@ async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_hav
 #[ignore = "needs MySQL"]
 async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
     let mut database = streaming("purged").await;
-    database.run("UPDATE t SET id = 1; FLUSH BINARY LOGS").await;
-    // Repeat the purge, because the server keeps a binlog file while a replica reads it, and until
-    // its transactions are checkpointed.
-    while let [_, .., [last]] =
-        &database.connection.rows("SHOW BINARY LOGS").await.expect("files")[..]
-    {
-        database
-            .run(&format!("FLUSH ENGINE LOGS; PURGE BINARY LOGS TO '{last}'; DO sleep(0.05)"))
-            .await;
-    }
+    database.run("UPDATE t SET id = 1").await;
+    database.purge_log().await;
     assert!(failure(&mut database, &[]).await.contains("changes would be lost"));
     assert!(
         failure(&mut database, &[("gtid.ignore.on.recovery", "true")])

@@ -66,6 +66,18 @@ impl Database {
         }
     }
 
+    pub async fn purge_log(&mut self) {
+        self.run("FLUSH BINARY LOGS").await;
+        // Repeat the purge, because the server keeps a binlog file while a replica reads it, and
+        // until its transactions are checkpointed.
+        while let [_, .., [last]] =
+            &self.connection.rows("SHOW BINARY LOGS").await.expect("files")[..]
+        {
+            self.run(&format!("FLUSH ENGINE LOGS; PURGE BINARY LOGS TO '{last}'; DO sleep(0.05)"))
+                .await;
+        }
+    }
+
     pub async fn is_mariadb(&mut self) -> bool {
         self.connection.row::<1>("SELECT version()").await.expect("a version")[0]
             .contains("MariaDB")

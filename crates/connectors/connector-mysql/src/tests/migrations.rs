@@ -10,7 +10,7 @@ use headwater_connector_api::suite::SourceFixture as _;
 use super::database::Database;
 
 /// The open gaps, each as its kind and its table's name.
-fn gaps(database: &Database) -> Vec<String> {
+pub fn gaps(database: &Database) -> Vec<String> {
     let gaps = database.context.open_gaps().into_iter().map(|it| {
         format!("{} {}", it.gap.kind, it.gap.subject.name().rsplit('.').next().unwrap_or_default())
     });
@@ -20,7 +20,7 @@ fn gaps(database: &Database) -> Vec<String> {
 }
 
 /// Runs a task until `is_done`, and returns the `op` and `after` of its change events.
-async fn run_until(
+pub async fn run_until(
     database: &mut Database,
     settings: &[(&str, &str)],
     is_done: impl Fn(&Database, &[String]) -> bool,
