@@ -20,7 +20,7 @@ def only(tables: str) -> dict[str, str]:
 
 
 CONFIGURATIONS = {
-    "defaults": {"database.include.list": "shop"},
+    "defaults": {"database.include.list": "shop", "schema.history.internal.store.only.captured.tables.ddl": "false"},
     "strings": {"decimal.handling.mode": "string", "time.precision.mode": "connect", "binary.handling.mode": "hex", "bigint.unsigned.handling.mode": "precise",
                 "value.converter": JSON_CONVERTER, "value.converter.replace.null.with.default": "false", "tombstones.on.delete": "false",
                 "column.propagate.source.type": r"shop\.(numbers|later)\..*", **only("numbers texts times defaults later")},

@@ -91,8 +91,9 @@ impl Catalog {
         }
     }
 
-    /// Marks the listed columns that may have been replaced while no stream followed the binlog. After
-    /// a lost log these are all, because a log that was reset can have a list's position again.
+    /// Marks the listed columns that may have been replaced while no stream followed the binlog.
+    /// After a lost log these are all, because a log that was reset can have a list's position
+    /// again.
     pub async fn mark_unfollowed(&mut self, has_lost_log: bool, session: &Session) -> Result<()> {
         let lists = &session.settings.common.captured_columns;
         for Entry { id, definition, .. } in &mut self.tables {
@@ -139,10 +140,11 @@ impl Catalog {
         schemas
     }
 
-    /// The schema change records for a snapshot, with DDL that drops and recreates all databases
-    /// and tables in the catalog.
+    /// The schema change records for a snapshot, with DDL that drops and recreates the published
+    /// tables and their databases.
     pub fn records(&self, session: &Session, source: &Source) -> Vec<Record> {
-        let Session { schema_changes: Some(changes), events, server, .. } = session else {
+        let Session { schema_changes: Some(changes), events, server, settings, .. } = session
+        else {
             return Vec::new();
         };
 
@@ -157,11 +159,13 @@ impl Catalog {
             "",
             None,
         )];
-        records.extend(self.tables.iter().map(|it| {
+        let published =
+            Vec::from_iter(self.tables.iter().filter(|it| settings.publishes_ddl(&it.id)));
+        records.extend(published.iter().map(|it| {
             record(&format!("DROP TABLE IF EXISTS {}", it.id.quoted()), &it.id, "DROP", None)
         }));
 
-        for tables in self.tables.chunk_by(|left, right| left.id.database == right.id.database) {
+        for tables in published.chunk_by(|left, right| left.id.database == right.id.database) {
             let id = TableId::of_database(&tables[0].id.database);
             if let Some((charset, collation)) = self.databases.get(&id) {
                 records.extend(

@@ -1,5 +1,7 @@
 //! The records of the schema change topic.
 
+use std::slice;
+
 use headwater_change_events::Topic;
 use headwater_connect_data::SchemaType::{Boolean, Int32, Int64, String as Text};
 use headwater_connect_data::{Record, Schema, SchemaBuilder, Struct, Value};
@@ -8,7 +10,7 @@ use headwater_connector_api::now_us;
 use crate::ddl::Statement;
 use crate::events::{Events, Source};
 use crate::history::TableChange;
-use crate::schema::{Column, Definition, quoted};
+use crate::schema::{Column, Definition, TableId, quoted};
 use crate::settings::Settings;
 
 pub struct SchemaChanges {
@@ -175,6 +177,23 @@ impl SchemaChanges {
         ];
         Struct::from_values(self.column.clone(), values).into()
     }
+}
+
+/// Whether the `index`-th change of a statement has a record. `dropped` has the tables that the
+/// statement removes.
+pub fn is_published(
+    (statement, index): (&Statement, usize),
+    id: &TableId,
+    dropped: &[TableId],
+    settings: &Settings,
+) -> bool {
+    let former = match statement {
+        Statement::AlterTable(former, _) => slice::from_ref(former),
+        Statement::RenameTables(pairs) => slice::from_ref(&pairs[index].0),
+        Statement::DropDatabase(_) => dropped,
+        _ => &[],
+    };
+    former.iter().chain([id]).any(|id| settings.publishes_ddl(id))
 }
 
 /// The DDL text for the `index`-th table of a statement. A DROP or RENAME of several tables is

@@ -109,17 +109,17 @@ settings! {
         .group("Schema changes");
         /// Whether schema changes are written to the topic that topic.prefix names.
         includes_schema_changes: bool = boolean("include.schema.changes").default(true);
-        /// Whether snapshots and schema change events cover only captured tables.
-        tracks_only_captured_tables: bool = boolean(
+        /// Whether stored definitions and schema change events cover only captured tables. If neither
+        /// this nor the next setting is given, all definitions are stored, and only captured tables
+        /// have events.
+        tracks_only_captured_tables: Option<bool> = boolean(
             "schema.history.internal.store.only.captured.tables.ddl"
         )
-            .default(false)
             .low();
-        /// Whether snapshots and schema change events cover only captured databases.
-        tracks_only_captured_databases: bool = boolean(
+        /// Whether stored definitions and schema change events cover only captured databases.
+        tracks_only_captured_databases: Option<bool> = boolean(
             "schema.history.internal.store.only.captured.databases.ddl"
         )
-            .default(false)
             .low();
         /// Whether a binlog row from a table with an unknown definition fails the task or is
         /// skipped.

@@ -78,15 +78,30 @@ impl Settings {
         lists.into_iter().find(|patterns| !patterns.is_empty()).map(|list| &*list.name)
     }
 
-    /// Whether a snapshot reads the table's definition and its DDL produces schema change events.
-    /// This can include uncaptured tables, which may be renamed to a captured name.
+    /// Whether a snapshot reads the table's definition. This can include uncaptured tables, which
+    /// may be renamed to a captured name.
     pub fn tracks(&self, id: &TableId) -> bool {
         match (self.config.tracks_only_captured_tables, self.config.tracks_only_captured_databases)
         {
-            (true, _) => self.captures(id),
-            (_, true) => self.captures(&TableId::of_database(&id.database)),
+            (Some(true), _) => self.captures(id),
+            (_, Some(true)) => self.captures(&TableId::of_database(&id.database)),
             _ => !self.is_system(id),
         }
+    }
+
+    /// Whether the DDL of a table or a database has schema change events. DDL can contain
+    /// confidential defaults and comments, so only a setting extends them to uncaptured tables.
+    pub fn publishes_ddl(&self, id: &TableId) -> bool {
+        let config = &self.config;
+        if config.tracks_only_captured_tables.or(config.tracks_only_captured_databases).is_some() {
+            return self.tracks(id);
+        }
+
+        // A list of tables alone does not say which databases are meant.
+        let is_unselected_database = id.is_database()
+            && config.included_databases.is_empty()
+            && !self.common.tables.include.is_empty();
+        self.captures(id) && !is_unselected_database
     }
 
     fn is_system(&self, id: &TableId) -> bool {

@@ -19,7 +19,7 @@ use crate::history::Schemas;
 use crate::listed_columns;
 use crate::offset::Offset;
 use crate::schema::TableId;
-use crate::schema_changes::part_of;
+use crate::schema_changes::{is_published, part_of};
 use crate::session::Session;
 use crate::table::Table;
 
@@ -264,8 +264,13 @@ impl Changes {
         }
 
         for (index, change) in schemas.apply(&statement).iter().enumerate() {
-            if let Some(topic) =
-                session.schema_changes.as_ref().filter(|_| session.settings.tracks(&change.id))
+            if let Some(topic) = &session.schema_changes
+                && is_published(
+                    (&statement, index),
+                    &change.id,
+                    &before.replaced,
+                    &session.settings,
+                )
             {
                 batch.records.push(topic.record(
                     &session.events,

@@ -20,7 +20,7 @@ use crate::table::Table;
 /// The tables that a statement concerns, with their definitions before it.
 pub struct Before {
     pub definitions: BTreeMap<TableId, Arc<Definition>>,
-    replaced: Vec<TableId>,
+    pub replaced: Vec<TableId>,
 }
 
 impl Before {

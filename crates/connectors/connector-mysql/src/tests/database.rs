@@ -22,11 +22,7 @@ pub fn properties(name: &str, settings: &[(&str, &str)]) -> Properties {
         ("database.user", "root"),
         ("database.server.id", "5400"),
     ];
-    let selection = [
-        ("topic.prefix", name),
-        ("database.include.list", name),
-        ("schema.history.internal.store.only.captured.databases.ddl", "true"),
-    ];
+    let selection = [("topic.prefix", name), ("database.include.list", name)];
     server
         .iter()
         .chain(&selection)

@@ -188,3 +188,49 @@ async fn a_filter_that_was_removed_from_the_server_is_a_gap() {
     database.start(&[]).await.expect("a task");
     assert_eq!(gaps(&database), ["missed-changes t"]);
 }
+
+#[tokio::test]
+#[ignore = "needs MySQL"]
+async fn only_captured_tables_have_schema_change_events_unless_a_setting_asks_for_more() {
+    const ALL: (&str, &str) = ("schema.history.internal.store.only.captured.tables.ddl", "false");
+    let secret_table = |name: &str| format!("CREATE TABLE {name} (pin char(6) DEFAULT 'secret')");
+
+    for (settings, secrets) in [(&[][..], 0), (&[ALL], 5)] {
+        let mut database = Database::create("published").await;
+        database.run("CREATE DATABASE private").await;
+        database.run(&["private.a", "b"].map(secret_table).join(";")).await;
+
+        let lists = [
+            ("database.include.list", ""),
+            ("table.include.list", "published.t"),
+            ("snapshot.mode", "no_data"),
+        ];
+        let mut task = database.start(&[&lists[..], settings].concat()).await.expect("a task");
+        database.run(&["private.c", "d"].map(secret_table).join(";")).await;
+        database
+            .run(
+                "CREATE DATABASE secret; DROP DATABASE private; ALTER TABLE t ADD n int; RENAME \
+                 TABLE t TO old; RENAME TABLE old TO t; DROP DATABASE published",
+            )
+            .await;
+
+        let mut statements = Vec::new();
+        let started = Instant::now();
+        while statements.last().is_none_or(|last| last != "DROP DATABASE published") {
+            assert!(started.elapsed() < Duration::from_secs(120), "{statements:?}");
+            let records = task.poll().await.expect("a batch").records;
+            statements.extend(
+                records
+                    .iter()
+                    .filter_map(|it| Some(it.value.value.get("ddl")?.as_str()?.to_owned())),
+            );
+        }
+        database.run("DROP DATABASE secret").await;
+
+        let count = |text: &str| statements.iter().filter(|it| it.contains(text)).count();
+        assert!(count("CREATE TABLE `t`") > 0 && count("ADD n int") == 1, "{statements:?}");
+        assert_eq!(count("RENAME TABLE"), 2, "{statements:?}");
+        assert_eq!(count("secret"), secrets, "{statements:?}");
+        assert_eq!(count("private") > 0, secrets > 0, "{statements:?}");
+    }
+}

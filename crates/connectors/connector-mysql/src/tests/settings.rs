@@ -13,6 +13,12 @@ fn problems(class: BinlogConnector, settings: &[(&str, &str)]) -> Vec<String> {
         .collect()
 }
 
+/// The settings for which Debezium's default would disclose or change data.
+const OWN_DEFAULTS: [&str; 2] = [
+    "schema.history.internal.store.only.captured.databases.ddl",
+    "schema.history.internal.store.only.captured.tables.ddl",
+];
+
 #[test]
 fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
     for (class, settings) in [
@@ -26,7 +32,8 @@ fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
             let setting =
                 def.setting(name).filter(|setting| setting.name != "database.*").expect(name);
             if let Some(default) = default.filter(|_| setting.support != Support::Ignored) {
-                assert_eq!(setting.default.as_deref(), Some(default), "{name}");
+                let is_same = setting.default.as_deref() == Some(default);
+                assert_eq!(is_same, !OWN_DEFAULTS.contains(&name), "{name}");
             }
         }
     }

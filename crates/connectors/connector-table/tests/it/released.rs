@@ -30,6 +30,8 @@ const CHANGED_DEFAULTS: &[(&str, &str)] = &[
     ("ignore.default.for.nullables", "null"),
     ("publication.autocreate.mode", "null"),
     ("replace.null.with.default", "null"),
+    ("schema.history.internal.store.only.captured.databases.ddl", "null"),
+    ("schema.history.internal.store.only.captured.tables.ddl", "null"),
 ];
 
 /// Sample setting values. The test describes a setting's custom validator by listing which of these
