@@ -72,6 +72,10 @@ def await_report(replica: Replica, is_gap: bool) -> None:
 
 
 def repair_cascade(replica: Replica) -> None:
+    if replica.sql("SHOW VARIABLES LIKE 'innodb_native_foreign_keys'"):
+        # From MySQL 9.6 on, the binary log has the rows of a cascade.
+        return
+
     await_report(replica, is_gap=False)
     if Feature.VERIFY in replica.plan.features:
         replica.eventually(lambda: must(replica.sql("SELECT 1 FROM copy.covered WHERE id = 100"), "the sink has not caught up"))

@@ -93,7 +93,8 @@ class Pipeline:
             settings |= transforms(rename=regex_router(rf"(.*)\.origin\.({'|'.join(RENAMED)})", "$1.renamed.$2"), merge=merge)
 
         if not isinstance(database, PostgreSQL):
-            settings |= {"include.schema.changes": "false", "bigint.unsigned.handling.mode": "precise"}
+            # The copy of the table `tree` has the same cascade as its origin.
+            settings |= {"include.schema.changes": "false", "bigint.unsigned.handling.mode": "precise", "headwater.accept.cascades": "true"}
             return binlog.source_config(database, self.servers.bootstrap, plan.name, settings)
         settings |= {"publication.name": plan.name, "status.update.interval.ms": "3000", "include.unknown.datatypes": "true"}
         if not plan.follows_guide:

@@ -3,28 +3,24 @@
 
 use std::collections::BTreeSet;
 
-use headwater_change_events::{gaps, list, unmatched_entries_warning};
+use headwater_change_events::{list, unmatched_entries_warning};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::provisioning::OWNER;
-use headwater_connector_api::{Context, Problem, now_us};
+use headwater_connector_api::{Context, Problem};
 
-use crate::ddl::cascades;
+use crate::cascades;
 use crate::log_filter::LogFilter;
-use crate::schema::TableId;
 use crate::server::{Connection, Server};
-use crate::session::Session;
 use crate::settings::Settings;
 
 const AFTER_A_GAP: &str = "A connector that has already run then needs a repair for the changes \
     that it has missed.";
 
-pub const CASCADE_REMEDY: &str = "Create that key again without ON DELETE and ON UPDATE, and let the \
-    application or a trigger change the rows.";
-
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut connection = Connection::open(settings).await?;
     let server = Server::inspect(&mut connection).await?;
-    problems(&mut connection, settings, &server).await
+    let mut problems = problems(&mut connection, settings, &server).await?;
+    problems.extend(cascades::refusals(&mut connection, settings, &server).await?);
+    Ok(problems)
 }
 
 /// Reports the problems found on the MySQL server: adds warnings to the task's status, and fails at
@@ -217,19 +213,7 @@ async fn table_warnings(
         warnings.extend(message.map(|message| Problem::warning("table.include.list", message)));
     }
 
-    // Each table has its own warning, so that a new cascade changes the task's status.
-    for id in cascading_tables(connection, settings, server).await? {
-        // In a source of SQL it is a gap, which also ends with its cause.
-        if settings.common.isolates_tables {
-            continue;
-        }
-
-        let message = format!(
-            "A foreign key of {id} cascades. The binary log may lack the rows that a cascade \
-             changes, and they then have no events. {CASCADE_REMEDY}"
-        );
-        warnings.push(Problem::warning("table.include.list", message));
-    }
+    warnings.extend(cascades::warnings(connection, settings, server).await?);
 
     if !settings.modes.has_precise_unsigned
         && let Some(id) = captured(connection.rows(UNSIGNED).await?).first()
@@ -242,67 +226,4 @@ async fn table_warnings(
     }
 
     Ok(warnings)
-}
-
-/// The captured tables with a foreign key that changes their rows.
-async fn cascading_tables(
-    connection: &mut Connection,
-    settings: &Settings,
-    server: &Server,
-) -> Result<Vec<TableId>> {
-    const CHILDREN: &str = "SELECT DISTINCT table_schema, table_name FROM \
-                            information_schema.key_column_usage WHERE referenced_table_name IS NOT \
-                            NULL ORDER BY 1, 2";
-
-    // CREATE SOURCE accepts the cascades that the binary log has.
-    if settings.config.properties.contains_key(OWNER) && server.logs_cascades() {
-        return Ok(Vec::new());
-    }
-
-    let mut tables = Vec::new();
-    for [database, name] in connection.rows(CHILDREN).await? {
-        let id = server.table_id(&database, &name);
-        if !settings.captures(&id) {
-            continue;
-        }
-
-        match connection.definition(&id).await {
-            Ok((sql, _)) if !cascades(&sql).is_empty() => tables.push(id),
-            Err(error) if error.is_retriable() => return Err(error),
-            // The table may have been dropped meanwhile.
-            _ => {}
-        }
-    }
-    Ok(tables)
-}
-
-/// A source of SQL refuses cascades when it is created, so one that a migration adds is a gap.
-pub async fn report_cascades(connection: &mut Connection, session: &Session) -> Result<()> {
-    let Session { settings, server, context, .. } = session;
-    if !settings.config.properties.contains_key(OWNER) {
-        return Ok(());
-    }
-
-    let cause = |table: &str| {
-        format!("A foreign key of {table} cascades, and the rows that it changes have no events.")
-    };
-    let position = format!("time {} µs", now_us());
-    let tables = cascading_tables(connection, settings, server).await?;
-    let tables = Vec::from_iter(tables.iter().map(TableId::to_string));
-
-    for table in &tables {
-        let remedy = format!("{CASCADE_REMEDY} The source then reads the table again.");
-        context
-            .report_gap(gaps::undelivered(table, cause(table)).with_remedy(remedy).at(&position));
-    }
-
-    // This report replaces that of the cascade, and can be repaired.
-    for open in context.open_gaps() {
-        let table = open.gap.subject.name().to_owned();
-        if open.gap.cause == cause(&table) && !tables.contains(&table) {
-            let cause = format!("A former foreign key of {table} has changed rows without events.");
-            context.report_gap(gaps::missed_changes(&table, cause).at(&position));
-        }
-    }
-    Ok(())
 }

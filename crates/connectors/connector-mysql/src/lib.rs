@@ -22,6 +22,7 @@
 
 mod address;
 mod binlog;
+mod cascades;
 mod catalog;
 mod chunks;
 mod class;

@@ -12,9 +12,10 @@ use headwater_connector_api::{Context, SourceOffsets, async_trait};
 use headwater_database::mysql::{Grants, quote_account};
 
 use crate::address;
+use crate::cascades::REMEDY as CASCADE_REMEDY;
 use crate::class::BinlogConnector;
 use crate::ddl::cascades;
-use crate::inspection::{CASCADE_REMEDY, log_problems, wrong_variables};
+use crate::inspection::{log_problems, wrong_variables};
 use crate::listed_columns;
 use crate::locks::is_denied;
 use crate::schema::{TableId, quoted};

@@ -22,7 +22,7 @@ use crate::session::Session;
 use crate::settings::Settings;
 use crate::snapshot::Snapshot;
 use crate::stream::Stream;
-use crate::{inspection, representation, selection, startup};
+use crate::{cascades, inspection, representation, selection, startup};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -76,6 +76,10 @@ impl Task {
         }
         inspection::report(problems, &context)?;
         let log_filter = log_filter?;
+        if fields.is_none() {
+            let refusals = cascades::refusals(&mut connection, &settings, &server).await?;
+            inspection::report(refusals, &context)?;
+        }
 
         let events = Events::new(&settings, &context);
         let session = Arc::new(Session {
@@ -86,7 +90,7 @@ impl Task {
             context,
         });
 
-        inspection::report_cascades(&mut connection, &session).await?;
+        cascades::report_gaps(&mut connection, &session).await?;
 
         let phase = match startup::begin(connection, &session, stored, &mut schemas).await? {
             (offset, Some(snapshot)) => Phase::Snapshot(snapshot, offset),

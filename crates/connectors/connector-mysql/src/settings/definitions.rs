@@ -15,6 +15,8 @@ use headwater_connector_api::FilePath;
 
 use crate::class::BinlogConnector;
 
+pub const ACCEPT_CASCADES: &str = "headwater.accept.cascades";
+
 pub fn config_def(class: BinlogConnector) -> ConfigDef {
     BinlogConfig::declaration(class).config_def()
 }
@@ -95,6 +97,9 @@ settings! {
         skipped_operations: SkippedOperations = list("skipped.operations").default("t");
         /// Whether updates that change no captured column are left out.
         skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
+        /// Whether a table is captured although its foreign key cascades and the binary log lacks the
+        /// rows that this changes.
+        accepts_cascades: bool = boolean(ACCEPT_CASCADES).default(false).low();
         .group("Snapshots");
         /// When the connector takes a snapshot of the tables' existing rows.
         snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial").high();

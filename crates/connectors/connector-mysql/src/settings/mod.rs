@@ -9,8 +9,8 @@ use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
+pub use definitions::{ACCEPT_CASCADES, LockingMode, SnapshotMode, config_def};
 use definitions::{BinlogConfig, ConnectionConfig, UnsignedMode};
-pub use definitions::{LockingMode, SnapshotMode, config_def};
 
 use crate::class::BinlogConnector;
 use crate::schema::TableId;

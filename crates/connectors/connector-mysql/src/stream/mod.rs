@@ -18,6 +18,7 @@ use headwater_connector_api::{Signal, SignalTopic, now_us};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};
+use crate::cascades;
 use crate::chunks::{Visibility, visibility};
 use crate::history::Schemas;
 use crate::inspection;
@@ -200,7 +201,7 @@ impl Stream {
         let mut connection = Connection::open(settings).await?;
         let server = Server::inspect(&mut connection).await?;
         if has_ddl {
-            inspection::report_cascades(&mut connection, &self.session).await?;
+            cascades::report_gaps(&mut connection, &self.session).await?;
             let problems = inspection::problems(&mut connection, settings, &server).await?;
             return inspection::report(problems, context);
         }

@@ -174,12 +174,7 @@ async fn settings_that_lose_data_are_named() {
         .await;
     assert!(failure(&mut database, &[]).await.contains("binlog_row_image=FULL"));
 
-    database
-        .run(
-            "CREATE TABLE child (big bigint unsigned, id int, FOREIGN KEY (id) REFERENCES t (id) \
-             ON DELETE CASCADE)",
-        )
-        .await;
+    database.run("CREATE TABLE child (big bigint unsigned)").await;
 
     let context = database.context.clone();
     let check = async |settings| {
@@ -193,11 +188,7 @@ async fn settings_that_lose_data_are_named() {
     };
 
     let warnings = check(&[]).await;
-    assert!(
-        warnings.contains("true A foreign key of minimal.child")
-            && warnings.contains("true minimal.child has a BIGINT"),
-        "{warnings}"
-    );
+    assert!(warnings.contains("true minimal.child has a BIGINT"), "{warnings}");
 
     assert!(check(&[("database.server.id", "1")]).await.starts_with("false database.server.id"));
     let denied = check(&[("database.password", "a-secret")]).await;

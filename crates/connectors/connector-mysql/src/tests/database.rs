@@ -11,7 +11,7 @@ use headwater_connector_api::{
 };
 
 use crate::BinlogConnector;
-use crate::server::Connection;
+use crate::server::{Connection, Server};
 use crate::settings::Settings;
 
 pub fn properties(name: &str, settings: &[(&str, &str)]) -> Properties {
@@ -77,6 +77,10 @@ impl Database {
     pub async fn is_mariadb(&mut self) -> bool {
         self.connection.row::<1>("SELECT version()").await.expect("a version")[0]
             .contains("MariaDB")
+    }
+
+    pub async fn logs_cascades(&mut self) -> bool {
+        Server::inspect(&mut self.connection).await.expect("a server").logs_cascades()
     }
 
     pub async fn start(&self, settings: &[(&str, &str)]) -> Result<Box<dyn SourceTask>> {

@@ -94,21 +94,13 @@ async fn a_statement_is_a_gap_exactly_if_it_can_change_rows_or_keys() {
 
 #[tokio::test]
 #[ignore = "needs MySQL"]
-async fn a_snapshot_repairs_an_added_column_and_a_new_cascade_is_a_warning() {
+async fn a_snapshot_repairs_an_added_column() {
     let mut database = Database::create("repaired").await;
     database.append(1..2).await;
     database.read(&[], 1).await.expect("a snapshot");
 
-    let mut task = database.start(&[]).await.expect("a task");
-    database
-        .run("ALTER TABLE t ADD n int DEFAULT 1, ADD p int, ADD FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE")
-        .await;
-    let started = Instant::now();
-    while !database.context.report().warnings.concat().contains("repaired.t cascades") {
-        assert!(started.elapsed() < Duration::from_secs(120), "no warning");
-        database.offsets.merge(task.poll().await.expect("a batch").offsets);
-    }
-    drop(task);
+    database.run("ALTER TABLE t ADD n int DEFAULT 1").await;
+    run_until(&mut database, &[], |database, _| !gaps(database).is_empty()).await;
 
     // The repair must not end with the batch that stores this table's definition.
     database.run("CREATE TABLE u (id int PRIMARY KEY)").await;

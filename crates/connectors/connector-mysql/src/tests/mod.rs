@@ -1,6 +1,7 @@
 //! Tests of the whole connector, without a worker.
 
 mod binlog_server;
+mod cascades;
 mod column_lists;
 mod database;
 mod migrations;
