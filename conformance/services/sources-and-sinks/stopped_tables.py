@@ -167,10 +167,19 @@ def a_cascade_comes_and_goes(it: Pipeline) -> None:
     it.must_recover("kids")
 
 
+def an_xa_transaction_is_rolled_back(it: Pipeline) -> None:
+    it.capture("undone", "id INT PRIMARY KEY, n INT", "(1, 0), (2, 0), (3, 0)")
+    it.sql("XA START 'x'; INSERT INTO undone VALUES (4, 0); UPDATE undone SET n = 1 WHERE id = 1; DELETE FROM undone WHERE id = 2; XA END 'x'; XA PREPARE 'x'")
+    must_become_equal(partial(it.sql, f"SELECT id FROM {it.copies}.undone"), [["1"], ["3"], ["4"]])
+
+    it.sql("XA ROLLBACK 'x'")
+    it.must_recover("undone")
+
+
 Step = Callable[[Pipeline], None]
 SHARED: list[Step] = [a_new_column_has_the_field_name_of_an_old_one, colliding_names_are_captured_from_the_start, a_table_loses_its_key_and_most_of_its_rows]
 OF_POSTGRESQL: list[Step] = [a_key_has_a_value_that_no_record_can_hold, a_row_is_too_large, a_migration_replaces_a_published_table, a_snapshot_may_not_read_a_table]
-OF_MYSQL: list[Step] = [a_session_logs_only_some_columns, a_cascade_comes_and_goes]
+OF_MYSQL: list[Step] = [a_session_logs_only_some_columns, a_cascade_comes_and_goes, an_xa_transaction_is_rolled_back]
 DATABASES: dict[str, type[Server]] = {"postgresql": Shop, **binlog.SERVERS}
 
 

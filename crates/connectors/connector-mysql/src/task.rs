@@ -138,9 +138,9 @@ impl Task {
             Phase::Interrupted(reason) => return Err(reason.clone()),
             Phase::BeforeStream(_) if !self.session.settings.streams() => sleep(POLL_WAIT).await,
             Phase::BeforeStream(offset) => {
-                self.phase = Phase::Stream(Box::new(
-                    Stream::start(self.session.clone(), offset.clone()).await?,
-                ));
+                let follows_snapshot = !self.had_offset && self.session.settings.reads_rows();
+                let stream = Stream::start(self.session.clone(), offset.clone(), follows_snapshot);
+                self.phase = Phase::Stream(Box::new(stream.await?));
             }
             Phase::Stream(stream) => {
                 if let Some(time) = self.next_poll.take() {

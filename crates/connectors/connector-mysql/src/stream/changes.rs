@@ -9,6 +9,7 @@ use mysql_async::binlog::events::Event;
 
 use super::incremental::Incremental;
 use super::migrations::{Before, Reporter};
+use super::rollbacks::Rollbacks;
 use super::tables::Tables;
 use super::transactions::Transactions;
 use super::unlogged::{CatalogCheck, corrected};
@@ -28,12 +29,14 @@ pub struct Changes {
     pub source: Source,
     pub incremental: Incremental,
     pub catalog: CatalogCheck,
+    pub rollbacks: Rollbacks,
     /// Whether DDL has changed a captured table since the tables were last inspected.
     pub has_altered_tables: bool,
+    /// Whether a rollback was reported since the offset was stored. A task that read it again would
+    /// not know its tables.
+    pub has_reported_rollback: bool,
     /// Rows that the current event has inserted into the signal table.
     signals: Vec<Value>,
-    /// Whether the open transaction has changed a captured table.
-    has_events: bool,
     session: Arc<Session>,
     tables: Tables,
     /// The binlog offset after the last event that reported its position.
@@ -47,7 +50,7 @@ pub struct Changes {
 }
 
 impl Changes {
-    pub fn new(session: Arc<Session>, offset: Offset) -> Self {
+    pub fn new(session: Arc<Session>, offset: Offset, follows_snapshot: bool) -> Self {
         let config = &session.settings.config;
         Self {
             source: Source { file: offset.position.file.as_str().into(), ..Source::default() },
@@ -55,8 +58,9 @@ impl Changes {
             incremental: Incremental::new(offset.incremental.clone()),
             catalog: CatalogCheck::default(),
             has_altered_tables: false,
+            has_reported_rollback: false,
             signals: Vec::new(),
-            has_events: false,
+            rollbacks: Rollbacks::new(follows_snapshot),
             transactions: Transactions::new(offset),
             tables: Tables::default(),
             commit_time_us: None,
@@ -68,6 +72,9 @@ impl Changes {
     }
 
     pub async fn read_chunk(&mut self, schemas: &Schemas) -> Result<()> {
+        if self.rollbacks.has_undecided_events() {
+            return Ok(());
+        }
         self.incremental
             .read_chunk(self.transactions.position(), &mut self.tables, schemas, &self.session)
             .await
@@ -127,11 +134,8 @@ impl Changes {
             }
             Message::Query(query) => self.query(&query, schemas, batch).await?,
             Message::Commit { is_only_prepared } => {
-                if is_only_prepared && self.has_events {
-                    self.session.context.warn(
-                        "An XA transaction has its events when it is prepared, even if it is \
-                         rolled back later.",
-                    );
+                if is_only_prepared {
+                    self.rollbacks.prepare();
                 }
                 self.end(batch);
             }
@@ -198,7 +202,7 @@ impl Changes {
             id.map(|id| self.session.events.envelopes.end(id, &counts, self.source.time_us)),
         );
         (self.source.thread, self.source.query) = (None, Value::Null);
-        self.has_events = false;
+        self.rollbacks.end_transaction();
         self.tables.limit();
     }
 
@@ -216,14 +220,13 @@ impl Changes {
             }
             return Ok(());
         }
-        if sql.starts_with(b"ROLLBACK") {
-            if self.has_events {
-                self.session.context.warn(
-                    "A transaction that changed a non-transactional table was rolled back. All its \
-                     changes have events.",
-                );
-            }
-        } else if sql != b"COMMIT" && self.transactions.sent_rows() != i64::MAX {
+
+        for gap in self.rollbacks.statement(sql) {
+            self.reporter().report(gap);
+            self.has_reported_rollback = true;
+        }
+        let is_outcome = sql == b"COMMIT" || sql.starts_with(b"ROLLBACK");
+        if !is_outcome && self.transactions.sent_rows() != i64::MAX {
             self.statement(query, schemas, batch).await?;
         }
         if sql == b"COMMIT" || sql == b"ROLLBACK" || !self.transactions.is_open() {
@@ -306,7 +309,6 @@ impl Changes {
         let change =
             Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
         if truncation == Truncation::Deletes {
-            self.has_events = true;
             let events = &self.session.events;
             table.push_event(events, change, &self.source, Value::Null, &mut batch.records);
         } else {
@@ -325,9 +327,11 @@ impl Changes {
         let sent = self.transactions.sent_rows();
         let is_wanted = sent != i64::MAX && !self.session.settings.common.skips(operation.code());
         self.tables.report_if_stopped(rows.table_number, &self.session);
-        let Some(captured) = self.tables.captured(rows.table_number)?.filter(|_| is_wanted) else {
+        let Some(captured) = self.tables.captured(rows.table_number)? else { return Ok(()) };
+        self.rollbacks.note_change(&captured.table.id);
+        if !is_wanted {
             return Ok(());
-        };
+        }
 
         if !rows.has_all_columns {
             let reason = ConnectError::fatal(format!(
@@ -372,7 +376,6 @@ impl Changes {
         if self.session.settings.common.skips(change.operation.code()) {
             return;
         }
-        self.has_events = true;
         let block = self.transaction_id.clone().map(|id| {
             let counts = &mut self.transactions.progress().counts;
             let order =

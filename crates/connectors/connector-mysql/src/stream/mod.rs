@@ -4,6 +4,7 @@ mod changes;
 mod incremental;
 mod migrations;
 mod renames;
+mod rollbacks;
 mod tables;
 mod transactions;
 mod unlogged;
@@ -53,7 +54,13 @@ pub struct Stream {
 }
 
 impl Stream {
-    pub async fn start(session: Arc<Session>, offset: Offset) -> Result<Self> {
+    /// `follows_snapshot` says whether `offset` is that of a first snapshot, which this task has
+    /// read.
+    pub async fn start(
+        session: Arc<Session>,
+        offset: Offset,
+        follows_snapshot: bool,
+    ) -> Result<Self> {
         let settings = &session.settings;
         let heartbeats =
             Some(settings.config.heartbeat.interval).filter(|period| !period.is_zero());
@@ -69,7 +76,7 @@ impl Stream {
                 settings.config.connection.server_id,
             )
             .await?,
-            changes: Changes::new(session.clone(), offset),
+            changes: Changes::new(session.clone(), offset, follows_snapshot),
             silence: Duration::ZERO,
             idle_offsets: Timer::new(IDLE_OFFSETS),
             heartbeats: heartbeats.map(Timer::new),
@@ -160,11 +167,16 @@ impl Stream {
         if self.heartbeats.as_mut().is_some_and(Timer::fires) {
             self.heartbeat(batch).await?;
         }
-        Ok(self.changes.incremental.queue.take_is_modified() || self.idle_offsets.fires())
+        let has_rollback = std::mem::take(&mut self.changes.has_reported_rollback);
+        Ok(self.changes.incremental.queue.take_is_modified()
+            || has_rollback
+            || self.idle_offsets.fires())
     }
 
     pub async fn has_reached(&mut self, position: &Position) -> Result<bool> {
-        Ok(self.changes.incremental.queue.active().is_none() && self.has_streamed(position).await?)
+        Ok(self.changes.incremental.queue.active().is_none()
+            && !self.changes.rollbacks.has_undecided_events()
+            && self.has_streamed(position).await?)
     }
 
     pub async fn has_streamed(&mut self, position: &Position) -> Result<bool> {

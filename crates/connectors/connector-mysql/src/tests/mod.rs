@@ -6,4 +6,5 @@ mod column_lists;
 mod database;
 mod migrations;
 mod representation;
+mod rollbacks;
 mod settings;
