@@ -18,7 +18,7 @@ from harness.results import Checks, Failed
 
 # The connector must notice what these leave out of the binary log.
 FILTERS = ["--binlog-ignore-db=ignored", "--log-slave-updates=OFF"]
-TESTS = ["tests::binlog_server", "tests::cascades", "tests::column_lists", "tests::migrations", "tests::rollbacks"]
+TESTS = ["tests::binlog_server", "tests::cascades", "tests::column_lists", "tests::migrations", "tests::representation", "tests::rollbacks"]
 
 
 class FilteringMySQL(MySQL):

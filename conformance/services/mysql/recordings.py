@@ -19,8 +19,11 @@ def only(tables: str) -> dict[str, str]:
     return {"table.include.list": ",".join(rf"shop\.{table}" for table in [*tables.split(), "zz_end"]), "include.schema.changes": "false"}
 
 
+# With these defaults of Debezium, events change some values and have the DDL of uncaptured tables.
+ORIGINAL_DEFAULTS = {"bigint.unsigned.handling.mode": "long", "enable.time.adjuster": "true", "event.converting.failure.handling.mode": "warn",
+                     "headwater.boolean.as.tinyint": "false", "schema.history.internal.store.only.captured.tables.ddl": "false"}
 CONFIGURATIONS = {
-    "defaults": {"database.include.list": "shop", "schema.history.internal.store.only.captured.tables.ddl": "false"},
+    "defaults": {"database.include.list": "shop"},
     "strings": {"decimal.handling.mode": "string", "time.precision.mode": "connect", "binary.handling.mode": "hex", "bigint.unsigned.handling.mode": "precise",
                 "value.converter": JSON_CONVERTER, "value.converter.replace.null.with.default": "false", "tombstones.on.delete": "false",
                 "column.propagate.source.type": r"shop\.(numbers|later)\..*", **only("numbers texts times defaults later")},
@@ -87,7 +90,7 @@ def capture(worker: Worker, database: Server, bootstrap: str) -> dict[str, list[
     for number, (name, settings) in enumerate(CONFIGURATIONS.items()):
         settings = {"database.server.id": str(5400 + number), "snapshot.include.collection.list": rf"shop\.({tables})",
                     "include.query": str(is_mysql and name == "columns").lower(), "gaps.auto.repair": "false", **settings}
-        worker.put(name, source_config(database, bootstrap, name, JAVA_NULLS | settings))
+        worker.put(name, source_config(database, bootstrap, name, JAVA_NULLS | ORIGINAL_DEFAULTS | settings))
     eventually(lambda: await_last_table(1), 400, every=0.3)
     database.sql((EVENTS / "changes.sql").read_text(encoding="utf-8"))
     eventually(lambda: await_last_table(2), 300, every=0.3)

@@ -1,14 +1,17 @@
 """The problem of one table stops only that table, which is read again when the cause is gone."""
 import re
+import subprocess
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
 import binlog_source
-from shop import PASSWORD, Node, Shop, must_become_equal
+from shop import PASSWORD, WAIT_S, Node, Shop, must_become_equal
 
 from harness import binlog
-from harness.results import Checks, must
+from harness.connect import JSON_CONVERTER
+from harness.databases import PostgreSQL
+from harness.results import Checks, eventually, must
 from harness.session import Server
 
 SKIPPED = "are skipped"
@@ -176,10 +179,49 @@ def an_xa_transaction_is_rolled_back(it: Pipeline) -> None:
     it.must_recover("undone")
 
 
+def a_text_has_an_unsupported_character_set(it: Pipeline) -> None:
+    it.capture("dos", "id INT PRIMARY KEY, name VARCHAR(9) CHARSET cp850", "(1, 'a')")
+    it.sql("INSERT INTO dos VALUES (2, 'é')")
+    it.must_be_stopped("dos", "utf8mb4")
+    must(it.sql(f"SELECT id FROM {it.copies}.dos") == [["1"]], "the copy has a changed row")
+
+    it.sql("ALTER TABLE dos MODIFY name VARCHAR(9) CHARSET utf8mb4")
+    it.must_recover("dos")
+
+
+def a_plain_connector_meets_a_number_that_would_change(it: Pipeline) -> None:
+    """Once a setting lets events hold the number, the table is read again."""
+    def events() -> bytes:
+        return subprocess.check_output(["kcat", "-C", "-b", it.node.bootstrap, "-t", "plain.shop.counters", "-e", "-q"], timeout=WAIT_S)
+
+    def open_gaps() -> list[list[str]]:
+        return [[gap["kind"]] for gap in it.node.request("GET", "/connect/connectors/plain/gaps")["gaps"] if gap["state"] in ("OPEN", "REPAIRING")]
+
+    assert not isinstance(it.database, PostgreSQL)
+    it.sql("CREATE TABLE counters (id INT PRIMARY KEY, n BIGINT UNSIGNED); INSERT INTO counters VALUES (1, 7)")
+    settings = {"table.include.list": "shop.counters", "value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false",
+                "value.converter.decimal.format": "NUMERIC"}
+    config = binlog.source_config(it.database, it.node.bootstrap, "plain", settings)
+    it.node.request("PUT", "/connect/connectors/plain/config", config)
+    eventually(lambda: must(b'"n":7' in events(), "the snapshot is missing"), WAIT_S, 0.5)
+
+    it.sql("INSERT INTO counters VALUES (2, ~0); INSERT INTO counters VALUES (3, 8)")
+    eventually(lambda: must(b'"n":8' in events(), "the stream does not continue"), WAIT_S, 0.5)
+    must_become_equal(open_gaps, [["stopped-table"]])
+    it.node.headwater("connectors", "verify", "plain", "--repair", codes=(1, 3))
+    must(b'"id":2' not in events(), "the row has an event")
+
+    it.node.request("PUT", "/connect/connectors/plain/config", config | {"bigint.unsigned.handling.mode": "precise"})
+    eventually(lambda: must(b'"n":18446744073709551615' in events(), "the row is not read again"), WAIT_S, 0.5)
+    must_become_equal(open_gaps, [])
+    it.node.request("DELETE", "/connect/connectors/plain")
+
+
 Step = Callable[[Pipeline], None]
 SHARED: list[Step] = [a_new_column_has_the_field_name_of_an_old_one, colliding_names_are_captured_from_the_start, a_table_loses_its_key_and_most_of_its_rows]
 OF_POSTGRESQL: list[Step] = [a_key_has_a_value_that_no_record_can_hold, a_row_is_too_large, a_migration_replaces_a_published_table, a_snapshot_may_not_read_a_table]
-OF_MYSQL: list[Step] = [a_session_logs_only_some_columns, a_cascade_comes_and_goes, an_xa_transaction_is_rolled_back]
+OF_MYSQL: list[Step] = [a_session_logs_only_some_columns, a_cascade_comes_and_goes, an_xa_transaction_is_rolled_back,
+                        a_text_has_an_unsupported_character_set, a_plain_connector_meets_a_number_that_would_change]
 DATABASES: dict[str, type[Server]] = {"postgresql": Shop, **binlog.SERVERS}
 
 

@@ -1,8 +1,6 @@
 //! Checks a MySQL server for problems: errors that prevent change capture, and warnings about
 //! unexpected behaviour.
 
-use std::collections::BTreeSet;
-
 use headwater_change_events::{list, unmatched_entries_warning};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Context, Problem};
@@ -195,14 +193,6 @@ async fn table_warnings(
     settings: &Settings,
     server: &Server,
 ) -> Result<Vec<Problem>> {
-    const UNSIGNED: &str = "SELECT table_schema, table_name FROM information_schema.columns WHERE \
-                            column_type LIKE 'bigint%unsigned%'";
-
-    let captured = |rows: Vec<[String; 2]>| {
-        let tables = rows.iter().map(|[database, name]| server.table_id(database, name));
-        BTreeSet::from_iter(tables.filter(|id| settings.captures(id)))
-    };
-
     let mut warnings = Vec::new();
     let include = &settings.common.tables.include;
     if !include.is_empty() {
@@ -214,16 +204,6 @@ async fn table_warnings(
     }
 
     warnings.extend(cascades::warnings(connection, settings, server).await?);
-
-    if !settings.modes.has_precise_unsigned
-        && let Some(id) = captured(connection.rows(UNSIGNED).await?).first()
-    {
-        let message = format!(
-            "{id} has a BIGINT UNSIGNED, whose values from 2^63 on become negative. \
-             bigint.unsigned.handling.mode=precise avoids that."
-        );
-        warnings.push(Problem::warning("bigint.unsigned.handling.mode", message));
-    }
 
     Ok(warnings)
 }

@@ -318,6 +318,7 @@ impl Reader {
                 .iter()
                 .map(|place| place.map_or(Cell::Null, |(index, kind)| cell(&row[index], kind)))
                 .collect();
+            let Some(converted) = scan.table.convert_or_skip(&cells)? else { continue };
             let key =
                 match scan.order.and_then(|column| places[column]).map(|(index, _)| &row[index]) {
                     Some(Wire::Int(key)) => Some((*key).into()),
@@ -336,12 +337,8 @@ impl Reader {
                 })
                 .sum::<usize>();
 
-            let next = HeldRow {
-                scan: scan.clone(),
-                row: scan.table.convert(&cells)?,
-                key,
-                is_first: self.rows == 0,
-            };
+            let next =
+                HeldRow { scan: scan.clone(), row: converted, key, is_first: self.rows == 0 };
             self.rows += 1;
 
             if let Some(cursor) = self.hold(next) {

@@ -9,7 +9,8 @@ use headwater_change_events::{
     envelope_schema,
 };
 use headwater_connect_data::{
-    Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+    ConnectError, ErrorKind, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType,
+    Struct, Value,
 };
 use headwater_connector_api::Context;
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
@@ -21,7 +22,7 @@ use crate::listed_columns;
 use crate::schema::{Column, Definition, TableId};
 use crate::session::Session;
 use crate::shadow;
-use crate::types::{Cell, Kind};
+use crate::types::{ACCEPT_FAILURES, Cell, Kind, Loss};
 
 /// A captured table with its Connect schemas. It is built once per table definition, because
 /// converters cache by schema identity.
@@ -33,10 +34,17 @@ pub struct Table {
     pub envelope: Schema,
     key: Option<Projection>,
     value: Projection,
+    /// The columns of the key that the value lacks.
+    only_in_key: Vec<usize>,
     /// Selects the key columns of the table's own definition, ignoring any `message.key.columns`
     /// override.
     identity: Projection,
-    failures: ConversionFailures,
+    /// `None` if a value that cannot be converted stops the table.
+    failures: Option<ConversionFailures>,
+    /// Whether a row that events would change is skipped, with a gap. Otherwise it is an error.
+    skips_rows: bool,
+    /// Whether the table belongs to a source of SQL, whose user cannot give settings.
+    is_owned: bool,
     /// Whether a setting excludes or masks one of the table's columns.
     hides_columns: bool,
     context: Context,
@@ -52,6 +60,8 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
+    /// Whether a setting accepts that events change some of the column's values.
+    accepts_loss: bool,
     /// The value that change events carry when the column is NULL or a MySQL zero date: null,
     /// except that a required column gets its default or, for dates, the epoch.
     absent: Value,
@@ -59,7 +69,9 @@ struct Field {
 
 impl Table {
     pub fn new(id: TableId, definition: Arc<Definition>, session: &Session) -> Result<Self> {
-        let common = &session.settings.common;
+        let Session { settings, context, .. } = session;
+        let common = &settings.common;
+        let is_owned = settings.config.properties.contains_key(OWNER);
 
         let names: Vec<_> = definition.columns.iter().map(|column| column.name.as_str()).collect();
         let key = common.custom_key(&id, &names).unwrap_or_else(|| definition.key.clone());
@@ -75,7 +87,7 @@ impl Table {
         }
 
         // The event of a TRUNCATE can have a definition without columns.
-        if session.settings.config.properties.contains_key(OWNER) && !names.is_empty() {
+        if is_owned && !names.is_empty() {
             let columns = Vec::from_iter(included.iter().map(|index| names[*index]));
             let key = Vec::from_iter(key.iter().map(|index| names[*index].to_owned()));
             common.require_capturable(&id, &columns, &key, &session.context)?;
@@ -100,6 +112,7 @@ impl Table {
             rules: &rules,
             session,
         };
+        let only_in_key = key.iter().copied().filter(|it| !included.contains(it)).collect();
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
         let identity: Vec<_> =
             definition.key.iter().filter_map(|name| definition.position(name)).collect();
@@ -111,12 +124,15 @@ impl Table {
                 &value.schema,
                 &session.events.source_schema,
             ),
+            skips_rows: !key.fields.is_empty() && settings.can_repair(&id) && !settings.is_scan,
+            is_owned,
             key: Some(key).filter(|key| !key.fields.is_empty()),
             value,
-            failures: ConversionFailures::new(
-                session.settings.config.conversion_failures,
-                &session.context,
-            ),
+            only_in_key,
+            failures: settings
+                .config
+                .conversion_failures
+                .map(|mode| ConversionFailures::new(mode, context)),
             hides_columns,
             context: session.context.clone(),
             topic: topic.into(),
@@ -152,10 +168,24 @@ impl Table {
         Ok(format!("{:?}", self.project(&self.identity, row)?.values()))
     }
 
+    /// Like [`Self::convert`], but returns `None` for a row that stops only this table.
+    pub fn convert_or_skip(&self, row: &[Cell<'_>]) -> Result<Option<KeyedRow>> {
+        match self.convert(row) {
+            Err(reason) if reason.kind() == ErrorKind::Data && self.skips_rows => {
+                self.context.report_stopped_table(GapSubject::Table(self.id.to_string()), &reason);
+                Ok(None)
+            }
+            outcome => outcome.map(Some).map_err(|error| ConnectError::fatal(error.message())),
+        }
+    }
+
+    /// Fails if an event would change one of the row's values, unless a setting accepts that.
     pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
-        for field in &self.value.fields {
+        let is_only_in_key = |field: &&Field| self.only_in_key.contains(&field.column);
+        let key_fields = self.key.iter().flat_map(|key| &key.fields).filter(is_only_in_key);
+        for field in self.value.fields.iter().chain(key_fields) {
             if let Some(loss) = field.kind.loss(&row[field.column]) {
-                self.count_loss(field.column, loss);
+                self.handle_loss(field, loss)?;
             }
             if row[field.column].is_zero_date() {
                 self.report_zero_date(field);
@@ -190,16 +220,49 @@ impl Table {
     }
 
     #[cold]
-    fn count_loss(&self, column: usize, loss: &str) {
-        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
+    fn handle_loss(&self, field: &Field, loss: Loss) -> Result<()> {
+        let name = &self.definition.columns[field.column].name;
+        let problem = format!("Values of {}.{name} {}", self.id, loss.description());
+        if !field.accepts_loss {
+            return Err(self.refusal(format!("{problem}."), loss.acceptance()));
+        }
 
-        let name = &self.definition.columns[column].name;
+        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
         let cause = format!(
-            "Values of {}.{} {loss}, and run headwater connectors verify with --repair. The gauge \
-             {UNREPRESENTABLE_VALUES} counts them.",
-            self.id, name
+            "{problem}, and run headwater connectors verify with --repair. The gauge \
+             {UNREPRESENTABLE_VALUES} counts them."
         );
         self.context.report_gap(unrepresentable_values(&self.id, name, cause));
+        Ok(())
+    }
+
+    /// The replacement of a value that has no Connect value, if a setting allows one.
+    #[cold]
+    fn handle_failure(&self, field: &Field) -> Result<Value> {
+        let name = &self.definition.columns[field.column].name;
+        let advice = match field.kind {
+            Kind::Time(_) | Kind::DateTime { .. } => {
+                " Use time.precision.mode=adaptive_time_microseconds."
+            }
+            Kind::Text(_) => " Its character set is not supported. Convert the column to utf8mb4.",
+            _ => "",
+        };
+        match &self.failures {
+            Some(failures) => failures.unrepresentable(&self.id, name, advice),
+            None => {
+                let problem = format!("A value of {}.{name} would become null.{advice}", self.id);
+                Err(self.refusal(problem, ACCEPT_FAILURES))
+            }
+        }
+    }
+
+    /// The error of a value that events would change. It omits the value, which may be
+    /// confidential.
+    fn refusal(&self, problem: String, acceptance: &str) -> ConnectError {
+        ConnectError::data(match self.is_owned {
+            true => problem,
+            false => format!("{problem} To accept the changed values, set {acceptance}."),
+        })
     }
 
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {
@@ -208,20 +271,7 @@ impl Table {
             let value = match field.kind.value(&row[field.column], &declared.schema) {
                 Some(Value::Null) => field.absent.clone(),
                 Some(value) => value,
-                None => {
-                    let advice = match field.kind {
-                        Kind::Time(_) | Kind::DateTime { .. } => {
-                            " Use time.precision.mode=adaptive_time_microseconds."
-                        }
-                        Kind::Text(_) => " Its character set is not supported.",
-                        _ => "",
-                    };
-                    self.failures.unrepresentable(
-                        &self.id,
-                        &self.definition.columns[field.column].name,
-                        advice,
-                    )?
-                }
+                None => self.handle_failure(field)?,
             };
             values.push(match &field.mapper {
                 Some(mapper) => mapper.apply(value),
@@ -335,13 +385,14 @@ impl Builder<'_> {
             ));
         }
 
+        let accepts_loss = kind.possible_loss().is_some_and(|it| self.session.settings.accepts(it));
         let absent = default.clone().or_else(|| kind.epoch(&schema)).filter(|_| is_required).into();
         (
             schema
                 .to_builder()
                 .default_value(default.filter(|_| !common.events.omits_defaults))
                 .build(),
-            Field { column: index, kind, mapper, absent },
+            Field { column: index, kind, mapper, accepts_loss, absent },
         )
     }
 }

@@ -101,6 +101,7 @@ impl SourceTables for BinlogConnector {
         }
         session.settings = Settings::parse(*self, &own, context)?;
         session.settings.common.isolates_tables = false;
+        session.settings.is_scan = true;
 
         let streamed = StreamedDefinitions::parse(task_position)?;
         let session = Arc::new(session);

@@ -97,8 +97,8 @@ settings! {
         skipped_operations: SkippedOperations = list("skipped.operations").default("t");
         /// Whether updates that change no captured column are left out.
         skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
-        /// Whether a table is captured although its foreign key cascades and the binary log lacks the
-        /// rows that this changes.
+        /// Whether a table is captured although its foreign key cascades and the binary log lacks
+        /// the rows that this changes.
         accepts_cascades: bool = boolean(ACCEPT_CASCADES).default(false).low();
         .group("Snapshots");
         /// When the connector takes a snapshot of the tables' existing rows.
@@ -114,9 +114,9 @@ settings! {
         .group("Schema changes");
         /// Whether schema changes are written to the topic that topic.prefix names.
         includes_schema_changes: bool = boolean("include.schema.changes").default(true);
-        /// Whether stored definitions and schema change events cover only captured tables. If neither
-        /// this nor the next setting is given, all definitions are stored, and only captured tables
-        /// have events.
+        /// Whether stored definitions and schema change events cover only captured tables. If
+        /// neither this nor the next setting is given, all definitions are stored, and only
+        /// captured tables have events.
         tracks_only_captured_tables: Option<bool> = boolean(
             "schema.history.internal.store.only.captured.tables.ddl"
         )
@@ -135,9 +135,10 @@ settings! {
         .group("Values");
         /// How change events represent DECIMAL values. With precise, they appear as Base64 in JSON.
         decimal_mode: DecimalMode = string("decimal.handling.mode").default("precise");
-        /// How BIGINT UNSIGNED values are represented. With long, values of 2^63 and above become
-        /// negative.
-        unsigned_mode: UnsignedMode = string("bigint.unsigned.handling.mode").default("long");
+        /// How BIGINT UNSIGNED values are represented. A value of 2^63 or above stops its table,
+        /// unless this is given. With long, it then becomes negative.
+        unsigned_mode: Named<UnsignedMode> = string("bigint.unsigned.handling.mode")
+            .default("long");
         /// How DATE, TIME and DATETIME columns are represented in change events.
         time_mode: TimeMode = string("time.precision.mode")
             .default("adaptive_time_microseconds")
@@ -153,14 +154,16 @@ settings! {
         /// How the values of BINARY, VARBINARY and BLOB columns are represented in change events.
         binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
         /// Whether the years 0 to 99 become 1970 to 2069.
-        adjusts_years: bool = boolean("enable.time.adjuster").default(true).low();
+        adjusts_years: bool = boolean("enable.time.adjuster").default(false).low();
         /// Whether a BOOLEAN column is always a TINYINT, as in the server's catalog. Otherwise it is
-        /// a boolean if its definition came from the binlog.
-        has_integer_booleans: bool = boolean("headwater.boolean.as.tinyint").default(false).low();
+        /// a boolean if its definition came from the binlog. A value other than 0 and 1 then stops
+        /// its table, unless this is given.
+        has_integer_booleans: Named<bool> = boolean("headwater.boolean.as.tinyint")
+            .default(false)
+            .low();
         /// What happens if a column value cannot be converted to its schema's type: it becomes
-        /// null, or the task fails.
-        conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
-            .default("warn")
+        /// null, or the task fails. If this is not given, the value stops its table.
+        conversion_failures: Option<FailureMode> = string("event.converting.failure.handling.mode")
             .low();
         mappers: Mappers = Mappers::declaration();
         kafka_signals: KafkaSignalConfig = KafkaSignalConfig::declaration();

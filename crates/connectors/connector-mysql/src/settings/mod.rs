@@ -2,6 +2,7 @@
 
 mod definitions;
 
+use headwater_change_events::definitions::FailureMode;
 use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
@@ -14,7 +15,7 @@ use definitions::{BinlogConfig, ConnectionConfig, UnsignedMode};
 
 use crate::class::BinlogConnector;
 use crate::schema::TableId;
-use crate::types::Modes;
+use crate::types::{Loss, Modes};
 
 const SYSTEM_DATABASES: [&str; 4] = ["mysql", "information_schema", "performance_schema", "sys"];
 
@@ -27,6 +28,8 @@ pub struct Settings {
     /// The database that the URL names. Connections do not select it, which would need a privilege.
     pub url_database: Option<String>,
     pub modes: Modes,
+    /// Whether these are the settings of a verification's scan, which must not leave out a row.
+    pub is_scan: bool,
     databases: Filter,
 }
 
@@ -47,10 +50,11 @@ impl Settings {
                 decimal: config.decimal_mode,
                 time: config.time_mode,
                 binary: config.binary_mode,
-                has_precise_unsigned: config.unsigned_mode == UnsignedMode::Precise,
+                has_precise_unsigned: *config.unsigned_mode == UnsignedMode::Precise,
                 adjusts_years: config.adjusts_years,
-                has_integer_booleans: config.has_integer_booleans,
+                has_integer_booleans: *config.has_integer_booleans,
             },
+            is_scan: false,
             databases: databases(&config)?,
             common: common(&config)?,
             config,
@@ -63,6 +67,29 @@ impl Settings {
 
     pub fn reads_rows(&self) -> bool {
         !matches!(self.config.snapshot_mode, SnapshotMode::NoData | SnapshotMode::Recovery)
+    }
+
+    /// Whether the user has written the setting that causes this loss.
+    pub fn accepts(&self, loss: Loss) -> bool {
+        let config = &self.config;
+        match loss {
+            Loss::EarlyYear => config.adjusts_years,
+            Loss::Boolean => config.has_integer_booleans.is_set,
+            Loss::Real => config.conversion_failures.is_some_and(|it| it != FailureMode::Fail),
+            Loss::Unsigned => config.unsigned_mode.is_set,
+        }
+    }
+
+    /// Whether a repair can make up for skipped changes of a table with a key. The rows of an
+    /// outbox are usually deleted at once.
+    pub fn can_repair(&self, id: &TableId) -> bool {
+        let has_outbox = self.config.properties.iter().any(|(name, value)| {
+            name.starts_with("transforms.") && value.trim().ends_with("EventRouter")
+        });
+        self.streams()
+            && self.reads_rows()
+            && self.common.may_read_whole(&id.to_string())
+            && !has_outbox
     }
 
     pub fn captures(&self, id: &TableId) -> bool {

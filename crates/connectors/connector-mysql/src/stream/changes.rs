@@ -345,19 +345,26 @@ impl Changes {
         let mut cells = Vec::new();
         while !rows.images.rest().is_empty() {
             let mut places = Vec::new();
-            let mut image = || {
+            let mut is_skipped = false;
+            let mut image = || -> Result<_> {
                 captured
                     .layout
                     .read_image(&mut rows.images, &mut cells)
                     .ok_or_else(|| malformed(event))?;
-                places.extend(self.incremental.place(&captured.table, &cells)?);
-                captured.table.convert(&cells)
+                let row = captured.table.convert_or_skip(&cells)?;
+                match row {
+                    Some(_) => places.extend(self.incremental.place(&captured.table, &cells)?),
+                    None => is_skipped = true,
+                }
+                Ok(row)
             };
 
-            let old = (operation != Operation::Create).then(&mut image).transpose()?;
-            let new = (operation != Operation::Delete).then(image).transpose()?;
+            let old = (operation != Operation::Create).then(&mut image).transpose()?.flatten();
+            let new = (operation != Operation::Delete).then(image).transpose()?.flatten();
 
-            if i64::from(self.source.row) >= sent {
+            if is_skipped {
+                self.incremental.table_changed(&captured.table.id);
+            } else if i64::from(self.source.row) >= sent {
                 if captured.is_signal_table && operation == Operation::Create {
                     self.signals.extend(new.iter().map(|(_, row)| row.clone()));
                 }

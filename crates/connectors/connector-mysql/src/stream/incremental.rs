@@ -271,8 +271,11 @@ impl TableScan {
         let mut chunk = Chunk { last_key: query.last_key(&rows)?, ..Chunk::default() };
         for (place, row) in rows.iter().enumerate() {
             let cells = chunks::cells(row);
-            chunk.by_identity.insert(table.identity(&cells)?, place);
-            chunk.rows.push(Some(table.convert(&cells)?));
+            let converted = table.convert_or_skip(&cells)?;
+            if converted.is_some() {
+                chunk.by_identity.insert(table.identity(&cells)?, place);
+            }
+            chunk.rows.push(converted);
         }
         Ok(Some(chunk))
     }

@@ -174,8 +174,6 @@ async fn settings_that_lose_data_are_named() {
         .await;
     assert!(failure(&mut database, &[]).await.contains("binlog_row_image=FULL"));
 
-    database.run("CREATE TABLE child (big bigint unsigned)").await;
-
     let context = database.context.clone();
     let check = async |settings| {
         let problems =
@@ -186,9 +184,6 @@ async fn settings_that_lose_data_are_named() {
             .collect::<Vec<_>>()
             .join("\n")
     };
-
-    let warnings = check(&[]).await;
-    assert!(warnings.contains("true minimal.child has a BIGINT"), "{warnings}");
 
     assert!(check(&[("database.server.id", "1")]).await.starts_with("false database.server.id"));
     let denied = check(&[("database.password", "a-secret")]).await;

@@ -1,37 +1,92 @@
-//! Tests against a server that it is reported if events change or disclose a value.
+//! Tests against a server that no event changes or discloses a value unnoticed.
 
 use headwater_change_events::partition;
+use headwater_connector_api::SourceOffsets;
 use headwater_connector_api::suite::SourceFixture as _;
 use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use super::database::Database;
+use super::migrations::gaps;
 
 fn warnings(database: &Database) -> String {
     database.context.report().warnings.join("\n")
 }
 
+/// Each column type with a value that events keep, one that they would change, the setting that
+/// accepts this, and what the value then becomes.
+const LOSSES: [(&str, &str, &str, &str, &str); 4] = [
+    ("bigint unsigned", "9223372036854775807", "~0", "bigint.unsigned.handling.mode=long", ",v=-1"),
+    ("boolean", "1", "9", "headwater.boolean.as.tinyint=false", ",v=true"),
+    ("real", "0.1", "0.1234567891", "event.converting.failure.handling.mode=warn", ",v=0.12345679"),
+    ("text CHARSET cp850", "'a'", "'é'", "event.converting.failure.handling.mode=warn", ""),
+];
+
 #[tokio::test]
 #[ignore = "needs MySQL"]
-async fn values_that_events_change_are_counted() {
-    let mut database = Database::create("changed").await;
-    database.append(0..1).await;
-    database.read(&[], 1).await.expect("a snapshot");
+async fn a_value_that_would_change_stops_only_its_table_unless_a_setting_accepts_it() {
+    for (column_type, kept, changed, acceptance, accepted) in LOSSES {
+        let mut database = Database::create("changed").await;
+        database.append(0..1).await;
+        database.read(&[], 1).await.expect("a snapshot");
+        database.run(&format!("CREATE TABLE u (id int PRIMARY KEY, v {column_type})")).await;
+        database.run(&format!("INSERT INTO u VALUES (1, {kept})")).await;
+        database.read(&[], 1).await.expect("a row");
+        assert_eq!(warnings(&database), "");
 
-    database
-        .run(
-            "ALTER TABLE t ADD d datetime, ADD b boolean, ADD r real, ADD u bigint unsigned;
-             INSERT INTO t VALUES (1, '0100-01-01', 1, 0.1, 9223372036854775807)",
-        )
-        .await;
-    database.read(&[], 1).await.expect("a row");
-    assert_eq!(database.context.report().gauges.get(UNREPRESENTABLE_VALUES), None);
+        let before = database.offsets.clone();
+        database
+            .run(&format!("INSERT INTO u VALUES (2, {changed}); INSERT INTO t VALUES (3)"))
+            .await;
+        assert_eq!(database.read(&[], 1).await, Ok(vec!["Struct{id=3}".to_owned()]));
+        assert_eq!(gaps(&database), ["stopped-table u"]);
+        assert!(database.context.open_gaps()[0].gap.cause.contains(acceptance));
 
-    database.run("INSERT INTO t VALUES (2, '0001-01-01', -1, 1234567.891, 1 << 63)").await;
-    database.read(&[], 1).await.expect("a row");
-    assert_eq!(database.context.report().gauges.get(UNREPRESENTABLE_VALUES), Some(&4));
-    for column in ["d", "b", "r", "u"] {
-        assert!(warnings(&database).contains(&format!("Values of changed.t.{column} ")));
+        database.offsets = before;
+        let rows = database.read(&Vec::from_iter(acceptance.split_once('=')), 1).await;
+        assert_eq!(rows.expect("a row")[0], format!("Struct{{id=2{accepted}}}"));
+        assert_eq!(database.context.report().gauges.get(UNREPRESENTABLE_VALUES), Some(&1));
+        database.run("DROP DATABASE changed").await;
     }
+}
+
+#[tokio::test]
+#[ignore = "needs MySQL"]
+async fn a_snapshot_skips_such_a_row_only_if_a_repair_can_read_it_again() {
+    const OUTBOX: (&str, &str) = ("transforms.a.type", "io.debezium.transforms.outbox.EventRouter");
+    let mut database = Database::create("skipped").await;
+    database.run("ALTER TABLE t ADD v bigint unsigned; INSERT INTO t VALUES (1, ~0), (2, 7)").await;
+    let must_fail = async |database: &mut Database, settings: &[(&str, &str)]| {
+        database.offsets = SourceOffsets::new();
+        let error = database.read(settings, 1).await.expect_err("the task fails");
+        assert!(!error.is_retriable() && error.message().contains("mode=precise"), "{error}");
+    };
+
+    must_fail(&mut database, &[OUTBOX]).await;
+    must_fail(&mut database, &[("snapshot.mode", "initial_only")]).await;
+    assert_eq!(gaps(&database), [""; 0]);
+
+    database.offsets = SourceOffsets::new();
+    assert_eq!(database.read(&[], 1).await, Ok(vec!["Struct{id=2,v=7}".to_owned()]));
+    assert_eq!(gaps(&database), ["stopped-table t"]);
+
+    database.run("ALTER TABLE t DROP PRIMARY KEY").await;
+    must_fail(&mut database, &[]).await;
+}
+
+#[tokio::test]
+#[ignore = "needs MySQL"]
+async fn early_years_are_kept_unless_a_setting_moves_them() {
+    let mut database = Database::create("early").await;
+    database.run("ALTER TABLE t ADD d date; INSERT INTO t VALUES (1, '0001-01-01')").await;
+    assert_eq!(database.read(&[], 1).await, Ok(vec!["Struct{id=1,d=-719162}".to_owned()]));
+    database.run("INSERT INTO t VALUES (2, '0001-01-01')").await;
+    assert_eq!(database.read(&[], 1).await, Ok(vec!["Struct{id=2,d=-719162}".to_owned()]));
+    assert_eq!(warnings(&database), "");
+
+    database.run("INSERT INTO t VALUES (3, '0001-01-01')").await;
+    let moved = database.read(&[("enable.time.adjuster", "true")], 1).await;
+    assert_eq!(moved, Ok(vec!["Struct{id=3,d=11323}".to_owned()]));
+    assert_eq!(gaps(&database), ["unrepresentable-values d"]);
 }
 
 #[tokio::test]

@@ -14,7 +14,9 @@ fn problems(class: BinlogConnector, settings: &[(&str, &str)]) -> Vec<String> {
 }
 
 /// The settings for which Debezium's default would disclose or change data.
-const OWN_DEFAULTS: [&str; 2] = [
+const OWN_DEFAULTS: [&str; 4] = [
+    "enable.time.adjuster",
+    "event.converting.failure.handling.mode",
     "schema.history.internal.store.only.captured.databases.ddl",
     "schema.history.internal.store.only.captured.tables.ddl",
 ];

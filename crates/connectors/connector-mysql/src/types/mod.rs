@@ -19,6 +19,7 @@ use headwater_change_events::values::{
 use headwater_connect_data::{BigDecimal, Schema, SchemaBuilder, SchemaType, Struct, Value};
 
 pub use charset::Charset;
+pub use losses::{ACCEPT_FAILURES, Loss};
 
 use crate::schema::{Column, Family};
 

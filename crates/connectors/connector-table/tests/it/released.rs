@@ -34,6 +34,10 @@ const CHANGED_DEFAULTS: &[(&str, &str)] = &[
     ("schema.history.internal.store.only.captured.tables.ddl", "null"),
 ];
 
+/// The same for the settings whose default has changed only for MySQL and MariaDB.
+const CHANGED_BINLOG_DEFAULTS: &[(&str, &str)] =
+    &[("enable.time.adjuster", "\"false\""), ("event.converting.failure.handling.mode", "null")];
+
 /// Sample setting values. The test describes a setting's custom validator by listing which of these
 /// values it accepts.
 const SAMPLES: &[&str] = &[
@@ -160,9 +164,14 @@ fn is_compatible(released: &str, current: &str) -> bool {
     }
 }
 
-fn with_changed_default(released: &str) -> String {
+fn with_changed_default(plugin: &str, released: &str) -> String {
+    let reads_binlog = plugin.contains(".mysql.") || plugin.contains(".mariadb.");
+    let own = CHANGED_BINLOG_DEFAULTS.iter().filter(|_| reads_binlog);
+
     let mut cells = Vec::from_iter(released.split('\t'));
-    if let Some((_, default)) = CHANGED_DEFAULTS.iter().find(|(name, _)| *name == cells[0]) {
+    if let Some((_, default)) =
+        CHANGED_DEFAULTS.iter().chain(own).find(|(name, _)| *name == cells[0])
+    {
         cells[3] = default;
     }
     cells.join("\t")
@@ -179,7 +188,7 @@ fn changes(recorded: &str, definitions: &BTreeMap<String, ConfigDef>) -> Vec<Str
         for released in lines {
             let name = released.split('\t').next().unwrap();
             let current = definition.setting(name).map_or("missing".to_owned(), row);
-            if !is_compatible(&with_changed_default(released), &current) {
+            if !is_compatible(&with_changed_default(plugin, released), &current) {
                 changes.push(format!("{plugin}\n  released: {released}\n  current:  {current}"));
             }
         }
