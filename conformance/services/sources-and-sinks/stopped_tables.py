@@ -1,6 +1,7 @@
 """The problem of one table stops only that table, which is read again when the cause is gone."""
 import re
 import subprocess
+import time
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -53,7 +54,8 @@ class Pipeline:
         self.sql("UPDATE healthy SET n = n + 1")
         self.must_equal("healthy")
         must("RUNNING" in self.node.sql("SHOW SOURCES;"), "the source does not run")
-        must("out of date" not in self.node.sql("SELECT * FROM healthy; DESCRIBE SINK healthy;"), "another table is affected")
+        others = self.node.sql("SELECT * FROM healthy; DESCRIBE SINK healthy;")
+        must("out of date" not in others, f"another table is affected: {others}")
         return problem
 
     def must_recover(self, table: str, columns: str = "*") -> None:
@@ -190,9 +192,11 @@ def a_text_has_an_unsupported_character_set(it: Pipeline) -> None:
 
 
 def a_plain_connector_meets_a_number_that_would_change(it: Pipeline) -> None:
-    """Once a setting lets events hold the number, the table is read again."""
+    """Once a setting lets events hold the number, the table is read again, unless automatic repairs are off."""
     def events() -> bytes:
-        return subprocess.check_output(["kcat", "-C", "-b", it.node.bootstrap, "-t", "plain.shop.counters", "-e", "-q"], timeout=WAIT_S)
+        done = subprocess.run(["kcat", "-C", "-b", it.node.bootstrap, "-t", "plain.shop.counters", "-e", "-q"], capture_output=True, timeout=WAIT_S, check=False)
+        must(done.returncode == 0, done.stderr.decode())
+        return done.stdout
 
     def open_gaps() -> list[list[str]]:
         return [[gap["kind"]] for gap in it.node.request("GET", "/connect/connectors/plain/gaps")["gaps"] if gap["state"] in ("OPEN", "REPAIRING")]
@@ -202,7 +206,7 @@ def a_plain_connector_meets_a_number_that_would_change(it: Pipeline) -> None:
     settings = {"table.include.list": "shop.counters", "value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false",
                 "value.converter.decimal.format": "NUMERIC"}
     config = binlog.source_config(it.database, it.node.bootstrap, "plain", settings)
-    it.node.request("PUT", "/connect/connectors/plain/config", config)
+    it.node.request("PUT", "/connect/connectors/plain/config", config | {"gaps.auto.repair": "false"})
     eventually(lambda: must(b'"n":7' in events(), "the snapshot is missing"), WAIT_S, 0.5)
 
     it.sql("INSERT INTO counters VALUES (2, ~0); INSERT INTO counters VALUES (3, 8)")
@@ -211,7 +215,15 @@ def a_plain_connector_meets_a_number_that_would_change(it: Pipeline) -> None:
     it.node.headwater("connectors", "verify", "plain", "--repair", codes=(1, 3))
     must(b'"id":2' not in events(), "the row has an event")
 
-    it.node.request("PUT", "/connect/connectors/plain/config", config | {"bigint.unsigned.handling.mode": "precise"})
+    config["bigint.unsigned.handling.mode"] = "precise"
+    it.node.request("PUT", "/connect/connectors/plain/config", config | {"gaps.auto.repair": "false"})
+    it.sql("UPDATE counters SET n = 9 WHERE id = 3")
+    eventually(lambda: must(b'"n":9' in events(), "the stream does not continue"), WAIT_S, 0.5)
+    # The first automatic attempt would begin after a second.
+    time.sleep(5)
+    must(b'"id":2' not in events(), "the table is repaired without a request")
+
+    it.node.request("PUT", "/connect/connectors/plain/config", config)
     eventually(lambda: must(b'"n":18446744073709551615' in events(), "the row is not read again"), WAIT_S, 0.5)
     must_become_equal(open_gaps, [])
     it.node.request("DELETE", "/connect/connectors/plain")

@@ -2,6 +2,7 @@
 //! cause is gone. The pauses bound the load on the database while it is not.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -69,6 +70,9 @@ impl Schedule {
         time: Duration,
     ) {
         self.0.retain(|_, (task, _)| task.strong_count() > 0);
+        if !task.retries_stopped_tables.load(Ordering::Relaxed) {
+            return;
+        }
 
         let mut gaps = worker.gaps.of(name).unwrap_or_default();
         gaps.retain(|stored| stored.gap.kind == STOPPED_TABLE);

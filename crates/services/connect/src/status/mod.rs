@@ -5,6 +5,7 @@ pub(crate) mod prune;
 mod verification;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use headwater_connect_data::Result;
@@ -50,6 +51,8 @@ pub(crate) struct LiveStatus {
     pub verification: VerificationSlot,
     /// The version of the task configurations with which a task was started.
     pub tasks_version: OnceLock<u64>,
+    /// Whether the repair of a stopped table, which may delete rows, is tried without a request.
+    pub retries_stopped_tables: AtomicBool,
     subject: Subject,
     live: Mutex<LiveState>,
     changed: Arc<Notify>,
@@ -213,6 +216,7 @@ impl LocalStatuses {
             context,
             verification: VerificationSlot::default(),
             tasks_version: OnceLock::new(),
+            retries_stopped_tables: AtomicBool::new(false),
             subject: subject.clone(),
             live,
             changed: Arc::clone(&self.changed),

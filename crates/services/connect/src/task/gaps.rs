@@ -1,6 +1,8 @@
 //! Stores what a task reports about gaps: an occurrence before the offsets that pass it, and the
 //! outcome of a repair after the repair's records.
 
+use std::sync::atomic::Ordering;
+
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{Record, Result, Value};
 use headwater_connector_api::gaps::{
@@ -77,6 +79,9 @@ impl Attempt<'_> {
         self.ledger().set_repairs_with_updates(
             repairs_all && Capture::of(&self.task.worker.config, self.connector).has_update_events,
         );
+
+        let retries = repairs_all || !may_be_summed(self.connector);
+        self.task.status.retries_stopped_tables.store(retries, Ordering::Relaxed);
 
         let has_chosen = self.connector.properties().contains_key(SKIPPED_OPERATIONS);
         self.ledger().set_replaces_truncates(repairs_all && self.is_copy() && !has_chosen);
