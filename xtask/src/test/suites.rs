@@ -20,7 +20,7 @@ pub enum Load {
     Heavy,
     /// The suite is CPU-bound, like a compiler, and gets the CPU time that other suites leave.
     Background,
-    /// The suite measures latencies, so it runs alone.
+    /// The suite measures latencies or must keep up with a load, so it runs alone.
     Alone,
 }
 

@@ -115,8 +115,8 @@ pub(super) const ROWS: &[Suite] = &[
     Suite {
         name: "sources-and-sinks",
         run: "conformance/services/sources-and-sinks/run postgresql domains entrances freshness \
-              twice-postgresql application-postgresql application-mysql transfers-postgresql \
-              secured guards collations-postgresql collations-mysql",
+              twice-postgresql application-postgresql application-mysql secured guards \
+              collations-postgresql collations-mysql",
         full: &[Area {
             name: "sources-and-sinks",
             what: "SQL's sources and sinks with MySQL and MariaDB, after kills and after a \
@@ -128,13 +128,22 @@ pub(super) const ROWS: &[Suite] = &[
                 run: "FIRST_SEED=$from SEEDS=$count ROUNDS=$count \
                       conformance/services/sources-and-sinks/run mysql mariadb types twice-mysql \
                       twice-mariadb application-postgresql application-mysql application-mariadb \
-                      address-postgresql address-mysql address-mariadb waits transfers-mysql \
+                      address-postgresql address-mysql address-mariadb waits \
+                      transfers-postgresql transfers-mysql \
                       failovers-postgresql failovers-mysql stopped-postgresql stopped-mysql \
                       stopped-mariadb columns-postgresql columns-mysql columns-mariadb \
                       remedies-postgresql remedies-mysql remedies-mariadb polling retained hidden \
                       damage kills restore converted",
             },
         }],
+        ..DEFAULTS
+    },
+    // A replaced view has to overtake the transfers, and SQL is not optimized in this build. At the
+    // full rate, or beside other suites, it may never do so.
+    Suite {
+        name: "transfers",
+        load: Load::Alone,
+        run: "RATE=200 conformance/services/sources-and-sinks/run transfers-postgresql",
         ..DEFAULTS
     },
     Suite {
