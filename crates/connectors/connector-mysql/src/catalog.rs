@@ -84,26 +84,24 @@ impl Catalog {
         binlog::changed_since(&session.settings, &session.server, position).await
     }
 
-    /// Gives the listed columns the marks that they have in the `tracked` definitions.
-    pub fn adopt(&mut self, tracked: &Schemas, session: &Session) {
+    /// Checks the listed columns of the definitions that are about to replace the `tracked` ones.
+    pub async fn adopt(&mut self, tracked: &Schemas, session: &Session) -> Result<()> {
         for Entry { id, definition, .. } in &mut self.tables {
-            *definition = listed_columns::adopt(id, definition.clone(), tracked.get(id), session);
+            *definition =
+                listed_columns::adopt(id, definition.clone(), tracked.get(id), session).await?;
         }
+        Ok(())
     }
 
-    /// Marks the listed columns that may have been replaced while no stream followed the binlog.
-    /// After a lost log these are all, because a log that was reset can have a list's position
-    /// again.
-    pub async fn mark_unfollowed(&mut self, has_lost_log: bool, session: &Session) -> Result<()> {
+    /// Marks all listed columns, because a lost log may have replaced any of them.
+    pub fn mark_listed(&mut self, session: &Session) {
         let lists = &session.settings.common.captured_columns;
         for Entry { id, definition, .. } in &mut self.tables {
             let name = id.to_string();
-            let Some(baseline) = lists.baseline(&name) else { continue };
-            if has_lost_log || !listed_columns::is_unchanged(id, baseline, session).await? {
+            if let Some(baseline) = lists.baseline(&name) {
                 listed_columns::mark_all(Arc::make_mut(definition), lists.list(&name), baseline);
             }
         }
-        Ok(())
     }
 
     /// Defers the tables with a column list that were altered since an interrupted snapshot began at

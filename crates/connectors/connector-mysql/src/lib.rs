@@ -50,6 +50,7 @@ mod shadow;
 mod snapshot;
 mod startup;
 mod stream;
+mod streamed_definitions;
 mod table;
 mod task;
 #[cfg(test)]

@@ -42,7 +42,7 @@ pub fn precedes(baseline: &Baseline, (file, offset): (&str, u64), server: &Serve
 }
 
 /// Whether the binlog proves that no statement has changed the table since its list was given.
-pub async fn is_unchanged(id: &TableId, baseline: &Baseline, session: &Session) -> Result<bool> {
+async fn is_unchanged(id: &TableId, baseline: &Baseline, session: &Session) -> Result<bool> {
     let Session { settings, server, .. } = session;
     let Some(position) = position_of(baseline, server) else { return Ok(false) };
     Ok(binlog::missing(settings, server, &position).await?.is_none()
@@ -93,26 +93,44 @@ pub fn confirm(
     Ok(())
 }
 
-/// Prepares a definition from the server's catalog, whose statements the stream has not read, to
-/// replace the `tracked` one. If an unlisted column is gone, it may have any listed name now.
-pub fn adopt(
+/// Prepares a definition from the server's catalog to replace the `tracked` one. Without that, the
+/// stream has not followed the table's statements, so there must have been none.
+pub async fn adopt(
+    id: &TableId,
+    mut catalog: Arc<Definition>,
+    tracked: Option<&Arc<Definition>>,
+    session: &Session,
+) -> Result<Arc<Definition>> {
+    if let Some(tracked) = tracked {
+        return Ok(replace(id, catalog, tracked, session));
+    }
+
+    let lists = &session.settings.common.captured_columns;
+    if let Some(baseline) = lists.baseline(&id.to_string())
+        && !is_unchanged(id, baseline, session).await?
+    {
+        mark_all(Arc::make_mut(&mut catalog), lists.list(&id.to_string()), baseline);
+    }
+    Ok(catalog)
+}
+
+/// Like [`adopt`], for a tracked table. If an unlisted column is gone without a statement in the
+/// binlog, it may have any listed name now.
+pub fn replace(
     id: &TableId,
     catalog: Arc<Definition>,
-    tracked: Option<&Arc<Definition>>,
+    tracked: &Definition,
     session: &Session,
 ) -> Arc<Definition> {
     let lists = &session.settings.common.captured_columns;
     let Some(baseline) = lists.baseline(&id.to_string()) else { return catalog };
     let listed = lists.list(&id.to_string());
 
-    let former = match tracked {
-        Some(tracked) => tracked.columns.iter().map(|column| column.name.clone()).collect(),
-        None => baseline.columns.clone(),
-    };
-    let mut marks = tracked.map(|it| it.replaced_columns.clone()).unwrap_or_default();
+    let mut marks = tracked.replaced_columns.clone();
     marks.retain(|name, _| catalog.position(name).is_some());
-
     let mut adopted = Definition { replaced_columns: marks, ..Arc::unwrap_or_clone(catalog) };
+
+    let former = Vec::from_iter(tracked.columns.iter().map(|column| column.name.clone()));
     if !has_same_order(&former, listed, &adopted) {
         mark_all(&mut adopted, listed, baseline);
     }

@@ -11,13 +11,15 @@ use headwater_connector_api::tables::LOST_LOG;
 use crate::binlog::{self, ChangedTables};
 use crate::catalog::Catalog;
 use crate::history::Schemas;
+use crate::listed_columns;
 use crate::locks::{self, Start};
 use crate::offset::{Cursor, Offset, Position, Progress};
-use crate::schema::{Definition, TableId};
+use crate::schema::Definition;
 use crate::server::{Connection, Server};
 use crate::session::Session;
 use crate::settings::{LockingMode, Settings, SnapshotMode};
 use crate::snapshot::{Snapshot, WITHOUT_LOCKS};
+use crate::streamed_definitions::StreamedDefinitions;
 
 /// Determines how the task starts. Returns the source offset to continue from, and the snapshot to
 /// take before streaming, if one is needed.
@@ -34,6 +36,7 @@ pub async fn begin(
             recover(&mut connection, session, &mut offset, schemas).await?;
         }
         add_unique_indexes(&mut connection, session, schemas).await?;
+        track_listed_tables(&mut connection, session, &offset.position, schemas).await?;
         return Ok((offset, None));
     }
 
@@ -51,10 +54,11 @@ pub async fn begin(
         )));
     }
 
-    catalog.adopt(schemas, session);
+    catalog.adopt(schemas, session).await?;
     match &resumed {
         Some(offset) => catalog.defer_altered(&mut connection, session, &offset.position).await?,
-        None => catalog.mark_unfollowed(had_offset, session).await?,
+        None if had_offset => catalog.mark_listed(session),
+        None => {}
     }
 
     // When resuming an interrupted snapshot, keep the first attempt's binlog position. Streaming
@@ -74,12 +78,11 @@ pub async fn begin(
     Ok((offset, Some(snapshot)))
 }
 
-/// Begins a snapshot for a verification, which reads each table by the definition that `choose`
-/// returns for the catalog's.
+/// Begins a snapshot for a verification, which reads each table by the task's definition.
 pub async fn begin_scan(
     mut connection: Connection,
     session: &Arc<Session>,
-    choose: impl Fn(&TableId, Arc<Definition>) -> Arc<Definition>,
+    streamed: &StreamedDefinitions,
 ) -> Result<Snapshot> {
     let (position, lock) = begin_transaction(&mut connection, session).await?;
     let mut catalog = Catalog::read(&mut connection, session).await?;
@@ -89,7 +92,8 @@ pub async fn begin_scan(
             let message = format!("{} was altered during the verification. Try again.", table.id);
             return Err(ConnectError::retriable(message));
         }
-        table.definition = choose(&table.id, Arc::clone(&table.definition));
+        table.definition =
+            streamed.for_scan(&table.id, Arc::clone(&table.definition), session).await?;
     }
 
     let snapshot = Some(Cursor::default());
@@ -236,6 +240,41 @@ async fn add_unique_indexes(
     Ok(())
 }
 
+/// Adds the missing definitions of the tables with a column list, so that the stream follows their
+/// statements. The user may have had no privilege on such a table when the snapshot was taken.
+async fn track_listed_tables(
+    connection: &mut Connection,
+    session: &Session,
+    position: &Position,
+    schemas: &mut Schemas,
+) -> Result<()> {
+    let lists = &session.settings.common.captured_columns;
+    if !lists.has_lists() {
+        return Ok(());
+    }
+
+    let mut found = Vec::new();
+    for (id, _) in connection.tables(&session.server).await? {
+        if schemas.get(&id).is_none() && lists.baseline(&id.to_string()).is_some() {
+            match connection.definition(&id).await {
+                Ok((_, definition)) => found.push((id, definition)),
+                Err(error) if error.is_retriable() => return Err(error),
+                // The table stops at its first change.
+                Err(_) => {}
+            }
+        }
+    }
+    if found.is_empty() {
+        return Ok(());
+    }
+
+    let changed = Catalog::changed_since(connection, session, position).await?;
+    for (id, definition) in found.into_iter().filter(|(id, _)| !changed.contains(id)) {
+        schemas.set(&id, Some(listed_columns::adopt(&id, definition, None, session).await?));
+    }
+    Ok(())
+}
+
 /// Reads the table definitions from the database catalog. This is needed when resuming from a
 /// source offset stored by Debezium or set by a user, which has no table definitions.
 async fn recover(
@@ -245,7 +284,7 @@ async fn recover(
     schemas: &mut Schemas,
 ) -> Result<()> {
     let mut catalog = Catalog::read(connection, session).await?;
-    catalog.mark_unfollowed(false, session).await?;
+    catalog.adopt(schemas, session).await?;
     let changed = match session.settings.config.snapshot_mode {
         SnapshotMode::Recovery => ChangedTables::default(),
         _ => Catalog::changed_since(connection, session, &offset.position).await?,

@@ -8,7 +8,7 @@ use headwater_change_events::verification::{
     require_same_server, require_stream, scan_properties,
 };
 use headwater_change_events::{Change, ChunkBackoff, Operation, SnapshotMarker, isolation};
-use headwater_connect_data::{ConnectError, ErrorKind, Properties, Record, Result, Value};
+use headwater_connect_data::{ConnectError, Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, Listing, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait, now_us};
 use tokio::sync::mpsc::Sender;
@@ -19,19 +19,16 @@ use crate::class::BinlogConnector;
 use crate::events::{Events, Source};
 use crate::history::Schemas;
 use crate::key_range::KeyRange;
-use crate::listed_columns;
 use crate::offset::{Offset, Position};
-use crate::schema::{Definition, TableId};
 use crate::server::{Connection, Server};
 use crate::session::Session;
 use crate::settings::{LockingMode, Settings};
 use crate::startup;
+use crate::streamed_definitions::{DEFINITIONS, StreamedDefinitions};
 use crate::table::Table;
 use crate::types::Cell;
 
 const LOCKING: &str = "snapshot.locking.mode";
-/// The field of a task's end position that has its [`StreamedDefinitions`].
-const DEFINITIONS: &str = "definitions";
 
 #[async_trait]
 impl SourceTables for BinlogConnector {
@@ -105,10 +102,7 @@ impl SourceTables for BinlogConnector {
 
         let streamed = StreamedDefinitions::parse(task_position)?;
         let session = Arc::new(session);
-        let mut snapshot = startup::begin_scan(connection, &session, |id, definition| {
-            streamed.for_scan(id, definition, &session)
-        })
-        .await?;
+        let mut snapshot = startup::begin_scan(connection, &session, &streamed).await?;
         loop {
             if let Some((records, cursor)) = snapshot.poll().await?
                 && (sender.send(records).await.is_err() || cursor.is_none())
@@ -137,7 +131,8 @@ impl SourceTables for BinlogConnector {
         for name in tables {
             let entry = entries.iter().find(|(id, _)| id.to_string() == *name);
             let (id, _) = entry.ok_or_else(|| altered_during_scan(name))?;
-            let definition = streamed.for_scan(id, connection.definition(id).await?.1, &session);
+            let (_, definition) = connection.definition(id).await?;
+            let definition = streamed.for_scan(id, definition, &session).await?;
             scanned.push(Table::new(id.clone(), definition, &session)?);
         }
 
@@ -304,35 +299,6 @@ pub async fn end_position(
     let definitions = BTreeMap::from_iter(captured.map(|(id, it)| (id.quoted(), it)));
     let json = serde_json::to_string(&definitions).expect("a definition has only strings as keys");
     Ok(Some(offset.to_fields().with(DEFINITIONS, json)))
-}
-
-/// The task's definitions of the captured tables, by quoted name. They come from DDL statements and
-/// can differ from the catalog's: `BOOLEAN` is `TINYINT(1)` there, which has another schema.
-struct StreamedDefinitions(BTreeMap<String, Arc<Definition>>);
-
-impl StreamedDefinitions {
-    fn parse(task_position: &Fields) -> Result<Self> {
-        let json = task_position.text(DEFINITIONS).unwrap_or("{}");
-        let definitions = serde_json::from_str(json);
-        definitions.map(Self).map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))
-    }
-
-    /// The task's definition of a table, unless the table has other columns by now.
-    fn or_catalog(&self, id: &TableId, catalog: Arc<Definition>) -> Arc<Definition> {
-        let names = |it: &Definition| Vec::from_iter(it.columns.iter().map(|it| it.name.clone()));
-        let streamed = self.0.get(&id.quoted()).filter(|it| names(it) == names(&catalog));
-        streamed.map_or(catalog, Arc::clone)
-    }
-
-    /// Like [`Self::or_catalog`], for reading values, which a column list must allow.
-    fn for_scan(
-        &self,
-        id: &TableId,
-        catalog: Arc<Definition>,
-        session: &Session,
-    ) -> Arc<Definition> {
-        listed_columns::adopt(id, self.or_catalog(id, catalog), self.0.get(&id.quoted()), session)
-    }
 }
 
 async fn connect(settings: Settings, context: &Context) -> Result<(Connection, Session)> {

@@ -87,7 +87,7 @@ impl Changes {
         for (id, catalog) in self.catalog.take_reached(&self.source.file, offset) {
             let Some(tracked) = schemas.get(&id) else { continue };
             let Some(definition) = corrected(tracked, &catalog).map(Arc::new) else { continue };
-            let definition = listed_columns::adopt(&id, definition, Some(tracked), &self.session);
+            let definition = listed_columns::replace(&id, definition, tracked, &self.session);
             reporter.unlogged_ddl(&id, tracked, &definition)?;
             schemas.set(&id, Some(definition));
             self.tables.forget(&id);

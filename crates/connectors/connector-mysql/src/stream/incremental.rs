@@ -228,7 +228,10 @@ impl TableScan {
             found.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
         let definition = match schemas.get(&id) {
             Some(definition) => definition.clone(),
-            None => listed_columns::adopt(&id, connection.definition(&id).await?.1, None, session),
+            None => {
+                listed_columns::adopt(&id, connection.definition(&id).await?.1, None, session)
+                    .await?
+            }
         };
 
         // A signal's surrogate key or condition may need a long query, so only a repair has limits.

@@ -213,7 +213,7 @@ async fn definition(
         !is_trusted && binlog::changed_since(settings, server, position).await?.contains(id);
     let usable = if is_changed { None } else { Some(present?.1) };
     if let Some(definition) = usable.filter(|it| layout.fits(it, server.is_mariadb)) {
-        let definition = listed_columns::adopt(id, definition, schemas.get(id), session);
+        let definition = listed_columns::adopt(id, definition, schemas.get(id), session).await?;
         schemas.set(id, Some(definition.clone()));
         return Ok(Some(definition));
     }

@@ -2,6 +2,7 @@
 //! the statements that gave it a listed name.
 
 use headwater_change_events::captured_columns::CAPTURED_COLUMNS;
+use headwater_change_events::partition;
 use headwater_connector_api::provisioning::OWNER;
 use serde_json::json;
 
@@ -87,4 +88,23 @@ async fn a_task_without_an_offset_searches_the_log_since_the_list_was_given() {
     let events = events_up_to(&mut database, &list, 2).await;
     assert!(!events.contains("note="), "{events}");
     assert_eq!(gaps(&database), ["stopped-table users"]);
+}
+
+#[tokio::test]
+#[ignore = "needs MySQL"]
+async fn a_table_that_the_snapshot_did_not_see_is_trusted_only_if_it_is_unchanged() {
+    for (name, is_migrated) in [("unseen_idle", false), ("unseen_migrated", true)] {
+        let mut database = Database::create(name).await;
+        database.run(TABLES).await;
+        database.read(&[], 2).await.expect("a snapshot");
+        database.offsets.set(partition(name).with("database", name).with("table", "users"), None);
+
+        let list = give_list(&mut database, name).await;
+        if is_migrated {
+            database.run(MIGRATIONS[0]).await;
+        }
+        let events = events_up_to(&mut database, &list, 2).await;
+        assert_eq!(events.contains("note="), !is_migrated, "{events}");
+        assert_eq!(gaps(&database).contains(&"stopped-table users".to_owned()), is_migrated);
+    }
 }
