@@ -49,7 +49,7 @@ def settings() -> None:
 
 def nodes_know_the_names_of_the_state() -> None:
     source = (CONFORMANCE.parent / "crates/apps/headwater/src/services/state.rs").read_text()
-    names = re.findall(r'(?:setting:|SCHEMAS_TOPIC: &str =) "([a-z.]+)"', source)
+    names = re.findall(r'(?:setting:|const [A-Z_]+: &str =) "([a-z.]+)"', source)
     must(len(names) == source.count("Row { setting:") > 0, f"state.rs has other settings than {names}")
 
     values = ["services.config." + name.replace(".", r"\.") + "=renamed" for name in names]
