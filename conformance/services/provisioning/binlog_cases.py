@@ -20,7 +20,7 @@ def a_cascade_is_logged_or_else_refused_or_a_gap(it: Provisioner) -> None:
         it.must_become(lambda: it.sqlite("SELECT id FROM copy"), [["2"]])
     else:
         it.refusal(it.source_request("t"), "foreign key up cascades")
-        it.must_show(it.name, "and acknowledge this gap")
+        it.must_show(it.name, "The source then reads the table again")
 
 
 def values_arrive_unchanged(it: Provisioner) -> None:
