@@ -51,6 +51,8 @@ SERVER_DIFFERENCES: dict[str, list[tuple[str, Any]]] = {
     "mysql": [
         # Its snapshot has JSON with spaces, and its stream without.
         (r'"document":"\{.*\}\}"', lambda found: re.sub(r"(?<=[:,]) ", "", found[0])),
+        # Its statements disclose the values of masked and excluded columns.
+        (r'("people",1,[^\]]*"thread\d+",)"[^"]*"\]', r"\1null]"),
         # It loses the first word of CREATE INDEX, and keeps a comment that CHANGE removes.
         ('"ddl":"UNIQUE INDEX', '"ddl":"CREATE UNIQUE INDEX'),
         ('"doc":"Free text",(?="field":"remark")', ""),
