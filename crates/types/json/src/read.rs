@@ -10,8 +10,6 @@ use crate::Value;
 
 /// The deepest nesting of arrays and objects.
 pub const MAX_DEPTH: usize = 256;
-/// A deserializer of `serde_json` stops at 128 levels, so a new one reads on after this many.
-const LEVELS_PER_DESERIALIZER: usize = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
@@ -50,7 +48,10 @@ impl Rules {
     /// Reads the first value of a text, and returns the offset of its end too.
     pub fn read_first(self, text: &str) -> Result<(Value, usize), ReadError> {
         let mut reader = Reader { text, position: 0, depth: 0, rules: self, refusal: None };
-        match reader.deserialize(&mut serde_json::Deserializer::from_str(text)) {
+        let mut deserializer = serde_json::Deserializer::from_str(text);
+        // It would stop at 128 levels. The reader enforces `MAX_DEPTH` instead.
+        deserializer.disable_recursion_limit();
+        match reader.deserialize(&mut deserializer) {
             Ok(value) => Ok((value, reader.position)),
             Err(error) => Err(reader.refusal.unwrap_or_else(|| syntax_error(text, &error))),
         }
@@ -125,15 +126,10 @@ impl Reader<'_> {
     fn container<'de, D: Deserializer<'de>>(&mut self, from: D) -> Result<Value, D::Error> {
         self.pass(1);
         self.depth += 1;
-        let value = if self.depth > MAX_DEPTH {
+        if self.depth > MAX_DEPTH {
             return Err(self.refuse(ReadError::TooDeep));
-        } else if self.depth.is_multiple_of(LEVELS_PER_DESERIALIZER) {
-            <&RawValue>::deserialize(from)?
-                .deserialize_any(&mut *self)
-                .map_err(de::Error::custom)?
-        } else {
-            from.deserialize_any(&mut *self)?
-        };
+        }
+        let value = from.deserialize_any(&mut *self)?;
         self.depth -= 1;
         self.pass(1);
         Ok(value)
@@ -280,6 +276,7 @@ mod tests {
         assert_eq!(read(&nested(MAX_DEPTH)).map(|it| it.to_string()), Ok(nested(MAX_DEPTH)));
         assert_eq!(read(&format!("[{}]", nested(MAX_DEPTH))), Err(ReadError::TooDeep));
         assert_eq!(read(&nested(100_000)), Err(ReadError::TooDeep));
+        assert_eq!(read(&"[".repeat(100_000)), Err(ReadError::TooDeep));
 
         let rules = Rules { max_values: 3, ..Rules::DEFAULT };
         assert!(rules.read(r#"{"a": [1]}"#).is_ok());
