@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use headwater_change_events::{LOCK_BACKOFF, list};
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::Context;
+use headwater_connector_api::routing::makes_events_of_rows;
 use tracing::info;
 
 use crate::catalog::{Catalog, TableEntry};
@@ -175,6 +176,13 @@ impl<'a> Setup<'a> {
             ..Publication::default()
         };
         publication.operations = publication.required_operations(self.settings);
+
+        // A table that is published late is read instead. But an outbox is empty again by then.
+        if mode.is_none() && makes_events_of_rows(&config.properties) {
+            publication.has_all_tables = true;
+            let blocks_none = self.newly_blocked(&publication, phase).next().is_none();
+            publication.has_all_tables = blocks_none;
+        }
 
         let added = self.add_captured(&mut publication, phase);
         let tables = match (mode, table_list(added.iter().copied())) {

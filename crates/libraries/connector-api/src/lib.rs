@@ -38,6 +38,7 @@ mod problem;
 pub mod provisioning;
 mod put;
 pub mod reporter;
+pub mod routing;
 mod signals;
 mod sink;
 mod sink_record;

@@ -1,11 +1,12 @@
 //! What the worker needs to know of a source that captures tables.
 
-use headwater_connect_data::transforms::{self, TransformChain};
+use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{Properties, Record};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::Gap;
 use headwater_connector_api::gaps::kinds::Losses;
 use headwater_connector_api::provisioning::OWNER;
+use headwater_connector_api::routing::makes_events_of_rows;
 
 use crate::config::ConnectorConfig;
 use crate::config::common::TRUNCATE_AS_TOMBSTONES;
@@ -70,19 +71,6 @@ impl AutomaticRepairs {
             Self::All => true,
         }
     }
-}
-
-/// Whether a transform sends each change on as an event of its own, to a topic that depends on its
-/// content or its time. A row that is written again would then be a second event.
-fn makes_events_of_rows(properties: &Properties) -> bool {
-    let text = |name: &str| properties.get(name).map_or("", |value| value.trim());
-    text("transforms").split(',').map(str::trim).any(|alias| {
-        let class = transforms::find(text(&format!("transforms.{alias}.type")));
-        let class = class.map_or("", |plugin| plugin.class);
-        class.ends_with(".EventRouter")
-            || class.ends_with(".TimestampRouter")
-            || !text(&format!("transforms.{alias}.route.by.field")).is_empty()
-    })
 }
 
 /// The settings that decide how a gap is repaired. All are false for other connectors.

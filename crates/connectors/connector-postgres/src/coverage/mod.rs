@@ -173,8 +173,8 @@ fn stopped_tables<'a>(setup: &'a Setup<'_>) -> Vec<(&'a TableId, ConnectError)> 
 pub fn creation_warning(setup: &Setup<'_>, planned: &Publication) -> Option<Problem> {
     let message = format!(
         "The new publication {} is for all tables, so PostgreSQL will refuse UPDATE and DELETE on \
-         any table that is later created without a primary key. Without \
-         publication.autocreate.mode, only the captured tables are published.",
+         any table that is later created without a primary key. \
+         publication.autocreate.mode=filtered avoids that.",
         setup.settings.publication
     );
     (setup.publication.is_none() && planned.has_all_tables)

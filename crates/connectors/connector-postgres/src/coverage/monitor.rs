@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_change_events::{SnapshotRequest, Timer, gaps, list};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::{GapSubject, RepairOutcome};
+use headwater_connector_api::routing::makes_events_of_rows;
 use headwater_connector_api::tables::DEFERRED_SNAPSHOT;
 use headwater_connector_api::{Context, Fields};
 
@@ -221,6 +222,11 @@ async fn may_read(id: &TableId, session: &mut Session) -> Result<bool> {
 /// Whether a table that is published now is known to have no row from before that. The writers are
 /// checked first, because one that commits in between would escape both checks.
 async fn has_missed_nothing(id: &TableId, session: &mut Session) -> Result<bool> {
+    // The rows of an outbox are deleted at once, so an empty table proves nothing.
+    if makes_events_of_rows(&session.settings.config.properties) {
+        return Ok(false);
+    }
+
     let catalog = &mut session.catalog;
     Ok(writers(catalog, id).await?.is_empty() && is_empty(catalog, id).await?)
 }

@@ -193,6 +193,24 @@ async fn by_default_a_later_table_is_published_only_if_it_can_still_be_updated()
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
+async fn by_default_a_later_outbox_loses_no_event() {
+    let router = [
+        ("transforms", "outbox"),
+        ("transforms.outbox.type", "io.debezium.transforms.outbox.EventRouter"),
+    ];
+    let mut database = Database::create("later_outbox", ITEMS, &router).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+
+    database.sql("CREATE TABLE outbox (id int PRIMARY KEY)").await;
+    database.sql("INSERT INTO outbox VALUES (1); DELETE FROM outbox").await;
+    let records = task.catch_up(&mut database).await;
+    let first = records.iter().find(|record| record.topic.ends_with(".outbox"));
+    assert_eq!(first.and_then(|record| record.value.value.get("op")?.as_str()), Some("c"));
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn by_default_an_existing_publication_keeps_its_tables() {
     const PUBLISHED: &str =
         "SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_publication_tables";
