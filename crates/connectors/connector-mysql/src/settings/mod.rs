@@ -7,6 +7,7 @@ use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::provisioning::OWNER;
+use headwater_connector_api::routing::routes_records;
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
@@ -80,16 +81,13 @@ impl Settings {
         }
     }
 
-    /// Whether a repair can make up for skipped changes of a table with a key. The rows of an
-    /// outbox are usually deleted at once.
+    /// Whether a repair can make up for skipped changes of a table with a key. It writes no
+    /// delete behind a router, and the rows of an outbox are usually deleted at once.
     pub fn can_repair(&self, id: &TableId) -> bool {
-        let has_outbox = self.config.properties.iter().any(|(name, value)| {
-            name.starts_with("transforms.") && value.trim().ends_with("EventRouter")
-        });
         self.streams()
             && self.reads_rows()
             && self.common.may_read_whole(&id.to_string())
-            && !has_outbox
+            && !routes_records(&self.config.properties)
     }
 
     pub fn captures(&self, id: &TableId) -> bool {
