@@ -229,8 +229,9 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
     }
 
     // The deletes stand for a truncate event, which would have deleted all rows. The skipped changes
-    // of a stopped table can include one.
-    let may_delete_all = [UNSENT_TRUNCATE, STOPPED_TABLE].contains(&&*gap.gap.kind);
+    // of a stopped table can include one in a source of SQL. Another source may feed an archive.
+    let may_delete_all = gap.gap.kind == UNSENT_TRUNCATE
+        || (gap.gap.kind == STOPPED_TABLE && !may_be_summed(&job.connector));
     let limits_deletes =
         |topic: &str| losses.deletes && !may_delete_all && limits[topic].archive.is_none();
     let suspects = suspect_topics(job, &events.topics, limits_deletes).await?;
