@@ -72,7 +72,7 @@ def migrated(schema: CapturedSchema) -> None:
     schema.await_equal("items")
 
 
-def inherited(schema: CapturedSchema) -> None:
+def inherited(schema: CapturedSchema, trial: Config | None = None) -> None:
     """A source that continues the topics of another has its values repaired, but deletes nothing from what may be an archive."""
     schema.create("events", 30, is_partitioned=True)
     schema.create("scratch", 5)
@@ -80,6 +80,8 @@ def inherited(schema: CapturedSchema) -> None:
     earlier = json.dumps({"schema": None, "payload": {"id": 0}})
     arguments = "--bootstrap-server", schema.servers.bootstrap, "--topic", schema.topic("scratch"), "--property", "parse.key=true", "--property", "null.marker=NULL"
     headwater("kafka-console-producer", *arguments, stdin=f"{earlier}\tNULL\n").check_returncode()
+    if trial:
+        schema.capture(trial)
     schema.capture()
     schema.eventually(lambda: must(len(schema.events("scratch")) == 5, "the snapshot is incomplete"))
 
@@ -89,6 +91,11 @@ def inherited(schema: CapturedSchema) -> None:
     for kind in "missed-changes", "truncated":
         must(not schema.await_gap(kind, "OPEN")["repair_error"], f"the repair of {kind} was attempted")
     must(all(event["op"] != "d" for table in ("events", "scratch") for event in schema.events(table)), "rows are deleted")
+
+
+def corrected(schema: CapturedSchema) -> None:
+    """A first run with the empty topics of another prefix changes nothing of that."""
+    inherited(schema, {"topic.prefix": f"{schema.name}_trial"})
 
 
 def truncated(schema: CapturedSchema) -> None:
@@ -135,4 +142,4 @@ def archived(schema: CapturedSchema) -> None:
     must(len(schema.events("events")) == 12, "the archive is deleted")
 
 
-CASES = (retained, chosen, migrated, inherited, truncated, unwrapped, archived)
+CASES = (retained, chosen, migrated, inherited, corrected, truncated, unwrapped, archived)

@@ -24,7 +24,8 @@ pub(crate) enum NoteType {
     /// A table that was dropped from a source of SQL, by the name of its topic.
     Excluded,
     /// A source has begun with empty topics, under a release whose repairs delete rows by default.
-    /// So no copy of its tables relies on keeping the rows that they have lost.
+    /// So no copy of its tables relies on keeping the rows that they have lost. The id is the
+    /// prefix of those topics.
     Copy,
 }
 

@@ -48,15 +48,20 @@ impl Attempt<'_> {
         }
     }
 
+    fn topic_prefix(&self) -> &str {
+        self.connector.properties().get("topic.prefix").map_or("", |prefix| prefix.trim())
+    }
+
     fn is_copy(&self) -> bool {
-        !self.task.worker.offsets.notes_if_open(self.connector.name(), NoteType::Copy).is_empty()
+        let notes = self.task.worker.offsets.notes_if_open(self.connector.name(), NoteType::Copy);
+        notes.contains_key(self.topic_prefix())
     }
 
     /// Notes that a source begins with empty topics, so that its repairs may delete rows by default.
     pub(super) async fn note_copy(&self) -> Result<()> {
         let (store, name) = (&self.task.worker.offsets, self.connector.name());
         if !self.is_copy() {
-            let note = (String::new(), Some(Fields::new()));
+            let note = (self.topic_prefix().to_owned(), Some(Fields::new()));
             store.write_notes(name, NoteType::Copy, vec![note]).await?;
         }
         self.announce_repairs();

@@ -39,7 +39,7 @@ pub(super) async fn request_start_check(
     Ok(pending().filter(|_| is_new))
 }
 
-/// Whether the topics of a task's tables have had records. `None` if the tables are unknown, or if an
+/// Whether the topics of a task's tables have had records. `None` if no table is known, or if an
 /// open gap already covers their lost deletes.
 async fn has_earlier_records(
     attempt: &Attempt<'_>,
@@ -54,8 +54,8 @@ async fn has_earlier_records(
     let context = connector.context(&worker.config);
     let tables = match tables.list(connector.properties(), &context).await {
         Err(error) if error.is_retriable() => return Err(error),
-        Err(_) => return Ok(None),
-        Ok(tables) => tables,
+        Ok(tables) if !tables.is_empty() => tables,
+        _ => return Ok(None),
     };
 
     let mut pipeline = Pipeline::new(&worker.config, connector)?;
