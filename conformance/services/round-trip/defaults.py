@@ -98,6 +98,24 @@ def corrected(schema: CapturedSchema) -> None:
     inherited(schema, {"topic.prefix": f"{schema.name}_trial"})
 
 
+def withheld(schema: CapturedSchema) -> None:
+    """A migration does not publish the rows of an added table that were left unread."""
+    for table in "items", "added":
+        schema.create(table, 3)
+    settings = transforms(unwrap=UNWRAP) | {"skipped.operations": "t"}
+    schema.capture(settings | {"table.include.list": rf"{schema.name}\.items"})
+    schema.eventually(lambda: must(len(schema.events("items")) == 3, "the snapshot is incomplete"))
+    schema.capture(settings)
+    schema.command("acknowledge", schema.await_gap("unread-rows", "OPEN")["id"])
+    schema.sql("INSERT INTO $.added VALUES (7, 7)")
+    schema.eventually(lambda: must(schema.events("added"), "the table is not captured"))
+
+    schema.sql("ALTER TABLE $.added ADD c int DEFAULT 1", "INSERT INTO $.added VALUES (8, 8)", "ALTER TABLE $.items ADD c int DEFAULT 1")
+    schema.await_gap("altered", "REPAIRED")
+    must(schema.await_gap("altered", "OPEN")["subject"] == f"{schema.name}.added", str(schema.gaps()))
+    must((ids := [row["id"] for row in schema.events("added")]) == [7, 8], f"the topic has the rows {ids}")
+
+
 def truncated(schema: CapturedSchema) -> None:
     """A TRUNCATE deletes the rows before the next ones arrive, also in a topic that is not compacted. No consumer gets or awaits its event."""
     schema.create("items", 3)
@@ -142,4 +160,4 @@ def archived(schema: CapturedSchema) -> None:
     must(len(schema.events("events")) == 12, "the archive is deleted")
 
 
-CASES = (retained, chosen, migrated, inherited, corrected, truncated, unwrapped, archived)
+CASES = (retained, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived)

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{Record, Result, Value};
 use headwater_connector_api::gaps::{
-    FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome, kinds,
+    FinishedRepair, Gap, GapLedger, GapState, GapSubject, RepairOutcome, kinds,
 };
 use headwater_connector_api::{Fields, Plugin, now_us};
 
@@ -215,6 +215,17 @@ impl Attempt<'_> {
         let repairs = self.automatic_repairs();
         let mut gaps = worker.gaps.untried(name);
         gaps.retain(|it| repairs.includes(&it.gap));
+
+        // A repair can read a whole table, and so would publish the rows that were left unread.
+        if self.connector.common.repairs_gaps.is_none() && !gaps.is_empty() {
+            for other in worker.gaps.of(name).unwrap_or_default() {
+                let stays = other.state == GapState::Acknowledged
+                    || (other.state == GapState::Open && !repairs.includes(&other.gap));
+                if stays && other.gap.kind == kinds::UNREAD_ROWS {
+                    gaps.retain(|it| it.gap.subject != other.gap.subject);
+                }
+            }
+        }
         if gaps.is_empty() {
             return Ok(());
         }
