@@ -19,16 +19,17 @@ def own_settings(schema: CapturedSchema, topic: str) -> Config:
     return dict(re.findall(r"(?m)^  ([\w.]+)=(\S*)", schema.eventually(describe)))
 
 
+def drop_key(schema: CapturedSchema, table: str) -> str:
+    return f"ALTER TABLE $.{table} " + (f"REPLICA IDENTITY FULL, DROP CONSTRAINT {table}_pkey" if schema.is_postgres else "DROP PRIMARY KEY")
+
+
 def retained(schema: CapturedSchema) -> None:
     """The topic of a table with a key keeps every row, and all that the broker would have kept. Other topics have the broker's settings."""
     arguments = "--alter", "--entity-type", "brokers", "--entity-default", "--add-config", f"log.retention.ms={DAY_MS}"
     headwater("kafka-configs", "--bootstrap-server", schema.servers.bootstrap, *arguments).check_returncode()
     for table in "items", "routed", "keyless":
         schema.create(table, 3)
-
-    def drop_key(table: str) -> str:
-        return f"ALTER TABLE $.{table} " + (f"REPLICA IDENTITY FULL, DROP CONSTRAINT {table}_pkey" if schema.is_postgres else "DROP PRIMARY KEY")
-    schema.sql(drop_key("keyless"), "DELETE FROM $.items")
+    schema.sql(drop_key(schema, "keyless"), "DELETE FROM $.items")
     schema.capture(transforms(route=regex_router(r"(.*)\.routed", "$1.elsewhere")))
 
     # The sink has subscribed before the table has its first row.
@@ -44,9 +45,25 @@ def retained(schema: CapturedSchema) -> None:
         must(not (found := own_settings(schema, schema.topic(table))), f"{table} has {found}")
 
     # A compacted topic refuses a record without a key, which must not stop the other tables.
-    schema.sql(drop_key("items"), "INSERT INTO $.items VALUES (7, 7)", "INSERT INTO $.keyless VALUES (7, 7)")
+    schema.sql(drop_key(schema, "items"), "INSERT INTO $.items VALUES (7, 7)", "INSERT INTO $.keyless VALUES (7, 7)")
     schema.eventually(lambda: must(len(schema.events("keyless")) == 4, "the other tables have stopped"))
     must("Changes without a key are skipped" in schema.await_gap("missed-changes", "OPEN")["cause"], str(schema.gaps()))
+
+
+def unkeyed(schema: CapturedSchema) -> None:
+    """A change that its compacted topic cannot hold, and that no repair would write, stops the task until the topic can."""
+    schema.create("items", 3)
+    schema.capture({"snapshot.mode": "no_data"})
+    schema.sql("INSERT INTO $.items VALUES (6, 6)")
+    must(own_settings(schema, schema.topic("items"))["cleanup.policy"] == "compact", "the topic is not compacted")
+    schema.sql(drop_key(schema, "items"), "INSERT INTO $.items VALUES (7, 7)")
+
+    path = f"/connectors/{schema.name}"
+    schema.eventually(lambda: must("cleanup.policy to delete" in str(status := schema.worker.request("GET", f"{path}/status")), str(status)))
+    arguments = "--alter", "--topic", schema.topic("items"), "--add-config", "cleanup.policy=delete"
+    headwater("kafka-configs", "--bootstrap-server", schema.servers.bootstrap, *arguments).check_returncode()
+    schema.worker.request("POST", f"{path}/tasks/0/restart")
+    schema.eventually(lambda: must(7 in (event["after"]["id"] for event in schema.events("items")), "the change is lost"))
 
 
 def chosen(schema: CapturedSchema) -> None:
@@ -160,4 +177,4 @@ def archived(schema: CapturedSchema) -> None:
     must(len(schema.events("events")) == 12, "the archive is deleted")
 
 
-CASES = (retained, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived)
+CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived)

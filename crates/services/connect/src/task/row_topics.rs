@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use super::Attempt;
 use super::table_topics::{CLEANUP_POLICY, topic_settings};
-use crate::capture::{TOMBSTONE_RETENTION_MS, has_truncate_events};
+use crate::capture::{Capture, TOMBSTONE_RETENTION_MS, has_truncate_events};
 use crate::clients::{connect_error, ensure_topic};
 
 const RETENTION_MS: &str = "retention.ms";
@@ -35,6 +35,8 @@ pub(super) struct RowTopics {
     decided: HashSet<Arc<str>>,
     /// Whether each topic is compacted, with the time at which that was true.
     policies: HashMap<String, (bool, Instant)>,
+    /// Whether a repair would write the rows of skipped changes.
+    pub can_repair: bool,
 }
 
 impl RowTopics {
@@ -55,7 +57,9 @@ impl RowTopics {
             false => worker.connector_admin(connector)?,
         };
         let context = attempt.task.status.context.clone();
-        Ok(Some(Self { admin, context, decided: HashSet::new(), policies: HashMap::new() }))
+        let can_repair = !Capture::of(&worker.config, connector).omits_existing_rows;
+        let (decided, policies) = (HashSet::new(), HashMap::new());
+        Ok(Some(Self { admin, context, decided, policies, can_repair }))
     }
 
     /// Whether the task has yet to decide about this topic.

@@ -471,6 +471,13 @@ impl Running<'_, '_> {
                 self.source.wait(Box::pin(row_topics.read_policy(topic))).await??
             }
         };
+        if is_compacted && !row_topics.can_repair {
+            return Err(ConnectError::fatal(format!(
+                "A change has no key, so the compacted topic {} cannot hold it, and no repair could \
+                 write it later. Set that topic's cleanup.policy to delete, and restart the task.",
+                change.topic
+            )));
+        }
         if is_compacted {
             table_topics::report_keyless_change(&self.attempt.task.status.context, &change.topic);
             encoded.records.pop();
