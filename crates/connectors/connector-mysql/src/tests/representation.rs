@@ -52,7 +52,8 @@ async fn a_value_that_would_change_stops_only_its_table_unless_a_setting_accepts
 #[tokio::test]
 #[ignore = "needs MySQL"]
 async fn a_snapshot_skips_such_a_row_only_if_a_repair_can_read_it_again() {
-    const OUTBOX: (&str, &str) = ("transforms.a.type", "io.debezium.transforms.outbox.EventRouter");
+    const OUTBOX: &str = "io.debezium.transforms.outbox.EventRouter";
+    const ROUTER: &str = "org.apache.kafka.connect.transforms.RegexRouter";
     let mut database = Database::create("skipped").await;
     database.run("ALTER TABLE t ADD v bigint unsigned; INSERT INTO t VALUES (1, ~0), (2, 7)").await;
     let must_fail = async |database: &mut Database, settings: &[(&str, &str)]| {
@@ -61,7 +62,9 @@ async fn a_snapshot_skips_such_a_row_only_if_a_repair_can_read_it_again() {
         assert!(!error.is_retriable() && error.message().contains("mode=precise"), "{error}");
     };
 
-    must_fail(&mut database, &[OUTBOX]).await;
+    for class in [OUTBOX, ROUTER] {
+        must_fail(&mut database, &[("transforms", "a"), ("transforms.a.type", class)]).await;
+    }
     must_fail(&mut database, &[("snapshot.mode", "initial_only")]).await;
     assert_eq!(gaps(&database), [""; 0]);
 
