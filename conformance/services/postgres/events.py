@@ -26,7 +26,8 @@ def only(tables: str) -> dict[str, str]:
 
 
 # Debezium's behaviour, where our default differs.
-DEBEZIUM_DEFAULTS = {"gaps.auto.repair": "false", "publication.autocreate.mode": "all_tables"}
+DEBEZIUM_DEFAULTS = {"gaps.auto.repair": "false", "publication.autocreate.mode": "all_tables", "interval.handling.mode": "numeric",
+                     "event.converting.failure.handling.mode": "warn", "include.unknown.datatypes": "false", "headwater.reselect.unchanged.values": "false"}
 
 CONFIGURATIONS = {
     "defaults": {},

@@ -19,8 +19,8 @@ def create_topics(replica: Replica, partitions: dict[str, int]) -> None:
             settings = [word for setting in SETTINGS for word in ("--config", setting) if name in compacted]
             replica.servers.kafka_topics("--create", "--topic", replica.pipeline.topic(f"origin.{name}"), "--partitions", str(partitions.get(name, 1)), *settings)
 
-    # Compaction can leave only the marker for an unchanged TOAST value. The source warns of such markers, and advises this.
-    if compacted and replica.plan.is_postgres:
+    # Compaction can leave only the marker for an unchanged TOAST value, which a source writes only on request.
+    if compacted and replica.plan.is_postgres and not replica.plan.follows_guide:
         replica.sql("ALTER TABLE origin.existing REPLICA IDENTITY FULL")
 
 

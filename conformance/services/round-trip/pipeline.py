@@ -98,7 +98,8 @@ class Pipeline:
             return binlog.source_config(database, self.servers.bootstrap, plan.name, settings)
         settings |= {"publication.name": plan.name, "status.update.interval.ms": "3000", "include.unknown.datatypes": "true"}
         if not plan.follows_guide:
-            settings["publication.autocreate.mode"] = "all_tables"
+            # These are Debezium's defaults, so the sinks also meet the marker of unchanged values.
+            settings |= {"publication.autocreate.mode": "all_tables", "headwater.reselect.unchanged.values": "false"}
         return source_config(database, plan.name, settings)
 
     def plain_sink_config(self, name: str) -> Config:

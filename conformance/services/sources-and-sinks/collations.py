@@ -45,15 +45,15 @@ def change_collation(node: Node, shop: Shop) -> None:
 
 def shift_array(node: Node, shop: Shop) -> None:
     shop.sql("UPDATE hosts SET ports = '[0:1]={22,443}' WHERE id = 2")
-    node.shows("DESCRIBE SOURCE shop;", "does not begin at the index 1")
-    node.shows("SELECT port FROM named;", "gap")
+    node.shows("DESCRIBE SOURCE shop;", "do not begin at the index 1")
+    node.shows("SELECT port FROM named;", "out of date")
 
 
 def run_postgresql(checks: Checks, work: Path) -> None:
     with Shop() as shop, Node(work) as node:
         checks.check("collated texts, arrays of enums and addresses equal PostgreSQL", lambda: compare_postgresql(node, shop))
         checks.check("another collation stops only the view that uses the order", lambda: change_collation(node, shop))
-        checks.check("an array with another lower bound opens a gap", lambda: shift_array(node, shop))
+        checks.check("an array with another lower bound stops its table", lambda: shift_array(node, shop))
 
 
 def compare_mysql(kind: str, node: Node, database: Server) -> None:

@@ -110,9 +110,10 @@ def a_value_does_not_fit_the_destination(it: Pipeline) -> None:
 
 def a_date_is_zero(it: Pipeline) -> None:
     it.capture("days", "id INT PRIMARY KEY, day DATE", "(1, '2026-01-02')")
-    it.sql("SET sql_mode = ''; INSERT INTO days VALUES (2, '0000-00-00'); UPDATE days SET day = '2026-01-03' WHERE id = 2")
+    it.sql("SET sql_mode = ''; INSERT INTO days VALUES (2, '0000-00-00')")
+    it.node.problem("SHOW SOURCES;", "are skipped", "zero month")
+    it.sql("UPDATE days SET day = '2026-01-03' WHERE id = 2")
     it.must_equal("days")
-    it.node.run_remedy("SHOW SOURCES;", "zero month")
     it.node.must_become_healthy()
 
 

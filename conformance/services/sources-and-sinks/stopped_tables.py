@@ -107,11 +107,10 @@ def a_table_loses_its_key_and_most_of_its_rows(it: Pipeline) -> None:
 def a_key_has_a_value_that_no_record_can_hold(it: Pipeline) -> None:
     it.capture("prices", "price NUMERIC(10, 2) PRIMARY KEY, n INT", "(1, 0), (2, 0)")
     it.sql("INSERT INTO prices VALUES ('NaN', 7)")
-    it.must_be_stopped("prices", "cannot be written")
+    it.must_be_stopped("prices", "prices.price does not fit")
 
     it.sql("UPDATE prices SET price = 3 WHERE n = 7")
-    it.node.run_remedy("SHOW SOURCES;", SKIPPED, "prices")
-    it.node.run_remedy("SHOW SOURCES;", "prices.price does not fit")
+    it.node.sql("ALTER SOURCE shop REPAIR;")
     it.must_recover("prices")
 
 

@@ -186,7 +186,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/database",
-        ours: &["macros", "connect-data", "tls"],
+        ours: &["macros", "connect-data", "connector-api", "tls"],
         others: &[
             "base64",
             "bytes",

@@ -188,7 +188,7 @@ check('a source gets another password, and shows a gap at its table until that i
   await field('Password').fill('hunter3')
   await run('Change the URL', `ALTER SOURCE SHOP SET URL 'postgresql://app:********@${ADDRESS}';`)
 
-  database(`INSERT INTO orders VALUES (5, 2, 'NaN')`)
+  database('ALTER TABLE orders ADD twice INT GENERATED ALWAYS AS (id * 2) STORED; INSERT INTO orders VALUES (5, 2, NULL)')
   await see(state, 'with 1 gap')
   await see(rowOf('Tables', 'ORDERS'), '1 gap')
   await see(rowOf('Tables', 'CUSTOMERS'), 'none')

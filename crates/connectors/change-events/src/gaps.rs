@@ -159,13 +159,3 @@ pub fn renamed((old, old_topic): (&str, &str), (new, new_topic): (&str, &str)) -
 pub fn of_all_tables(kind: &str, cause: String) -> Gap {
     Gap::new(GapSubject::Connector, kind, cause).repaired_by(Repair::Verification)
 }
-
-/// The gap of a column whose events have other values than its rows. It has no position, so an
-/// operator who accepts the difference acknowledges it once.
-pub fn unrepresentable_values(table: &dyn Display, column: &str, cause: String) -> Gap {
-    Gap::new(
-        GapSubject::Resource(format!("{table}.{column}")),
-        kinds::UNREPRESENTABLE_VALUES,
-        cause,
-    )
-}

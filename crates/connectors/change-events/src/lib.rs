@@ -8,7 +8,8 @@
 //! signals and requested repairs into incremental snapshots. [`gaps`] has the reports of changes
 //! that have no events, and [`fingerprints`] detect them across restarts. A [`SnapshotGuard`] ends a
 //! snapshot that is in the way of other sessions. For a source of SQL, [`captured_columns`] has the
-//! column lists, and [`isolation`] lets one table fail alone.
+//! column lists, and [`isolation`] lets one table fail alone. [`changed_values`] stops a table at a
+//! value that its event cannot hold.
 //!
 //! Invariants
 //! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance
@@ -19,6 +20,7 @@
 
 mod batch;
 pub mod captured_columns;
+pub mod changed_values;
 mod chunk_backoff;
 mod column_choice;
 pub mod column_names;
@@ -51,7 +53,7 @@ pub use envelope::{
 pub use headwater_connect_data::transforms::Adjustment;
 pub use mappers::{ColumnDescription, Mapper, Mappers};
 pub use patterns::{Filter, Patterns, topic_name};
-pub use settings::{CommonSettings, ConversionFailures, Truncation};
+pub use settings::{CommonSettings, Truncation};
 pub use signals::{SnapshotQueue, SnapshotRequest};
 pub use snapshot_guard::{LOCK_BACKOFF, SnapshotGuard, SnapshotSession, count_repeated_scan};
 pub use unavailable::UnavailableValue;

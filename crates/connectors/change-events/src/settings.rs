@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use headwater_connect_data::{ConnectError, Result, SchemaBuilder, Value};
+use headwater_connect_data::SchemaBuilder;
 use headwater_connector_api::Context;
 
 use crate::captured_columns::CapturedColumns;
 use crate::definitions::{
     EventsConfig, FailureMode, IncrementalConfig, KafkaSignalConfig, SkippedOperations,
 };
-use crate::gaps::unrepresentable_values;
 use crate::mappers::Mappers;
 use crate::patterns::{Filter, Patterns, topic_name};
 
@@ -33,6 +32,13 @@ pub struct CommonSettings {
     /// Whether a table's problem becomes its gap, as in the task of a source of SQL. The scan of a
     /// verification must fail instead, or the table's rows would count as deleted.
     pub isolates_tables: bool,
+    /// Whether the connector is a source of SQL, whose user cannot give settings.
+    pub is_owned: bool,
+    /// `None` if a value that cannot be converted stops its table.
+    pub conversion_failures: Option<FailureMode>,
+    /// Whether a row that its event would change may be skipped, because a repair can make up for
+    /// it. That needs a stream and snapshots, and no router. A verification's scan fails instead.
+    pub skips_rows: bool,
 }
 
 impl CommonSettings {
@@ -51,6 +57,16 @@ impl CommonSettings {
     /// in an event's `op` field.
     pub fn skips(&self, operation: char) -> bool {
         self.skipped_operations.codes.contains(operation)
+    }
+
+    /// Whether the user accepts the changed values that have no setting of their own.
+    pub fn accepts_failures(&self) -> bool {
+        self.conversion_failures.is_some_and(|mode| mode != FailureMode::Fail)
+    }
+
+    /// Prepares the settings for the scan of a verification, which must not leave out a row.
+    pub fn require_all_rows(&mut self) {
+        (self.isolates_tables, self.skips_rows) = (false, false);
     }
 
     /// What the task does about a TRUNCATE.
@@ -108,45 +124,4 @@ pub enum Truncation {
     Deletes,
     Gap,
     Skipped,
-}
-
-/// How to handle a column value that cannot be converted
-/// (`event.converting.failure.handling.mode`).
-pub enum ConversionFailures {
-    Fail,
-    Warn(Context),
-    Skip,
-}
-
-impl ConversionFailures {
-    pub fn new(mode: FailureMode, context: &Context) -> Self {
-        match mode {
-            FailureMode::Fail => Self::Fail,
-            FailureMode::Skip => Self::Skip,
-            FailureMode::Warn => Self::Warn(context.clone()),
-        }
-    }
-
-    /// Handles an unconvertible column value by returning null or an error. The message omits the
-    /// value, which may be confidential.
-    #[cold]
-    pub fn unrepresentable(
-        &self,
-        table: &dyn Display,
-        column: &str,
-        advice: &str,
-    ) -> Result<Value> {
-        let cause =
-            format!("A value of the column {table}.{column} does not fit its Connect schema");
-        match self {
-            Self::Fail => return Err(ConnectError::fatal(format!("{cause}.{advice}"))),
-            Self::Warn(context) => {
-                context.add_to_gauge(headwater_connector_api::tables::UNREPRESENTABLE_VALUES, 1);
-                let cause = format!("{cause}, and was written as null.{advice}");
-                context.report_gap(unrepresentable_values(table, column, cause));
-            }
-            Self::Skip => {}
-        }
-        Ok(Value::Null)
-    }
 }

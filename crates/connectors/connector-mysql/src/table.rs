@@ -2,19 +2,16 @@
 
 use std::sync::Arc;
 
+use headwater_change_events::changed_values::ChangedValues;
 use headwater_change_events::fingerprints::{key_fingerprint, representation};
-use headwater_change_events::gaps::unrepresentable_values;
 use headwater_change_events::{
-    Change, ColumnDescription, ColumnRules, ConversionFailures, KeyedRow, Mapper, column_names,
-    envelope_schema,
+    Change, ColumnDescription, ColumnRules, KeyedRow, Mapper, column_names, envelope_schema,
 };
 use headwater_connect_data::{
-    ConnectError, ErrorKind, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType,
-    Struct, Value,
+    Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
-use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::events::{Events, Source};
@@ -22,7 +19,7 @@ use crate::listed_columns;
 use crate::schema::{Column, Definition, TableId};
 use crate::session::Session;
 use crate::shadow;
-use crate::types::{ACCEPT_FAILURES, Cell, Kind, Loss};
+use crate::types::{Cell, Kind, Loss};
 
 /// A captured table with its Connect schemas. It is built once per table definition, because
 /// converters cache by schema identity.
@@ -39,12 +36,9 @@ pub struct Table {
     /// Selects the key columns of the table's own definition, ignoring any `message.key.columns`
     /// override.
     identity: Projection,
-    /// `None` if a value that cannot be converted stops the table.
-    failures: Option<ConversionFailures>,
-    /// Whether a row that events would change is skipped, with a gap. Otherwise it is an error.
-    skips_rows: bool,
-    /// Whether the table belongs to a source of SQL, whose user cannot give settings.
-    is_owned: bool,
+    changed: ChangedValues,
+    /// The losses that a setting accepts.
+    accepted: Vec<Loss>,
     /// Whether a setting excludes or masks one of the table's columns.
     hides_columns: bool,
     context: Context,
@@ -60,8 +54,6 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
-    /// Whether a setting accepts that events change some of the column's values.
-    accepts_loss: bool,
     /// The value that change events carry when the column is NULL or a MySQL zero date: null,
     /// except that a required column gets its default or, for dates, the epoch.
     absent: Value,
@@ -71,7 +63,6 @@ impl Table {
     pub fn new(id: TableId, definition: Arc<Definition>, session: &Session) -> Result<Self> {
         let Session { settings, context, .. } = session;
         let common = &settings.common;
-        let is_owned = settings.config.properties.contains_key(OWNER);
 
         let names: Vec<_> = definition.columns.iter().map(|column| column.name.as_str()).collect();
         let key = common.custom_key(&id, &names).unwrap_or_else(|| definition.key.clone());
@@ -87,7 +78,7 @@ impl Table {
         }
 
         // The event of a TRUNCATE can have a definition without columns.
-        if is_owned && !names.is_empty() {
+        if common.is_owned && !names.is_empty() {
             let columns = Vec::from_iter(included.iter().map(|index| names[*index]));
             let key = Vec::from_iter(key.iter().map(|index| names[*index].to_owned()));
             common.require_capturable(&id, &columns, &key, &session.context)?;
@@ -124,15 +115,11 @@ impl Table {
                 &value.schema,
                 &session.events.source_schema,
             ),
-            skips_rows: !key.fields.is_empty() && settings.can_repair(&id) && !settings.is_scan,
-            is_owned,
+            changed: ChangedValues::new(&id, !key.fields.is_empty(), common, context),
+            accepted: settings.accepted_losses(),
             key: Some(key).filter(|key| !key.fields.is_empty()),
             value,
             only_in_key,
-            failures: settings
-                .config
-                .conversion_failures
-                .map(|mode| ConversionFailures::new(mode, context)),
             hides_columns,
             context: session.context.clone(),
             topic: topic.into(),
@@ -170,13 +157,7 @@ impl Table {
 
     /// Like [`Self::convert`], but returns `None` for a row that stops only this table.
     pub fn convert_or_skip(&self, row: &[Cell<'_>]) -> Result<Option<KeyedRow>> {
-        match self.convert(row) {
-            Err(reason) if reason.kind() == ErrorKind::Data && self.skips_rows => {
-                self.context.report_stopped_table(GapSubject::Table(self.id.to_string()), &reason);
-                Ok(None)
-            }
-            outcome => outcome.map(Some).map_err(|error| ConnectError::fatal(error.message())),
-        }
+        self.changed.or_skip(self.convert(row))
     }
 
     /// Fails if an event would change one of the row's values, unless a setting accepts that.
@@ -186,9 +167,6 @@ impl Table {
         for field in self.value.fields.iter().chain(key_fields) {
             if let Some(loss) = field.kind.loss(&row[field.column]) {
                 self.handle_loss(field, loss)?;
-            }
-            if row[field.column].is_zero_date() {
-                self.report_zero_date(field);
             }
         }
 
@@ -212,34 +190,30 @@ impl Table {
             "The column {column} has dates with a zero month or day, for which events have \
              {replacement}. The gauge zero_dates counts them."
         );
-        self.context.report_gap(
-            Gap::new(GapSubject::Resource(column), kinds::ZERO_DATES, cause).with_remedy(
-                "Update those rows, and add NO_ZERO_DATE and NO_ZERO_IN_DATE to a strict sql_mode.",
-            ),
-        );
+        let gap = Gap::new(GapSubject::Resource(column), kinds::ZERO_DATES, cause);
+        self.context.report_gap(gap.with_remedy(Loss::ZeroDate.description().remedy));
     }
 
     #[cold]
     fn handle_loss(&self, field: &Field, loss: Loss) -> Result<()> {
         let name = &self.definition.columns[field.column].name;
-        let problem = format!("Values of {}.{name} {}", self.id, loss.description());
-        if !field.accepts_loss {
-            return Err(self.refusal(format!("{problem}."), loss.acceptance()));
+        match loss {
+            _ if !self.accepted.contains(&loss) => {
+                return Err(self.changed.refuse(name, loss.description()));
+            }
+            Loss::ZeroDate => self.report_zero_date(field),
+            _ => self.changed.accept(name, loss.description()),
         }
-
-        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
-        let cause = format!(
-            "{problem}, and run headwater connectors verify with --repair. The gauge \
-             {UNREPRESENTABLE_VALUES} counts them."
-        );
-        self.context.report_gap(unrepresentable_values(&self.id, name, cause));
         Ok(())
     }
 
     /// The replacement of a value that has no Connect value, if a setting allows one.
     #[cold]
-    fn handle_failure(&self, field: &Field) -> Result<Value> {
-        let name = &self.definition.columns[field.column].name;
+    fn handle_failure(&self, field: &Field, cell: &Cell<'_>) -> Result<Value> {
+        if let Some(text) = field.kind.replaced_text(cell) {
+            return self.handle_loss(field, Loss::InvalidText).map(|()| text);
+        }
+
         let advice = match field.kind {
             Kind::Time(_) | Kind::DateTime { .. } => {
                 " Use time.precision.mode=adaptive_time_microseconds."
@@ -247,22 +221,7 @@ impl Table {
             Kind::Text(_) => " Its character set is not supported. Convert the column to utf8mb4.",
             _ => "",
         };
-        match &self.failures {
-            Some(failures) => failures.unrepresentable(&self.id, name, advice),
-            None => {
-                let problem = format!("A value of {}.{name} would become null.{advice}", self.id);
-                Err(self.refusal(problem, ACCEPT_FAILURES))
-            }
-        }
-    }
-
-    /// The error of a value that events would change. It omits the value, which may be
-    /// confidential.
-    fn refusal(&self, problem: String, acceptance: &str) -> ConnectError {
-        ConnectError::data(match self.is_owned {
-            true => problem,
-            false => format!("{problem} To accept the changed values, set {acceptance}."),
-        })
+        self.changed.unrepresentable(&self.definition.columns[field.column].name, advice)
     }
 
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {
@@ -271,7 +230,7 @@ impl Table {
             let value = match field.kind.value(&row[field.column], &declared.schema) {
                 Some(Value::Null) => field.absent.clone(),
                 Some(value) => value,
-                None => self.handle_failure(field)?,
+                None => self.handle_failure(field, &row[field.column])?,
             };
             values.push(match &field.mapper {
                 Some(mapper) => mapper.apply(value),
@@ -341,7 +300,7 @@ impl Builder<'_> {
         }
 
         let mut schema = structure.try_build().map_err(|error| error.context(id))?;
-        if settings.config.properties.contains_key(OWNER) {
+        if settings.common.is_owned {
             schema = column_names::with_repeated_records(schema);
         }
         Ok(Projection { schema, fields })
@@ -361,8 +320,7 @@ impl Builder<'_> {
             .fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
 
         // A view stops at the first record with another collation than it has been planned for.
-        let is_owned = self.session.settings.config.properties.contains_key(OWNER);
-        let collation = column.collation_name().filter(|_| is_owned && is_value);
+        let collation = column.collation_name().filter(|_| common.is_owned && is_value);
         let schema = collation.into_iter().fold(schema, |schema, name| {
             let name = self.session.server.resolved_collation(name);
             schema.parameter("headwater.column.collation", format!("mysql:{name}"))
@@ -385,14 +343,13 @@ impl Builder<'_> {
             ));
         }
 
-        let accepts_loss = kind.possible_loss().is_some_and(|it| self.session.settings.accepts(it));
         let absent = default.clone().or_else(|| kind.epoch(&schema)).filter(|_| is_required).into();
         (
             schema
                 .to_builder()
                 .default_value(default.filter(|_| !common.events.omits_defaults))
                 .build(),
-            Field { column: index, kind, mapper, accepts_loss, absent },
+            Field { column: index, kind, mapper, absent },
         )
     }
 }

@@ -97,8 +97,7 @@ impl SourceTables for BinlogConnector {
             own.insert(LOCKING.to_owned(), "minimal".to_owned());
         }
         session.settings = Settings::parse(*self, &own, context)?;
-        session.settings.common.isolates_tables = false;
-        session.settings.is_scan = true;
+        session.settings.common.require_all_rows();
 
         let streamed = StreamedDefinitions::parse(task_position)?;
         let session = Arc::new(session);

@@ -58,7 +58,6 @@ pub struct TableEntry {
     /// Whether the table has a replica identity. Without one, PostgreSQL refuses to update or
     /// delete rows of a published table.
     pub has_identity: bool,
-    pub has_toast_values: bool,
     pub has_primary_key: bool,
     /// The `attgenerated` of each generated column: `s` for stored, `v` for virtual.
     pub generated: String,
@@ -155,13 +154,12 @@ impl Catalog {
               c.relpersistence = 'p', c.relkind = 'p', c.relreplident,
               (SELECT i.relname FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = c.oid AND indimmediate
                  AND CASE c.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END),
-              toast.relpages > 0, EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate),
+              EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate),
               (SELECT string_agg(attgenerated::text, '') FROM pg_attribute WHERE attrelid = c.oid AND NOT attisdropped),
               EXISTS (SELECT FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey)
                 WHERE indrelid = c.oid AND (indisprimary OR indisreplident) AND attgenerated <> ''),
               (SELECT inhparent FROM pg_inherits WHERE inhrelid = c.oid AND c.relispartition)
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN pg_am am ON am.oid = c.relam
-              LEFT JOIN pg_class toast ON toast.oid = c.reltoastrelid
             WHERE c.relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema'";
 
         let entry = |row: &Row| {
@@ -183,10 +181,9 @@ impl Catalog {
                     _ => "NOTHING".to_owned(),
                 },
                 has_identity: row.text(8) == "f" || row.optional(9).is_some(),
-                has_toast_values: row.flag(10),
-                has_primary_key: row.flag(11),
-                generated: row.text(12).to_owned(),
-                has_generated_key: row.flag(13),
+                has_primary_key: row.flag(10),
+                generated: row.text(11).to_owned(),
+                has_generated_key: row.flag(12),
                 ancestors: Vec::new(),
             })
         };
@@ -197,7 +194,7 @@ impl Catalog {
         let parents: HashMap<u32, (TableId, Option<u32>)> = tables
             .iter()
             .zip(&rows)
-            .map(|(table, row)| (table.id.oid, (table.id.clone(), row.parse(14).ok())))
+            .map(|(table, row)| (table.id.oid, (table.id.clone(), row.parse(13).ok())))
             .collect();
         for table in &mut tables {
             let lineage = std::iter::successors(parents.get(&table.id.oid), |(_, parent)| {

@@ -232,14 +232,8 @@ impl Incremental {
         let source = session.events.shared_source(&current.table.id, &source);
         for row in chunk.rows.iter().flatten() {
             let table = &current.table;
-            let cells = row.cells();
-            let change = Change {
-                operation: Operation::Read,
-                header: None,
-                key: table.key(&cells)?,
-                before: Value::Null,
-                after: table.value(&cells)?,
-            };
+            let Some((key, after)) = table.convert_or_skip(&row.cells())? else { continue };
+            let change = Change::new(Operation::Read, key, Value::Null, after);
             batch.records.push(session.events.change(table, change, source.clone(), Value::Null));
         }
 

@@ -14,9 +14,6 @@ use crate::settings::Settings;
 use crate::setup::{Setup, SetupPhase};
 use crate::wire::Row;
 
-pub const TOAST_WARNING: &str =
-    "Without REPLICA IDENTITY FULL, update events have a placeholder for large unchanged values of";
-
 /// The modifier of `char(n)` is n + 4.
 const PADDED_COLUMNS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = \
                               'bpchar'::regtype AND atttypmod > 5";
@@ -24,7 +21,7 @@ const PADDED_COLUMNS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE a
 /// Checks for tables that cannot be captured reliably. Each entry has the connector setting to
 /// report, a query for the affected table OIDs and optionally column names, and the message that
 /// precedes their list.
-const CHECKS: [(&str, &str, &str); 6] = [
+const CHECKS: [(&str, &str, &str); 5] = [
 ("database.user", "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
 "Unless the user has BYPASSRLS, snapshots fail on tables with row-level security"),
 ("message.key.columns", "SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate",
@@ -35,8 +32,6 @@ const CHECKS: [(&str, &str, &str); 6] = [
            AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = i.indrelid AND (indisprimary OR indisreplident))",
 "Without a primary key, events have a unique index as their key, and rows can share it if they \
  have NULL in"),
-("column.exclude.list", "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = 'varbit'::regtype",
-"Events do not have the length of a varbit value, so its leading zeros are lost in"),
 ("column.exclude.list", PADDED_COLUMNS,
 "Events have the trailing spaces that PostgreSQL ignores in a shorter char(n) value, so a consumer \
  must trim them before it compares"),
@@ -155,15 +150,6 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
     }
 
     if settings.streams() {
-        let toasted = setup
-            .captured()
-            .filter(|_| !settings.config.reselects_unchanged)
-            .filter(|table| table.has_toast_values && table.replica_identity != "FULL");
-        warn(
-            "unavailable.value.placeholder",
-            toasted.map(|table| table.id.to_string()).collect(),
-            TOAST_WARNING,
-        );
         problems.extend(failover_warning(catalog, settings).await?);
     }
 

@@ -7,9 +7,10 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use headwater_change_events::values::{leading_number, to_hex};
-use headwater_change_events::{Batch, Change, Operation, SnapshotGuard, SnapshotMarker, gaps};
+use headwater_change_events::{
+    Batch, Change, KeyedRow, Operation, SnapshotGuard, SnapshotMarker, gaps,
+};
 use headwater_connect_data::{ConnectError, Result, Struct, Value};
 use headwater_connector_api::{Context, Fields, Progress, now_us};
 use md5::{Digest as _, Md5};
@@ -42,8 +43,28 @@ struct Scan {
 /// whether it is the last row.
 struct HeldRow {
     scan: Arc<Scan>,
-    body: Bytes,
+    converted: KeyedRow,
+    address: Option<RowAddress>,
     is_first_in_table: bool,
+}
+
+impl HeldRow {
+    /// Returns `None` for a row that stops only its table.
+    fn parse(scan: &Arc<Scan>, body: &[u8], is_first_in_table: bool) -> Result<Option<Self>> {
+        let result = data_row(body)?;
+        let cell = |place: &Option<usize>| {
+            place.and_then(|place| result.get(place).copied()).unwrap_or(Cell::Null)
+        };
+        let cells = match &scan.places {
+            Some(places) => &Vec::from_iter(places.iter().map(cell)),
+            None => result.get(..scan.table.columns.len()).ok_or_else(malformed)?,
+        };
+
+        let Some(converted) = scan.table.convert_or_skip(cells)? else { return Ok(None) };
+        let address = result.last().filter(|_| scan.has_addresses);
+        let address = address.and_then(|cell| row_address(cell.text()?));
+        Ok(Some(Self { scan: Arc::clone(scan), converted, address, is_first_in_table }))
+    }
 }
 
 pub struct Snapshot {
@@ -58,7 +79,7 @@ pub struct Snapshot {
     next_table: usize,
     scan: Option<Arc<Scan>>,
     held: Option<HeldRow>,
-    /// The snapshot position after the last row that was converted.
+    /// The snapshot position after the last row that was sent.
     cursor: SnapshotCursor,
     rows: u64,
     /// Whether the query of the current table has failed, which stops only that table.
@@ -203,13 +224,14 @@ impl Snapshot {
 
             match frame {
                 Some(Frame { tag: Frame::DATA_ROW, body }) => {
+                    batch.bytes += body.len();
                     let is_first_in_table =
                         self.held.as_ref().is_none_or(|held| held.scan.index != scan.index);
-                    if let Some(previous) =
-                        self.held.replace(HeldRow { scan: scan.clone(), body, is_first_in_table })
+                    if let Some(row) = HeldRow::parse(scan, &body, is_first_in_table)?
+                        && let Some(previous) = self.held.replace(row)
                     {
                         let marker = self.marker(&previous, is_first_in_table);
-                        self.convert(&previous, marker, is_first_in_table, events, batch)?;
+                        self.send(previous, marker, is_first_in_table, events, batch);
                     }
                 }
                 Some(Frame { tag: Frame::ROW_DESCRIPTION, body }) => {
@@ -232,7 +254,7 @@ impl Snapshot {
         let index = self.next_table;
         let Some(entry) = self.tables.get(index) else {
             if let Some(last) = self.held.take() {
-                self.convert(&last, SnapshotMarker::Last, true, events, batch)?;
+                self.send(last, SnapshotMarker::Last, true, events, batch);
             }
             self.is_complete = true;
             info!(rows = self.rows, "the snapshot is complete");
@@ -346,42 +368,26 @@ impl Snapshot {
         }
     }
 
-    fn convert(
+    fn send(
         &mut self,
-        row: &HeldRow,
+        row: HeldRow,
         marker: SnapshotMarker,
         ends_table: bool,
         events: &Events,
         batch: &mut Batch,
-    ) -> Result<()> {
-        let Scan { index, table, places, has_addresses, middle_source } = &*row.scan;
-        let result = data_row(&row.body)?;
-        let cell = |place: &Option<usize>| {
-            place.and_then(|place| result.get(place).copied()).unwrap_or(Cell::Null)
-        };
-        let cells = match places {
-            Some(places) => &Vec::from_iter(places.iter().map(cell)),
-            None => result.get(..table.columns.len()).ok_or_else(malformed)?,
-        };
+    ) {
+        let HeldRow { scan, converted: (key, after), address, .. } = row;
+        let Scan { index, table, middle_source, .. } = &*scan;
 
-        let change = Change {
-            operation: Operation::Read,
-            header: None,
-            key: table.key(cells)?,
-            before: Value::Null,
-            after: table.value(cells)?,
-        };
+        let change = Change::new(Operation::Read, key, Value::Null, after);
         self.source.snapshot = Some(marker);
         let source = match marker {
             SnapshotMarker::Middle => middle_source.clone(),
             _ => events.source(Some(&table.id), &self.source),
         };
         batch.records.push(events.change(table, change, source, Value::Null));
-        batch.bytes += row.body.len();
         self.rows += 1;
 
-        let address =
-            result.last().and_then(|cell| row_address(cell.text()?)).filter(|_| *has_addresses);
         let file = self.tables[*index].file;
         let is_same_table = self.cursor.table == *index;
         let previous =
@@ -390,7 +396,6 @@ impl Snapshot {
             true => (index + 1, None),
             false => (*index, previous.max(address.map(|address| (file, address)))),
         };
-        Ok(())
     }
 
     fn progress(&self) -> Option<Progress> {

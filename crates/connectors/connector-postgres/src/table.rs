@@ -2,24 +2,22 @@
 
 use std::sync::Arc;
 
+use headwater_change_events::changed_values::ChangedValues;
 use headwater_change_events::fingerprints::representation;
-use headwater_change_events::gaps::unrepresentable_values;
 use headwater_change_events::{
-    ColumnDescription, ColumnRules, ConversionFailures, Mapper, column_names, envelope_schema,
+    ColumnDescription, ColumnRules, KeyedRow, Mapper, column_names, envelope_schema,
 };
 use headwater_connect_data::{
     Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
-use headwater_connector_api::provisioning::OWNER;
-use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::catalog::{ColumnDefinition, TableDefinition, TableId};
 use crate::listed_columns;
 use crate::origins::{holds_whole_rows, warn_of_relatives};
 use crate::settings::Settings;
 use crate::source::SOURCE;
-use crate::types::{Kind, PgType, default_value, length_and_scale};
+use crate::types::{Kind, Loss, Modes, PgType, default_value, length_and_scale};
 use crate::wire::{Cell, identifier};
 
 /// Some of a row's values, as pairs of column index and text; `None` is NULL.
@@ -38,10 +36,17 @@ pub struct Table {
     pub envelope: Schema,
     key: Option<Projection>,
     value: Projection,
-    failures: ConversionFailures,
+    /// The columns of the key and the value that have values which events would change.
+    lossy: Vec<LossyColumn>,
+    changed: ChangedValues,
     /// Whether the table belongs to a source of SQL, whose user cannot change a setting.
     is_owned: bool,
-    context: Context,
+}
+
+struct LossyColumn {
+    index: usize,
+    loss: Loss,
+    is_accepted: bool,
 }
 
 /// The columns that form a record's key or value struct.
@@ -58,8 +63,6 @@ struct Field {
     /// type's zero value.
     absent: Value,
     placeholder: Option<Value>,
-    /// Whether the field has intervals as microseconds.
-    is_duration: bool,
 }
 
 /// Whether a row read from PostgreSQL has all of its table's columns or only those that the
@@ -93,7 +96,7 @@ impl Table {
         rules.warn_of_hidden_key(record_key.iter().map(String::as_str), context);
 
         // The definition of a dropped table has no columns.
-        if settings.config.properties.contains_key(OWNER) && !columns.is_empty() {
+        if settings.common.is_owned && !columns.is_empty() {
             let included = columns.iter().filter(|column| is_included(column));
             let included = Vec::from_iter(included.map(|column| column.name.as_str()));
             settings.common.require_capturable(&id, &included, &record_key, context)?;
@@ -132,15 +135,22 @@ impl Table {
             (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
         let key_fields = builder.project(&indexes(&record_key), false)?;
         let value = builder.project(&included, true)?;
+        let written = (0..columns.len())
+            .filter(|index| included.contains(index) || record_key.contains(&columns[*index].name));
 
         Ok(Self {
             envelope: envelope_schema(builder.schema_name("Envelope"), &value.schema, &SOURCE),
+            lossy: written.filter_map(|index| builder.lossy(index)).collect(),
+            changed: ChangedValues::new(
+                &id,
+                !key_fields.fields.is_empty(),
+                &settings.common,
+                context,
+            ),
             key: Some(key_fields).filter(|key| !key.fields.is_empty()),
             value,
             unique_columns: indexes(&key),
-            failures: ConversionFailures::new(settings.config.conversion_failures, context),
-            is_owned: settings.config.properties.contains_key(OWNER),
-            context: context.clone(),
+            is_owned: settings.common.is_owned,
             topic: topic.into(),
             columns,
             id,
@@ -193,30 +203,34 @@ impl Table {
         fields.map(|field| (field.column, field.placeholder.is_some()))
     }
 
-    /// The record key for a row; null for a table without a key.
-    pub fn key(&self, row: &[Cell<'_>]) -> Result<SchemaAndValue> {
-        self.key
-            .as_ref()
-            .map_or(Ok(SchemaAndValue::NULL), |key| self.project(key, row).map(Into::into))
+    /// Like [`Self::convert`], but returns `None` for a row that stops only this table.
+    pub fn convert_or_skip(&self, row: &[Cell<'_>]) -> Result<Option<KeyedRow>> {
+        self.changed.or_skip(self.convert(row))
     }
 
-    pub fn value(&self, row: &[Cell<'_>]) -> Result<Value> {
-        self.project(&self.value, row).map(Value::Struct)
+    /// A row's key and value. The key is null for a table without one. Fails if an event would
+    /// change one of the row's values, unless a setting accepts that.
+    pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
+        for LossyColumn { index, loss, is_accepted } in &self.lossy {
+            if row[*index].text().is_some_and(|text| loss.affects(text)) {
+                let name = &self.columns[*index].name;
+                if !is_accepted {
+                    return Err(self.changed.refuse(name, loss.description()));
+                }
+                self.changed.accept(name, loss.description());
+            }
+        }
+
+        let key = self
+            .key
+            .as_ref()
+            .map_or(Ok(SchemaAndValue::NULL), |key| self.project(key, row).map(Into::into))?;
+        Ok((key, self.project(&self.value, row)?.into()))
     }
 
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {
         let mut values = Vec::with_capacity(projection.fields.len());
         for (field, declared) in projection.fields.iter().zip(projection.schema.fields()) {
-            if field.is_duration && row[field.column].text().is_some_and(has_months) {
-                self.count_approximation(&self.columns[field.column]);
-            }
-            if self.is_owned
-                && matches!(field.kind, Kind::Array { .. })
-                && row[field.column].text().is_some_and(|text| text.starts_with('['))
-            {
-                self.count_shifted_array(&self.columns[field.column]);
-            }
-
             let value = match (row[field.column], &field.placeholder) {
                 (Cell::Unchanged, Some(placeholder)) => {
                     // Do not truncate or hash the placeholder for an unchanged TOAST value, because
@@ -239,49 +253,17 @@ impl Table {
     }
 
     #[cold]
-    fn count_approximation(&self, column: &ColumnDefinition) {
-        self.context.add_to_gauge("approximated_intervals", 1);
-        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
-
-        let cause = format!(
-            "Intervals of {}.{} have months or years, which events count as 30.4375 days a month. \
-             The gauge approximated_intervals counts them. Set interval.handling.mode=string.",
-            self.id, column.name
-        );
-        self.context.report_gap(unrepresentable_values(&self.id, &column.name, cause));
-    }
-
-    #[cold]
-    fn count_shifted_array(&self, column: &ColumnDefinition) {
-        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
-
-        let cause = format!(
-            "An array of {0}.{1} does not begin at the index 1, as every array here does, so its \
-             elements have other indexes. To move them in the database too, set {1} = {1}[:].",
-            self.id, column.name
-        );
-        self.context.report_gap(unrepresentable_values(&self.id, &column.name, cause));
-    }
-
-    #[cold]
     fn unrepresentable(&self, column: &ColumnDefinition) -> Result<Value> {
-        let advice = match column.pg_type.name.as_str() {
-            "numeric" if self.is_owned && column.pg_type.array_delimiter.is_none() => {
-                " A NUMERIC field cannot hold NaN or infinity."
-            }
-            "timestamp" if self.is_owned && column.pg_type.array_delimiter.is_none() => "",
-            _ if column.pg_type.array_delimiter.is_some() => " Arrays must have one dimension.",
-            "numeric" => " NaN and infinity need decimal.handling.mode=string or double.",
-            "timestamp" => " Choose a coarser time.precision.mode.",
+        let advice = match (column.pg_type.name.as_str(), column.pg_type.array_delimiter) {
+            ("numeric", Some(_)) => " Arrays must have one dimension, and no NaN or infinity.",
+            (_, Some(_)) => " Arrays must have one dimension, and those of an enum no NULL.",
+            ("numeric", _) if self.is_owned => " A NUMERIC field cannot hold NaN or infinity.",
+            ("numeric", _) => " NaN and infinity need decimal.handling.mode=string or double.",
+            ("timestamp", _) if !self.is_owned => " Choose a coarser time.precision.mode.",
             _ => "",
         };
-        self.failures.unrepresentable(&self.id, &column.name, advice)
+        self.changed.unrepresentable(&column.name, advice)
     }
-}
-
-/// Whether the text of an interval, or of an array of them, has a part without a fixed length.
-fn has_months(text: &str) -> bool {
-    text.contains("mon") || text.contains("year")
 }
 
 struct Builder<'a> {
@@ -312,19 +294,32 @@ impl Builder<'_> {
                         .field(self.settings.common.field_name(self.id, &column.name), schema);
                     fields.push(field);
                 }
-                None => self.context.warn(format!(
-                    "The column {}.{} is left out, because its type {} has no Connect schema. See \
-                     include.unknown.datatypes.",
+                None if self.settings.omits_unknown() => self.context.warn(format!(
+                    "The column {}.{} is left out, because its type {} has no Connect schema.",
                     self.id, column.name, column.pg_type.declared_name
                 )),
+                None => {}
             }
         }
 
         let mut schema = structure.try_build().map_err(|error| error.context(self.id))?;
-        if self.settings.config.properties.contains_key(OWNER) {
+        if self.settings.common.is_owned {
             schema = column_names::with_repeated_records(schema);
         }
         Ok(Projection { schema, fields })
+    }
+
+    fn lossy(&self, index: usize) -> Option<LossyColumn> {
+        let (pg_type, modes) = (&self.columns[index].pg_type, &self.settings.modes);
+        let loss = match Kind::of(pg_type, modes) {
+            Some(kind) => Loss::possible(&kind, pg_type)?,
+            None if self.settings.omits_unknown() => return None,
+            None if Kind::of(pg_type, &Modes { includes_unknown: true, ..*modes }).is_some() => {
+                Loss::UnknownType
+            }
+            None => Loss::UnsupportedArray,
+        };
+        Some(LossyColumn { index, loss, is_accepted: self.settings.accepts(loss) })
     }
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
@@ -336,7 +331,7 @@ impl Builder<'_> {
 
         // SQL compares a source's column by the base type of its domain, such as char(n) or citext.
         let PgType { declared_name, name, array_delimiter, .. } = &mut column.pg_type;
-        let is_owned = self.settings.config.properties.contains_key(OWNER);
+        let is_owned = self.settings.common.is_owned;
         if is_owned && array_delimiter.is_none() && !name.is_empty() {
             declared_name.clone_from(name);
         }
@@ -387,8 +382,6 @@ impl Builder<'_> {
             Some(Mapper::Mask(mask)) => Some(mask.clone()),
             _ => kind.placeholder(&self.settings.config.placeholder),
         };
-        let is_duration = schema.value_schema().unwrap_or(&schema).name()
-            == Some("io.debezium.time.MicroDuration");
-        (schema, Field { column: index, kind, mapper, absent, placeholder, is_duration })
+        (schema, Field { column: index, kind, mapper, absent, placeholder })
     }
 }

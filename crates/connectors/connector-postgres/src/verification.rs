@@ -62,7 +62,7 @@ impl SourceTables for PostgresConnector {
         sender: Sender<Vec<Record>>,
     ) -> Result<()> {
         let mut settings = Settings::parse(&scan_properties(properties, tables), context)?;
-        settings.common.isolates_tables = false;
+        settings.common.require_all_rows();
         let settings = Arc::new(settings);
         let mut catalog = connect_for_scan(&settings).await?;
         begin_snapshot(&mut catalog.connection).await?;
@@ -152,11 +152,11 @@ async fn list_tables(
         let mut event = |change| events.change(&table, change, source.clone(), Value::Null);
         let [nulls, unchanged] =
             [Cell::Null, Cell::Unchanged].map(|cell| vec![cell; table.columns.len()]);
-        let nulls = (table.key(&nulls)?, table.value(&nulls)?);
+        let nulls = table.convert(&nulls)?;
         let mut captured =
             captured_table(entry.id.to_string(), nulls, &settings.common, &envelopes, &mut event);
 
-        let mut unchanged = table.value(&unchanged)?;
+        let (_, mut unchanged) = table.convert(&unchanged)?;
         fill_required(&mut unchanged);
         captured.placeholders = Some(event(Change::new(
             Operation::Read,
@@ -255,9 +255,8 @@ impl ChunkedScan<'_> {
         let source = self.events.source(Some(&table.id), &source);
 
         let event = |row: &Row| {
-            let cells = row.cells();
-            let change =
-                Change::new(Operation::Read, table.key(&cells)?, Value::Null, table.value(&cells)?);
+            let (key, after) = table.convert(&row.cells())?;
+            let change = Change::new(Operation::Read, key, Value::Null, after);
             Ok(self.events.change(table, change, source.clone(), Value::Null))
         };
         rows.iter().map(event).collect()

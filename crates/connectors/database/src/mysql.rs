@@ -9,6 +9,7 @@ use mysql_async::{
     ClientIdentity, Conn, DriverError, OptsBuilder, QueryResult, SslOpts, TextProtocol, Value,
 };
 
+use headwater_connector_api::network::resolve;
 use headwater_macros::boxed;
 
 use crate::settings::{KEEPALIVE, read_tls_file};
@@ -29,6 +30,9 @@ const MAX_STATEMENTS: usize = 64;
 const SETUP: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, net_write_timeout = \
                      3600, sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'STRICT_ALL_TABLES', \
                      'NO_AUTO_VALUE_ON_ZERO')";
+
+const TLS_REMEDIES: &str = "Name the CA's file in the URL's ssl-ca, or accept the risk with \
+    sslMode=PREFERRED. Debezium's settings are database.ssl.truststore and database.ssl.mode";
 
 pub(crate) struct Session(Conn);
 
@@ -81,10 +85,15 @@ async fn connect_to(
     settings: &ServerSettings,
     max_packet: Option<usize>,
 ) -> Result<Conn> {
+    // The driver must connect to the addresses that have decided on TLS.
+    let resolved = resolve(&address.host).await?;
+    let tls = settings.tls.for_addresses(&resolved);
+
     // Set no LOCAL INFILE handler, so that the driver rejects the server's requests for local
     // files.
     let options = OptsBuilder::default()
         .ip_or_hostname(&address.host)
+        .resolved_ips(Some(resolved))
         .tcp_port(address.port)
         // Disable `prefer_socket`, or the driver would reconnect to a Unix socket path that the
         // server names.
@@ -98,14 +107,16 @@ async fn connect_to(
         .stmt_cache_size(MAX_STATEMENTS)
         .init(vec![SETUP]);
 
-    let mut connection = match Conn::new(options.clone().ssl_opts(ssl_options(&settings.tls)?))
-        .await
-    {
+    let mut connection = match Conn::new(options.clone().ssl_opts(ssl_options(&tls)?)).await {
         Err(mysql_async::Error::Driver(DriverError::NoClientSslFlagFromServer)) => {
-            if settings.tls.mode != TlsMode::Prefer {
-                return Err(Error::fatal("the server does not offer TLS, which sslMode requires"));
+            if tls.mode != TlsMode::Prefer {
+                let error = Error::fatal("the server does not offer TLS, which sslMode requires");
+                return Err(tls.explain(error, TLS_REMEDIES));
             }
             Conn::new(options).await?
+        }
+        Err(error @ mysql_async::Error::Io(_)) => {
+            return Err(tls.explain(error.into(), TLS_REMEDIES));
         }
         other => other?,
     };

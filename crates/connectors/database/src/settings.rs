@@ -1,14 +1,17 @@
 //! Where a database is, and how to authenticate to it.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::io::{self, Read as _};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
+use headwater_connector_api::network::{PUBLIC_ADDRESS, is_public};
 use headwater_tls::MAX_STORE_BYTES;
 
-use crate::{Dialect, Error, Result};
+use crate::{Dialect, Error, ErrorKind, Result};
 
 /// An idle connection is probed after this time, so that a vanished server becomes an error.
 pub(crate) const KEEPALIVE: Duration = Duration::from_secs(30);
@@ -84,6 +87,8 @@ pub struct ServerSettings {
     pub search_path: Option<String>,
     /// PostgreSQL's startup parameter `options`.
     pub options: Option<String>,
+    /// Whether the URL asks to read MySQL's zero dates as NULL.
+    pub nulls_zero_dates: bool,
 }
 
 impl Default for ServerSettings {
@@ -99,6 +104,7 @@ impl Default for ServerSettings {
             application_name: "headwater".to_owned(),
             search_path: None,
             options: None,
+            nulls_zero_dates: false,
         }
     }
 }
@@ -173,6 +179,8 @@ impl fmt::Debug for Password {
 pub struct TlsSettings {
     /// Whether TLS is required, and how the server's certificate is verified.
     pub mode: TlsMode,
+    /// Whether the user has chosen the mode. Otherwise it applies only in private networks.
+    pub is_chosen: bool,
     /// Trusted CA certificates in PEM, JKS or PKCS12; by default the public CAs.
     pub root_certificates: Option<PathBuf>,
     /// The password of `root_certificates`, if that is a JKS or PKCS12 store.
@@ -188,6 +196,22 @@ pub struct TlsSettings {
 }
 
 impl TlsSettings {
+    /// The settings for a connection to one of these addresses.
+    pub(crate) fn for_addresses(&self, addresses: &[IpAddr]) -> Cow<'_, Self> {
+        if self.is_chosen || !addresses.iter().copied().any(is_public) {
+            return Cow::Borrowed(self);
+        }
+        Cow::Owned(Self { mode: TlsMode::VerifyFull, ..self.clone() })
+    }
+
+    /// Adds the remedies to a failure of TLS that only a public address has required.
+    pub(crate) fn explain(&self, error: Error, remedies: &str) -> Error {
+        if self.is_chosen || self.mode != TlsMode::VerifyFull || error.kind() != ErrorKind::Fatal {
+            return error;
+        }
+        Error::fatal(format!("{error}; {PUBLIC_ADDRESS}. {remedies}")).with_source(error)
+    }
+
     /// The contents of `root_certificates` as PEM.
     pub(crate) fn trusted_certificates(&self, path: &Path) -> Result<Vec<u8>> {
         const DER_SEQUENCE: u8 = 0x30;
@@ -260,4 +284,34 @@ pub(crate) fn read_tls_file(path: &Path) -> Result<Vec<u8>> {
     read_limited(path).map_err(|error| {
         Error::fatal(format!("cannot read {}: {error}", path.display())).with_source(error)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn mode(url: &str, addresses: &str) -> TlsMode {
+        let Ok(Database::Postgres(server) | Database::MySql(server)) =
+            Database::parse(url, &|path| Ok(path.to_owned()))
+        else {
+            panic!("{url} is invalid");
+        };
+        let addresses = Vec::from_iter(addresses.split(' ').map(|it| it.parse().expect(it)));
+        server.tls.for_addresses(&addresses).mode
+    }
+
+    #[test]
+    fn a_public_address_needs_a_verified_certificate_unless_a_mode_is_chosen() {
+        for (url, addresses, expected) in [
+            ("postgresql://db/shop", "127.0.0.1 172.18.0.2", TlsMode::Prefer),
+            ("postgresql://db/shop", "203.0.113.1", TlsMode::VerifyFull),
+            ("postgresql://db/shop?sslrootcert=ca.pem", "203.0.113.1", TlsMode::VerifyFull),
+            ("mysql://db/shop", "10.0.0.1 2001:db8::1", TlsMode::VerifyFull),
+            ("postgresql://db/shop?sslmode=prefer", "203.0.113.1", TlsMode::Prefer),
+            ("mysql://db/shop?useSSL=false", "203.0.113.1", TlsMode::Disable),
+            ("mysql://db/shop?trustServerCertificate=true", "203.0.113.1", TlsMode::Prefer),
+        ] {
+            assert_eq!(mode(url, addresses), expected, "{url} at {addresses}");
+        }
+    }
 }

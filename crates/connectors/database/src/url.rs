@@ -152,7 +152,7 @@ fn server(
         apply(&mut settings, &mut flags, name, decode(value, is_jdbc)?, resolve)?;
     }
 
-    settings.tls.mode = flags.mode();
+    (settings.tls.mode, settings.tls.is_chosen) = (flags.mode(), flags != TlsFlags::default());
     Ok(settings)
 }
 
@@ -180,7 +180,7 @@ fn address(text: &str, default_port: u16) -> Result<Address> {
 
 /// The TLS parameters of a JDBC URL. The legacy boolean parameters apply only if `sslmode` is not
 /// set.
-#[derive(Default)]
+#[derive(Default, PartialEq)]
 struct TlsFlags {
     mode: Option<TlsMode>,
     /// The legacy boolean URL parameter `ssl` of PostgreSQL's JDBC driver. It applies only if
@@ -256,7 +256,10 @@ fn apply(
         }
         "allowloadlocalinfile" | "allowlocalinfile" | "allowurlinlocalinfile" if !flag()? => {}
         "zerodatetimebehavior"
-            if value.to_ascii_lowercase().replace('_', "") == "converttonull" => {}
+            if value.to_ascii_lowercase().replace('_', "") == "converttonull" =>
+        {
+            settings.nulls_zero_dates = true
+        }
         _ if is_tuning(name) => {}
         _ => return Err(unsupported(name)),
     }

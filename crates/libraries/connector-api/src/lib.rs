@@ -31,6 +31,7 @@ pub mod destination;
 mod file_path;
 mod files;
 pub mod gaps;
+pub mod network;
 mod numbers;
 mod offsets;
 mod plugin;

@@ -6,7 +6,7 @@ use headwater_connect_data::{
     BigDecimal, ConnectError, Result, Schema, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
-use headwater_database::{Cell, Column, ColumnType, Dialect, Row};
+use headwater_database::{Cell, Column, ColumnType, Database, Dialect, Row};
 
 use super::settings::{NumericMapping, Settings};
 use crate::time::{self, DAY, MILLISECOND, Nanos};
@@ -70,7 +70,7 @@ fn field(column: ColumnType, settings: &Settings) -> SchemaBuilder {
     })
 }
 
-/// The values that their Connect types cannot hold, and that are changed as the Java connector does.
+/// The values that their Connect types cannot hold, and that are changed if a setting accepts that.
 #[derive(Default)]
 pub(super) struct ChangedValues {
     zero_dates: i64,
@@ -78,6 +78,25 @@ pub(super) struct ChangedValues {
 }
 
 impl ChangedValues {
+    /// Fails if a value has been changed without the setting that accepts it.
+    fn require_accepted(&self, column: &Column, settings: &Settings) -> Result<()> {
+        let nulls_zero_dates =
+            || matches!(&settings.database, Database::MySql(server) if server.nulls_zero_dates);
+        let problem = if self.zero_dates > 0 && !nulls_zero_dates() {
+            "is no valid date. Cast the column to text in a query. To accept null, or 1970-01-01 in \
+             a NOT NULL column, add zeroDateTimeBehavior=convertToNull to connection.url"
+        } else if self.truncated_times == 0 || settings.cuts_times {
+            return Ok(());
+        } else if column.column_type == ColumnType::Time {
+            "has a fraction of a millisecond. Cast the column to text in a query. To accept times \
+             that are cut, set timestamp.granularity=connect_logical"
+        } else {
+            "has a fraction of a millisecond. Set timestamp.granularity=micros_long. To accept times \
+             that are cut, set it to connect_logical"
+        };
+        Err(ConnectError::fatal(format!("a value of the column {:?} {problem}", column.name)))
+    }
+
     /// Adds the counts to the task's gauges, and starts again at zero.
     pub(super) fn report(&mut self, subject: &impl Display, context: &Context) {
         let Self { zero_dates, truncated_times } = std::mem::take(self);
@@ -119,6 +138,7 @@ pub(super) fn to_struct(
             ))
         };
         values.push(value(cell, column, &field.schema, settings, changed).ok_or_else(unfit)?);
+        changed.require_accepted(column, settings)?;
     }
     Ok(Struct::from_values(schema.clone(), values))
 }
@@ -194,11 +214,12 @@ fn date_or_timestamp(
         _ => return None,
     };
     let count = |unit: Nanos| nanos.div_euclid(unit).clamp(i64::MIN.into(), i64::MAX.into()) as i64;
+    let is_finite = !matches!(nanos, Nanos::MIN | Nanos::MAX);
     Some(match settings.timestamp_unit {
         _ if is_date => Value::Date(count(DAY).clamp(i32::MIN.into(), i32::MAX.into()) as i32),
+        Some(unit) if is_finite => Value::Int64(nanos.div_euclid(unit).try_into().ok()?),
         Some(unit) => Value::Int64(count(unit)),
         None => {
-            let is_finite = !matches!(nanos, Nanos::MIN | Nanos::MAX);
             changed.truncated_times += i64::from(is_finite && nanos % MILLISECOND != 0);
             Value::Timestamp(count(MILLISECOND))
         }

@@ -100,8 +100,11 @@ settings! {
         numeric_mapping: Option<NumericMapping> = string("numeric.mapping");
         /// An older setting. Setting it to true is equivalent to numeric.mapping=precision_only.
         maps_by_precision: bool = boolean("numeric.precision.mapping").default(false).low();
-        /// How timestamps are represented.
-        granularity: Granularity = string("timestamp.granularity").default("connect_logical").low();
+        /// How timestamps are represented. Unless this is given, the task fails at a time with a
+        /// fraction of a millisecond.
+        granularity: Named<Granularity> = string("timestamp.granularity")
+            .default("connect_logical")
+            .low();
         /// The transaction isolation level. It has no effect: at every accepted level, each poll
         /// reads one snapshot of committed rows.
         _isolation: String = string("transaction.isolation.mode")
@@ -212,6 +215,8 @@ pub(super) struct Settings {
     /// If set, timestamps are produced as plain numbers in this time unit, instead of as Kafka
     /// Connect's Timestamp type.
     pub timestamp_unit: Option<Nanos>,
+    /// Whether the user has chosen the precision of times, which are then cut to it.
+    pub cuts_times: bool,
 }
 
 impl Settings {
@@ -240,11 +245,12 @@ impl Settings {
                 None if config.maps_by_precision => NumericMapping::PrecisionOnly,
                 None => NumericMapping::None,
             },
-            timestamp_unit: match config.granularity {
+            timestamp_unit: match config.granularity.value {
                 Granularity::Logical => None,
                 Granularity::Micros => Some(MICROSECOND),
                 Granularity::Nanos => Some(1),
             },
+            cuts_times: config.granularity.is_set,
             tables: config.tables,
         };
 

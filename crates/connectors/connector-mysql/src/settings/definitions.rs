@@ -47,7 +47,8 @@ settings! {
         /// The prefix of the topic names, which have the form PREFIX.DATABASE.TABLE. It also
         /// identifies the connector's stored source offset.
         prefix: TopicPrefix = topic_part("topic.prefix").required();
-        /// Whether TLS is required, and what is verified.
+        /// Whether TLS is required, and what is verified. Unless this is given, a public address
+        /// needs a trusted certificate with its name.
         tls_mode: Named<String> = string("database.ssl.mode")
             .default(tls_modes(connector)[0])
             .one_of(tls_modes(connector));

@@ -2,7 +2,6 @@
 
 mod definitions;
 
-use headwater_change_events::definitions::FailureMode;
 use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
@@ -29,8 +28,6 @@ pub struct Settings {
     /// The database that the URL names. Connections do not select it, which would need a privilege.
     pub url_database: Option<String>,
     pub modes: Modes,
-    /// Whether these are the settings of a verification's scan, which must not leave out a row.
-    pub is_scan: bool,
     databases: Filter,
 }
 
@@ -55,7 +52,6 @@ impl Settings {
                 adjusts_years: config.adjusts_years,
                 has_integer_booleans: *config.has_integer_booleans,
             },
-            is_scan: false,
             databases: databases(&config)?,
             common: common(&config)?,
             config,
@@ -70,24 +66,19 @@ impl Settings {
         !matches!(self.config.snapshot_mode, SnapshotMode::NoData | SnapshotMode::Recovery)
     }
 
-    /// Whether the user has written the setting that causes this loss.
-    pub fn accepts(&self, loss: Loss) -> bool {
-        let config = &self.config;
-        match loss {
-            Loss::EarlyYear => config.adjusts_years,
-            Loss::Boolean => config.has_integer_booleans.is_set,
-            Loss::Real => config.conversion_failures.is_some_and(|it| it != FailureMode::Fail),
-            Loss::Unsigned => config.unsigned_mode.is_set,
-        }
-    }
-
-    /// Whether a repair can make up for skipped changes of a table with a key. It writes no
-    /// delete behind a router, and the rows of an outbox are usually deleted at once.
-    pub fn can_repair(&self, id: &TableId) -> bool {
-        self.streams()
-            && self.reads_rows()
-            && self.common.may_read_whole(&id.to_string())
-            && !routes_records(&self.config.properties)
+    /// The losses whose setting the user has written.
+    pub fn accepted_losses(&self) -> Vec<Loss> {
+        let (config, accepts_failures) = (&self.config, self.common.accepts_failures());
+        let losses = [
+            (Loss::EarlyYear, config.adjusts_years),
+            (Loss::Boolean, config.has_integer_booleans.is_set),
+            (Loss::Unsigned, config.unsigned_mode.is_set),
+            (Loss::ZeroDate, accepts_failures),
+            (Loss::ImpossibleDate, accepts_failures),
+            (Loss::Real, accepts_failures),
+            (Loss::InvalidText, accepts_failures),
+        ];
+        losses.into_iter().filter_map(|(loss, is_accepted)| is_accepted.then_some(loss)).collect()
     }
 
     pub fn captures(&self, id: &TableId) -> bool {
@@ -150,6 +141,13 @@ fn common(config: &BinlogConfig) -> Result<CommonSettings, ConfigProblem> {
         kafka_signals: config.kafka_signals.clone(),
         captured_columns: lists.captured_columns.clone(),
         isolates_tables: config.properties.contains_key(OWNER),
+        is_owned: config.properties.contains_key(OWNER),
+        conversion_failures: config.conversion_failures,
+        skips_rows: !routes_records(&config.properties)
+            && !matches!(
+                config.snapshot_mode,
+                SnapshotMode::InitialOnly | SnapshotMode::NoData | SnapshotMode::Recovery
+            ),
     })
 }
 
@@ -182,6 +180,7 @@ fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings
         password: password(&config.password),
         tls: TlsSettings {
             mode: config.tls_mode.parse().map_err(|error| config.tls_mode.invalid(error))?,
+            is_chosen: config.tls_mode.is_set,
             root_certificates: file(&config.trust_store)?,
             root_password: password(&config.trust_store_password),
             certificate: file(&config.key_store)?,

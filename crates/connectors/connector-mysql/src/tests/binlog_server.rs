@@ -543,7 +543,8 @@ async fn a_definition_that_was_stored_without_unique_indexes_gets_them() {
 
 #[tokio::test]
 #[ignore = "needs MySQL"]
-async fn zero_dates_of_the_snapshot_and_the_stream_are_counted_and_are_gaps() {
+async fn accepted_zero_dates_of_the_snapshot_and_the_stream_are_counted_and_are_gaps() {
+    let accepted = [("event.converting.failure.handling.mode", "warn")];
     let mut database = Database::create("zeros").await;
     let values = "'0000-00-00', '2024-00-01 10:00:00', '0000-00-00 00:00:00', NULL, '1970-01-01'";
     database
@@ -552,11 +553,11 @@ async fn zero_dates_of_the_snapshot_and_the_stream_are_counted_and_are_gaps() {
              NULL, ADD absent date, ADD epoch date NOT NULL; INSERT INTO t VALUES (1, {values})"
         ))
         .await;
-    let snapshot = database.read(&[], 1).await.expect("a snapshot");
+    let snapshot = database.read(&accepted, 1).await.expect("a snapshot");
     assert_eq!(database.context.report().gauges["zero_dates"], 3);
 
     database.run(&format!("INSERT INTO t VALUES (2, {values})")).await;
-    let streamed = database.read(&[], 1).await.expect("an event");
+    let streamed = database.read(&accepted, 1).await.expect("an event");
     assert_eq!(streamed[0].replace("id=2", "id=1"), snapshot[0]);
     assert_eq!(database.context.report().gauges["zero_dates"], 6);
 

@@ -1,5 +1,6 @@
 //! Tests against a server that no event changes or discloses a value unnoticed.
 
+use headwater_change_events::changed_values::ACCEPT_FAILURES;
 use headwater_change_events::partition;
 use headwater_connector_api::SourceOffsets;
 use headwater_connector_api::suite::SourceFixture as _;
@@ -14,11 +15,21 @@ fn warnings(database: &Database) -> String {
 
 /// Each column type with a value that events keep, one that they would change, the setting that
 /// accepts this, and what the value then becomes.
-const LOSSES: [(&str, &str, &str, &str, &str); 4] = [
+const LOSSES: [(&str, &str, &str, &str, &str); 8] = [
     ("bigint unsigned", "9223372036854775807", "~0", "bigint.unsigned.handling.mode=long", ",v=-1"),
     ("boolean", "1", "9", "headwater.boolean.as.tinyint=false", ",v=true"),
-    ("real", "0.1", "0.1234567891", "event.converting.failure.handling.mode=warn", ",v=0.12345679"),
-    ("text CHARSET cp850", "'a'", "'é'", "event.converting.failure.handling.mode=warn", ""),
+    ("real", "0.1", "0.1234567891", ACCEPT_FAILURES, ",v=0.12345679"),
+    ("text CHARSET cp850", "'a'", "'é'", ACCEPT_FAILURES, ""),
+    ("date", "'2024-02-29'", "'0000-00-00'", ACCEPT_FAILURES, ""),
+    ("timestamp NULL", "'2024-12-31'", "0", ACCEPT_FAILURES, ""),
+    ("date", "'2024-12-31'", "'1970-02-30'", ACCEPT_FAILURES, ",v=60"),
+    (
+        "text CHARSET utf8mb4",
+        "x'EFBFBD'",
+        "x'EDA080'",
+        ACCEPT_FAILURES,
+        ",v=\u{fffd}\u{fffd}\u{fffd}",
+    ),
 ];
 
 #[tokio::test]
@@ -34,6 +45,7 @@ async fn a_value_that_would_change_stops_only_its_table_unless_a_setting_accepts
         assert_eq!(warnings(&database), "");
 
         let before = database.offsets.clone();
+        database.run("SET sql_mode = 'ALLOW_INVALID_DATES'").await;
         database
             .run(&format!("INSERT INTO u VALUES (2, {changed}); INSERT INTO t VALUES (3)"))
             .await;

@@ -35,6 +35,15 @@ impl Charset {
         Encoding::for_label(label.as_bytes()).map_or(Self::Unsupported, Self::Encoding)
     }
 
+    /// Returns `None` if a byte is not part of a character.
+    pub fn decode_exactly(self, bytes: &[u8]) -> Option<Cow<'_, str>> {
+        match self {
+            Self::Encoding(it) => it.decode_without_bom_handling_and_without_replacement(bytes),
+            Self::Utf32 | Self::Unsupported => self.decode(bytes),
+        }
+    }
+
+    /// Replaces the invalid bytes of an encoding with U+FFFD.
     pub fn decode(self, bytes: &[u8]) -> Option<Cow<'_, str>> {
         match self {
             Self::Encoding(encoding) => Some(encoding.decode_without_bom_handling(bytes).0),

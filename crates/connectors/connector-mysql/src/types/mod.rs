@@ -19,7 +19,7 @@ use headwater_change_events::values::{
 use headwater_connect_data::{BigDecimal, Schema, SchemaBuilder, SchemaType, Struct, Value};
 
 pub use charset::Charset;
-pub use losses::{ACCEPT_FAILURES, Loss};
+pub use losses::Loss;
 
 use crate::schema::{Column, Family};
 
@@ -71,6 +71,13 @@ pub struct DateTime {
 impl DateTime {
     pub fn is_zero(self) -> bool {
         self.month == 0 || self.day == 0
+    }
+
+    /// Whether the month lacks the day, as `ALLOW_INVALID_DATES` permits.
+    fn is_impossible(self) -> bool {
+        let (year, month) = (i64::from(self.year), i64::from(self.month));
+        let next_month = || days_from_civil(year + month / 12, month % 12 + 1, 1);
+        self.day > 28 && self.instant(false).days >= next_month()
     }
 
     /// Converts the date and time to an instant. With `adjusts_year` (`enable.time.adjuster`),
@@ -329,7 +336,9 @@ impl Kind {
         let text = |text: Cow<'_, str>| Value::from(&*text);
 
         Some(match self {
-            Self::Text(charset) | Self::Enum { charset, .. } => text(charset.decode(bytes)?),
+            Self::Text(charset) | Self::Enum { charset, .. } => {
+                text(charset.decode_exactly(bytes)?)
+            }
             Self::Json | Self::Uuid | Self::Address { .. } => text(String::from_utf8_lossy(bytes)),
             Self::Binary { mode, .. } => mode.value(bytes.to_vec()),
             Self::Bits { length: 1 } => Value::Boolean(bytes != [0]),

@@ -40,7 +40,7 @@ settings! {
         /// name under which the connector's source offset is stored.
         prefix: TopicPrefix = topic_part("topic.prefix").required();
         /// Whether the connection to PostgreSQL requires TLS, and how the server's certificate is
-        /// verified.
+        /// verified. Unless this is given, a public address has verify-full.
         tls_mode: Named<String> = string("database.sslmode")
             .default("prefer")
             .one_of(&["prefer", "disable", "allow", "require", "verify-ca", "verify-full"]);
@@ -136,28 +136,31 @@ settings! {
         /// How change events represent the values of bytea columns.
         binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
         /// How PostgreSQL interval values are represented: as a number of microseconds, or as an
-        /// ISO 8601 duration.
-        interval_mode: IntervalMode = string("interval.handling.mode").default("numeric").low();
+        /// ISO 8601 duration. Unless this is given, an interval with months stops its table.
+        interval_mode: Named<IntervalMode> = string("interval.handling.mode")
+            .default("numeric")
+            .low();
         /// How change events represent the values of hstore columns.
         hstore_mode: HstoreMode = string("hstore.handling.mode").default("json").low();
         /// The number of decimal places in columns of PostgreSQL's money type.
         money_digits: i32 = short("money.fraction.digits").default(2).low().between(0, 10);
         /// Whether to include columns whose data type the connector does not support. Their values
-        /// are the bytes of PostgreSQL's text representation.
-        includes_unknown: bool = boolean("include.unknown.datatypes").default(false);
+        /// are the bytes of PostgreSQL's text representation. Unless this is given, such a value
+        /// stops its table.
+        includes_unknown: Named<bool> = boolean("include.unknown.datatypes").default(false);
         /// The marker that a change event carries in place of an unchanged TOAST value, which
         /// PostgreSQL does not send. To give it as bytes, write hex: followed by hexadecimal
         /// digits.
-        placeholder: UnavailableValue = string("unavailable.value.placeholder")
+        placeholder: Named<UnavailableValue> = string("unavailable.value.placeholder")
             .default("__debezium_unavailable_value")
             .low();
-        /// Whether an unchanged TOAST value is read from the table, so that no event has the
-        /// marker. An update of a row that has been deleted since then has no event.
-        reselects_unchanged: bool = boolean("headwater.reselect.unchanged.values").default(false);
-        /// Whether a column value that cannot be converted to its schema type is replaced with null
-        /// or fails the task.
-        conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
-            .default("warn")
+        /// Whether an unchanged TOAST value is read from the table. By default it is, unless
+        /// unavailable.value.placeholder is given. If the row has been deleted since then, its
+        /// update has the marker by default, and no event with true.
+        reselects_unchanged: Option<bool> = boolean("headwater.reselect.unchanged.values").low();
+        /// What happens if a column value cannot be converted to its schema's type: it becomes
+        /// null, or the task fails. If this is not given, the value stops its table.
+        conversion_failures: Option<FailureMode> = string("event.converting.failure.handling.mode")
             .low();
         mappers: Mappers = Mappers::declaration();
         kafka_signals: KafkaSignalConfig = KafkaSignalConfig::declaration();

@@ -6,6 +6,7 @@ use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::provisioning::OWNER;
+use headwater_connector_api::routing::routes_records;
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
@@ -15,7 +16,7 @@ use definitions::{
 pub use definitions::{LockingMode, PublicationMode, ReplicaIdentity, SnapshotMode, config_def};
 
 use crate::catalog::TableId;
-use crate::types::Modes;
+use crate::types::{Loss, Modes};
 use crate::wire::Connection;
 
 /// The declared settings, and the values that are derived from them.
@@ -75,6 +76,26 @@ impl Settings {
             || self.common.snapshot_tables.matches(&table.to_string())
     }
 
+    /// Whether the user has written the setting that accepts this loss.
+    pub fn accepts(&self, loss: Loss) -> bool {
+        match loss {
+            Loss::Months => self.config.interval_mode.is_set,
+            _ => self.common.accepts_failures(),
+        }
+    }
+
+    /// Whether the user has asked to leave out the columns for whose types events have no field.
+    /// CREATE SOURCE names these columns, and its tables lack them.
+    pub fn omits_unknown(&self) -> bool {
+        let setting = &self.config.includes_unknown;
+        self.common.is_owned || (setting.is_set && !setting.value)
+    }
+
+    /// Whether every unchanged TOAST value is read from its table.
+    pub fn reselects_unchanged(&self) -> bool {
+        self.config.reselects_unchanged.unwrap_or(!self.config.placeholder.is_set)
+    }
+
     pub fn advances_slot(&self) -> bool {
         self.config.flushes_lsn && self.config.flush_mode != FlushMode::Manual
     }
@@ -118,6 +139,7 @@ fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings
         database: config.database.clone(),
         tls: TlsSettings {
             mode: config.tls_mode.parse().map_err(|error| config.tls_mode.invalid(error))?,
+            is_chosen: config.tls_mode.is_set,
             root_certificates: file(&config.ca_file)?,
             root_password: None,
             certificate: file(&config.certificate_file)?,
@@ -134,10 +156,10 @@ fn modes(config: &PostgresConfig) -> Modes {
         decimal: config.decimal_mode,
         time: config.time_mode,
         binary: config.binary_mode,
-        interval_as_string: config.interval_mode == IntervalMode::String,
+        interval_as_string: config.interval_mode.value == IntervalMode::String,
         hstore_as_map: config.hstore_mode == HstoreMode::Map,
         money_digits: config.money_digits,
-        includes_unknown: config.includes_unknown,
+        includes_unknown: config.includes_unknown.value,
         unknown_as_text: config.properties.contains_key(OWNER),
     }
 }
@@ -158,5 +180,9 @@ fn common(config: &PostgresConfig) -> Result<CommonSettings, ConfigProblem> {
         kafka_signals: config.kafka_signals.clone(),
         captured_columns: lists.captured_columns.clone(),
         isolates_tables: config.properties.contains_key(OWNER),
+        is_owned: config.properties.contains_key(OWNER),
+        conversion_failures: config.conversion_failures,
+        skips_rows: !routes_records(&config.properties)
+            && !matches!(config.snapshot_mode, SnapshotMode::InitialOnly | SnapshotMode::NoData),
     })
 }

@@ -14,7 +14,6 @@ use super::rows::{changes_key, complete_from_old, reread_unchanged};
 use crate::catalog::{Relatives, TableDefinition, TableId, showing_wait};
 use crate::events::transaction_block;
 use crate::incremental::Incremental;
-use crate::inspection::TOAST_WARNING;
 use crate::listed_columns::uncertain_column;
 use crate::migrations::{StreamedColumns, StreamedPartition};
 use crate::offset::{Position, Step, Transaction};
@@ -102,7 +101,6 @@ pub struct Changes {
     source: Source,
     recent_xids: VecDeque<u32>,
     has_metadata: bool,
-    has_warned_of_toast: bool,
 }
 
 impl Changes {
@@ -122,7 +120,6 @@ impl Changes {
             stopped: BTreeMap::new(),
             step: Step::default(),
             recent_xids: VecDeque::new(),
-            has_warned_of_toast: false,
             has_metadata: settings.common.events.has_transaction_metadata,
         }
     }
@@ -462,7 +459,7 @@ impl Changes {
         let mut new: Option<Vec<Cell<'_>>> = new;
         if let Some(new) = new.as_mut().filter(|new| new.contains(&Cell::Unchanged)) {
             complete_from_old(new, old.as_deref());
-            let values = match superseded.filter(|_| !session.settings.config.reselects_unchanged) {
+            let values = match superseded.filter(|_| !session.settings.reselects_unchanged()) {
                 None => {
                     reread_unchanged(table, old.as_deref(), new, self.source.xid, session).await?
                 }
@@ -480,11 +477,6 @@ impl Changes {
 
             for (index, value) in &missing {
                 new[*index] = value.as_deref().map_or(Cell::Null, Cell::Text);
-            }
-
-            if !self.has_warned_of_toast && table.unchanged_columns(new).next().is_some() {
-                self.has_warned_of_toast = true;
-                session.context.warn(format!("{TOAST_WARNING}: {}.", table.id));
             }
         }
 
@@ -504,11 +496,13 @@ impl Changes {
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<()> {
-        let table = &captured.table;
-        let convert =
-            |row: &[Cell<'_>]| Ok::<_, ConnectError>((table.key(row)?, table.value(row)?));
-        let old = rows.0.map(convert).transpose()?;
-        let new = rows.1.map(convert).transpose()?;
+        let convert = |row| captured.table.convert_or_skip(row);
+        let (old, new) = (rows.0.map(convert).transpose()?, rows.1.map(convert).transpose()?);
+        if matches!(old, Some(None)) || matches!(new, Some(None)) {
+            return Ok(());
+        }
+
+        let (old, new) = (old.flatten(), new.flatten());
         let operation =
             [Operation::Create, Operation::Update, Operation::Delete][operation as usize];
         for change in session.events.envelopes.changes_of_row(operation, old, new) {

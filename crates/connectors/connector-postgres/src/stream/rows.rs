@@ -20,13 +20,12 @@ pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {
     }
 }
 
-/// Queries the table for unchanged TOAST values, which PostgreSQL omits from an update, if the
-/// event cannot just mark them as unavailable. That is the case after a key change, since consumers
-/// have no earlier value under the new key, and for types that have no such marker. If the row has
-/// changed again meanwhile, the events for those changes follow.
+/// Queries the table for the unchanged TOAST values that PostgreSQL omits from an update. If the row
+/// has changed again meanwhile, the events for those changes follow. Returns `None` if the row must
+/// have no event, because its delete or the repair of a gap follows.
 ///
-/// With `headwater.reselect.unchanged.values` it reads all such values. It then returns `None` if the
-/// row must have no event, because its delete or the repair of a gap follows.
+/// A user who has chosen the marker still gets the values after a key change, since consumers have
+/// no earlier value under the new key, and those of types that have no marker.
 pub async fn reread_unchanged(
     table: &Table,
     old: Option<&[Cell<'_>]>,
@@ -34,7 +33,7 @@ pub async fn reread_unchanged(
     xid: Option<i64>,
     session: &mut Session,
 ) -> Result<Option<ColumnValues>> {
-    let reads_all = session.settings.config.reselects_unchanged;
+    let reads_all = session.settings.reselects_unchanged();
     let is_key_change = changes_key(table, old, new);
     let wanted = table
         .unchanged_columns(new)
@@ -75,7 +74,13 @@ pub async fn reread_unchanged(
         }
         Vec::new()
     });
-    let Some(row) = rows.first() else { return Ok((!reads_all).then(Vec::new)) };
+    let Some(row) = rows.first() else {
+        // The marker is true of a row that is gone, and an archive needs the row's last update.
+        let has_marker = session.settings.config.reselects_unchanged.is_none()
+            && !is_key_change
+            && table.unchanged_columns(new).all(|(_, has_placeholder)| has_placeholder);
+        return Ok((has_marker || !reads_all).then(Vec::new));
+    };
 
     let value = |(place, index)| (index, row.optional(place).map(str::to_owned));
     Ok(Some(wanted.into_iter().enumerate().map(value).collect()))

@@ -4,6 +4,7 @@
 mod defaults;
 mod geometry;
 mod literals;
+mod losses;
 mod metadata;
 mod numeric;
 mod temporal;
@@ -17,6 +18,7 @@ use headwater_connect_data::{Schema, SchemaBuilder, SchemaType, Value};
 
 pub use defaults::default_value;
 use geometry::Shape;
+pub use losses::Loss;
 pub use metadata::length_and_scale;
 use numeric::Numeric;
 use temporal::Temporal;

@@ -173,8 +173,8 @@ fn utc_time_us(text: &str) -> Option<i64> {
 }
 
 /// Parses an interval such as `1 year 2 mons -3 days +04:05:06.78`, in which every part is
-/// optional.
-fn interval_value(text: &str, as_string: bool) -> Option<Value> {
+/// optional, into its years, months and days, and its microseconds.
+fn parse_interval(text: &str) -> Option<([i32; 3], i64)> {
     let ([mut years, mut months, mut days], mut us) = ([0i32; 3], 0);
     let mut words = text.split(' ');
     while let Some(word) = words.next() {
@@ -190,14 +190,29 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
             _ => return None,
         } = word.parse().ok()?;
     }
+    Some(([years, months, days], us))
+}
 
+/// A month has Debezium's length of 365.25 / 12 days. Its floating-point formula is not used, because
+/// that loses a microsecond of values such as 1.000001 seconds.
+fn duration_us([years, months, days]: [i32; 3], us: i64) -> i128 {
+    const MONTH_SECONDS: i128 = 2_629_800;
+    let months = i128::from(years) * 12 + i128::from(months);
+    let seconds = months * MONTH_SECONDS + i128::from(days) * 86_400;
+    seconds * i128::from(SECOND_US) + i128::from(us)
+}
+
+/// Whether an interval has no months, and 64 bits hold its microseconds.
+pub fn has_exact_duration(text: &str) -> bool {
+    parse_interval(text).is_none_or(|(parts, us)| {
+        parts[..2] == [0, 0] && i64::try_from(duration_us(parts, us)).is_ok()
+    })
+}
+
+fn interval_value(text: &str, as_string: bool) -> Option<Value> {
+    let (parts @ [years, months, days], us) = parse_interval(text)?;
     if !as_string {
-        // A month has Debezium's length of 365.25 / 12 days. Its floating-point formula is not used,
-        // because that loses a microsecond of values such as 1.000001 seconds.
-        const MONTH_SECONDS: i128 = 2_629_800;
-        let months = i128::from(years) * 12 + i128::from(months);
-        let seconds = months * MONTH_SECONDS + i128::from(days) * 86_400;
-        let us = seconds * i128::from(SECOND_US) + i128::from(us);
+        let us = duration_us(parts, us);
         return Some(Value::Int64(us.clamp(i64::MIN.into(), i64::MAX.into()) as i64));
     }
 

@@ -74,17 +74,10 @@ async fn later_constraints_do_not_change_earlier_events() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn unreliable_keys_and_values_are_reported() {
-    let schema = format!(
-        "{ITEMS} CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, bits varbit(8), code char(8));
-        ALTER TABLE t REPLICA IDENTITY FULL"
-    );
-    let mut database = Database::create("unreliable", &schema, &[]).await;
-    let mut task = database.start().await;
-    database
-        .sql("INSERT INTO items VALUES (1, 0, repeat('x', 3000)); UPDATE items SET n = 1")
-        .await;
-    task.catch_up(&mut database).await;
-    for words in ["deferrable", "public.t.bits", "public.t.code", "placeholder"] {
+    let schema = "CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, code char(8));
+        ALTER TABLE t REPLICA IDENTITY FULL";
+    let task = Database::create("unreliable", schema, &[]).await.start().await;
+    for words in ["deferrable", "public.t.code"] {
         assert!(task.warnings().contains(words), "{words}: {}", task.warnings());
     }
 }
@@ -101,13 +94,12 @@ async fn an_offset_of_another_cluster_is_refused() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
-async fn a_masked_key_is_a_warning_and_an_interval_with_months_is_unrepresentable() {
-    let schema = "CREATE TABLE t (mail text PRIMARY KEY, term interval); INSERT INTO t VALUES ('a', '1 mon'), ('b', '1 day')";
+async fn a_masked_key_is_a_warning() {
+    let schema = "CREATE TABLE t (mail text PRIMARY KEY); INSERT INTO t VALUES ('a')";
     let mask = [("column.mask.with.3.chars", "public.t.mail")];
     let mut database = Database::create("masked_key", schema, &mask).await;
     let mut task = database.start().await;
-    task.read(&mut database, 2).await;
+    task.read(&mut database, 1).await;
 
     assert!(task.warnings().contains("public.t.mail is in the key"), "{}", task.warnings());
-    assert_eq!(task.context.report().gauges.get("unrepresentable_values"), Some(&1));
 }

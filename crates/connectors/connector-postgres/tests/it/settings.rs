@@ -22,6 +22,10 @@ fn problems(settings: &[(&str, &str)]) -> Vec<String> {
         .collect()
 }
 
+/// The settings for which Debezium's default would change data or block the application's updates.
+const OWN_DEFAULTS: [&str; 2] =
+    ["event.converting.failure.handling.mode", "publication.autocreate.mode"];
+
 #[test]
 fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
     let def = PostgresConnector.config_def();
@@ -33,8 +37,7 @@ fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
         // extension.
         let Some(default) = default.filter(|_| name != "plugin.name") else { continue };
         assert_eq!(problems(&[(name, default)]), [""; 0], "{line}");
-        // Debezium's publication of all tables blocks updates of later tables without a key.
-        if setting.support != Support::Ignored && name != "publication.autocreate.mode" {
+        if setting.support != Support::Ignored && !OWN_DEFAULTS.contains(&name) {
             assert_eq!(setting.default.as_deref(), Some(default), "{name}");
         }
     }

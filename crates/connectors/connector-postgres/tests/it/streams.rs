@@ -68,11 +68,12 @@ async fn a_toast_value_is_read_again_where_a_placeholder_would_lose_it() {
         "{ITEMS} ALTER TABLE items ADD numbers float8[], ALTER numbers SET STORAGE EXTERNAL;
          INSERT INTO items VALUES (1, 0, repeat('x', 3000), array_fill(0.5, ARRAY[400]))"
     );
-    let mut database = Database::create("toast", &schema, &[("snapshot.mode", "no_data")]).await;
+    let settings = [("snapshot.mode", "no_data"), ("unavailable.value.placeholder", "unchanged")];
+    let mut database = Database::create("toast", &schema, &settings).await;
     let mut task = database.start().await;
     database.sql("UPDATE items SET n = 1").await;
     let update = task.catch_up(&mut database).await.remove(0);
-    assert_eq!(field(&update, "after.body").as_str(), Some("__debezium_unavailable_value"));
+    assert_eq!(field(&update, "after.body").as_str(), Some("unchanged"));
     assert_eq!(field(&update, "after.numbers"), &Value::Array(vec![Value::Float64(0.5); 400]));
     database.sql("UPDATE items SET id = 2").await;
     let create = task.catch_up(&mut database).await.remove(2);
@@ -104,7 +105,10 @@ async fn what_events_cannot_show_is_reported() {
     let mut database = Database::create(
         "reported",
         "CREATE TABLE t (id int PRIMARY KEY, amount numeric, q tsquery)",
-        &[],
+        &[
+            ("event.converting.failure.handling.mode", "warn"),
+            ("include.unknown.datatypes", "false"),
+        ],
     )
     .await;
     let mut task = database.start().await;

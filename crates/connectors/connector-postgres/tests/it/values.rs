@@ -1,6 +1,8 @@
 //! Tests the values that change without a row event, or that an event can only approximate.
 
-use crate::database::{Database, field};
+use headwater_connector_api::SourceOffsets;
+
+use crate::database::{Database, ITEMS, field, id};
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
@@ -33,25 +35,122 @@ async fn an_added_or_dropped_attribute_of_a_composite_type_is_a_gap() {
     assert_eq!(task.gaps(), ["altered public.added", "altered public.dropped"]);
 }
 
+const WARN: &str = "event.converting.failure.handling.mode=warn";
+
+/// Each column type with a value that events keep, one that they would change, the setting that
+/// accepts this, and what the value then becomes.
+const LOSSES: [(&str, &str, &str, &str, &str); 9] = [
+    ("interval", "'45 days'", "'1 month'", "interval.handling.mode=numeric", ",v=2629800000000"),
+    (
+        "interval",
+        "'1 day'",
+        "'200000000 days'",
+        "interval.handling.mode=numeric",
+        ",v=9223372036854775807",
+    ),
+    ("numeric(9, 2)", "1", "'NaN'", WARN, ""),
+    ("numeric", "1", "'-Infinity'", WARN, ""),
+    ("timestamp", "'0001-01-01'", "'294276-12-31'", WARN, ""),
+    ("int[]", "'{1}'", "'{{1},{2}}'", WARN, ""),
+    ("int[]", "'{1}'", "'[0:0]={7}'", WARN, ",v=[7]"),
+    ("pair", "NULL", "'(1,2)'", "include.unknown.datatypes=false", ""),
+    ("xml[]", "NULL", "'{<a/>}'", WARN, ""),
+];
+
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
-async fn intervals_with_months_are_counted_unless_they_are_strings() {
-    const SCHEMA: &str = "CREATE TABLE spans (id int PRIMARY KEY, one interval);
-        INSERT INTO spans VALUES (1, '1 month'), (2, '45 days')";
+async fn a_value_that_would_change_stops_only_its_table_unless_a_setting_accepts_it() {
+    let schema = "CREATE TYPE pair AS (x int, y int); CREATE TABLE other (id serial PRIMARY KEY);";
+    let tables = LOSSES.iter().enumerate().map(|(index, (column_type, kept, ..))| {
+        format!(
+            "CREATE TABLE t{index} (id int PRIMARY KEY, v {column_type});
+             INSERT INTO t{index} VALUES (1, {kept});"
+        )
+    });
+    let schema = format!("{schema} {}", String::from_iter(tables));
+    let mut database = Database::create("changed_values", &schema, &[]).await;
+    let defaults = database.properties.clone();
 
-    for (name, mode, month, count) in [
-        ("numeric_spans", "numeric", "2629800000000", Some(&2)),
-        ("string_spans", "string", "P0Y1M0DT0H0M0S", None),
-    ] {
-        let mut database =
-            Database::create(name, SCHEMA, &[("interval.handling.mode", mode)]).await;
+    let mut task = database.start().await;
+    assert_eq!(task.catch_up(&mut database).await.len(), LOSSES.len());
+    assert_eq!((task.gaps(), task.warnings().contains("public.t")), (Vec::new(), false));
+    drop(task);
+
+    for (index, (.., changed, acceptance, accepted)) in LOSSES.into_iter().enumerate() {
+        database.properties.clone_from(&defaults);
         let mut task = database.start().await;
-        let snapshot = task.read(&mut database, 2).await;
-        assert_eq!(field(&snapshot[0], "after.one").to_string(), month);
+        database.sql(&format!("INSERT INTO t{index} VALUES (2, {changed})")).await;
+        let end = database.text("pg_current_wal_lsn()").await;
+        database.sql("INSERT INTO other DEFAULT VALUES").await;
 
-        database.sql("INSERT INTO spans VALUES (3, '-2 years')").await;
-        task.catch_up(&mut database).await;
-        assert_eq!(task.context.report().gauges.get("approximated_intervals"), count, "{mode}");
-        assert_eq!(task.warnings().contains("interval.handling.mode=string"), count.is_some());
+        let records = task.catch_up(&mut database).await;
+        assert_eq!(Vec::from_iter(records.iter().map(|it| &*it.topic)), ["p.public.other"]);
+        assert_eq!(task.gaps(), [format!("stopped-table public.t{index}")]);
+        assert!(task.context.open_gaps()[0].gap.cause.contains(acceptance), "{changed}");
+        while database.slot(&format!("confirmed_flush_lsn >= '{end}'")).await != "true" {
+            task.poll(&mut database).await;
+        }
+        drop(task);
+
+        let (name, value) = acceptance.split_once('=').expect("a setting");
+        database.set(name, value);
+        let mut task = database.start().await;
+        database.sql(&format!("INSERT INTO t{index} VALUES (3, {changed})")).await;
+        let row = field(&task.catch_up(&mut database).await[0], "after").to_string();
+        assert_eq!(row, format!("Struct{{id=3{accepted}}}"));
     }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_snapshot_skips_such_a_row_only_if_a_repair_can_read_it_again() {
+    const OUTBOX: &str = "io.debezium.transforms.outbox.EventRouter";
+    const SCHEMA: &str = "CREATE TABLE t (id int PRIMARY KEY, v varbit, day date);
+        INSERT INTO t VALUES (1, '01'), (3, '0'); INSERT INTO t VALUES (2, '10', '0001-01-01'), (4, '0', NULL)";
+    let mut database = Database::create("skipped_rows", SCHEMA, &[]).await;
+    let defaults = database.properties.clone();
+
+    let mut task = database.start().await;
+    let records = task.catch_up(&mut database).await;
+    assert_eq!(Vec::from_iter(records.iter().map(id)), [Some(2)]);
+    assert_eq!(field(&records[0], "after.day").as_i64(), Some(-719_162));
+    assert_eq!(field(&records[0], "source.snapshot").as_str(), Some("last"));
+    assert_eq!(task.gaps(), ["stopped-table public.t"]);
+    drop(task);
+
+    for (settings, statement) in [
+        (&[("transforms", "a"), ("transforms.a.type", OUTBOX)][..], ""),
+        (&[("snapshot.mode", "initial_only")], ""),
+        (&[], "ALTER TABLE t REPLICA IDENTITY FULL, DROP CONSTRAINT t_pkey"),
+    ] {
+        (database.properties, database.offsets) = (defaults.clone(), SourceOffsets::new());
+        settings.iter().for_each(|(name, value)| database.set(name, value));
+        database.sql(statement).await;
+
+        let mut task = database.start().await;
+        let error = task.error(&mut database).await;
+        assert!(!error.is_retriable() && error.message().contains("zero bit"), "{error}");
+        assert_eq!(task.gaps(), [""; 0]);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn an_unchanged_toast_value_is_read_from_its_table() {
+    let schema = format!("{ITEMS} INSERT INTO items VALUES (1, 0, repeat('x', 3000))");
+    let mut database = Database::create("reselected", &schema, &[]).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+
+    database.sql("UPDATE items SET n = 1").await;
+    let update = task.catch_up(&mut database).await.remove(0);
+    assert_eq!(field(&update, "after.body").as_str(), Some("x".repeat(3000).as_str()));
+
+    // The last update of a deleted row keeps its event.
+    database.sql("UPDATE items SET n = 2; DELETE FROM items").await;
+    let records = task.catch_up(&mut database).await;
+    let last = field(&records[0], "after").to_string();
+    assert_eq!(last, "Struct{id=1,n=2,body=__debezium_unavailable_value}");
+    assert_eq!(field(&records[1], "op").as_str(), Some("d"));
+    assert_eq!((task.gaps(), task.warnings().contains("items")), (Vec::new(), false));
 }

@@ -25,7 +25,10 @@ const RELEASES: &[&str] = &["ec0ba18"];
 /// The settings whose default has changed on purpose, each with its present default as a row has
 /// it. `docs/reference/changes.md` has their upgrade steps.
 const CHANGED_DEFAULTS: &[(&str, &str)] = &[
+    ("capture.mode.full.update.type", "null"),
+    ("event.converting.failure.handling.mode", "null"),
     ("gaps.auto.repair", "null"),
+    ("headwater.reselect.unchanged.values", "null"),
     ("iceberg.tables.replace-null-with-default", "null"),
     ("ignore.default.for.nullables", "null"),
     ("publication.autocreate.mode", "null"),
@@ -35,8 +38,7 @@ const CHANGED_DEFAULTS: &[(&str, &str)] = &[
 ];
 
 /// The same for the settings whose default has changed only for MySQL and MariaDB.
-const CHANGED_BINLOG_DEFAULTS: &[(&str, &str)] =
-    &[("enable.time.adjuster", "\"false\""), ("event.converting.failure.handling.mode", "null")];
+const CHANGED_BINLOG_DEFAULTS: &[(&str, &str)] = &[("enable.time.adjuster", "\"false\"")];
 
 /// Sample setting values. The test describes a setting's custom validator by listing which of these
 /// values it accepts.

@@ -16,6 +16,9 @@ use crate::{Address, Dialect, Error, Result, ServerSettings};
 
 pub(crate) use session::{Rows, Session};
 
+const TLS_REMEDIES: &str = "Name the CA's file in sslrootcert, or accept the risk with \
+    sslmode=prefer. These are parameters of a URL, and Debezium's settings begin with \"database.\"";
+
 /// A TCP connection, with or without TLS.
 pub trait Transport: AsyncRead + AsyncWrite + Unpin + Send + Sync {}
 
@@ -49,7 +52,9 @@ async fn stream_to(address: &Address, settings: &ServerSettings) -> Result<Strea
     SockRef::from(&socket).set_tcp_keepalive(
         &TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE / 3),
     )?;
-    tls::negotiate(socket, &address.host, &settings.tls).await
+    let tls = settings.tls.for_addresses(&[socket.peer_addr()?.ip()]);
+    let stream = tls::negotiate(socket, &address.host, &tls).await;
+    stream.map_err(|error| tls.explain(error, TLS_REMEDIES))
 }
 
 async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Client> {

@@ -133,7 +133,8 @@ async fn a_row_with_the_start_time_of_its_transaction_is_not_skipped() {
         slow.run("BEGIN").await;
         database.run(&insert(2)).await;
 
-        let settings = "table.whitelist=stamped; mode=timestamp; timestamp.column.name=at";
+        let settings = "table.whitelist=stamped; mode=timestamp; timestamp.column.name=at; \
+                        timestamp.granularity=micros_long";
         let mut task = start(&database, settings, &SourceOffsets::new()).await;
         assert!(task.poll().await.expect("a poll").records.is_empty());
         slow.run(&format!("{}; COMMIT", insert(1))).await;
@@ -283,7 +284,7 @@ async fn a_negative_delay_reads_future_rows_of_a_materialized_view() {
             .await;
         let settings = "table.whitelist=future; table.types=MATERIALIZED VIEW; mode=timestamp; \
                         timestamp.column.name=at; validate.non.null=false; \
-                        timestamp.delay.interval.ms=-7200000";
+                        timestamp.delay.interval.ms=-7200000; timestamp.granularity=micros_long";
         assert_eq!(
             read_ids(&mut *start(&database, settings, &SourceOffsets::new()).await, 1).await,
             [1]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::Value;
+use headwater_connect_data::{ConnectError, Properties, Value};
 use headwater_connector_api::{Connector as _, SourceConnector as _, SourceOffsets};
 use headwater_connector_jdbc::JdbcSource;
 use headwater_database::Dialect;
@@ -16,26 +16,49 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 #[tokio::test]
 #[ignore = "needs the servers of conformance/services/jdbc"]
-async fn the_source_counts_zero_dates_and_times_that_it_cuts() {
+async fn the_source_changes_zero_dates_and_cuts_times_only_if_settings_accept_that() {
     let mut database = server(Dialect::MySql, "zeros").await;
     database
         .run(
-            "SET sql_mode = ''; CREATE TABLE zeros (a DATE, b DATE NOT NULL, c DATE, d TIME(6)); \
-             INSERT INTO zeros VALUES ('0000-00-00', '2024-00-00', NULL, '10:00:00.000001')",
+            "SET sql_mode = ''; CREATE TABLE zeros (a DATE, b DATE NOT NULL, c DATETIME(6), d \
+             TIME(6)); INSERT INTO zeros VALUES ('0000-00-00', '2024-00-00', \
+             '2024-01-01 10:00:00.000001', '10:00:00.000001')",
         )
         .await;
 
     let context = context();
-    let mut properties = properties(&database, "table.whitelist=zeros; mode=bulk");
-    let mut configs = JdbcSource.task_configs(&properties, 1, &context).await.expect("tasks");
-    properties.extend(configs.remove(0));
-    let offsets = SourceOffsets::new();
-    let mut task = JdbcSource.start(&properties, &offsets, context.clone()).await.expect("a task");
-    let row = task.poll().await.expect("a poll").records.remove(0).value.value;
+    let poll = async |mut properties: Properties| {
+        let mut configs = JdbcSource.task_configs(&properties, 1, &context).await.expect("tasks");
+        properties.extend(configs.remove(0));
+        let mut task =
+            JdbcSource.start(&properties, &SourceOffsets::new(), context.clone()).await?;
+        loop {
+            if let Some(record) = task.poll().await?.records.pop() {
+                return Ok::<_, ConnectError>(record.value.value);
+            }
+        }
+    };
+
+    for (column, setting) in [
+        ("a", "zeroDateTimeBehavior=convertToNull"),
+        ("c", "timestamp.granularity=micros_long"),
+        ("d", "timestamp.granularity=connect_logical"),
+    ] {
+        let settings = format!("query=SELECT {column} FROM zeros; topic.prefix=t; mode=bulk");
+        let error = poll(properties(&database, &settings)).await.expect_err(column);
+        assert!(!error.is_retriable() && error.message().contains(setting), "{error}");
+    }
+
+    let settings = "table.whitelist=zeros; mode=bulk; timestamp.granularity=connect_logical";
+    let mut accepting = properties(&database, settings);
+    let url = accepting.get_mut("connection.url").expect("a URL");
+    url.push(if url.contains('?') { '&' } else { '?' });
+    url.push_str("zeroDateTimeBehavior=convertToNull");
+    let row = poll(accepting).await.expect("a row");
 
     assert_eq!([row.get("a"), row.get("b")], [Some(&Value::Null), Some(&Value::Date(0))]);
     let report = context.report();
-    assert_eq!((report.gauges["zero_dates"], report.gauges["truncated_times"]), (2, 1));
+    assert_eq!((report.gauges["zero_dates"], report.gauges["truncated_times"]), (2, 2));
     assert!(report.warnings.concat().contains("Zero dates of"), "{report:?}");
 }
 
