@@ -18,7 +18,7 @@ PERSON = {"type": "record", "name": "Person", "namespace": "shop", "fields": [
 
 def configurations(server: ReplicaSet) -> dict[str, dict[str, str]]:
     debezium = {
-        "debezium": {},
+        "debezium": {"capture.mode.full.update.type": "lookup"},
         "images": {"capture.mode": "change_streams_update_full_with_pre_image", "capture.mode.full.update.type": "post_image", "capture.scope": "database",
                    "capture.target": "shop", "collection.include.list": "shop.people,shop.zz", "filters.match.mode": "literal", "tombstones.on.delete": "false",
                    "field.exclude.list": "shop.people.secret,*.peo*.address.zip", "field.renames": "shop.people.age:years,shop.people.address.city:town",
@@ -26,7 +26,9 @@ def configurations(server: ReplicaSet) -> dict[str, dict[str, str]]:
         "deltas": {"capture.mode": "change_streams", "collection.exclude.list": r"shop\.(types|keys)", "skipped.operations": "d", "extended.headers.enabled": "false",
                    "snapshot.include.collection.list": r"shop\.zz", "schema.name.adjustment.mode": "avro", "cursor.pipeline": '[{"$match": {"documentKey._id": {"$ne": 3}}}]'},
     }
-    documents = {"publish.full.document.only": "true", "pipeline": "[{$match: {'ns.coll': {$in: ['types', 'zz']}}}]"}
+    only_documents = {"publish.full.document.only": "true", "change.stream.full.document": "updateLookup"}
+    documents = {**only_documents, "publish.full.document.only.tombstone.on.delete": "false",
+                 "pipeline": "[{$match: {'ns.coll': {$in: ['types', 'zz']}}}]"}
     people = {"pipeline": '[{"$match": {"ns.coll": /^(people|zz)$/}}]'}
     native = {
         "native": {"change.stream.full.document": "whenAvailable", "change.stream.full.document.before.change": "whenAvailable"},
@@ -37,7 +39,7 @@ def configurations(server: ReplicaSet) -> dict[str, dict[str, str]]:
                      "errors.deadletterqueue.topic.name": "inferred.errors"},
         "schema": {**people, "output.format.key": "schema", "output.format.value": "schema",
                    "topic.namespace.map": json.dumps({"/shop\\.p.*": "{coll}{sep}of-{db}"})},
-        "person": {**people, "publish.full.document.only": "true", "publish.full.document.only.tombstone.on.delete": "true", "output.format.value": "schema",
+        "person": {**people, **only_documents, "publish.full.document.only.tombstone.on.delete": "true", "output.format.value": "schema",
                    "output.schema.value": json.dumps(PERSON), "startup.mode.copy.existing.pipeline": '[{"$match": {"_id": {"$ne": 2}}}]'},
     }
     common = {"topic.creation.default.partitions": "1", "topic.creation.default.replication.factor": "1"}

@@ -53,6 +53,7 @@ def copy(connect: Connect, server: ReplicaSet) -> None:
         return [str(document) for document in server.client[database].items.find()]
 
     existing, debezium, native = connect.records // 2, connect.reader("dbz.load.items"), connect.reader("own.load.items")
+    server.client.load.create_collection("items", changeStreamPreAndPostImages={"enabled": True})
     insert(range(existing))
     connect.create_topic("own.load.items")
     connect.create("mongodb-sink", {"connector.class": SINK, "connection.uri": server.uri, "database": "copy", "collection": "items", "topics": "own.load.items",

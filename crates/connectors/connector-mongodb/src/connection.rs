@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use headwater_connect_data::{ConfigProblem, ConnectError, Named, Result, Secret, settings};
+use headwater_connector_api::network::{PUBLIC_ADDRESS, is_public, resolve};
 use headwater_connector_api::{Context, Problem};
 use mongodb::Client;
 use mongodb::bson::{self, doc};
@@ -69,10 +70,11 @@ pub struct Deployment {
 
 impl Deployment {
     /// Parses the connection string in `setting`, without DNS, and checks the files that it names.
+    /// `uses_tls` is another setting's choice, which applies if the connection string has none.
     pub fn parse(
         setting: &Named<Secret>,
         stores: &StoresConfig,
-        defaults_to_tls: bool,
+        uses_tls: Option<bool>,
         context: &Context,
     ) -> Result<Self, Problem> {
         let invalid = |reason: &str| Problem::from(setting.invalid(reason));
@@ -100,8 +102,13 @@ impl Deployment {
             *path = context.allowed_path(&*path).map_err(|error| invalid(error.message()))?;
         }
 
-        if defaults_to_tls {
-            uri.tls.get_or_insert_with(|| Tls::Enabled(TlsOptions::default()));
+        match uses_tls {
+            _ if uri.tls.is_some() => {}
+            Some(true) => uri.tls = Some(Tls::Enabled(TlsOptions::default())),
+            Some(false) if matches!(uri.host_info, HostInfo::HostIdentifiers(_)) => {
+                uri.tls = Some(Tls::Disabled);
+            }
+            _ => {}
         }
         let uses_tls = match &uri.tls {
             Some(tls) => matches!(tls, Tls::Enabled(_)),
@@ -117,8 +124,42 @@ impl Deployment {
     }
 
     pub async fn connect(&self) -> Result<Connection> {
+        let mut uri = self.uri.clone();
+        if !self.needs_unrequested_tls().await? {
+            return self.connect_to(uri).await;
+        }
+
+        uri.tls = Some(Tls::Enabled(TlsOptions::default()));
+        self.connect_to(uri).await.map_err(|error| {
+            error.context(format_args!("Without tls=false in {}, {PUBLIC_ADDRESS}", self.setting))
+        })
+    }
+
+    /// Whether only a host's public address requires TLS. The hosts of a DNS record have it anyway.
+    async fn needs_unrequested_tls(&self) -> Result<bool> {
+        let (None, HostInfo::HostIdentifiers(hosts)) = (&self.uri.tls, &self.uri.host_info) else {
+            return Ok(false);
+        };
+
+        // The name of a member that is down may have no address, as in Kubernetes.
+        let (mut addresses, mut failure) = (Vec::new(), None);
+        for host in hosts {
+            let ServerAddress::Tcp { host, .. } = host else { continue };
+            match resolve(host).await {
+                Ok(resolved) => addresses.extend(resolved),
+                Err(error) => failure = Some(format!("MongoDB: cannot resolve {host}: {error}")),
+            }
+        }
+
+        match failure.filter(|_| addresses.is_empty()) {
+            Some(message) => Err(ConnectError::retriable(message)),
+            None => Ok(addresses.into_iter().any(is_public)),
+        }
+    }
+
+    async fn connect_to(&self, uri: ConnectionString) -> Result<Connection> {
         let connected = async {
-            let mut options = ClientOptions::parse(self.uri.clone()).await?;
+            let mut options = ClientOptions::parse(uri).await?;
             options.server_api = self.server_api.clone();
             options.app_name.get_or_insert_with(|| "Headwater".to_owned());
             let files = match &mut options.tls {
@@ -215,7 +256,7 @@ impl ConnectionConfig {
                 .deprecation_errors(self.refuses_deprecated)
                 .build()
         });
-        Ok(Deployment { server_api, ..Deployment::parse(&self.uri, &self.stores, false, context)? })
+        Ok(Deployment { server_api, ..Deployment::parse(&self.uri, &self.stores, None, context)? })
     }
 }
 
@@ -259,11 +300,28 @@ mod tests {
 
     use super::*;
 
-    fn refusal(uri: &str) -> Option<String> {
+    fn deployment(uri: &str) -> Result<Deployment, Problem> {
         let config =
             ConnectionConfig::declaration(uri).parse(&[].into()).expect("the defaults are valid");
         let context = Context::new("test", 0, FileAccess::within("/allowed"));
-        config.deployment(&context).err().map(|problem| problem.message)
+        config.deployment(&context)
+    }
+
+    fn refusal(uri: &str) -> Option<String> {
+        deployment(uri).err().map(|problem| problem.message)
+    }
+
+    #[tokio::test]
+    async fn a_public_address_has_tls_unless_the_connection_string_decides() {
+        for (uri, expected) in [
+            ("mongodb://127.0.0.1,10.0.0.1", false),
+            ("mongodb://10.0.0.1,[2001:db8::1]:27017", true),
+            ("mongodb://203.0.113.1", true),
+            ("mongodb://203.0.113.1/?tls=false", false),
+        ] {
+            let deployment = deployment(uri).expect(uri);
+            assert_eq!(deployment.needs_unrequested_tls().await, Ok(expected), "{uri}");
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use headwater_connect_data::{Record, SchemaAndValue, json};
+use headwater_connect_data::{ConnectError, Record, SchemaAndValue, json};
 use headwater_connector_api::suite::{SinkFixture, SourceFixture, check_sink, check_source};
 use headwater_connector_api::{
     Context, FileAccess, Partition, Properties, PutContext, SinkConnector, SinkRecord,
@@ -338,4 +338,86 @@ async fn a_snapshot_in_place_of_the_stored_position_is_a_gap() {
         let kinds = Vec::from_iter(context.open_gaps().into_iter().map(|it| it.gap.kind));
         assert_eq!(kinds, Vec::from_iter(expected), "{mode}");
     }
+}
+
+/// The `n` of the next two documents, or the message with which the task fails.
+async fn next_two(
+    items: &Items,
+    connector: &dyn SourceConnector,
+    offsets: &SourceOffsets,
+) -> Result<Vec<u64>, ConnectError> {
+    let mut task = items.start(connector, offsets).await;
+    let mut found = Vec::new();
+    for _ in 0..240 {
+        found.extend(task.poll().await?.records.iter().filter_map(|it| items.id_of(it)));
+        if found.len() >= 2 {
+            break;
+        }
+    }
+    Ok(found)
+}
+
+#[tokio::test]
+#[ignore = "needs MongoDB"]
+async fn an_update_has_its_own_document_unless_a_setting_asks_for_a_lookup() {
+    const FILTER: &str = "[{$match: {'fullDocument.n': {$gt: 0}}}]";
+    let update =
+        |n: i32| doc! { "update": "items", "updates": [{ "q": {}, "u": { "$set": { "n": n } } }] };
+    let classes: [(&dyn SourceConnector, _, _); 2] = [
+        (&DebeziumSource, "capture.mode.full.update.type", "lookup"),
+        (&MongoSource, "change.stream.full.document", "updateLookup"),
+    ];
+
+    for (connector, setting, lookup) in classes {
+        let mut items = Items::new(lookup, &[]).await;
+        let (defaults, mut offsets) = (items.properties.clone(), SourceOffsets::new());
+        items.append(1..2).await;
+        next_records(&mut *items.start(connector, &offsets).await, &mut offsets).await;
+
+        let images = |are_enabled: bool| {
+            doc! { "collMod": "items", "changeStreamPreAndPostImages": { "enabled": are_enabled } }
+        };
+        for command in [images(true), update(2), update(3)] {
+            items.run(command).await;
+        }
+        let mut task = items.start(connector, &offsets).await;
+        let mut found = Vec::new();
+        while found.len() < 2 {
+            let records = next_records(&mut *task, &mut offsets).await;
+            found.extend(records.iter().filter_map(|it| items.id_of(it)));
+        }
+        assert_eq!(found, [2, 3]);
+
+        for command in [images(false), update(4), update(5)] {
+            items.run(command).await;
+        }
+        for pipeline in ["[]", FILTER] {
+            let settings = ["pipeline", "cursor.pipeline"].map(|it| (it.into(), pipeline.into()));
+            items.properties.extend(settings);
+            let error = next_two(&items, connector, &offsets).await.expect_err(pipeline);
+            assert!(error.message().contains(&format!("{setting}={lookup}")), "{error}");
+        }
+
+        items.properties = defaults;
+        items.properties.insert(setting.to_owned(), lookup.to_owned());
+        assert_eq!(next_two(&items, connector, &offsets).await, Ok(vec![5, 5]));
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs MongoDB"]
+async fn a_topic_of_documents_loses_a_delete_only_if_a_setting_says_so() {
+    const SETTING: &str = "publish.full.document.only.tombstone.on.delete";
+    let mut items = Items::new("deleted", &[]).await;
+    let mut offsets = SourceOffsets::new();
+    items.append(1..2).await;
+    next_records(&mut *items.start(&MongoSource, &offsets).await, &mut offsets).await;
+    items.run(doc! { "delete": "items", "deletes": [{ "q": {}, "limit": 0 }] }).await;
+    items.append(2..4).await;
+
+    let error = next_two(&items, &MongoSource, &offsets).await.expect_err("the task fails");
+    assert!(!error.is_retriable() && error.message().contains(SETTING), "{error}");
+
+    items.properties.insert(SETTING.to_owned(), "false".to_owned());
+    assert_eq!(next_two(&items, &MongoSource, &offsets).await, Ok(vec![2, 3]));
 }

@@ -30,8 +30,8 @@ settings! {
         password: Option<Secret> = password("redis.password");
         /// How many seconds to wait for the server.
         timeout_s: u64 = long("redis.timeout").default(60).at_least(1).low();
-        /// Whether the connection uses TLS.
-        uses_tls: bool = boolean("redis.tls").default(false);
+        /// Whether the connection uses TLS. Unless this is given, one to a public address does.
+        uses_tls: Named<bool> = boolean("redis.tls").default(false);
         /// A PEM file with the trusted CAs. By default the system's.
         ca_file: Option<FilePath> = string("redis.cacert");
         /// A PEM file with the client's certificate.
@@ -83,6 +83,8 @@ pub struct Settings {
     pub address_setting: String,
     /// The TLS certificates; `None` without TLS.
     pub certificates: Option<TlsCertificates>,
+    /// Whether the user has said if the connection uses TLS.
+    pub has_chosen_tls: bool,
     pub timeout: Duration,
     pub mapping: Mapping,
     pub is_transactional: bool,
@@ -97,6 +99,7 @@ impl Settings {
         Ok(Self {
             certificates: certificates(&config, server.addr(), context)?,
             server,
+            has_chosen_tls: config.uses_tls.is_set,
             timeout: Duration::from_secs(config.timeout_s),
             mapping: mapping(&config)?,
             address_setting: if config.uri.is_some() { config.uri.name } else { config.host.name },
@@ -153,7 +156,7 @@ fn server(config: &RedisConfig, context: &Context) -> Result<ConnectionInfo, Pro
         config.uri.invalid("Expected redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE] or rediss://…")
     })?;
     let address = match server.addr().clone() {
-        ConnectionAddr::Tcp(host, port) if config.uses_tls => {
+        ConnectionAddr::Tcp(host, port) if *config.uses_tls => {
             ConnectionAddr::TcpTls { host, port, insecure: false, tls_params: None }
         }
         ConnectionAddr::Unix(path) => ConnectionAddr::Unix(

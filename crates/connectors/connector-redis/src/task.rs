@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::network::{PUBLIC_ADDRESS, is_public, resolve};
 use headwater_connector_api::{
     Context, Durable, Flush, PutContext, SinkRecord, SinkTask, async_trait,
 };
 use redis::aio::MultiplexedConnection;
-use redis::{AsyncConnectionConfig, Client, Pipeline, RedisError, Value, cmd};
+use redis::{AsyncConnectionConfig, Client, ConnectionAddr, Pipeline, RedisError, Value, cmd};
 
 use crate::commands::Kind;
 use crate::settings::Settings;
@@ -37,7 +38,16 @@ pub struct Task {
 }
 
 impl Task {
-    pub async fn start(settings: Settings, context: Context) -> Result<Self> {
+    pub async fn start(mut settings: Settings, context: Context) -> Result<Self> {
+        if !encrypt_if_public(&mut settings).await? {
+            return Self::connect(settings, context).await;
+        }
+        Self::connect(settings, context).await.map_err(|error| {
+            error.context(format_args!("Without redis.tls=false, {PUBLIC_ADDRESS}"))
+        })
+    }
+
+    async fn connect(settings: Settings, context: Context) -> Result<Self> {
         let timeout = Some(settings.timeout);
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(timeout)
@@ -175,6 +185,22 @@ impl SinkTask for Task {
     async fn flush(&mut self, _: Flush) -> Result<Durable> {
         self.wait_for_replicas().await
     }
+}
+
+/// Turns TLS on if only the server's public address requires it, and returns whether it has.
+pub async fn encrypt_if_public(settings: &mut Settings) -> Result<bool> {
+    let (host, port) = match settings.server.addr() {
+        ConnectionAddr::Tcp(host, port) if !settings.has_chosen_tls => (host.clone(), *port),
+        _ => return Ok(false),
+    };
+
+    let addresses = resolve(&host).await.map_err(|error| classify(error.into()))?;
+    let is_required = addresses.into_iter().any(is_public);
+    if is_required {
+        let address = ConnectionAddr::TcpTls { host, port, insecure: false, tls_params: None };
+        settings.server = settings.server.clone().set_addr(address);
+    }
+    Ok(is_required)
 }
 
 fn client(settings: &Settings) -> Result<Client> {

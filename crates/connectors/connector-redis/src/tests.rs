@@ -182,3 +182,21 @@ async fn the_sink_passes_the_shared_suite() {
         check_sink(&RedisSink, &mut Hashes { name, uri: uri.clone(), connection }).await;
     }
 }
+
+#[tokio::test]
+async fn a_public_address_has_tls_unless_the_setting_is_given() {
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
+    for (given, expected) in [
+        (&[("redis.host", "10.0.0.1")][..], false),
+        (&[("redis.host", "203.0.113.1")], true),
+        (&[("redis.uri", "redis://203.0.113.1")], true),
+        (&[("redis.host", "203.0.113.1"), ("redis.tls", "false")], false),
+    ] {
+        let mut settings = Settings::parse(&properties(given), &context).expect("valid");
+        crate::task::encrypt_if_public(&mut settings).await.expect("an IP address");
+
+        let has_tls =
+            matches!(settings.server.addr(), redis::ConnectionAddr::TcpTls { insecure: false, .. });
+        assert_eq!(has_tls, expected, "{given:?}");
+    }
+}

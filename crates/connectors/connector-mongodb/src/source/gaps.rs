@@ -41,6 +41,17 @@ pub fn skipped_document(event: &RawDocument, reason: &str) -> Gap {
         .with_remedy("Correct the document or the setting, and write the document again.")
 }
 
+/// The gap of an update whose event lacks its document.
+pub fn no_post_image(event: &RawDocument) -> Gap {
+    let name = namespace(event, "ns").map(|it| it.to_string()).unwrap_or_default();
+    let cause = format!("An update of {name} has no post-image, so its event lacks the document.");
+    Gap::new(GapSubject::Table(name), kinds::SKIPPED_DOCUMENT, cause)
+        .at(position(event))
+        .with_remedy(
+            "Enable changeStreamPreAndPostImages with collMod, and write the document again.",
+        )
+}
+
 fn namespace(event: &RawDocument, field: &str) -> Option<Namespace> {
     let names = event.get_document(field).ok()?;
     Some(Namespace {

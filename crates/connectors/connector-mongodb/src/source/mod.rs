@@ -6,6 +6,7 @@ mod debezium;
 mod gaps;
 mod native;
 mod position;
+mod post_images;
 mod snapshot;
 mod stream;
 mod task;

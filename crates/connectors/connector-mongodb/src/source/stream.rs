@@ -6,6 +6,7 @@ use mongodb::error::Error;
 
 use super::cursor::{Cursor, POLL_BYTES};
 use super::position::Resume;
+use super::post_images;
 use crate::connection::{Connection, Namespace, classify, code, invalid_bson};
 
 pub const SPLIT_STAGE: &str = "$changeStreamSplitLargeEvent";
@@ -44,6 +45,11 @@ impl StreamSpec {
     /// The command that opens the change stream, and the database to run it on.
     fn command(&self, resume: Option<&Resume>, wire_version: i32) -> Result<(&str, Document)> {
         let mut options = self.options.clone();
+        if wire_version < post_images::FIRST_WIRE_VERSION
+            && options.get_str("fullDocument").is_ok_and(|mode| mode == "whenAvailable")
+        {
+            options.remove("fullDocument");
+        }
         match resume {
             // Unlike `resumeAfter`, `startAfter` also resumes after a collection was dropped or
             // renamed.
@@ -82,12 +88,6 @@ impl StreamSpec {
         );
         Ok((database, command))
     }
-
-    /// Whether MongoDB adds the current full document to each update event when the event is read
-    /// (`fullDocument: updateLookup`).
-    pub fn looks_up_documents(&self) -> bool {
-        self.options.get_str("fullDocument").is_ok_and(|mode| mode == "updateLookup")
-    }
 }
 
 pub enum StreamError {
@@ -100,6 +100,9 @@ impl From<Error> for StreamError {
     fn from(error: Error) -> Self {
         match code(&error) {
             Some(code) if POSITION_LOST.contains(&code) => Self::PositionLost(error),
+            Some(post_images::MISSING_IMAGE) if error.kind.to_string().contains("post-image") => {
+                Self::Other(post_images::missing("a watched collection").with_source(error))
+            }
             _ => Self::Other(classify(&error)),
         }
     }

@@ -14,11 +14,6 @@ use super::stream::{Stream, StreamError};
 use super::{SnapshotMode, Source};
 use crate::connection::Connection;
 
-const LOOKUP_WARNING: &str = "The document of an update is looked up when the event is read, so it \
-    can be a later state. For the state after the update, enable changeStreamPreAndPostImages on \
-    the collections, and set capture.mode.full.update.type=post_image (Debezium) or \
-    change.stream.full.document=required (MongoDB's class).";
-
 /// A MongoDB source task. It opens its snapshot and its change stream lazily from `position`.
 pub struct Task {
     source: Source,
@@ -62,9 +57,6 @@ impl Task {
             }
         };
 
-        if source.stream.looks_up_documents() && source.snapshot_mode != SnapshotMode::InitialOnly {
-            context.warn(LOOKUP_WARNING);
-        }
         tracing::info!(
             has_offset = stored.is_some(),
             needs_snapshot = position.snapshot.is_some(),

@@ -101,7 +101,8 @@ settings! {
         /// The authentication database, in which the MongoDB user is defined.
         user_database: String = string("mongodb.authsource").default("admin");
         /// Whether connections use TLS. A TLS option in the connection string takes precedence.
-        uses_tls: bool = boolean("mongodb.ssl.enabled").default(false);
+        /// Without either, a public address needs TLS.
+        uses_tls: Named<bool> = boolean("mongodb.ssl.enabled").default(false);
         stores: StoresConfig = StoresConfig::declaration(".password").prefixed("mongodb.ssl.");
         /// How long a connection attempt may take.
         connect_timeout: Duration = int("mongodb.connect.timeout.ms").default(10_000).at_least(1).low();
@@ -141,8 +142,9 @@ settings! {
         /// include the document before the change.
         capture_mode: CaptureMode = string("capture.mode").default("change_streams_update_full");
         /// How the full document for an update event is obtained: by a lookup, which can return a
-        /// later state of the document, or from the change's post-image.
-        update_source: UpdateSource = string("capture.mode.full.update.type").default("lookup");
+        /// later state of the document, or from the change's post-image. Unless this is given, the
+        /// task uses post-images, and fails at an update without one.
+        update_source: Option<UpdateSource> = string("capture.mode.full.update.type");
         /// Whether the change stream watches the whole deployment, one database or one collection.
         scope: CaptureScope = string("capture.scope").default("deployment");
         /// The database or collection to watch, as DATABASE or DATABASE.COLLECTION, depending on

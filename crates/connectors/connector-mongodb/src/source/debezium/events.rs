@@ -21,7 +21,7 @@ use crate::extended_json::{Mode, Style};
 use crate::source::position::{
     Position, Resume, SnapshotPosition, from_base64, invalid_offset, to_base64,
 };
-use crate::source::{Format, gaps};
+use crate::source::{Format, gaps, post_images};
 
 /// The field that marks a change event whose documents were too large.
 pub(super) const OVERSIZED: &str = "headwaterOversized";
@@ -185,7 +185,9 @@ pub struct Events {
     collections: HashMap<String, Option<Arc<Collection>>>,
     /// A reusable buffer for the lookup key of `collections`.
     namespace: String,
-    expects_post_images: bool,
+    /// Whether an update event should have its document.
+    has_after: bool,
+    update_source: Option<UpdateSource>,
 }
 
 impl Events {
@@ -196,8 +198,8 @@ impl Events {
         context: &Context,
     ) -> Self {
         Self {
-            expects_post_images: config.capture_mode.has_after()
-                && config.update_source == UpdateSource::PostImage,
+            has_after: config.capture_mode.has_after(),
+            update_source: config.update_source,
             envelopes: Envelopes::new("mongodb", &settings, context),
             settings,
             selection,
@@ -403,11 +405,13 @@ impl Format for Events {
             return Ok(());
         }
 
-        if self.expects_post_images && operation == Operation::Update && event.after.is_none() {
-            self.context.warn(format!(
-                "An update of {database}.{name} has no post-image. Enable \
-                 changeStreamPreAndPostImages with collMod."
-            ));
+        if self.has_after && operation == Operation::Update && event.after.is_none() {
+            match self.update_source {
+                None => return Err(post_images::missing(format_args!("{database}.{name}"))),
+                Some(UpdateSource::PostImage) => self.context.report_gap(gaps::no_post_image(raw)),
+                // The document has been deleted, and that event follows.
+                Some(UpdateSource::Lookup) => {}
+            }
         }
         self.push(&collection, operation, &event, out)
     }

@@ -16,7 +16,7 @@ use mongodb::options::Credential;
 
 use super::gaps::COLLECTION_OPERATIONS;
 use super::stream::{Scope, Split, StreamSpec};
-use super::{SnapshotMode, Source};
+use super::{SnapshotMode, Source, post_images};
 use crate::connection::{Deployment, Namespace, invalid};
 use crate::extended_json::{parse_document, parse_documents};
 pub use definition::SourceConfig;
@@ -105,7 +105,8 @@ fn common(config: &SourceConfig) -> CommonSettings {
 
 /// Builds the connection settings. Options in the connection string take precedence.
 fn deployment(config: &SourceConfig, context: &Context) -> Result<Deployment, Problem> {
-    let mut deployment = Deployment::parse(&config.uri, &config.stores, config.uses_tls, context)?;
+    let uses_tls = config.uses_tls.is_set.then_some(*config.uses_tls);
+    let mut deployment = Deployment::parse(&config.uri, &config.stores, uses_tls, context)?;
     let uri = &mut deployment.uri;
     if let Some(user) = &config.user {
         let credential = uri.credential.get_or_insert_with(Credential::default);
@@ -168,8 +169,12 @@ fn snapshot_filters(config: &SourceConfig) -> Result<BTreeMap<String, Document>,
 fn stream(config: &SourceConfig, settings: &CommonSettings) -> Result<StreamSpec, Problem> {
     let mut options = Document::new();
     if config.capture_mode.has_after() {
-        let is_lookup = config.update_source == UpdateSource::Lookup;
-        options.insert("fullDocument", if is_lookup { "updateLookup" } else { "whenAvailable" });
+        let mode = match config.update_source {
+            Some(UpdateSource::Lookup) => "updateLookup",
+            Some(UpdateSource::PostImage) => "whenAvailable",
+            None => post_images::default_mode(&config.pipeline),
+        };
+        options.insert("fullDocument", mode);
     }
     if config.capture_mode.has_before() {
         options.insert("fullDocumentBeforeChange", "whenAvailable");

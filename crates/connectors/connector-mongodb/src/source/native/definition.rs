@@ -66,7 +66,8 @@ settings! {
         /// as JSON.
         collation: Named<Option<String>> = string("collation").low();
         /// How the full document is obtained for an update event. If it is looked up in the
-        /// collection, it can already include later changes.
+        /// collection, it can already include later changes. With publish.full.document.only, the
+        /// task needs post-images unless this is updateLookup.
         full_document: FullDocument = string("change.stream.full.document").default("");
         /// Whether events have the document before the change.
         pre_image: PreImage = string("change.stream.full.document.before.change").default("");
@@ -116,8 +117,8 @@ settings! {
         /// Whether the value is the document instead of the change event.
         has_only_documents: bool = boolean("publish.full.document.only").default(false);
         /// Whether a deleted document produces a tombstone when publish.full.document.only is
-        /// enabled.
-        has_tombstones: bool = boolean(
+        /// enabled. Unless this is given, the task then fails at a delete.
+        has_tombstones: Named<bool> = boolean(
             "publish.full.document.only.tombstone.on.delete"
         ).default(false);
         /// Whether the key is the document's key instead of the resume token.

@@ -12,7 +12,7 @@ use headwater_connector_api::{Context, Problem};
 use mongodb::bson::{Bson, Document, Timestamp};
 
 use super::stream::{Scope, Split, StreamSpec};
-use super::{SnapshotMode, Source};
+use super::{SnapshotMode, Source, post_images};
 use crate::connection::Namespace;
 use crate::extended_json::{self, parse_date, parse_document, parse_documents};
 pub use definition::SourceConfig;
@@ -69,14 +69,13 @@ fn stream(config: &SourceConfig) -> Result<StreamSpec, Problem> {
 
     let mut options = Document::new();
     let full_document = match config.full_document {
-        // If only full documents are published, look them up for updates; otherwise an update event
-        // without its document would be dropped silently.
-        mode if mode != FullDocument::Required && config.has_only_documents => FullDocument::Lookup,
-        mode => mode,
+        FullDocument::Default | FullDocument::WhenAvailable if config.has_only_documents => {
+            Some(post_images::default_mode(&config.pipeline).to_owned())
+        }
+        FullDocument::Default => None,
+        mode => Some(mode.to_string()),
     };
-    if full_document != FullDocument::Default {
-        options.insert("fullDocument", full_document.to_string());
-    }
+    options.extend(full_document.map(|mode| ("fullDocument".to_owned(), mode.into())));
     if config.pre_image != PreImage::Default {
         options.insert("fullDocumentBeforeChange", config.pre_image.to_string());
     }

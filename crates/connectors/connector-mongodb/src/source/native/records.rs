@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use headwater_connect_data::java::search_regex;
 use headwater_connect_data::{
-    ErrorTolerance, Record, Result, Schema, SchemaAndValue, SchemaType, Value,
+    ConnectError, ErrorTolerance, Record, Result, Schema, SchemaAndValue, SchemaType, Value,
 };
 use headwater_connector_api::{Context, Fields, Problem};
 use mongodb::bson::{Document, RawBsonRef, RawDocument, RawDocumentBuf, cstr, doc};
 use regex::Regex;
 
+use super::definition::FullDocument;
 use super::output::Output;
 use super::topics::Topics;
 use super::{SourceConfig, copy_stages, only_filters, pipeline};
@@ -17,7 +18,7 @@ use crate::connection::{Namespace, invalid_bson};
 use crate::extended_json::{Mode, Style, parse_document};
 use crate::source::position::{Position, Resume, SnapshotPosition, invalid_offset};
 use crate::source::stream::SPLIT_STAGE;
-use crate::source::{Format, gaps};
+use crate::source::{Format, gaps, post_images};
 
 /// The JSON style of Java's `toJson()`, used for resume tokens and dead letters.
 const PLAIN: Style = Style::spaced(Mode::Relaxed);
@@ -28,6 +29,8 @@ enum Content {
     Event,
     Document,
     DocumentOrTombstone,
+    /// The user has not said what a delete becomes.
+    DocumentUntilDelete,
 }
 
 /// The handling of a document that does not fit its schema.
@@ -47,6 +50,7 @@ pub struct Records {
     key: Output,
     value: Output,
     content: Content,
+    looks_up_documents: bool,
     uses_document_key: bool,
     copied_namespaces: Regex,
     copy_stages: Vec<Document>,
@@ -69,9 +73,11 @@ impl Records {
             value: Output::for_values(config)?,
             content: match config.has_only_documents {
                 false => Content::Event,
-                true if config.has_tombstones => Content::DocumentOrTombstone,
+                true if !config.has_tombstones.is_set => Content::DocumentUntilDelete,
+                true if *config.has_tombstones => Content::DocumentOrTombstone,
                 true => Content::Document,
             },
+            looks_up_documents: config.full_document == FullDocument::Lookup,
             uses_document_key: config.uses_document_key,
             copied_namespaces: search_regex(namespaces)
                 .map_err(|error| namespaces.invalid(error))?,
@@ -232,10 +238,21 @@ impl Format for Records {
         // The topic may get the event itself, but no sink applies it to the documents.
         gaps::of_collections(event).into_iter().for_each(|(_, gap)| self.context.report_gap(gap));
 
+        let is = |operation| event.get_str("operationType").is_ok_and(|it| it == operation);
         let value = match (self.content, event.get("fullDocument").map_err(invalid_bson)?) {
             (Content::Event, _) => Some(event),
             (_, Some(RawBsonRef::Document(document))) => Some(document),
+            _ if is("update") && !self.looks_up_documents => {
+                return Err(post_images::missing(format_args!("a document for the topic {topic}")));
+            }
             (Content::DocumentOrTombstone, None) => None,
+            (Content::DocumentUntilDelete, None) if is("delete") => {
+                return Err(ConnectError::fatal(format!(
+                    "A document of the topic {topic} was deleted. Set \
+                     publish.full.document.only.tombstone.on.delete to true for a tombstone, or to \
+                     false to leave the document in its copies."
+                )));
+            }
             _ => return Ok(()),
         };
         let token;
