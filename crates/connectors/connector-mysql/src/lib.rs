@@ -27,6 +27,7 @@ mod catalog;
 mod chunks;
 mod class;
 mod connector;
+mod contradictions;
 mod ddl;
 mod events;
 mod gtid;

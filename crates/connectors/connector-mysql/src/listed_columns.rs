@@ -12,8 +12,9 @@ use headwater_connect_data::Result;
 use headwater_connector_api::now_us;
 
 use crate::binlog;
+use crate::contradictions::corrected;
 use crate::offset::Position;
-use crate::schema::{Definition, TableId, is_same_name};
+use crate::schema::{Definition, TableId};
 use crate::server::Server;
 use crate::session::Session;
 
@@ -114,8 +115,8 @@ pub async fn adopt(
     Ok(catalog)
 }
 
-/// Like [`adopt`], for a tracked table. If an unlisted column is gone without a statement in the
-/// binlog, it may have any listed name now.
+/// Like [`adopt`], for a tracked table. If its columns have changed without a statement in the binlog,
+/// any of them may have a listed name now.
 pub fn replace(
     id: &TableId,
     catalog: Arc<Definition>,
@@ -124,32 +125,20 @@ pub fn replace(
 ) -> Arc<Definition> {
     let lists = &session.settings.common.captured_columns;
     let Some(baseline) = lists.baseline(&id.to_string()) else { return catalog };
-    let listed = lists.list(&id.to_string());
 
     let mut marks = tracked.replaced_columns.clone();
     marks.retain(|name, _| catalog.position(name).is_some());
     let mut adopted = Definition { replaced_columns: marks, ..Arc::unwrap_or_clone(catalog) };
 
-    let former = Vec::from_iter(tracked.columns.iter().map(|column| column.name.clone()));
-    if !has_same_order(&former, listed, &adopted) {
-        mark_all(&mut adopted, listed, baseline);
+    if corrected(tracked, &adopted).is_some() {
+        mark_all(&mut adopted, lists.list(&id.to_string()), baseline);
     }
     Arc::new(adopted)
-}
-
-/// Whether `present` has the `former` columns in their order, apart from listed ones that are gone.
-fn has_same_order(former: &[String], listed: &[String], present: &Definition) -> bool {
-    let mut names = present.columns.iter().map(|column| &column.name);
-    former
-        .iter()
-        .filter(|name| !listed.contains(name) || present.position(name).is_some())
-        .all(|name| names.any(|it| is_same_name(it, name)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::schema::Column;
 
     #[test]
     fn a_stored_mark_is_read_and_written() {
@@ -158,18 +147,5 @@ mod tests {
 
         assert_eq!(definition.replaced_columns["note"], "1799099211000000 1 4711 binlog.000002");
         assert_eq!(serde_json::to_string(&definition).expect("JSON"), stored);
-    }
-
-    #[test]
-    fn a_definition_without_a_history_must_keep_its_unlisted_columns_and_their_order() {
-        let is_trusted = |names: &[&str]| {
-            let column = |name: &&str| Column { name: (*name).to_owned(), ..Column::default() };
-            let columns = names.iter().map(column).collect();
-            let former = ["id", "note", "hash"].map(str::to_owned);
-            has_same_order(&former, &former[..2], &Definition { columns, ..Definition::default() })
-        };
-
-        assert!(is_trusted(&["id", "new", "note", "HASH"]) && is_trusted(&["id", "hash"]));
-        assert!(!is_trusted(&["id", "note"]) && !is_trusted(&["id", "hash", "note"]));
     }
 }

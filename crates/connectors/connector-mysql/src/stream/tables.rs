@@ -10,8 +10,8 @@ use headwater_connector_api::gaps::kinds::STOPPED_TABLE;
 use headwater_connector_api::gaps::{GapState, GapSubject};
 
 use super::migrations::Reporter;
-use super::unlogged::contradicts;
 use crate::binlog::{self, Layout, TableMap};
+use crate::contradictions::contradicts;
 use crate::history::Schemas;
 use crate::listed_columns;
 use crate::offset::Position;

@@ -108,3 +108,27 @@ async fn a_table_that_the_snapshot_did_not_see_is_trusted_only_if_it_is_unchange
         assert_eq!(gaps(&database).contains(&"stopped-table users".to_owned()), is_migrated);
     }
 }
+
+#[tokio::test]
+#[ignore = "needs MySQL"]
+async fn a_migration_that_is_not_in_the_log_stops_a_table_with_a_list() {
+    let mut database = Database::create("unlogged_rename").await;
+    database.run(TABLES).await;
+    let list = give_list(&mut database, "unlogged_rename").await;
+    events_up_to(&mut database, &list, 2).await;
+
+    // The listed names keep their order.
+    database
+        .run(
+            "SET sql_log_bin = 0; ALTER TABLE users ADD pin text AFTER id; UPDATE users SET pin = \
+             'secret'; ALTER TABLE users RENAME COLUMN note TO former, RENAME COLUMN pin TO note; \
+             SET sql_log_bin = 1; UPDATE users SET former = 'changed'; INSERT INTO t VALUES (3)",
+        )
+        .await;
+    let settings = [(OWNER, "token"), (CAPTURED_COLUMNS, &list), ("snapshot.mode", "when_needed")];
+    let is_done = |_: &Database, events: &[String]| events.concat().contains("c Struct{id=3}");
+    let events = run_until(&mut database, &settings, is_done).await.concat();
+
+    assert!(!events.contains("secret"), "{events}");
+    assert!(gaps(&database).contains(&"stopped-table users".to_owned()));
+}
