@@ -177,4 +177,55 @@ def archived(schema: CapturedSchema) -> None:
     must(len(schema.events("events")) == 12, "the archive is deleted")
 
 
-CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived)
+def routed(schema: CapturedSchema) -> None:
+    """A TRUNCATE deletes the rows in a topic that a router gives its table alone, and none in a topic that has another table."""
+    for table in "items", "east", "west":
+        schema.create(table, 3)
+    schema.capture(transforms(rename=regex_router(r"(.*)\.items", "$1.elsewhere"), merge=regex_router(r"(.*)\.(east|west)", "$1.merged")))
+    schema.eventually(lambda: must(len(schema.events("merged")) == 6, "the snapshot is incomplete"))
+
+    schema.sql("TRUNCATE $.items", "INSERT INTO $.items VALUES (1, 0)")
+    schema.await_gap("unsent-truncate", "REPAIRED")
+    must((operations := "".join(event["op"] for event in schema.events("elsewhere"))) == "rrrdddc", f"the events are {operations}")
+
+    schema.sql("INSERT INTO $.east VALUES (7, 7)", "TRUNCATE $.east")
+    schema.await_gap("unsent-truncate", "OPEN", "may belong to another table")
+    must(all(event["op"] != "d" for event in schema.events("merged")), "rows of the shared topic are deleted")
+
+
+def appended(schema: CapturedSchema) -> None:
+    """A sink that has not been told to append stops before the rows that a repair repeats behind a transform."""
+    schema.create("items", 3)
+    schema.capture(transforms(unwrap=UNWRAP))
+    schema.sql("CREATE TABLE $_copy.items (id int, n int, c int)")
+    sink = {name: value for name, value in schema.sink_config("items").items() if name.startswith(("conn", "consumer.", "topics"))}
+    schema.worker.put(schema.sink, sink | {"collection.name.format": f"{schema.sink}.items"})
+    schema.eventually(lambda: must(len(schema.sql("SELECT id FROM $_copy.items")) == 3, "the copy is incomplete"))
+
+    schema.sql("ALTER TABLE $.items ADD c int DEFAULT 7")
+    schema.eventually(lambda: must("insert.mode is not set" in (task := schema.worker.task(schema.sink)).get("trace", ""), f"the task is {task}"))
+    must(len(rows := schema.sql("SELECT id FROM $_copy.items")) == 3, f"the copy has the rows {rows}")
+
+
+def stopped(schema: CapturedSchema) -> None:
+    """A table stops at a value that no event can hold, and recovers by itself. Its repair does not delete most of a copy unasked."""
+    value, column = ("'NaN'", "numeric(9, 2)") if schema.is_postgres else ("'0000-00-00'", "date")
+    schema.create("items", 12)
+    schema.sql(f"ALTER TABLE $.items ADD v {column}", "ALTER TABLE $.items REPLICA IDENTITY FULL" if schema.is_postgres else "SET sql_mode = ''")
+    schema.capture()
+    schema.copy("items")
+
+    schema.sql(f"UPDATE $.items SET n = 0, v = {value} WHERE id = 0")
+    schema.await_gap("stopped-table", "OPEN", "items.v")
+    schema.sql("UPDATE $.items SET v = NULL")
+    schema.await_gap("stopped-table", "REPAIRED")
+    schema.await_equal("items")
+
+    schema.sql(f"UPDATE $.items SET v = {value} WHERE id > 1", "DELETE FROM $.items WHERE id > 1")
+    gap = schema.await_gap("stopped-table", "OPEN", "more keys would be deleted")
+    must(all(event["op"] != "d" for event in schema.events("items")), "rows are deleted")
+    schema.command("repair", gap["id"], "--force")
+    schema.await_equal("items")
+
+
+CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived, routed, appended, stopped)

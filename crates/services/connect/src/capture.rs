@@ -15,6 +15,10 @@ use crate::settings::WorkerConfig;
 /// The header of a change event that identifies one start of its task.
 pub(crate) const RUN_HEADER: &str = "__debezium.context.runId";
 
+/// The header, without a value, of a row that a repair's snapshot writes again. It stands for an
+/// update, which neither its `op` nor an unwrapped row shows.
+pub(crate) const REPEATED_HEADER: &str = "__headwater.repair.repeated";
+
 /// A table's topic keeps tombstones for 100 years, so that a consumer misses no delete however long
 /// it was away.
 pub(crate) const TOMBSTONE_RETENTION_MS: &str = "3153600000000";

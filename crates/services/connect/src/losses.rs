@@ -1,5 +1,6 @@
-//! Turns the losses that a task's transforms and value converter report into gauges and warnings. A
-//! shortened key or a dropped truncate event is a gap, because a copy of its table then differs.
+//! Turns the losses that a task's transforms and value converter report into errors, gaps and
+//! warnings. A null that would be read as a value fails the task before it is written. A shortened
+//! key or a dropped truncate event is a gap, because a copy of its table then differs.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -12,7 +13,6 @@ use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
 
 use crate::converters::TaskConverter;
 
-const CONVERTED_NULLS: &str = "nulls_replaced_by_converter";
 const LOST_TYPES: &str = "time_types_lost";
 
 /// The most warnings of a task. Records of further topics are only counted.
@@ -20,8 +20,8 @@ const MAX_WARNINGS: usize = 100;
 
 pub(crate) struct LossReporter {
     context: Context,
-    /// The topics and gauges that have had their warning.
-    warned: HashSet<(Arc<str>, &'static str)>,
+    /// The topics that have had the warning of lost types.
+    warned: HashSet<Arc<str>>,
     /// The topics and kinds that have had the gap of a lasting condition.
     reported: HashSet<(Arc<str>, &'static str)>,
 }
@@ -67,33 +67,23 @@ impl LossReporter {
     }
 
     /// Checks a source's record that is about to be serialized.
-    pub(crate) fn check_write(&mut self, converter: &TaskConverter, record: &Record) {
+    pub(crate) fn check_write(
+        &mut self,
+        converter: &TaskConverter,
+        record: &Record,
+    ) -> Result<(), ConnectError> {
         for loss in converter.write_losses(&record.value) {
+            require_kept_null(&loss, &record.topic)?;
             self.report(loss, &Affected::of(record));
         }
+        Ok(())
     }
 
     fn report(&mut self, loss: Loss, affected: &Affected) {
         match loss {
-            Loss::NullAsZero { field, setting } => self.count(CONVERTED_NULLS, affected, || {
-                format!(
-                    "null in a field such as {field} is read as zero or the empty string. Set \
-                     value.converter and value.converter.{setting}."
-                )
-            }),
-            Loss::NullAsEmpty { field } => self.count(CONVERTED_NULLS, affected, || {
-                format!(
-                    "null in an array or map such as {field} is read as an empty one, because \
-                     Protobuf cannot tell them apart. Use another converter."
-                )
-            }),
-            Loss::TimeType { field } => self.count(LOST_TYPES, affected, || {
-                format!(
-                    "Protobuf drops the type of a date or time such as {field}, so a sink gets a \
-                     number or text. Use another converter, or time.precision.mode=connect for \
-                     columns without a time zone."
-                )
-            }),
+            // Such a record is refused.
+            Loss::NullAsZero { .. } | Loss::NullAsEmpty { .. } => {}
+            Loss::TimeType { field } => self.count_lost_type(&field, &affected.topic),
             Loss::KeyColumn => self.report_partial_key(affected),
             Loss::Truncate { table, source_time } => {
                 self.context.report_gap(dropped_truncate(table, &source_time, affected))
@@ -117,14 +107,40 @@ impl LossReporter {
         ));
     }
 
-    fn count(&mut self, gauge: &'static str, affected: &Affected, what: impl FnOnce() -> String) {
-        let topic = &affected.topic;
-        self.context.add_to_gauge(gauge, 1);
-        if self.warned.len() < MAX_WARNINGS && self.warned.insert((Arc::clone(topic), gauge)) {
-            let what = what();
-            self.context.warn(format!("In {topic}, {what} The gauge {gauge} counts the records."));
+    fn count_lost_type(&mut self, field: &str, topic: &Arc<str>) {
+        self.context.add_to_gauge(LOST_TYPES, 1);
+        if self.warned.len() < MAX_WARNINGS && self.warned.insert(Arc::clone(topic)) {
+            self.context.warn(format!(
+                "In {topic}, Protobuf drops the type of a date or time such as {field}, so a sink \
+                 gets a number or text. Use another converter, or time.precision.mode=connect for \
+                 columns without a time zone. The gauge {LOST_TYPES} counts the records."
+            ));
         }
     }
+}
+
+/// The error is not the record's, which `errors.tolerance` would drop.
+fn require_kept_null(loss: &Loss, topic: &str) -> Result<(), ConnectError> {
+    let (field, effect) = match loss {
+        Loss::NullAsZero { field, setting } => (
+            field,
+            format!(
+                "zero or the empty string. To keep nulls, set value.converter.{setting}. To accept \
+                 the change, set it to false"
+            ),
+        ),
+        Loss::NullAsEmpty { field } => (
+            field,
+            "an empty array or map. Use another converter than Protobuf's, or set \
+             value.converter.headwater.null.collections.as.empty=true"
+                .to_owned(),
+        ),
+        _ => return Ok(()),
+    };
+    Err(ConnectError::config(format!(
+        "The field {field} of a record for {topic} is null, which would be read as {effect}. The \
+         connector must also name its value.converter."
+    )))
 }
 
 fn dropped_truncate(table: String, source_time: &str, affected: &Affected) -> Gap {
@@ -153,7 +169,7 @@ fn dropped_truncate(table: String, source_time: &str, affected: &Affected) -> Ga
 mod tests {
     use headwater_client::config::properties;
     use headwater_connect_data::{
-        Properties, Schema, SchemaAndValue, SchemaBuilder, Struct, Value, converters,
+        ErrorKind, Properties, Schema, SchemaAndValue, SchemaBuilder, Struct, Value, converters,
     };
     use headwater_connector_api::FileAccess;
     use serde_json::json;
@@ -198,46 +214,48 @@ mod tests {
     }
 
     #[test]
-    fn a_converter_that_changes_a_value_by_default_names_its_setting() {
-        let null_tier = json!({"tier": null, "note": "a", "day": 1});
-        let null_note = json!({"tier": 3, "note": null, "day": 1});
-        for (class, given, after, expected) in [
-            ("JsonConverter", None, &null_tier, vec![]),
-            ("StringConverter", None, &null_note, vec![]),
-            ("AvroConverter", None, &null_tier, vec![]),
-            ("ProtobufConverter", None, &null_note, vec!["optional.for.nullables", "such as day"]),
-            ("ProtobufConverter", Some(WRAPS_OPTIONAL), &null_note, vec!["such as day"]),
+    fn a_null_that_would_be_read_as_zero_is_refused_until_a_setting_decides() {
+        let null_note = event(&json!({"tier": 3, "note": null, "day": 1}));
+        let without_null = event(&json!({"tier": 3, "note": "a", "day": 1}));
+        for (class, given, record, is_refused) in [
+            ("JsonConverter", None, &null_note, false),
+            ("AvroConverter", None, &null_note, false),
+            ("ProtobufConverter", None, &null_note, true),
+            ("ProtobufConverter", None, &without_null, false),
+            ("ProtobufConverter", Some((LABELS_OPTIONAL, "false")), &null_note, false),
+            ("ProtobufConverter", Some((WRAPS_OPTIONAL, "true")), &null_note, false),
         ] {
-            let given = Properties::from_iter(given.map(|it| (it.to_owned(), "true".to_owned())));
             let mut checked = reporter();
-            (0..2).for_each(|_| checked.check_write(&converter(class, &given), &event(after)));
+            let outcome = checked.check_write(&converter(class, &properties(given)), record);
+            assert_eq!(outcome.is_err(), is_refused, "{class} with {given:?}");
+            assert!(outcome.err().is_none_or(|error| {
+                error.kind() != ErrorKind::Data && error.message().contains(LABELS_OPTIONAL)
+            }));
 
-            let report = checked.context.report();
-            assert_eq!(report.warnings.len(), expected.len(), "{class}: {report:?}");
-            assert!(report.warnings.iter().zip(&expected).all(|(text, part)| text.contains(part)));
-            assert_eq!(Vec::from_iter(report.gauges.into_values()), vec![2; expected.len()]);
+            let has_lost_type = class == "ProtobufConverter" && !is_refused;
+            let warnings = checked.context.report().warnings;
+            assert_eq!(warnings.concat().contains("such as day"), has_lost_type, "{warnings:?}");
         }
     }
 
     #[test]
-    fn a_null_array_is_counted_in_protobuf_whatever_the_settings() {
+    fn a_null_array_is_refused_in_protobuf_unless_its_own_setting_accepts_an_empty_one() {
+        const AS_EMPTY: &str = "headwater.null.collections.as.empty";
         let tags = SchemaBuilder::array(Schema::string()).optional().build();
         let schema = SchemaBuilder::structure().field("tags", tags).build();
-        let given = properties([(LABELS_OPTIONAL, "true")]);
 
-        for (class, expected) in [("ProtobufConverter", Some(&1)), ("AvroConverter", None)] {
-            let mut checked = reporter();
-            for tags in [Value::Null, Value::Array(Vec::new())] {
-                let row = Struct::from_values(schema.clone(), vec![tags]);
-                checked.check_write(
-                    &converter(class, &given),
-                    &Record::new("orders", SchemaAndValue::NULL, row.into()),
-                );
-            }
+        for (class, setting, tags, is_refused) in [
+            ("ProtobufConverter", LABELS_OPTIONAL, Value::Null, true),
+            ("ProtobufConverter", LABELS_OPTIONAL, Value::Array(Vec::new()), false),
+            ("ProtobufConverter", AS_EMPTY, Value::Null, false),
+            ("AvroConverter", LABELS_OPTIONAL, Value::Null, false),
+        ] {
+            let row = Struct::from_values(schema.clone(), vec![tags]);
+            let record = Record::new("orders", SchemaAndValue::NULL, row.into());
+            let converter = converter(class, &properties([(setting, "true")]));
 
-            let report = checked.context.report();
-            assert_eq!(report.gauges.get(CONVERTED_NULLS), expected, "{class}");
-            assert_eq!(report.warnings.concat().contains("such as tags"), expected.is_some());
+            let refusal = reporter().check_write(&converter, &record).err();
+            assert_eq!(refusal.is_some_and(|it| it.message().contains(AS_EMPTY)), is_refused);
         }
     }
 

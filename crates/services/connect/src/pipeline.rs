@@ -17,6 +17,7 @@ use headwater_connect_data::{
 use headwater_connector_api::Context;
 use tokio::task::coop::consume_budget;
 
+use crate::capture::REPEATED_HEADER;
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Part, TaskConverter};
 use crate::encoded::{EncodedRecord, EncodedRecords, Span};
@@ -67,7 +68,8 @@ pub(crate) struct Pipeline {
     losses: Option<LossReporter>,
     /// The topics from which a sink that tolerates errors has decoded a change event.
     event_topics: Option<HashSet<Arc<str>>>,
-    /// Whether the last decoded record was the change event of an update before the transforms.
+    /// Whether the last decoded record was the change event of an update before the transforms, or a
+    /// row that a repair has repeated.
     has_decoded_update: bool,
 }
 
@@ -131,7 +133,9 @@ impl Pipeline {
         }
 
         if let Some(losses) = &mut self.losses {
-            losses.check_write(&self.value, &record);
+            let (stage, class) = (self.value.part.stage(), self.value.class);
+            let outcome = losses.check_write(&self.value, &record);
+            outcome.map_err(|error| StageError { stage, class, error })?;
         }
 
         let topic = record.topic;
@@ -182,7 +186,7 @@ impl Pipeline {
         (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
         record.timestamp_ms = Some(consumed.timestamp()).filter(|timestamp| *timestamp >= 0);
 
-        self.has_decoded_update = is_update(&record);
+        self.has_decoded_update = is_update(&record) || record.header(REPEATED_HEADER).is_some();
         if let Some(topics) = &mut self.event_topics
             && envelope(&record).is_some()
         {

@@ -4,18 +4,24 @@ use headwater_connect_data::loss::{Loss, find_field};
 use headwater_connect_data::{Field, Properties, SchemaType, Value};
 
 const LABELING_OPTIONAL: &str = "optional.for.nullables=true";
+pub(crate) const NULLS_AS_EMPTY: &str = "headwater.null.collections.as.empty";
 
 pub(crate) struct LossRules {
     /// Whether a null scalar is written so that it is read as zero.
     writes_zero: bool,
-    /// Protobuf has no null list, and its readers in Connect do not get the names of Debezium's types.
+    /// Whether a null array or map is written so that it is read as an empty one.
+    writes_empty: bool,
+    /// Protobuf's readers in Connect do not get the names of Debezium's types.
     is_protobuf: bool,
 }
 
 impl LossRules {
     pub(crate) fn new(is_protobuf: bool, given: &Properties) -> Self {
         let is_default = |name: &str| !given.contains_key(name);
+        let accepts_empty =
+            given.get(NULLS_AS_EMPTY).is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
         Self {
+            writes_empty: is_protobuf && !accepts_empty,
             writes_zero: is_protobuf
                 && is_default("optional.for.nullables")
                 && is_default("wrapper.for.nullables"),
@@ -30,7 +36,7 @@ impl LossRules {
 
         if let Some(field) = find(self.writes_zero, is_null_scalar) {
             losses.push(Loss::NullAsZero { field, setting: LABELING_OPTIONAL.into() });
-        } else if let Some(field) = find(self.is_protobuf, is_null_collection) {
+        } else if let Some(field) = find(self.writes_empty, is_null_collection) {
             losses.push(Loss::NullAsEmpty { field });
         }
         losses

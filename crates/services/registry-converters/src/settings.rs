@@ -6,6 +6,8 @@ use headwater_connect_data::{
 };
 use headwater_serdes::{SchemaType, SubjectNameStrategy};
 
+use crate::losses::NULLS_AS_EMPTY;
+
 const PREFIX_SERIALIZER: &str = "io.confluent.kafka.serializers.schema.id.PrefixSchemaIdSerializer";
 const NO_CONTEXT: &str = "io.confluent.kafka.serializers.context.NullContextNameStrategy";
 const ENHANCED_AVRO: &str = "enhanced.avro.schema.support";
@@ -135,10 +137,13 @@ settings! {
     #[derive(Default)]
     struct ProtobufConfig {
         /// Whether nullable fields are declared with Protobuf's optional keyword, so that null
-        /// values are preserved.
+        /// values are preserved. Unless this or wrapper.for.nullables is given, a source task fails
+        /// at a null that would be read as zero.
         labels_optional: bool = boolean("optional.for.nullables").default(false).low();
         /// Whether optional fields use Google's wrapper types, so that null is kept.
         wraps_optional: bool = boolean("wrapper.for.nullables").default(false).low();
+        /// Whether a source task writes a null array or map as an empty one, instead of failing.
+        _nulls_as_empty: bool = boolean(NULLS_AS_EMPTY).default(false).low();
         /// Whether enums are read as numbers.
         enums_as_numbers: bool = boolean("int.for.enums").default(false).low();
         /// Whether the members of a oneof are read as ordinary fields.

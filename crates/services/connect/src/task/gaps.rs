@@ -4,15 +4,20 @@
 use std::sync::atomic::Ordering;
 
 use headwater_client::ConsumedRecord;
-use headwater_connect_data::{Record, Result, Value};
+use headwater_connect_data::{Header, Record, Result, SchemaAndValue, Value};
 use headwater_connector_api::gaps::{
-    FinishedRepair, Gap, GapLedger, GapState, GapSubject, RepairOutcome, kinds,
+    FinishedRepair, Gap, GapLedger, GapState, GapSubject, Repair, RepairOutcome, kinds,
 };
 use headwater_connector_api::{Fields, Plugin, now_us};
 
 use super::Attempt;
-use crate::capture::{AutomaticRepairs, Capture, SKIPPED_OPERATIONS, may_be_summed};
+use crate::capture::{
+    AutomaticRepairs, Capture, REPEATED_HEADER, SKIPPED_OPERATIONS, may_be_summed,
+};
 use crate::store::notes::NoteType;
+
+/// The kinds of gaps whose snapshot reads rows that the topic already has.
+const REPEATING_KINDS: [&str; 2] = [kinds::ALTERED, kinds::MISSED_CHANGES];
 
 impl Attempt<'_> {
     fn ledger(&self) -> &GapLedger {
@@ -167,6 +172,28 @@ impl Attempt<'_> {
         self.ledger().take_finished()
     }
 
+    /// Adds [`REPEATED_HEADER`] to the rows that a repair's snapshot repeats. `finished` has the
+    /// repairs that end with these records.
+    pub(super) fn mark_repeated_rows(&self, records: &mut [Record], finished: &[FinishedRepair]) {
+        let context = &self.task.status.context;
+        let gaps = if finished.is_empty() { context.open_gaps() } else { context.gaps() };
+        let is_repeating = gaps.iter().any(|it| {
+            let is_running = it.state == GapState::Repairing && it.gap.repair == Repair::Task;
+            REPEATING_KINDS.contains(&&*it.gap.kind)
+                && (is_running || finished.iter().any(|repair| repair.id == it.id))
+        });
+        if !is_repeating || !may_be_summed(self.connector) {
+            return;
+        }
+
+        for record in records {
+            let marker = record.value.value.get("source").and_then(|it| it.get("snapshot"));
+            if marker.and_then(Value::as_str) == Some("incremental") {
+                record.headers.push(Header::new(REPEATED_HEADER, SchemaAndValue::NULL));
+            }
+        }
+    }
+
     /// Stores the outcomes of repairs whose records are committed, or were rejected for the reason
     /// `rejection`.
     pub(super) async fn store_repairs(
@@ -189,7 +216,7 @@ impl Attempt<'_> {
             let stored = gaps.update(self.connector.name(), (id, *revision), |gap, details| {
                 gap.finish_repair(&outcome);
                 if !matches!(outcome, RepairOutcome::Failed(_))
-                    && [kinds::ALTERED, kinds::MISSED_CHANGES].contains(&&*gap.gap.kind)
+                    && REPEATING_KINDS.contains(&&*gap.gap.kind)
                     && self.has_tables()
                     && may_be_summed(self.connector)
                 {

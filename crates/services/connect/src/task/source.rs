@@ -362,6 +362,10 @@ impl Running<'_, '_> {
             records = self.replace_truncates(records).await?;
         }
 
+        if has_tables {
+            self.attempt.mark_repeated_rows(&mut records, &repairs);
+        }
+
         for (index, record) in records.into_iter().enumerate() {
             let topic = Arc::clone(&record.topic);
             let may_truncate = has_tables && record.key.value.is_null();

@@ -201,7 +201,7 @@ pub(super) const ROWS: &[Suite] = &[
         // ExtractNewRecordState with compaction and TRUNCATE.
         run: "conformance/services/round-trip/run postgresql --from 2 --seeds 2 --planted \
               --repairs locks archive expired resets sums cancelled pruned failover retained \
-              unkeyed migrated inherited corrected withheld truncated && \
+              unkeyed migrated inherited corrected withheld truncated routed appended stopped && \
               conformance/services/round-trip/run mariadb --from 13 --seeds 1 --repairs locks",
         full: &[
             Area {

@@ -3,11 +3,12 @@
 //! A scanned row passes through the connector's transforms and converters and is read back, so it
 //! has the same form as a consumed record. Where they change a value, the database's value counts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{ConnectError, ErrorKind, Field, Record, Result, Schema, Value};
+use headwater_connector_api::routing::makes_events_of_rows;
 use headwater_connector_api::tables::{
     CapturedTable, Effect, TableRow, is_unavailable, unavailable_value,
 };
@@ -62,6 +63,15 @@ impl Topic {
                 Vec::from_iter(self.changed_columns.iter().cloned()).join(", ")
             ));
         }
+    }
+
+    /// Whether this is the topic's only table, and the records of a former one would differ in their
+    /// `source` block or in the name of their key's schema.
+    fn names_only(&self, table: &CapturedTable) -> bool {
+        let is_own_name =
+            |name: &Option<String>| name.is_some() && name.as_deref() == key_name(&table.blank);
+        matches!(&self.tables[..], [only] if only.name == table.name)
+            && (!self.origins.is_empty() || self.key_names.iter().all(is_own_name))
     }
 
     fn note_defaults(&mut self, row: Option<&Value>) {
@@ -138,6 +148,8 @@ pub(super) struct Events {
     /// The topics that can be compared with their tables.
     pub topics: Topics,
     prefix: String,
+    /// Whether a transform sends each change on as an event, to a topic that can vary.
+    makes_events: bool,
 }
 
 impl Events {
@@ -147,6 +159,7 @@ impl Events {
             pipeline: Pipeline::new(&job.worker.config, &job.connector)?,
             topics: BTreeMap::new(),
             prefix: prefix.map_or("", |prefix| prefix.trim()).to_owned(),
+            makes_events: makes_events_of_rows(job.connector.properties()),
         };
 
         let mut incomplete = BTreeSet::new();
@@ -293,13 +306,33 @@ impl Events {
         read.map_or(Ok(Effect::None), |it| self.effect(&it.received))
     }
 
+    /// The table for whose extra keys each topic may get deletes. A topic to which a transform routes
+    /// records has one only if it has no other table, and if its records name their table.
+    pub(super) fn owners(
+        &mut self,
+        tables: Vec<CapturedTable>,
+    ) -> HashMap<Arc<str>, CapturedTable> {
+        let owned = |table: CapturedTable| {
+            let topic = self.pipeline.topic_of(&table.blank);
+            let is_owner = topic == table.blank.topic
+                || (!self.makes_events && self.topics.get(&topic)?.names_only(&table));
+            is_owner.then_some((topic, table))
+        };
+        tables.into_iter().filter_map(owned).collect()
+    }
+
     /// Whether these change events, after the connector's transforms and converters, delete the row
-    /// with `key` and have no other effect.
-    pub(super) async fn deletes(&mut self, events: &[Record], key: &str) -> Result<bool> {
+    /// with `key` from `topic` and have no other effect.
+    pub(super) async fn deletes(
+        &mut self,
+        events: &[Record],
+        topic: &str,
+        key: &str,
+    ) -> Result<bool> {
         let mut is_deleted = false;
         for event in events {
             match unless_invalid(self.of_event(event.clone()).await)? {
-                Some(Effect::Delete(row)) if row.key == key && row.table == event.topic => {
+                Some(Effect::Delete(row)) if row.key == key && *row.table == *topic => {
                     is_deleted = true
                 }
                 Some(Effect::None) => {}

@@ -28,8 +28,8 @@ use crate::encoded::EncodedRecords;
 const MAX_BYTES: usize = 32 << 20;
 
 // The reasons for which an extra key is not deleted.
-pub(super) const ROUTED: &str =
-    "a transform routes records to it, so the keys may belong to other tables or connectors";
+pub(super) const ROUTED: &str = "a transform routes records to it, and the keys may belong to \
+    another table";
 pub(super) const UNPROVEN: &str = "their records do not prove that they come from this table. If \
     the topic has no other writer, repeat with --force";
 pub(super) const SIMILAR: &str = "they differ from keys of existing rows only in case, accents or \
@@ -147,8 +147,7 @@ impl<'a> Repair<'a> {
     }
 
     async fn plan_deletes(&mut self, findings: Findings, tables: Vec<CapturedTable>) -> Result<()> {
-        let tables: HashMap<_, _> =
-            tables.into_iter().map(|table| (Arc::clone(&table.blank.topic), table)).collect();
+        let tables = self.events.owners(tables);
         let is_forced = self.job.is_forced;
         let mut refusals = BTreeSet::new();
 
@@ -165,7 +164,7 @@ impl<'a> Repair<'a> {
                 }
                 Some(table) => {
                     let events = deletion(table, &key).unwrap_or_default();
-                    if self.events.deletes(&events, &key).await? {
+                    if self.events.deletes(&events, &topic, &key).await? {
                         self.plan((topic, key), &finding, events).await?;
                         continue;
                     }

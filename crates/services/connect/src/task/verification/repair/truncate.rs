@@ -31,7 +31,7 @@ use crate::task::verification::sorter::{Sorter, on_disk};
 use crate::task::verification::source::{add_consumed, require_one_cluster};
 use crate::task::verification::spool::Spool;
 use crate::task::verification::topics::{Offsets, TopicReader};
-use crate::task::verification::verify_repair::deletion;
+use crate::task::verification::verify_repair::{ROUTED, deletion};
 use crate::task::verification::writers::suspect_topics;
 use crate::task::verification::{Job, unsupported};
 
@@ -57,6 +57,8 @@ pub(crate) struct Truncation<'a> {
 
 pub(crate) struct TruncateDeletes {
     events: Events,
+    /// The table's topic after the transforms.
+    topic: Arc<str>,
     /// Its delete event has the schema and the log position of the truncate event.
     table: CapturedTable,
     blank: Struct,
@@ -79,11 +81,13 @@ impl TruncateDeletes {
         let task = Arc::downgrade(&task.status);
         let job = Job { worker, connector, task, report, is_forced: false };
 
-        let mut table = list(&job, &truncation).await?;
+        let table = list(&job, &truncation).await?;
         let mut events = Events::new(&job, vec![table.clone()]).await?;
+        let owner = events.owners(vec![table]).into_iter().next();
+        let (topic, mut table) = owner.ok_or_else(|| ConnectError::data(ROUTED))?;
         let Truncation { event, unwritten, read_offsets, .. } = truncation;
         let blank = adapt_to(event, &mut table)
-            .filter(|_| events.topics.contains_key(&event.topic))
+            .filter(|_| events.topics.contains_key(&topic))
             .ok_or_else(|| ConnectError::data("The table has no usable key or no deletes."))?;
 
         let mut unwritten_rows = BTreeMap::new();
@@ -97,7 +101,7 @@ impl TruncateDeletes {
         }
 
         let mut ends = read_offsets.clone();
-        let read = read_rows(&job, &event.topic, &mut events, &mut ends);
+        let read = read_rows(&job, &topic, &mut events, &mut ends);
         let Ok(outcome) = timeout(READ_TIMEOUT, read).await else {
             // The next truncation would stall the stream for the same records.
             *read_offsets = ends;
@@ -106,12 +110,12 @@ impl TruncateDeletes {
         let written_rows = outcome?;
 
         let suspects = suspect_topics(&job, &events.topics, |_| false).await?;
-        if let Some(suspicion) = suspects.get(&*event.topic) {
-            return Err(ConnectError::data(suspicion.note(&event.topic)));
+        if let Some(suspicion) = suspects.get(&*topic) {
+            return Err(ConnectError::data(suspicion.note(&topic)));
         }
 
         *read_offsets = ends;
-        Ok(Self { events, table, blank, written_rows, unwritten_rows, count: 0, inexact: 0 })
+        Ok(Self { events, topic, table, blank, written_rows, unwritten_rows, count: 0, inexact: 0 })
     }
 
     /// The next deletes of keys without an unwritten record; `None` after the last. They can be
@@ -148,7 +152,7 @@ impl TruncateDeletes {
     }
 
     pub(crate) fn warning(&self) -> Option<String> {
-        inexact_warning(&self.table.blank.topic, self.inexact)
+        inexact_warning(&self.topic, self.inexact)
     }
 
     /// A row's delete event and tombstone; nothing if they cannot be converted.
@@ -158,7 +162,7 @@ impl TruncateDeletes {
         if let Some(event) = events.first_mut() {
             set_field(event, "before", before.row.into());
         }
-        if !self.events.deletes(&events, key).await? {
+        if !self.events.deletes(&events, &self.topic, key).await? {
             return Ok(Vec::new());
         }
 

@@ -3,7 +3,6 @@
 use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
-use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
 use headwater_connector_api::Fields;
@@ -105,8 +104,7 @@ impl Writing<'_> {
     pub(super) async fn run(mut self, mut changes: Changes, mut rows: Rows) -> Result<Pass> {
         // The deletes of a new listing have a log position after that of each compared record.
         let tables = self.source.list_unchanged(&self.events.topics, &self.position).await?;
-        let tables: HashMap<_, _> =
-            tables.into_iter().map(|table| (Arc::clone(&table.blank.topic), table)).collect();
+        let tables = self.events.owners(tables);
 
         self.source.job.begin("writing the repairs");
         let mut batch = Batch::default();
@@ -273,7 +271,7 @@ impl Writing<'_> {
             Some(_) if !is_forced && change.resembles_row => SIMILAR,
             Some(table) => {
                 let events = deletion(table, &change.key).unwrap_or_default();
-                if self.events.deletes(&events, &change.key).await? {
+                if self.events.deletes(&events, &change.topic, &change.key).await? {
                     return Ok(events);
                 }
                 UNDELETABLE
