@@ -56,7 +56,7 @@ def copy(connect: Connect, server: Redis, plain: dict[str, str], secured: dict[s
         return int(length)
 
     connect.create_topic("redis-in")
-    for kind, settings in {"STRING": plain | STRINGS, "HASH": secured | PLAIN_JSON, "STREAM": plain | PLAIN_JSON | {"redis.multiexec": "true"}}.items():
+    for kind, settings in {"STRING": plain | STRINGS, "HASH": secured | PLAIN_JSON, "STREAM": plain | PLAIN_JSON | {"redis.multiexec": "true", "behavior.on.null.values": "ignore"}}.items():
         connect.create(f"redis-{kind}", settings | {"redis.type": kind, "redis.keyspace": kind})
     connect.under_faults(lambda numbers: connect.produce("redis-in", records(numbers)), stream_length, [restart(server), restart(connect.worker)])
     kept = [number for number in range(connect.records) if number % 10]

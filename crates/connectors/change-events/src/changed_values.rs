@@ -28,6 +28,13 @@ pub struct ValueLoss {
     pub acceptance: &'static str,
 }
 
+/// Without a primary key, a unique index is the key of a table's events, and NULL is not unique.
+const NULL_IN_KEY: ValueLoss = ValueLoss {
+    effect: "are NULL, so their rows can share a key and replace each other",
+    remedy: "Give the table a primary key, or make the columns of its unique index NOT NULL.",
+    acceptance: ACCEPT_FAILURES,
+};
+
 /// The treatment of one table's values.
 pub struct ChangedValues {
     table: String,
@@ -81,6 +88,16 @@ impl ChangedValues {
             self.describe(column, loss)
         );
         self.report(column, cause);
+    }
+
+    /// Handles NULL in a column of the unique index that is the key of the table's events.
+    #[cold]
+    pub fn null_in_key(&self, column: &str) -> Result<()> {
+        if self.failures.is_none_or(|mode| mode == FailureMode::Fail) {
+            return Err(self.refuse(column, NULL_IN_KEY));
+        }
+        self.accept(column, NULL_IN_KEY);
+        Ok(())
     }
 
     /// The replacement of a value that has no Connect value, if a setting allows one.

@@ -3,8 +3,8 @@
 use std::fmt::Display;
 
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ConnectError, Declaration, FromSetting as _, Result, SchemaBuilder,
-    Setting, Value,
+    ConfigDef, ConfigProblem, ConnectError, Declaration, FromSetting as _, Result, Schema,
+    SchemaBuilder, SchemaType, Setting, Value,
 };
 use md5::{Digest as _, Md5};
 use ring::digest;
@@ -191,8 +191,27 @@ impl Mapper {
         }
     }
 
-    pub fn hides_value(&self) -> bool {
+    fn hides_value(&self) -> bool {
         matches!(self, Self::Mask(_) | Self::Hash(_))
+    }
+
+    /// The mapper for a column with this schema. Only strings can be masked, so this fails for a
+    /// mask of any other column, unless the record's key shows its values anyway.
+    pub fn for_schema(
+        self,
+        schema: &Schema,
+        column: &dyn Display,
+        is_in_key: bool,
+    ) -> Result<Option<Self>> {
+        if schema.schema_type() == SchemaType::String || !self.hides_value() {
+            return Ok(Some(self));
+        }
+        is_in_key.then_some(None).ok_or_else(|| {
+            ConnectError::fatal(format!(
+                "The column {column} cannot be masked, because it is not a string. Add it to \
+                 column.exclude.list, or remove it from the mask's setting."
+            ))
+        })
     }
 
     pub fn apply(&self, value: Value) -> Value {

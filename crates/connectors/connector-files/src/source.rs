@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 
 use crate::files::{self, BlockingState, io_error};
 use crate::lines::{Lines, Units};
-use crate::tail::{CHECKSUM, INODE, Tail, position_of, record};
+use crate::tail::{CHECKSUM, INODE, LineFormat, Tail, position_of};
 
 const FILE: &str = "file";
 const IDLE_WAIT: Duration = Duration::from_millis(200);
@@ -28,6 +28,10 @@ settings! {
         topic: Arc<str> = string("topic").required().non_empty();
         /// The maximum number of lines to read in one batch.
         batch_size: usize = int("batch.size").default(2000).at_least(1).low();
+        /// Whether bytes that are not UTF-8 become U+FFFD, instead of failing the task.
+        replaces_invalid_bytes: bool = boolean("headwater.replace.invalid.bytes")
+            .default(false)
+            .low();
     }
 }
 
@@ -91,13 +95,15 @@ impl SourceConnector for FileStreamSource {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        let Settings { file, topic, batch_size } = Settings::declaration().parse(properties)?;
+        let Settings { file, topic, batch_size, replaces_invalid_bytes } =
+            Settings::declaration().parse(properties)?;
+        let format = LineFormat { topic, replaces_invalid_bytes };
         files::check_file_setting(file.as_ref(), &context, STANDARD_INPUT)?;
         Ok(match file {
             Some(file) => {
-                Box::new(BlockingState::new(Tail::new(file, topic, batch_size, offsets, context)?))
+                Box::new(BlockingState::new(Tail::new(file, format, batch_size, offsets, context)?))
             }
-            None => Box::new(StandardInput::start(topic, batch_size)),
+            None => Box::new(StandardInput::start(format, batch_size)),
         })
     }
 
@@ -153,12 +159,12 @@ impl StandardInput {
 
     /// Starts a thread that reads lines from standard input. A blocking read cannot be interrupted,
     /// so after the task stops, the thread exits only when the next line arrives.
-    fn start(topic: Arc<str>, batch_size: usize) -> Self {
+    fn start(format: LineFormat, batch_size: usize) -> Self {
         let (sender, records) = mpsc::channel(Self::QUEUED_LINES);
         std::thread::spawn(move || {
             let mut lines = Lines::new(io::stdin().lock(), 0, Units::Bytes, true);
             while let Some(line) = lines.next().transpose() {
-                if sender.blocking_send(line.map(|line| record(&topic, line))).is_err() {
+                if sender.blocking_send(line.and_then(|line| format.record(line))).is_err() {
                     return;
                 }
             }

@@ -1,5 +1,6 @@
 //! Follows a file by its name, through rotations.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufReader, Seek, SeekFrom};
@@ -39,12 +40,23 @@ pub(crate) fn position_of(offset: &Fields) -> Result<u64> {
     })
 }
 
-pub(crate) fn record(topic: &Arc<str>, line: &[u8]) -> Record {
-    Record::new(
-        Arc::clone(topic),
-        SchemaAndValue::NULL,
-        SchemaAndValue::string(String::from_utf8_lossy(line)),
-    )
+/// Turns lines into records.
+pub(crate) struct LineFormat {
+    pub topic: Arc<str>,
+    pub replaces_invalid_bytes: bool,
+}
+
+impl LineFormat {
+    pub fn record(&self, line: &[u8]) -> io::Result<Record> {
+        let text = String::from_utf8_lossy(line);
+        if matches!(text, Cow::Owned(_)) && !self.replaces_invalid_bytes {
+            return Err(io::Error::other(
+                "the next line is not UTF-8. To replace its invalid bytes with U+FFFD, set \
+                 headwater.replace.invalid.bytes=true. The directory source reads other charsets",
+            ));
+        }
+        Ok(Record::new(Arc::clone(&self.topic), SchemaAndValue::NULL, SchemaAndValue::string(text)))
+    }
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -82,7 +94,7 @@ impl Cursor {
 
 pub(crate) struct Tail {
     name: FilePath,
-    topic: Arc<str>,
+    format: LineFormat,
     batch_size: usize,
     cursor: Cursor,
     /// The file that was last read.
@@ -97,7 +109,7 @@ pub(crate) struct Tail {
 impl Tail {
     pub fn new(
         name: FilePath,
-        topic: Arc<str>,
+        format: LineFormat,
         batch_size: usize,
         offsets: &SourceOffsets,
         context: Context,
@@ -110,7 +122,7 @@ impl Tail {
         tracing::info!(file = %name, position = cursor.position, "reading a file");
         Ok(Self {
             name,
-            topic,
+            format,
             batch_size,
             cursor,
             last: None,
@@ -317,19 +329,20 @@ impl Tail {
         let start = file.seek(SeekFrom::Start(self.cursor.position))?;
         let mut lines =
             Lines::new(BufReader::with_capacity(1 << 16, &file), start, Units::Bytes, is_complete);
-        let mut records = Vec::new();
-        while records.len() < self.batch_size && lines.position < start + BATCH_BYTES {
-            match lines.next() {
-                Ok(Some(line)) => records.push(record(&self.topic, line)),
+        let (mut records, mut end) = (Vec::new(), start);
+        while records.len() < self.batch_size && end < start + BATCH_BYTES {
+            match lines.next().and_then(|line| line.map(|it| self.format.record(it)).transpose()) {
+                Ok(Some(record)) => records.push(record),
                 Err(error) if records.is_empty() => return Err(error),
                 _ => break,
             }
+            end = lines.position;
         }
         self.cursor = Cursor {
-            position: lines.position,
+            position: end,
             // Ignore a checksum failure: if the file was just truncated, the next read detects that
             // it is shorter than the stored position.
-            checksum: checksum::of_ends(&file, lines.position).ok(),
+            checksum: checksum::of_ends(&file, end).ok(),
             inode: Some(file.metadata()?.ino().cast_signed()),
         };
         self.last = Some(file);

@@ -8,7 +8,7 @@ use headwater_change_events::{
     Change, ColumnDescription, ColumnRules, KeyedRow, Mapper, column_names, envelope_schema,
 };
 use headwater_connect_data::{
-    Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+    Record, Result, Schema, SchemaAndValue, SchemaBuilder, Struct, Value,
 };
 use headwater_connector_api::Context;
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
@@ -36,6 +36,8 @@ pub struct Table {
     /// Selects the key columns of the table's own definition, ignoring any `message.key.columns`
     /// override.
     identity: Projection,
+    /// The nullable columns of the key, unless the user has chosen it.
+    nullable_key: Vec<usize>,
     changed: ChangedValues,
     /// The losses that a setting accepts.
     accepted: Vec<Loss>,
@@ -65,7 +67,9 @@ impl Table {
         let common = &settings.common;
 
         let names: Vec<_> = definition.columns.iter().map(|column| column.name.as_str()).collect();
-        let key = common.custom_key(&id, &names).unwrap_or_else(|| definition.key.clone());
+        let custom_key = common.custom_key(&id, &names);
+        let has_own_key = custom_key.is_none();
+        let key = custom_key.unwrap_or_else(|| definition.key.clone());
         let key: Vec<_> = key.iter().filter_map(|name| definition.position(name)).collect();
         let rules = ColumnRules::new(common, &id, &shadow::originals(&id), &names);
         let mut included = Vec::from_iter((0..names.len()).filter(|it| rules.includes(names[*it])));
@@ -116,6 +120,11 @@ impl Table {
                 &session.events.source_schema,
             ),
             changed: ChangedValues::new(&id, !key.fields.is_empty(), common, context),
+            nullable_key: Vec::from_iter(
+                identity
+                    .into_iter()
+                    .filter(|index| has_own_key && !definition.columns[*index].is_required),
+            ),
             accepted: settings.accepted_losses(),
             key: Some(key).filter(|key| !key.fields.is_empty()),
             value,
@@ -170,6 +179,18 @@ impl Table {
             }
         }
 
+        for index in self.nullable_key.iter().filter(|index| row[**index] == Cell::Null) {
+            self.changed.null_in_key(&self.definition.columns[*index].name)?;
+        }
+        self.keyed_row(row)
+    }
+
+    /// The key and the value of a row that has only NULL.
+    pub fn null_row(&self) -> Result<KeyedRow> {
+        self.keyed_row(&vec![Cell::Null; self.definition.columns.len()])
+    }
+
+    fn keyed_row(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
         let key = self
             .key
             .as_ref()
@@ -294,7 +315,7 @@ impl Builder<'_> {
                 ));
                 continue;
             };
-            let (schema, field) = self.field(index, kind, is_value);
+            let (schema, field) = self.field(index, kind, is_value)?;
             structure = structure.field(settings.common.field_name(id, name), schema);
             fields.push(field);
         }
@@ -306,14 +327,14 @@ impl Builder<'_> {
         Ok(Projection { schema, fields })
     }
 
-    fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
+    fn field(&self, index: usize, kind: Kind, is_value: bool) -> Result<(Schema, Field)> {
         let column = &self.columns[index];
         let common = &self.session.settings.common;
         let comment = column.comment.as_deref().filter(|_| common.events.has_comments);
         let Column { name, type_name, length, scale, .. } = column;
         let description =
             ColumnDescription { name, type_name, length: *length, scale: *scale, comment };
-        let mut mapper = self.rules.mapper(&description).filter(|_| is_value);
+        let mapper = self.rules.mapper(&description).filter(|_| is_value);
 
         let schema = mapper
             .iter()
@@ -334,22 +355,12 @@ impl Builder<'_> {
         let default =
             column.default.as_ref().and_then(|literal| kind.default_value(literal, &schema));
 
-        if schema.schema_type() != SchemaType::String
-            && mapper.take_if(|mapper| mapper.hides_value()).is_some()
-        {
-            self.session.context.warn(format!(
-                "The column {}.{name} is not masked, because it is not a string.",
-                self.id
-            ));
-        }
+        let (name, is_in_key) = (format!("{}.{name}", self.id), self.key.contains(&index));
+        let mapper = mapper.map_or(Ok(None), |it| it.for_schema(&schema, &name, is_in_key))?;
 
         let absent = default.clone().or_else(|| kind.epoch(&schema)).filter(|_| is_required).into();
-        (
-            schema
-                .to_builder()
-                .default_value(default.filter(|_| !common.events.omits_defaults))
-                .build(),
-            Field { column: index, kind, mapper, absent },
-        )
+        let default = default.filter(|_| !common.events.omits_defaults);
+        let schema = schema.to_builder().default_value(default).build();
+        Ok((schema, Field { column: index, kind, mapper, absent }))
     }
 }

@@ -26,7 +26,6 @@ use crate::settings::{LockingMode, Settings};
 use crate::startup;
 use crate::streamed_definitions::{DEFINITIONS, StreamedDefinitions};
 use crate::table::Table;
-use crate::types::Cell;
 
 const LOCKING: &str = "snapshot.locking.mode";
 
@@ -198,8 +197,7 @@ async fn list_tables(
             }
             table => table?,
         };
-        let nulls =
-            table.convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
+        let nulls = table.null_row()?;
 
         let block = events.source(&source, &id.database, id.name.clone().into());
         let event = |change| {

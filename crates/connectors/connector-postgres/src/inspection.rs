@@ -21,24 +21,31 @@ const PADDED_COLUMNS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE a
 /// Checks for tables that cannot be captured reliably. Each entry has the connector setting to
 /// report, a query for the affected table OIDs and optionally column names, and the message that
 /// precedes their list.
-const CHECKS: [(&str, &str, &str); 5] = [
-("database.user", "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
-"Unless the user has BYPASSRLS, snapshots fail on tables with row-level security"),
-("message.key.columns", "SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate",
-"Two rows can share a deferrable primary key within a transaction, and a consumer then loses one \
- of them, in"),
-("message.key.columns", "SELECT DISTINCT indrelid, attname FROM pg_index i JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey)
-         WHERE indisunique AND indpred IS NULL AND indexprs IS NULL AND NOT attnotnull
-           AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = i.indrelid AND (indisprimary OR indisreplident))",
-"Without a primary key, events have a unique index as their key, and rows can share it if they \
- have NULL in"),
-("column.exclude.list", PADDED_COLUMNS,
-"Events have the trailing spaces that PostgreSQL ignores in a shorter char(n) value, so a consumer \
- must trim them before it compares"),
-("table.include.list", "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = \
+const CHECKS: [(&str, &str, &str); 4] = [
+    (
+        "database.user",
+        "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
+        "Unless the user has BYPASSRLS, snapshots fail on tables with row-level security",
+    ),
+    (
+        "message.key.columns",
+        "SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate",
+        "Two rows can share a deferrable primary key within a transaction, and a consumer then loses one \
+ of them, in",
+    ),
+    (
+        "column.exclude.list",
+        PADDED_COLUMNS,
+        "Events have the trailing spaces that PostgreSQL ignores in a shorter char(n) value, so a consumer \
+ must trim them before it compares",
+    ),
+    (
+        "table.include.list",
+        "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = \
                         inhparent WHERE relkind = 'r'",
-"Rows of child tables are in the snapshot of their parent, but their changes go only to their own \
- topics, for"),
+        "Rows of child tables are in the snapshot of their parent, but their changes go only to their own \
+ topics, for",
+    ),
 ];
 
 /// Validates the connector's settings against the PostgreSQL server, and returns the problems

@@ -8,7 +8,7 @@ use headwater_change_events::{
     ColumnDescription, ColumnRules, KeyedRow, Mapper, column_names, envelope_schema,
 };
 use headwater_connect_data::{
-    Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+    ConnectError, Result, Schema, SchemaAndValue, SchemaBuilder, Struct, Value,
 };
 use headwater_connector_api::Context;
 
@@ -38,6 +38,8 @@ pub struct Table {
     value: Projection,
     /// The columns of the key and the value that have values which events would change.
     lossy: Vec<LossyColumn>,
+    /// The nullable columns of the key, unless the user has chosen it.
+    nullable_key: Vec<usize>,
     changed: ChangedValues,
     /// Whether the table belongs to a source of SQL, whose user cannot change a setting.
     is_owned: bool,
@@ -92,7 +94,9 @@ impl Table {
                 && !listed_columns::is_gone(&id, column, settings)
         };
 
-        let record_key = settings.common.custom_key(&id, &names).unwrap_or_else(|| key.clone());
+        let custom_key = settings.common.custom_key(&id, &names);
+        let has_own_key = custom_key.is_none();
+        let record_key = custom_key.unwrap_or_else(|| key.clone());
         rules.warn_of_hidden_key(record_key.iter().map(String::as_str), context);
 
         // The definition of a dropped table has no columns.
@@ -140,6 +144,9 @@ impl Table {
 
         Ok(Self {
             envelope: envelope_schema(builder.schema_name("Envelope"), &value.schema, &SOURCE),
+            nullable_key: Vec::from_iter(
+                indexes(&key).into_iter().filter(|it| has_own_key && !columns[*it].is_required),
+            ),
             lossy: written.filter_map(|index| builder.lossy(index)).collect(),
             changed: ChangedValues::new(
                 &id,
@@ -221,6 +228,28 @@ impl Table {
             }
         }
 
+        for index in self.nullable_key.iter().filter(|index| row[**index] == Cell::Null) {
+            self.changed.null_in_key(&self.columns[*index].name)?;
+        }
+        self.keyed_row(row)
+    }
+
+    /// The key and the value of a row in which each column has this cell.
+    pub fn uniform_row(&self, cell: Cell<'_>) -> Result<KeyedRow> {
+        self.keyed_row(&vec![cell; self.columns.len()])
+    }
+
+    /// Reports a change that is skipped because its former row lacks a column of the record's key.
+    pub fn skip_change_without_key(&self) -> Result<()> {
+        let reason = ConnectError::data(format!(
+            "The key of {} is not part of its replica identity, so a delete would have a wrong key. \
+             Set REPLICA IDENTITY FULL.",
+            self.id
+        ));
+        self.changed.or_skip::<()>(Err(reason)).map(drop)
+    }
+
+    fn keyed_row(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
         let key = self
             .key
             .as_ref()
@@ -289,7 +318,7 @@ impl Builder<'_> {
             let column = &self.columns[index];
             match Kind::of(&column.pg_type, &self.settings.modes) {
                 Some(kind) => {
-                    let (schema, field) = self.field(index, kind, is_value);
+                    let (schema, field) = self.field(index, kind, is_value)?;
                     structure = structure
                         .field(self.settings.common.field_name(self.id, &column.name), schema);
                     fields.push(field);
@@ -322,7 +351,7 @@ impl Builder<'_> {
         Some(LossyColumn { index, loss, is_accepted: self.settings.accepts(loss) })
     }
 
-    fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
+    fn field(&self, index: usize, kind: Kind, is_value: bool) -> Result<(Schema, Field)> {
         let mut column = self.columns[index].clone();
         column.comment = column.comment.filter(|_| self.settings.common.events.has_comments);
         if self.settings.common.events.has_optional_values && !self.key.contains(&column.name) {
@@ -344,7 +373,7 @@ impl Builder<'_> {
             scale: Some(scale),
             comment: column.comment.as_deref(),
         };
-        let mut mapper = self.rules.mapper(&description).filter(|_| is_value);
+        let mapper = self.rules.mapper(&description).filter(|_| is_value);
 
         let mut schema = mapper
             .iter()
@@ -364,14 +393,9 @@ impl Builder<'_> {
         let default = default.filter(|_| !self.settings.common.events.omits_defaults);
         let schema = schema.default_value(default.clone()).build();
 
-        if schema.schema_type() != SchemaType::String
-            && mapper.take_if(|mapper| mapper.hides_value()).is_some()
-        {
-            self.context.warn(format!(
-                "The column {}.{} is not masked, because it is not a string.",
-                self.id, column.name
-            ));
-        }
+        let (name, is_in_key) =
+            (format!("{}.{}", self.id, column.name), self.key.contains(&column.name));
+        let mapper = mapper.map_or(Ok(None), |it| it.for_schema(&schema, &name, is_in_key))?;
 
         let absent = if column.is_required {
             default.unwrap_or_else(|| kind.zero(&schema))
@@ -382,6 +406,6 @@ impl Builder<'_> {
             Some(Mapper::Mask(mask)) => Some(mask.clone()),
             _ => kind.placeholder(&self.settings.config.placeholder),
         };
-        (schema, Field { column: index, kind, mapper, absent, placeholder })
+        Ok((schema, Field { column: index, kind, mapper, absent, placeholder }))
     }
 }

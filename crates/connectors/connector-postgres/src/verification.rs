@@ -150,13 +150,11 @@ async fn list_tables(
         };
         let source = events.source(Some(&table.id), &source);
         let mut event = |change| events.change(&table, change, source.clone(), Value::Null);
-        let [nulls, unchanged] =
-            [Cell::Null, Cell::Unchanged].map(|cell| vec![cell; table.columns.len()]);
-        let nulls = table.convert(&nulls)?;
+        let nulls = table.uniform_row(Cell::Null)?;
         let mut captured =
             captured_table(entry.id.to_string(), nulls, &settings.common, &envelopes, &mut event);
 
-        let (_, mut unchanged) = table.convert(&unchanged)?;
+        let (_, mut unchanged) = table.uniform_row(Cell::Unchanged)?;
         fill_required(&mut unchanged);
         captured.placeholders = Some(event(Change::new(
             Operation::Read,

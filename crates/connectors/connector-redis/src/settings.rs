@@ -62,6 +62,9 @@ settings! {
             .default("__debezium_unavailable_value")
             .non_empty()
             .low();
+        /// Whether a stream skips tombstones, for which it has no entry. Unless this is given, the
+        /// task stops at the first.
+        on_null: Option<String> = string("behavior.on.null.values").one_of(&["ignore"]).low();
         .group("Writes");
         /// Whether each batch is written in a Redis transaction (MULTI and EXEC).
         is_transactional: bool = boolean("redis.multiexec").default(false).low();
@@ -87,6 +90,7 @@ pub struct Settings {
     pub has_chosen_tls: bool,
     pub timeout: Duration,
     pub mapping: Mapping,
+    pub skips_tombstones: bool,
     pub is_transactional: bool,
     pub replicas: i64,
     pub replica_timeout_ms: i64,
@@ -103,6 +107,7 @@ impl Settings {
             timeout: Duration::from_secs(config.timeout_s),
             mapping: mapping(&config)?,
             address_setting: if config.uri.is_some() { config.uri.name } else { config.host.name },
+            skips_tombstones: config.on_null.is_some(),
             is_transactional: config.is_transactional,
             replicas: config.replicas,
             replica_timeout_ms: config.replica_timeout_ms,

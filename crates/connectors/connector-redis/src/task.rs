@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::network::{PUBLIC_ADDRESS, is_public, resolve};
 use headwater_connector_api::{
-    Context, Durable, Flush, PutContext, SinkRecord, SinkTask, async_trait,
+    Choice, Context, Durable, Flush, PutContext, SinkRecord, SinkTask, async_trait,
 };
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Client, ConnectionAddr, Pipeline, RedisError, Value, cmd};
@@ -132,6 +132,10 @@ impl Task {
 
 #[async_trait]
 impl SinkTask for Task {
+    fn required_choice(&self, record: &Record, _: bool) -> Option<Choice> {
+        required_choice(record, &self.settings)
+    }
+
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
         if self.wait_for_replicas().await? != Durable::All {
             put.back_off(REPLICA_BACKOFF).await;
@@ -141,10 +145,6 @@ impl SinkTask for Task {
         // Collect the Redis commands, and for each the index of the record that it came from.
         let (mut commands, mut indexes) = (Vec::new(), Vec::new());
         for (index, SinkRecord { record, .. }) in records.iter().enumerate() {
-            if self.settings.mapping.kind == Kind::Stream && record.is_tombstone() {
-                self.context
-                    .warn("Tombstones are skipped, because a stream's entries have no key.");
-            }
             if self.settings.mapping.overwrites_with_placeholder(record) {
                 self.context.add_to_gauge("placeholders_written", 1);
                 self.context.warn(
@@ -185,6 +185,16 @@ impl SinkTask for Task {
     async fn flush(&mut self, _: Flush) -> Result<Durable> {
         self.wait_for_replicas().await
     }
+}
+
+pub fn required_choice(record: &Record, settings: &Settings) -> Option<Choice> {
+    const TOMBSTONES: Choice = Choice {
+        cause: "is a tombstone, for which a stream has no entry",
+        setting: "behavior.on.null.values",
+        values: &[("ignore", "skip it")],
+    };
+    let is_lost = settings.mapping.kind == Kind::Stream && record.is_tombstone();
+    (is_lost && !settings.skips_tombstones).then_some(TOMBSTONES)
 }
 
 /// Turns TLS on if only the server's public address requires it, and returns whether it has.

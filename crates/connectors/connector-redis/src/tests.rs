@@ -200,3 +200,17 @@ async fn a_public_address_has_tls_unless_the_setting_is_given() {
         assert_eq!(has_tls, expected, "{given:?}");
     }
 }
+
+#[test]
+fn a_stream_skips_a_tombstone_only_if_a_setting_says_so() {
+    let tombstone = Record::new("t", SchemaAndValue::schemaless(7), SchemaAndValue::NULL);
+    for (given, record, stops) in [
+        (&[][..], &tombstone, true),
+        (&[], &record("t", 7, r#"{"a": 1}"#), false),
+        (&[("behavior.on.null.values", "ignore")], &tombstone, false),
+        (&[("redis.type", "HASH")], &tombstone, false),
+    ] {
+        let settings = settings(given).expect("valid settings");
+        assert_eq!(crate::task::required_choice(record, &settings).is_some(), stops, "{given:?}");
+    }
+}

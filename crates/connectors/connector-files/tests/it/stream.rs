@@ -5,8 +5,8 @@ use std::ops::Range;
 use headwater_connect_data::{Record, SchemaAndValue};
 use headwater_connector_api::suite::{SinkFixture, SourceFixture, check_sink, check_source};
 use headwater_connector_api::{
-    Connector, Context, Fields, Properties, SinkConnector, SourceConnector, SourceOffsets,
-    SourceTask,
+    Connector, Context, Fields, FileAccess, Properties, SinkConnector, SourceConnector,
+    SourceOffsets, SourceTask,
 };
 use headwater_connector_files::{FileStreamSink, FileStreamSource};
 
@@ -324,4 +324,24 @@ async fn a_position_without_a_checksum_that_may_belong_to_a_rotated_file_is_a_ga
         let (_, warnings) = run_once(&scratch, &mut offsets).await;
         assert_eq!(warnings.contains("may have been rotated"), is_gap, "{current:?}");
     }
+}
+
+#[tokio::test]
+async fn invalid_bytes_are_replaced_only_if_a_setting_accepts_that() {
+    const SETTING: &str = "headwater.replace.invalid.bytes";
+    let scratch = TestDirectory::new();
+    scratch.append("log", b"a\n\xe9\n");
+    let mut settings = properties(&[("file", &scratch.path("log")), ("topic", "t")]);
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
+
+    let offsets = SourceOffsets::new();
+    let mut task = FileStreamSource.start(&settings, &offsets, context.clone()).await.unwrap();
+    let first = task.poll().await.unwrap();
+    assert_eq!(first.records.len(), 1);
+    let error = task.poll().await.unwrap_err();
+    assert!(!error.is_retriable() && error.message().contains(SETTING), "{error}");
+
+    settings.insert(SETTING.to_owned(), "true".to_owned());
+    let mut task = FileStreamSource.start(&settings, &first.offsets, context).await.unwrap();
+    assert_eq!(task.poll().await.unwrap().records[0].value.value.as_str(), Some("\u{fffd}"));
 }

@@ -140,10 +140,12 @@ impl Page {
                  recognized as new."
             ));
         }
-        if new.iter().any(|item| first_inexact_number(item).is_some()) {
-            warnings.push(
-                "A number in a response does not fit into 64 bits, and was rounded.".to_owned(),
-            );
+        let is_inexact = |item: &&str| first_inexact_number(item).is_some();
+        if !settings.rounds_numbers && new.iter().any(is_inexact) {
+            return Err(ConnectError::fatal(
+                "A number in a response does not fit into 64 bits. To accept a rounded one, set \
+                 headwater.round.numbers=true.",
+            ));
         }
 
         let record = |item: &str| {

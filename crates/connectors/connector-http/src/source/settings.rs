@@ -77,6 +77,8 @@ settings! {
         key_pointer: Option<String> = string("http.key.json.pointer").checked_by(check_pointer);
         /// Whether a repeated record is written again if a field other than its key has changed.
         writes_changes: bool = boolean("http.key.changes.enable").default(false).low();
+        /// Whether a number that does not fit into 64 bits is rounded, instead of failing the task.
+        rounds_numbers: bool = boolean("headwater.round.numbers").default(false).low();
         endpoint: EndpointConfig = EndpointConfig::declaration();
     }
 }
@@ -110,6 +112,7 @@ pub(super) struct Settings {
     pub data_pointer: String,
     pub key_pointer: Option<String>,
     pub writes_changes: bool,
+    pub rounds_numbers: bool,
     pub interval: Duration,
 }
 
@@ -155,6 +158,7 @@ impl Settings {
             data_pointer: config.data_pointer.clone(),
             key_pointer: config.key_pointer.clone(),
             writes_changes: config.writes_changes,
+            rounds_numbers: config.rounds_numbers,
             interval: config.interval,
         })
     }

@@ -223,6 +223,26 @@ async fn a_change_of_a_repeated_key_is_counted_once_or_written() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn a_number_is_rounded_only_if_a_setting_accepts_that() -> Result<()> {
+    let server = TestServer::start((), |(), _| Reply::new(200, json!([u64::MAX]))).await;
+    for setting in [None, Some(("headwater.round.numbers", "true"))] {
+        let given = [(URL, server.url()), ("topic.name.pattern", "t")].into_iter().chain(setting);
+        let properties = given.map(|(name, value)| (name.into(), value.into())).collect();
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+        let mut task = HttpSource.start(&properties, &SourceOffsets::new(), context).await?;
+
+        match task.poll().await {
+            Ok(batch) => assert!(setting.is_some() && batch.records.len() == 1),
+            Err(error) => {
+                assert!(setting.is_none() && error.message().contains("headwater.round.numbers"));
+                assert!(!error.is_retriable());
+            }
+        }
+    }
+    Ok(())
+}
+
 #[test]
 fn an_opaque_cursor_is_not_logged() {
     let cursor = Mode::Cursor("/next".into());

@@ -34,6 +34,8 @@ struct CapturedRelation {
     source_template: StructTemplate,
     is_signal_table: bool,
     has_full_identity: bool,
+    /// Whether the replica identity lacks a column of the record's key.
+    lacks_former_key: bool,
     /// A listed column whose name another column may have had, and the position before which the
     /// table's changes are therefore skipped.
     uncertain: Option<(String, Lsn)>,
@@ -309,12 +311,12 @@ impl Changes {
                 Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
 
             let has_identity = relation.columns.iter().any(|column| column.is_in_identity);
-            if has_identity
-                && table.key_columns().any(|index| !relation.columns[index].is_in_identity)
-            {
+            let lacks_former_key = has_identity
+                && table.key_columns().any(|index| !relation.columns[index].is_in_identity);
+            if lacks_former_key {
                 session.context.warn(format!(
-                    "The key of {} is not part of its replica identity, so delete events have a \
-                     wrong key. Set REPLICA IDENTITY FULL.",
+                    "The key of {} is not part of its replica identity, so an update of the key \
+                     leaves the former one, and a delete stops the table. Set REPLICA IDENTITY FULL.",
                     table.id
                 ));
             }
@@ -333,6 +335,7 @@ impl Changes {
                 source_template: session.events.source_template(&table.id),
                 is_signal_table: session.settings.common.is_signal_table(&table.id),
                 has_full_identity: relation.identity == b'f',
+                lacks_former_key,
                 uncertain,
                 definition,
                 table,
@@ -496,6 +499,12 @@ impl Changes {
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<()> {
+        if rows.0.is_some() && captured.lacks_former_key {
+            let is_skipped =
+                operation == RowOperation::Delete && session.settings.common.skips('d');
+            return if is_skipped { Ok(()) } else { captured.table.skip_change_without_key() };
+        }
+
         let convert = |row| captured.table.convert_or_skip(row);
         let (old, new) = (rows.0.map(convert).transpose()?, rows.1.map(convert).transpose()?);
         if matches!(old, Some(None)) || matches!(new, Some(None)) {

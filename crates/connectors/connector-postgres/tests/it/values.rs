@@ -154,3 +154,37 @@ async fn an_unchanged_toast_value_is_read_from_its_table() {
     assert_eq!(field(&records[1], "op").as_str(), Some("d"));
     assert_eq!((task.gaps(), task.warnings().contains("items")), (Vec::new(), false));
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn no_event_has_a_key_that_is_not_its_rows() {
+    const SCHEMA: &str =
+        "CREATE TABLE codes (code text UNIQUE); ALTER TABLE codes REPLICA IDENTITY FULL;
+        CREATE TABLE chosen (id int PRIMARY KEY, n int NOT NULL); INSERT INTO chosen VALUES (1, 7)";
+    let settings = [("message.key.columns", "public.chosen:n")];
+    let mut database = Database::create("wrong_keys", SCHEMA, &settings).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+
+    database.sql("INSERT INTO codes VALUES (NULL), ('a'); INSERT INTO chosen VALUES (2, 8)").await;
+    database.sql("DELETE FROM chosen").await;
+    let records = task.catch_up(&mut database).await;
+    let keys = Vec::from_iter(records.iter().map(|it| it.key.value.to_string()));
+    assert_eq!(keys, ["Struct{code=a}", "Struct{n=8}"]);
+    assert_eq!(task.gaps(), ["stopped-table public.chosen", "stopped-table public.codes"]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_value_that_its_mask_cannot_hide_is_not_sent() {
+    let schema = "CREATE TABLE t (id int PRIMARY KEY, pin int); INSERT INTO t VALUES (1, 4711)";
+    let mask = [("column.mask.with.3.chars", "public.t..*")];
+    let mut database = Database::create("unmaskable", schema, &mask).await;
+
+    let error = database.start().await.task.poll().await.expect_err("the task fails");
+    assert!(error.message().contains("public.t.pin cannot be masked"), "{error}");
+
+    database.set("column.exclude.list", "public.t.pin");
+    let records = database.start().await.catch_up(&mut database).await;
+    assert_eq!(field(&records[0], "after").to_string(), "Struct{id=1}");
+}
