@@ -1,8 +1,8 @@
 //! What happens to a value that a change event cannot hold.
 //!
-//! Unless a setting accepts the change, such a row has no event. If a repair can read the row again,
-//! only its table stops, with a gap, and the database's log is not held back. Otherwise the task
-//! fails before the row. No message contains a value, which may be confidential.
+//! Unless a setting accepts the change, such a row has no event. If a repair can read the row
+//! again, only its table stops, with a gap, and the database's log is not held back. Otherwise the
+//! task fails before the row. No message contains a value, which may be confidential.
 
 use std::fmt::Display;
 

@@ -115,8 +115,8 @@ pub async fn adopt(
     Ok(catalog)
 }
 
-/// Like [`adopt`], for a tracked table. If its columns have changed without a statement in the binlog,
-/// any of them may have a listed name now.
+/// Like [`adopt`], for a tracked table. If its columns have changed without a statement in the
+/// binlog, any of them may have a listed name now.
 pub fn replace(
     id: &TableId,
     catalog: Arc<Definition>,

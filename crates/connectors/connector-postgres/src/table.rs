@@ -242,8 +242,8 @@ impl Table {
     /// Reports a change that is skipped because its former row lacks a column of the record's key.
     pub fn skip_change_without_key(&self) -> Result<()> {
         let reason = ConnectError::data(format!(
-            "The key of {} is not part of its replica identity, so a delete would have a wrong key. \
-             Set REPLICA IDENTITY FULL.",
+            "The key of {} is not part of its replica identity, so a delete would have a wrong \
+             key. Set REPLICA IDENTITY FULL.",
             self.id
         ));
         self.changed.or_skip::<()>(Err(reason)).map(drop)

@@ -1,22 +1,24 @@
 //! Tells the Internet from private networks.
 //!
-//! Unless its user has chosen how a connection is protected, a connector requires TLS and a verified
-//! certificate from a database at a public address. Servers in containers and private networks
-//! seldom have such a certificate, so their protocol's usual default applies.
+//! Unless its user has chosen how a connection is protected, a connector requires TLS and a
+//! verified certificate from a database at a public address. Servers in containers and private
+//! networks seldom have such a certificate, so their protocol's usual default applies.
 
 use std::io;
 use std::net::IpAddr;
 
-/// Why a connection has required TLS although no setting asked for it. The caller adds its settings.
-pub const PUBLIC_ADDRESS: &str = "a server at a public address needs TLS, with a certificate that a trusted CA has issued for it";
+/// Why a connection has required TLS although no setting asked for it. The caller adds its
+/// settings.
+pub const PUBLIC_ADDRESS: &str = "a server at a public address needs TLS, with a \
+    certificate that a trusted CA has issued for it";
 
 /// Whether the traffic to this address may cross the Internet.
 #[must_use]
 pub fn is_public(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => {
-            // The shared range of RFC 6598, the benchmarking range of RFC 2544 and the reserved class
-            // E are not routed either. Container platforms and VPNs use them.
+            // The shared range of RFC 6598, the benchmarking range of RFC 2544 and the reserved
+            // class E are not routed either. Container platforms and VPNs use them.
             let is_unrouted = matches!(
                 address.octets(),
                 [0 | 240.., ..] | [100, 64..128, ..] | [198, 18 | 19, ..]
@@ -49,8 +51,9 @@ mod tests {
 
     #[test]
     fn only_addresses_outside_the_private_ranges_are_public() {
-        let private = "127.0.0.1 10.255.0.1 172.16.0.1 172.31.0.1 192.168.1.1 169.254.1.1 100.64.0.1 \
-                       100.127.0.1 198.19.0.1 240.0.0.1 0.0.0.0 ::1 fd00::1 fe80::1 ::ffff:10.0.0.1";
+        let private = "127.0.0.1 10.255.0.1 172.16.0.1 172.31.0.1 192.168.1.1 169.254.1.1 \
+                       100.64.0.1 100.127.0.1 198.19.0.1 240.0.0.1 0.0.0.0 ::1 fd00::1 fe80::1 \
+                       ::ffff:10.0.0.1";
         let public = "203.0.113.1 172.15.0.1 172.32.0.1 100.63.0.1 100.128.0.1 198.20.0.1 11.0.0.1 \
                       2001:db8::1 64:ff9b::cb00:7101 ::ffff:203.0.113.1";
 

@@ -23,7 +23,7 @@ pub fn makes_events_of_rows(properties: &Properties) -> bool {
     })
 }
 
-/// Whether a transform can change a record's topic. A repair writes no delete to such a topic.
+/// Whether a transform can change a record's topic. A repair may be unable to write deletes there.
 #[must_use]
 pub fn routes_records(properties: &Properties) -> bool {
     listed(properties).any(|(class, routes_by_field)| routes_by_field || class.ends_with("Router"))

@@ -68,8 +68,8 @@ pub(crate) struct Pipeline {
     losses: Option<LossReporter>,
     /// The topics from which a sink that tolerates errors has decoded a change event.
     event_topics: Option<HashSet<Arc<str>>>,
-    /// Whether the last decoded record was the change event of an update before the transforms, or a
-    /// row that a repair has repeated.
+    /// Whether the last decoded record was the change event of an update before the transforms, or
+    /// a row that a repair has repeated.
     has_decoded_update: bool,
 }
 

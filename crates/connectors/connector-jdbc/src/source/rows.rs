@@ -83,16 +83,16 @@ impl ChangedValues {
         let nulls_zero_dates =
             || matches!(&settings.database, Database::MySql(server) if server.nulls_zero_dates);
         let problem = if self.zero_dates > 0 && !nulls_zero_dates() {
-            "is no valid date. Cast the column to text in a query. To accept null, or 1970-01-01 in \
-             a NOT NULL column, add zeroDateTimeBehavior=convertToNull to connection.url"
+            "is no valid date. Cast the column to text in a query. To accept null, or 1970-01-01 \
+             in a NOT NULL column, add zeroDateTimeBehavior=convertToNull to connection.url"
         } else if self.truncated_times == 0 || settings.cuts_times {
             return Ok(());
         } else if column.column_type == ColumnType::Time {
             "has a fraction of a millisecond. Cast the column to text in a query. To accept times \
              that are cut, set timestamp.granularity=connect_logical"
         } else {
-            "has a fraction of a millisecond. Set timestamp.granularity=micros_long. To accept times \
-             that are cut, set it to connect_logical"
+            "has a fraction of a millisecond. Set timestamp.granularity=micros_long. To accept \
+             times that are cut, set it to connect_logical"
         };
         Err(ConnectError::fatal(format!("a value of the column {:?} {problem}", column.name)))
     }

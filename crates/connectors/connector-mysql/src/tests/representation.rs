@@ -185,13 +185,16 @@ async fn the_events_of_a_masked_table_have_no_query() {
 #[ignore = "needs MySQL"]
 async fn neither_a_shared_key_nor_a_value_that_its_mask_cannot_hide_is_sent() {
     let mut database = Database::create("unsent").await;
+    database.append(0..1).await;
+    database.read(&[], 1).await.expect("a snapshot");
+
+    // As in Debezium, only a statement in the log makes a nullable column the key.
     database.run("CREATE TABLE u (code int UNIQUE, pin int)").await;
     database.run("INSERT INTO u VALUES (NULL, 1), (2, 4711)").await;
-
-    let error = database.read(&[("column.mask.with.3.chars", "unsent.u.pin")], 1).await;
-    assert!(error.is_err_and(|it| it.message().contains("unsent.u.pin cannot be masked")));
-
-    database.offsets = SourceOffsets::new();
     assert_eq!(database.read(&[], 1).await, Ok(vec!["Struct{code=2,pin=4711}".to_owned()]));
     assert_eq!(gaps(&database), ["stopped-table u"]);
+
+    database.offsets = SourceOffsets::new();
+    let error = database.read(&[("column.mask.with.3.chars", "unsent.u.pin")], 3).await;
+    assert!(error.is_err_and(|it| it.message().contains("unsent.u.pin cannot be masked")));
 }

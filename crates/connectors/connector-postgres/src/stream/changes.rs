@@ -316,7 +316,8 @@ impl Changes {
             if lacks_former_key {
                 session.context.warn(format!(
                     "The key of {} is not part of its replica identity, so an update of the key \
-                     leaves the former one, and a delete stops the table. Set REPLICA IDENTITY FULL.",
+                     leaves the former one, and a delete stops the table. Set REPLICA IDENTITY \
+                     FULL.",
                     table.id
                 ));
             }

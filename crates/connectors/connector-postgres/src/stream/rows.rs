@@ -20,9 +20,9 @@ pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {
     }
 }
 
-/// Queries the table for the unchanged TOAST values that PostgreSQL omits from an update. If the row
-/// has changed again meanwhile, the events for those changes follow. Returns `None` if the row must
-/// have no event, because its delete or the repair of a gap follows.
+/// Queries the table for the unchanged TOAST values that PostgreSQL omits from an update. If the
+/// row has changed again meanwhile, the events for those changes follow. Returns `None` if the row
+/// must have no event, because its delete or the repair of a gap follows.
 ///
 /// A user who has chosen the marker still gets the values after a key change, since consumers have
 /// no earlier value under the new key, and those of types that have no marker.

@@ -193,8 +193,8 @@ fn parse_interval(text: &str) -> Option<([i32; 3], i64)> {
     Some(([years, months, days], us))
 }
 
-/// A month has Debezium's length of 365.25 / 12 days. Its floating-point formula is not used, because
-/// that loses a microsecond of values such as 1.000001 seconds.
+/// A month has Debezium's length of 365.25 / 12 days. Its floating-point formula is not used,
+/// because that loses a microsecond of values such as 1.000001 seconds.
 fn duration_us([years, months, days]: [i32; 3], us: i64) -> i128 {
     const MONTH_SECONDS: i128 = 2_629_800;
     let months = i128::from(years) * 12 + i128::from(months);

@@ -106,7 +106,8 @@ async fn a_value_that_would_change_stops_only_its_table_unless_a_setting_accepts
 async fn a_snapshot_skips_such_a_row_only_if_a_repair_can_read_it_again() {
     const OUTBOX: &str = "io.debezium.transforms.outbox.EventRouter";
     const SCHEMA: &str = "CREATE TABLE t (id int PRIMARY KEY, v varbit, day date);
-        INSERT INTO t VALUES (1, '01'), (3, '0'); INSERT INTO t VALUES (2, '10', '0001-01-01'), (4, '0', NULL)";
+        INSERT INTO t VALUES (1, '01'), (3, '0');
+        INSERT INTO t VALUES (2, '10', '0001-01-01'), (4, '0', NULL)";
     let mut database = Database::create("skipped_rows", SCHEMA, &[]).await;
     let defaults = database.properties.clone();
 

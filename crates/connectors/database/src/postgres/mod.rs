@@ -17,7 +17,8 @@ use crate::{Address, Dialect, Error, Result, ServerSettings};
 pub(crate) use session::{Rows, Session};
 
 const TLS_REMEDIES: &str = "Name the CA's file in sslrootcert, or accept the risk with \
-    sslmode=prefer. These are parameters of a URL, and Debezium's settings begin with \"database.\"";
+    sslmode=prefer. These are parameters of a URL, and Debezium's settings begin with \
+    \"database.\"";
 
 /// A TCP connection, with or without TLS.
 pub trait Transport: AsyncRead + AsyncWrite + Unpin + Send + Sync {}

@@ -126,8 +126,9 @@ pub(super) fn report_truncate(attempt: &Attempt<'_>, table: String, topic: &str,
     };
     let gap = repairable_gap(GapSubject::Table(table), kind, cause);
     context.report_gap(gap.with_remedy(
-        "Its repair writes a delete for each remaining row. If the table has no key, empty its copies \
-         and acknowledge this gap; with skipped.operations=none, it then gets truncate events.",
+        "Its repair writes a delete for each remaining row. If the table has no key, empty its \
+         copies and acknowledge this gap; with skipped.operations=none, it then gets truncate \
+         events.",
     ));
 }
 

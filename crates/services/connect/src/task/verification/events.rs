@@ -65,8 +65,8 @@ impl Topic {
         }
     }
 
-    /// Whether this is the topic's only table, and the records of a former one would differ in their
-    /// `source` block or in the name of their key's schema.
+    /// Whether this is the topic's only table, and the records of a former one would differ in
+    /// their `source` block or in the name of their key's schema.
     fn names_only(&self, table: &CapturedTable) -> bool {
         let is_own_name =
             |name: &Option<String>| name.is_some() && name.as_deref() == key_name(&table.blank);
@@ -306,8 +306,8 @@ impl Events {
         read.map_or(Ok(Effect::None), |it| self.effect(&it.received))
     }
 
-    /// The table for whose extra keys each topic may get deletes. A topic to which a transform routes
-    /// records has one only if it has no other table, and if its records name their table.
+    /// The table for whose extra keys each topic may get deletes. A topic to which a transform
+    /// routes records has one only if it has no other table, and if its records name their table.
     pub(super) fn owners(
         &mut self,
         tables: Vec<CapturedTable>,
