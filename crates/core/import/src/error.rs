@@ -39,6 +39,11 @@ pub enum ErrorKind {
     /// An exported key or value has only decoded JSON and no raw bytes, so a schema is needed to
     /// encode it.
     SchemaNeeded,
+    /// An exported key or value has no schema id, and the selected schema cannot encode it.
+    NotEncodable {
+        part: &'static str,
+        cause: String,
+    },
     /// The JSON and the Base64 of an exported key, value or header disagree. Holds an excerpt of
     /// each.
     TwoReadings {
@@ -127,6 +132,11 @@ impl fmt::Display for ErrorKind {
             ),
             Self::SchemaNeeded => f.write_str(
                 "the export has a decoded key or value without its bytes; select its schema",
+            ),
+            Self::NotEncodable { part, cause } => write!(
+                f,
+                "the {part} has no schema id, and the selected schema cannot encode it ({cause}); \
+                 to keep its bytes, select no schema"
             ),
             Self::TwoReadings { part, json, base64 } => write!(
                 f,

@@ -7,7 +7,9 @@
 use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_schema::{Frame, KEY_ID_HEADER, RecordError, SchemaId, SchemaType, VALUE_ID_HEADER};
+use headwater_schema::{
+    DecimalForms, Frame, KEY_ID_HEADER, RecordError, SchemaId, SchemaType, VALUE_ID_HEADER,
+};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
@@ -154,10 +156,23 @@ impl Export {
             headers.push((it.name, reader.unedited(&content)?));
         }
 
+        let has_header = |name: &str| headers.iter().any(|(other, _)| other == name);
+        let (key_schema, value_schema) = (&options.key_schema, &options.value_schema);
+        let mut key_bytes = reader.restore(&key, key_schema.as_ref(), ErrorKind::Key)?;
+        let mut value_bytes = reader.restore(&value, value_schema.as_ref(), ErrorKind::Value)?;
+        let decimals = &mut DecimalForms::default();
+        if key_schema.is_some() && !has_header(KEY_ID_HEADER) {
+            key_bytes = encoded(key_bytes, key.name, |text| options.encode_key(text, decimals))?;
+        }
+        if value_schema.is_some() && !has_header(VALUE_ID_HEADER) {
+            value_bytes =
+                encoded(value_bytes, value.name, |it| options.encode_value(it, decimals))?;
+        }
+
         let mut record = Record {
             line: number,
-            key: reader.restore(&key, options.key_schema.as_ref(), ErrorKind::Key)?,
-            value: reader.restore(&value, options.value_schema.as_ref(), ErrorKind::Value)?,
+            key: key_bytes,
+            value: value_bytes,
             headers,
             partition: Some(line.partition),
             timestamp: Some(line.timestamp).filter(|timestamp| *timestamp >= 0),
@@ -272,6 +287,7 @@ impl Reader<'_> {
 
         if let Some(schema) = schema
             && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
+            && let Ok(frame) = Frame::read(None, &stored)
         {
             // Encode the JSON only if the user may have edited it. Otherwise it can be the hex dump
             // of a record that the export could not decode, or belong to another registry's id.
@@ -279,7 +295,7 @@ impl Reader<'_> {
                 None if !is_string => true,
                 checksum => matches_stored_bytes(json, &stored, checksum.as_deref()) == Some(false),
             };
-            if !Frame::read(None, &stored).is_ok_and(|frame| frame.id == schema.id) {
+            if frame.id != schema.id {
                 self.warnings.add(self.number, Warning::OtherSchemaId);
             } else if let Some(json) = json.filter(|_| content.base64.is_some()).filter(is_decoded)
             {
@@ -309,6 +325,27 @@ impl Reader<'_> {
         }
         Ok(bytes)
     }
+}
+
+/// Encodes a key or value that has no schema id, such as plain JSON, because the readers of the
+/// selected schema could not decode it as it is.
+fn encoded(
+    bytes: Option<Vec<u8>>,
+    part: &'static str,
+    encode: impl FnOnce(&str) -> Result<Vec<u8>, ErrorKind>,
+) -> Result<Option<Vec<u8>>, ErrorKind> {
+    let Some(plain) = bytes.as_deref().filter(|it| Frame::read(None, it).is_err()) else {
+        return Ok(bytes);
+    };
+    let refusal = |cause: String| ErrorKind::NotEncodable { part, cause };
+
+    // The bytes of a small integer are valid UTF-8 too.
+    let text = str::from_utf8(plain).ok().filter(|text| !text.contains('\0'));
+    let text = text.ok_or_else(|| refusal("it is not text".to_owned()))?;
+    encode(text).map(Some).map_err(|error| match error {
+        ErrorKind::Key(cause) | ErrorKind::Value(cause) => refusal(cause.to_string()),
+        other => other,
+    })
 }
 
 fn bytes_of(json: Option<&RawValue>, base64: Option<&str>) -> Result<Option<Vec<u8>>, ErrorKind> {

@@ -220,7 +220,11 @@ fn a_download_is_sorted_and_the_output_of_consume_is_not() {
             .concat();
     assert!(read(Options::default(), &consumed)[1].ends_with("select its schema"));
     let unkeyed = Options { key: None, ..typed() };
-    assert_eq!(read(unkeyed, &consumed), ["- a", r#"- #{"n":1}"#, "1 OtherSchemaId"]);
+    assert!(read(unkeyed.clone(), &consumed)[0].ends_with("to keep its bytes, select no schema"));
+    let plain = [line(0, r#""value":{"n":1}"#), line(1, r#""value":null"#)].concat();
+    assert_eq!(read(unkeyed.clone(), plain), [r#"- #{"n":1}"#, "- -"]);
+    let of_other_schema = line(0, r#""value_base64":"AAAAAAJ7IH0=""#);
+    assert_eq!(read(unkeyed, of_other_schema), ["- \0\0\0\0\x02{ }", "1 OtherSchemaId"]);
     // The Base64 value decodes to the schema id prefix followed by `{ }`.
     for (json, value) in [("{}", "- #{ }"), (r#"{"n":2}"#, r#"- #{"n":2}"#)] {
         assert_eq!(
