@@ -7,6 +7,7 @@
 //! - [`loss`] gives up records that no replica has.
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`delete_protection`] finds the brokers that do not protect a protected topic.
+//! - [`acls`] finds the ACLs that apply to no request.
 //! - [`passwords`] replaces all SCRAM passwords of a user with one.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
 //! - [`mirror`] copies another cluster with its offsets, and switches over.
@@ -20,6 +21,7 @@
 //!
 //! **Out of scope:** terminal output, and the processes and files of nodes.
 
+pub mod acls;
 pub mod backup;
 pub mod balance;
 pub mod broker_lists;

@@ -84,6 +84,13 @@ pub async fn check_replaceable(admin: &Admin, user: &str) -> Result<()> {
     Err(Error::api(code, Some(message)))
 }
 
+/// Brokers store such a user, but reject its name in a SCRAM exchange.
+fn not_ascii() -> Error {
+    let message = "No client could sign in with this name, because SCRAM user names have only \
+                   ASCII characters in Kafka.";
+    Error::api(ErrorCode::UnacceptableCredential, Some(message.to_owned()))
+}
+
 /// Creates users or replaces their passwords. It can be repeated after a failure.
 pub async fn set(admin: &Admin, passwords: &[NewPassword]) -> Result<Refusals> {
     for new in passwords {
@@ -91,7 +98,9 @@ pub async fn set(admin: &Admin, passwords: &[NewPassword]) -> Result<Refusals> {
     }
     let present = users(admin).await?;
 
-    let mut refusals = Refusals::new();
+    let (passwords, unusable): (Vec<_>, Vec<_>) =
+        passwords.iter().partition(|it| it.user.is_ascii());
+    let mut refusals: Refusals = unusable.iter().map(|it| (it.user.clone(), not_ascii())).collect();
     for mechanism in MECHANISMS {
         let wanted = passwords.iter().filter(|it| it.mechanisms.contains(&mechanism));
         let upserts = wanted.map(|it| ScramAlteration::upsert(&it.user, mechanism, &it.password));

@@ -9,8 +9,8 @@ use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType,
     AclResourceType, PatternType, ResourcePattern, WILDCARD,
 };
-use headwater_broker::authorizer::java_host;
 use headwater_client::Admin;
+use headwater_operations::acls::{host_of, refusal, why_unmatched};
 use headwater_tools::table::{Screen, Table};
 use serde_json::{Value, json};
 
@@ -180,39 +180,18 @@ pub(super) fn warn_of_unmatched(acls: &[AclBinding]) {
     }
 }
 
-/// Why an ACL that the broker accepts applies to no request.
-fn why_unmatched(AclBinding { pattern, entry }: &AclBinding) -> Option<String> {
-    let (kind, name) = entry.principal.split_once(':')?;
-    let is_misspelled = |known: &&str| kind != *known && kind.eq_ignore_ascii_case(known);
-    if let Some(known) = ["User", "Group"].into_iter().find(is_misspelled) {
-        let name = name.escape_debug();
-        return Some(format!("an ACL for {kind}:{name} matches no client. Write {known}:{name}."));
-    }
-
-    // Other characters that no topic has are used for subjects, as in `common/money.proto`.
-    let name = &pattern.name;
-    (pattern.resource_type == AclResourceType::Topic && name.contains(','))
-        .then(|| format!("an ACL on {name:?} matches no topic. Repeat --topic for each name."))
-}
-
 async fn create(
     admin: &Admin,
     acls: Vec<AclBinding>,
     format: OutputFormat,
 ) -> Result<ExitCode, Failure> {
-    // Detect resource names that end in `*`. Kafka accepts them but takes the `*` literally, so the
-    // ACL would not match the intended resources.
-    let is_glob = |it: &&ResourcePattern| {
-        it.name.ends_with('*') && (it.name != WILDCARD || it.pattern_type == PatternType::Prefixed)
-    };
-    if let Some(pattern) = acls.iter().map(|acl| &acl.pattern).find(is_glob) {
-        return Err(Failure(format!(
-            "{}: only '*' alone is a wildcard. For a prefix, leave the * out and use --prefixed.",
-            pattern.name
-        )));
+    if let Some((acl, refusal)) = acls.iter().find_map(|acl| Some((acl, refusal(acl)?))) {
+        let is_prefix = acl.pattern.name.len() > 1 && acl.pattern.name.ends_with('*');
+        let advice =
+            if is_prefix { " For a prefix, leave the * out and use --prefixed." } else { "" };
+        return Err(Failure(refusal + advice));
     }
 
-    warn_of_unmatched(&acls);
     let created = admin.create_acls(acls).await?.into_iter();
     let created = created.map(|(acl, outcome)| {
         (summary(&acl), outcome.map_err(|error| Failure::about(summary(&acl), error)))
@@ -296,7 +275,7 @@ impl Selection {
             },
             entry: AccessControlEntry {
                 principal: principal(&self.user),
-                host: self.host.map_or_else(|| WILDCARD.to_owned(), java_host),
+                host: self.host.map_or_else(|| WILDCARD.to_owned(), host_of),
                 operation,
                 permission_type: if self.deny {
                     AclPermissionType::Deny

@@ -160,6 +160,9 @@ fn a_request_without_its_intended_effect_says_why() {
 
     says("acls create tmp all --deny --topic hr,pay", "matches no topic");
     says("acls create user:tmp all --deny --topic hr", "Write User:tmp");
+    assert!(!platform.ok("acls").contains("tmp"), "such ACLs are refused");
+    says("users create jörg", "only ASCII");
+    platform.deny("tmp", "--operation All --topic hr,pay");
     says("doctor --interval-s 0 --skip-services", "matches no topic");
     assert!(!platform.ok("acls create Group:ops read --topic * --group a,b").contains("Warning"));
 
