@@ -38,7 +38,9 @@ def manage(worker: Worker, lines: Lines, directory: Path) -> None:
     name, file = lines.sink["name"], directory / "sink.json"
     lines.append(10)
     applies({"tasks.max": "0"}, "sink.json: error: Invalid value 0 for configuration tasks.max", code=1)
-    applies({"file": str(directory)}, f"Created connector {name}.", "task 0: FAILED", code=1)
+    applies({"file": str(directory / "absent" / "out")}, "its directory does not exist", code=1)
+    # Only the attempt shows that no file can be created there.
+    applies({"file": "/proc/out"}, f"Created connector {name}.", "task 0: FAILED", code=1)
     applies({"a.password": "s3cret"}, f"Updated connector {name}.", f"task 0: RUNNING on {worker.id}")
     applies({"a.password": "s3cret"}, "is unchanged")
     lines.must_arrive()

@@ -18,7 +18,8 @@ const STANDARD_OUTPUT: &str = "/dev/stdout";
 
 settings! {
     struct Settings {
-        /// The file to append to. Without it, the worker's standard output.
+        /// The file to append to. Required, unless the worker runs from a worker file and offers
+        /// its standard output.
         file: Option<FilePath> = string("file").high();
     }
 }
@@ -47,6 +48,16 @@ impl Connector for FileStreamSink {
             ),
             Err(problem) => vec![problem.into()],
         }
+    }
+
+    async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
+        let settings = Settings::declaration().parse(properties);
+        let context = context.clone();
+        let checked = files::blocking(move || {
+            let Some(name) = settings?.file else { return Ok(()) };
+            check_appendable(&name.resolve(&context)?).map_err(io_error("open", &name))
+        });
+        files::problems("file", checked.await)
     }
 
     async fn task_configs(
@@ -80,6 +91,20 @@ impl SinkConnector for FileStreamSink {
 enum Output {
     Standard,
     File(File, FilePath),
+}
+
+/// Fails where [`append_to`] would, as far as that can be known without creating the file.
+fn check_appendable(path: &Path) -> io::Result<()> {
+    match path.metadata() {
+        Ok(found) if found.is_file() || found.is_dir() => {
+            OpenOptions::new().read(true).append(true).open(path).map(drop)
+        }
+        // The reader of a pipe would take its closing for the end of the input.
+        Ok(_) => Ok(()),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        Err(_) if std::path::absolute(path)?.parent().is_some_and(Path::is_dir) => Ok(()),
+        Err(_) => Err(io::Error::other("its directory does not exist")),
+    }
 }
 
 fn append_to(path: &Path) -> io::Result<File> {

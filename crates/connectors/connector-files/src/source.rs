@@ -22,7 +22,8 @@ const STANDARD_INPUT: &str = "/dev/stdin";
 
 settings! {
     struct Settings {
-        /// The file to read. Without it, the worker's standard input.
+        /// The file to read. Required, unless the worker runs from a worker file and offers
+        /// its standard input.
         file: Option<FilePath> = string(FILE).high();
         /// The topic to write to.
         topic: Arc<str> = string("topic").required().non_empty();
