@@ -149,6 +149,19 @@ fn to_object(pairs: impl IntoIterator<Item = (String, String)>) -> Map<String, V
     pairs.into_iter().map(|(name, value)| (name, value.into())).collect()
 }
 
+/// What Ctrl-C has done to a script.
+fn interruption(script: &str) -> &'static str {
+    let is_change = |word: &str| {
+        ["CREATE", "ALTER", "DROP", "INSERT"].iter().any(|it| word.eq_ignore_ascii_case(it))
+    };
+    if script.split([' ', '\t', '\n', '\r', ';']).any(is_change) {
+        "\nThe script was stopped, but a change that has begun can continue. TERMINATE of its new \
+         query cancels the replacement of a view."
+    } else {
+        "\nThe query was stopped."
+    }
+}
+
 fn report(ScriptExit(outcome, message): ScriptExit) -> Outcome {
     if !message.is_empty() {
         eprintln!("{}", table::printable_lines(&message));
@@ -213,15 +226,15 @@ impl Session<'_> {
         }
     }
 
-    /// Runs a SQL script and prints its results. Ctrl-C closes the connection, which cancels the
-    /// running statement on the server.
+    /// Runs a SQL script and prints its results. Ctrl-C closes the connection, which cancels a
+    /// running query on the server.
     async fn execute(&mut self, script: &str, style: Style) -> Outcome {
         let started = style.shows_time.then(Instant::now);
         let mut output = Output::new(self.shell.format, Screen::of_process().columns, style);
         let outcome = tokio::select! {
             outcome = self.follow(script, &mut output) => outcome,
             Ok(()) = tokio::signal::ctrl_c() => Err(
-                ScriptExit(Outcome::Interrupted, "\nThe query was stopped.".to_owned())
+                ScriptExit(Outcome::Interrupted, interruption(script).to_owned())
             ),
         };
         let flushed = output.close_result().map_err(ScriptExit::from);
