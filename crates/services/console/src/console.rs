@@ -19,6 +19,7 @@ use crate::metrics::{Metrics, MetricsEndpoint};
 use crate::records::{Budget, Timelines};
 use crate::registry::{Registries, Registry};
 use crate::remote_reports;
+use crate::resets::Resets;
 
 const MAX_EXAMINATIONS: usize = 2;
 
@@ -32,6 +33,9 @@ pub(crate) struct Console {
     pub(crate) history: Arc<History>,
     pub(crate) timelines: Timelines,
     pub(crate) next_records: Arc<NextRecords>,
+    pub(crate) resets: Resets,
+    /// The topic of each redrive that is running.
+    pub(crate) redrives: tokio::sync::watch::Sender<Vec<String>>,
     /// Limits the number of concurrent `doctor` checks that sample records.
     pub(crate) examinations: tokio::sync::Semaphore,
     /// Held while the file of saved searches is read and rewritten.
@@ -60,6 +64,8 @@ impl Console {
             history,
             timelines: Timelines::default(),
             next_records,
+            resets: Resets::default(),
+            redrives: tokio::sync::watch::Sender::default(),
             examinations: tokio::sync::Semaphore::new(MAX_EXAMINATIONS),
             saved_searches: tokio::sync::Mutex::default(),
             context,

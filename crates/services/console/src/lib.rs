@@ -8,6 +8,7 @@
 //! | `records/` | scans, formats, downloads and imports |
 //! | `history/` | the sampler, its store, and the pace of groups |
 //! | `report/` | the problems of groups and dead-letter topics, for `/platform` |
+//! | `resets.rs` | the offset resets that can be undone |
 //! | `connect.rs` | requests to an existing Connect cluster |
 //! | `kafka.rs`, `lag.rs` | requests to brokers with a caller's rights |
 //! | `registry.rs`, `metrics.rs` | requests to the Schema Registry and to the nodes' metrics endpoints |
@@ -39,6 +40,7 @@ mod records;
 mod registry;
 mod remote_reports;
 mod report;
+mod resets;
 mod routes;
 mod settings;
 mod stream;

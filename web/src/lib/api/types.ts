@@ -99,12 +99,12 @@ export type AccessQuery = {
  */
 principal: string, operation: string, resource_type: string, resource_name: string,
 /**
- * The client address for which to check access. If absent, only ACLs that apply to all hosts
- * are considered.
+ * The client address for which to check access. If absent, the answer holds for every
+ * address, or says that it depends on it.
  */
 host?: string, };
 
-export type AccessDecision = { allowed: boolean, reason: string,
+export type AccessDecision = { verdict: Verdict, reason: string,
 /**
  * The ACL that allows or denies the access.
  */
@@ -114,6 +114,8 @@ acl: Acl | null,
  * report.
  */
 caveat: string | null, };
+
+export type Verdict = "allowed" | "denied" | "not_by_acls" | "depends_on_host";
 
 export type Brokers = { brokers: Array<Broker>, quorum: Quorum | null, quorum_error: ApiError | null,
 /**
@@ -352,7 +354,11 @@ rebalances: Array<Rebalance> | null,
 /**
  * Which of the permissions `READ` and `DELETE` the caller lacks on the group.
  */
-denied: Array<MissingAcl>, };
+denied: Array<MissingAcl>,
+/**
+ * The last reset through this console, until the group's offsets change again.
+ */
+last_reset: LastReset | null, };
 
 export type Member = { id: string, instance_id: string | null, client_id: string, host: string, };
 
@@ -404,6 +410,8 @@ old: Int64 | null, new: Int64 | null, };
  */
 export type SetOffsets = { changes: Array<OffsetChange>, };
 
+export type LastReset = { time: number, user: string | null, undo: SetOffsets, };
+
 export type Health = "healthy" | "warning" | "critical";
 
 export type Overview = { health: Health,
@@ -420,7 +428,8 @@ records_in: number | null,
  */
 bytes_in: number | null, bytes_out: number | null, produce_p99_ms: number | null,
 /**
- * The bytes of all replicas; `null` if the caller may not describe the cluster.
+ * The bytes of all replicas; `null` if the caller may not describe the cluster, or a broker
+ * does not respond.
  */
 disk_bytes: number | null,
 /**
@@ -433,9 +442,10 @@ disk_free_bytes: number | null,
  */
 disk_days_left: number | null, busiest_topics: Array<BusyTopic>,
 /**
- * The groups with lag, after those whose lag a failure hides.
+ * The groups with lag, after those whose lag a failure hides; `null` if the groups cannot be
+ * listed.
  */
-groups_behind: Array<GroupSummary>, };
+groups_behind: Array<GroupSummary> | null, };
 
 export type Problem = { severity: Health,
 /**
@@ -1033,7 +1043,11 @@ name: string,
 /**
  * The brokers' advertised addresses, separated by commas.
  */
-bootstrap_servers: string, health: Health, topics: number, groups: number, brokers: number, has_registry: boolean,
+bootstrap_servers: string, health: Health, topics: number,
+/**
+ * `null` if the groups cannot be listed.
+ */
+groups: number | null, brokers: number, has_registry: boolean,
 /**
  * Whether the nodes have Headwater's metrics endpoint. Without it there are no byte rates,
  * latencies or rebalance causes.
@@ -1112,6 +1126,10 @@ retention_ms: number | null, compacted: boolean,
  * `compact`.
  */
 can_be_emptied: boolean,
+/**
+ * The topic's `headwater.delete.protection`; `null` also if the brokers have no such setting.
+ */
+is_protected: boolean | null,
 /**
  * The groups that have committed offsets for this topic, largest lag first.
  */

@@ -111,15 +111,26 @@ pub struct AccessQuery {
     pub operation: String,
     pub resource_type: String,
     pub resource_name: String,
-    /// The client address for which to check access. If absent, only ACLs that apply to all hosts
-    /// are considered.
+    /// The client address for which to check access. If absent, the answer holds for every
+    /// address, or says that it depends on it.
     pub host: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    Allowed,
+    Denied,
+    /// The ACLs do not allow it, but a setting that the broker hides may, such as `super.users`.
+    NotByAcls,
+    DependsOnHost,
 }
 
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct AccessDecision {
-    pub allowed: bool,
+    pub verdict: Verdict,
     pub reason: String,
     /// The ACL that allows or denies the access.
     pub acl: Option<Acl>,

@@ -106,6 +106,16 @@ pub struct Group {
     pub rebalances: Option<Vec<Rebalance>>,
     /// Which of the permissions `READ` and `DELETE` the caller lacks on the group.
     pub denied: Vec<MissingAcl>,
+    /// The last reset through this console, until the group's offsets change again.
+    pub last_reset: Option<LastReset>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct LastReset {
+    pub time: i64,
+    pub user: Option<String>,
+    pub undo: SetOffsets,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -173,7 +183,7 @@ pub struct ResetPlan {
     pub skips: i64,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OffsetChange {
     pub topic: String,

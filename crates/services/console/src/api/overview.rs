@@ -40,7 +40,8 @@ pub struct Overview {
     pub bytes_in: Option<f64>,
     pub bytes_out: Option<f64>,
     pub produce_p99_ms: Option<f64>,
-    /// The bytes of all replicas; `null` if the caller may not describe the cluster.
+    /// The bytes of all replicas; `null` if the caller may not describe the cluster, or a broker
+    /// does not respond.
     pub disk_bytes: Option<i64>,
     /// The usable bytes of the fullest log directory.
     pub disk_free_bytes: Option<i64>,
@@ -48,8 +49,9 @@ pub struct Overview {
     /// are not growing or there is too little history.
     pub disk_days_left: Option<f64>,
     pub busiest_topics: Vec<BusyTopic>,
-    /// The groups with lag, after those whose lag a failure hides.
-    pub groups_behind: Vec<GroupSummary>,
+    /// The groups with lag, after those whose lag a failure hides; `null` if the groups cannot be
+    /// listed.
+    pub groups_behind: Option<Vec<GroupSummary>>,
 }
 
 #[derive(Clone, Debug, Serialize)]

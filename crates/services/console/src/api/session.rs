@@ -68,7 +68,8 @@ pub struct Cluster {
     pub bootstrap_servers: String,
     pub health: Health,
     pub topics: usize,
-    pub groups: usize,
+    /// `null` if the groups cannot be listed.
+    pub groups: Option<usize>,
     pub brokers: usize,
     pub has_registry: bool,
     /// Whether the nodes have Headwater's metrics endpoint. Without it there are no byte rates,

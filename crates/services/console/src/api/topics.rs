@@ -63,6 +63,8 @@ pub struct TopicStats {
     /// Whether the topic's records can be deleted on request. False if `cleanup.policy` is only
     /// `compact`.
     pub can_be_emptied: bool,
+    /// The topic's `headwater.delete.protection`; `null` also if the brokers have no such setting.
+    pub is_protected: Option<bool>,
     /// The groups that have committed offsets for this topic, largest lag first.
     pub readers: Vec<Reader>,
 }

@@ -15,13 +15,14 @@ macro_rules! declarations {
 fn the_typescript_types_are_current() {
     let config = Config::new().with_large_int("number");
     let declarations = declarations![&config;
-        Access, User, SetPassword, UserQuery, Acl, Quota, QuotaEdit, AccessQuery, AccessDecision, Brokers, Broker,
+        Access, User, SetPassword, UserQuery, Acl, Quota, QuotaEdit, AccessQuery, AccessDecision,
+        Verdict, Brokers, Broker,
         LogDirectory, Quorum, QuorumReplica, OutOfSync, Transaction, TransactionPartition, AbortTransaction,
         ClientsQuery, Clients, ClientInstance, ClientMetric,
         Int64, ApiError, ErrorKind, MissingAcl, Span, Chart, Series, HistoryQuery, Setting, SettingChanges,
         GroupQuery, GroupSummary, PartialLag, Pace, Group, Member, GroupPartition, Rebalance, ResetRequest, ResetTarget,
-        ResetPlan, OffsetChange, SetOffsets, Health, Overview, Problem, FindingsQuery, Finding,
-        Link, Rates, ReassignmentTarget, ReplicaChange, BusyTopic, NewRecord, NewHeader,
+        ResetPlan, OffsetChange, SetOffsets, LastReset, Health, Overview, Problem, FindingsQuery,
+        Finding, Link, Rates, ReassignmentTarget, ReplicaChange, BusyTopic, NewRecord, NewHeader,
         Input, Produced, RecordPreview, CopyRecords, RecordId, ImportQuery, DecimalSign, ImportFormat, ProducedMany,
         RedriveRequest, RedriveEvent, DeadLetters, DeadLetterCause, SkippedLetters, RedriveTarget,
         FilterQuery, FilterInfo, FilterKind, Direction, ScanQuery, FormatQuery, DownloadQuery, DownloadFormat,

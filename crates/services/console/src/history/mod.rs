@@ -14,10 +14,10 @@ use headwater_client::TopicPartition;
 use headwater_host::Context;
 use headwater_runtime::sync::lock;
 
-use crate::api::{Chart, GroupPartition, GroupSummary, HistoryQuery, Int64};
+use crate::api::{Chart, GroupPartition, GroupSummary, HistoryQuery, Int64, OffsetChange};
 use crate::clock::now_ms;
 use crate::error::Result;
-use crate::kafka::Kafka;
+use crate::kafka::{Kafka, partition};
 use crate::lag::{self, GroupState, NextRecords};
 use crate::metrics::Metrics;
 use pace::Track;
@@ -120,6 +120,18 @@ impl History {
             sampler::sample_groups(self, kafka, now..=now).await?;
         }
         Ok(())
+    }
+
+    /// Keeps the offsets that a reset is about to skip from counting as records that were read.
+    pub(crate) fn expect_reset(&self, group: &str, changes: &[OffsetChange]) {
+        let mut recent = lock(&self.recent);
+        let Some(tracks) = recent.tracks.get_mut(group) else { return };
+        for change in changes {
+            if let Some(track) = tracks.get_mut(&partition(&change.topic, change.partition)) {
+                let (old, new) = (change.old.map(|it| it.0), change.new.map(|it| it.0));
+                track.skips_to = new.filter(|_| new > old);
+            }
+        }
     }
 
     /// Summarizes a group from its current lag and its sampled history.

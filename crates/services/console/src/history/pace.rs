@@ -28,6 +28,8 @@ pub(crate) struct Track {
     /// The time since which the committed offset has not advanced although the group has members
     /// and lag. Used to detect stuck consumers.
     waiting_since: Option<i64>,
+    /// The offset to which a reset moves the group forward, until a sample has shown that.
+    pub(super) skips_to: Option<i64>,
 }
 
 impl Track {
@@ -40,8 +42,10 @@ impl Track {
         has_members: bool,
     ) -> Option<i64> {
         let (committed, end) = position.committed.zip(position.end)?;
-        let read = self.samples.back().map(|last| committed - last.committed);
-        if read.is_some_and(|read| read < 0) {
+        let skipped_to = self.skips_to.take_if(|offset| committed >= *offset);
+        let start = skipped_to.or(self.samples.back().map(|last| last.committed));
+        let read = start.map(|start| committed - start);
+        if skipped_to.is_some() || read.is_some_and(|read| read < 0) {
             self.samples.clear();
         }
         let is_waiting = has_members && position.lag > Some(0);
@@ -167,6 +171,18 @@ mod tests {
         );
         assert_eq!(judge(&[&[(0, 10), (95, 110)]]), "Steady");
         assert_eq!(judge(&[&[(0, 10), (50, 110)]]), "FallingBehind");
+    }
+
+    #[test]
+    fn the_offsets_that_a_reset_skips_were_not_read() {
+        let at =
+            |offset| Position { committed: Some(offset), end: Some(900), ..Position::default() };
+        let mut track = Track::default();
+        track.record(0, &at(10), false);
+
+        track.skips_to = Some(800);
+        let read = [10, 805, 807].map(|offset| track.record(offset, &at(offset), false));
+        assert_eq!(read, [Some(0), Some(5), Some(2)]);
     }
 
     #[test]

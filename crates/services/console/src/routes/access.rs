@@ -1,24 +1,22 @@
-//! Users, ACLs and quotas, and the answer to "may X read Y?".
+//! Users, ACLs and quotas.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Query;
 use axum::http::StatusCode;
 use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclPermissionType, AclResourceType,
-    CLUSTER_NAME, PatternType, ResourcePattern, WILDCARD,
+    PatternType, ResourcePattern,
 };
-use headwater_base::config::node::AuthorizerConfig;
-use headwater_base::{AclOperation, Principal, Resource};
+use headwater_base::{AclOperation, Resource};
 use headwater_client::Admin;
-use headwater_client::admin::{ConfigResource, QuotaEntity, QuotaEntityType, ResourceType};
+use headwater_client::admin::{QuotaEntity, QuotaEntityType};
+use headwater_operations::acls::refusal;
 use headwater_operations::passwords::{self, MECHANISMS, Mechanisms, NODE_USERS, NewPassword};
-use headwater_security::acl::{
-    Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, group,
-};
 
 use super::DONE;
+use super::session::COLON_IN_NAME;
 use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
@@ -38,7 +36,7 @@ fn name_in<T: PartialEq>(table: &[(&str, T)], value: &T) -> Option<String> {
 
 /// Parses an ACL enum value by name, ignoring case. Rejects UNKNOWN and the filter-only values ANY
 /// and MATCH.
-fn named<T: Copy>(
+pub(super) fn named<T: Copy>(
     what: &str,
     text: &str,
     table: impl IntoIterator<Item = (&'static str, T)>,
@@ -53,11 +51,12 @@ fn named<T: Copy>(
 
 macro_rules! acl_word {
     ($what:literal, $text:expr, $kind:ty) => {
-        named($what, $text, <$kind>::ALL.iter().map(|it| (it.name(), *it)))
+        $crate::routes::access::named($what, $text, <$kind>::ALL.iter().map(|it| (it.name(), *it)))
     };
 }
+pub(super) use acl_word;
 
-fn principal(text: &str) -> String {
+pub(super) fn principal(text: &str) -> String {
     if text.contains(':') { text.trim().to_owned() } else { format!("User:{}", text.trim()) }
 }
 
@@ -76,7 +75,7 @@ fn binding(acl: &Acl) -> Result<AclBinding> {
     Ok(AclBinding { pattern, entry })
 }
 
-fn acl(AclBinding { pattern, entry }: &AclBinding) -> Acl {
+pub(super) fn acl(AclBinding { pattern, entry }: &AclBinding) -> Acl {
     Acl {
         principal: entry.principal.clone(),
         host: entry.host.clone(),
@@ -89,7 +88,10 @@ fn acl(AclBinding { pattern, entry }: &AclBinding) -> Acl {
 }
 
 /// All ACLs, or those whose patterns match a resource.
-async fn acls(call: &Call, resource: Option<(AclResourceType, String)>) -> Result<Vec<AclBinding>> {
+pub(super) async fn acls(
+    call: &Call,
+    resource: Option<(AclResourceType, String)>,
+) -> Result<Vec<AclBinding>> {
     let filter = AclBindingFilter {
         resource_type: resource.as_ref().map_or(AclResourceType::Any, |it| it.0),
         pattern_type: if resource.is_some() { PatternType::Match } else { PatternType::Any },
@@ -161,6 +163,11 @@ pub(super) async fn set_password(
     if request.password.is_empty() {
         return Err(ApiError::invalid("The password is empty."));
     }
+    if request.name.contains(':') && !users(&call).await?.contains_key(&request.name) {
+        return Err(ApiError::invalid(format!(
+            "{COLON_IN_NAME} `headwater users create` makes such a user for Kafka clients."
+        )));
+    }
     let mechanisms = match &request.mechanism {
         Some(text) => [named("mechanism", text, MECHANISMS.map(|it| (it.name(), it)))?].into(),
         None => MECHANISMS.into(),
@@ -189,6 +196,10 @@ pub(super) async fn delete_user(
 
 pub(super) async fn create_acls(call: Call, Json(acls): Json<Vec<Acl>>) -> Result<StatusCode> {
     let bindings = acls.iter().map(binding).collect::<Result<Vec<_>>>()?;
+    if let Some(refusal) = bindings.iter().find_map(refusal) {
+        return Err(ApiError::invalid(refusal));
+    }
+
     call.kafka
         .run_as(ALTER, async move |admin: &Admin| all(admin.create_acls(bindings).await?))
         .await
@@ -234,164 +245,4 @@ pub(super) async fn set_quota(call: Call, Json(edit): Json<QuotaEdit>) -> Result
         only(admin.alter_client_quotas(vec![(entity, changes)], false).await)
     };
     call.kafka.run_as((AclOperation::AlterConfigs, Resource::Cluster), work).await.map(|()| DONE)
-}
-
-/// Reads the authorizer's configuration from a broker. Also returns a note about any settings that
-/// the broker did not report.
-async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Option<String>) {
-    let settings = async {
-        let broker = call.kafka.metadata(Some(Vec::new())).await.ok()?.brokers.first()?.node_id;
-        super::settings::describe(
-            call,
-            ConfigResource::new(ResourceType::Broker, &broker.to_string()),
-        )
-        .await
-        .ok()
-    };
-    let settings = settings.await.unwrap_or_default();
-
-    let find = |name: &str| settings.iter().find(|it| it.name == name);
-    let super_users = find("super.users");
-    let allow_everyone = find("allow.everyone.if.no.acl.found");
-    let super_user_names =
-        super_users.and_then(|it| it.value.as_deref()).unwrap_or_default().split(';');
-    let config = AuthorizerConfig {
-        super_users: super_user_names.filter_map(|it| Principal::parse(it.trim())).collect(),
-        allow_everyone_if_no_acl_found: allow_everyone
-            .and_then(|it| it.value.as_deref())
-            .is_some_and(|it| it.eq_ignore_ascii_case("true")),
-    };
-
-    let hidden = [super_users, allow_everyone]
-        .into_iter()
-        .flatten()
-        .filter(|it| it.sensitive)
-        .map(|it| it.name.as_str());
-    let hidden: Vec<_> = if settings.is_empty() {
-        vec!["super.users", "allow.everyone.if.no.acl.found"]
-    } else {
-        hidden.collect()
-    };
-
-    (
-        config,
-        ProtectedResources::read(|name| find(name)?.value.as_deref()),
-        (!hidden.is_empty()).then(|| {
-            format!(
-                "The broker does not report {}, which can allow it anyway.",
-                hidden.join(" or ")
-            )
-        }),
-    )
-}
-
-/// Checks whether a principal may perform an operation, by applying the broker's authorizer logic
-/// to the ACLs that the broker lists.
-pub(super) async fn check(
-    call: Call,
-    Query(query): Query<AccessQuery>,
-) -> Result<Json<AccessDecision>> {
-    let operation = acl_word!("operation", &query.operation, AclOperation)?;
-    let kind = acl_word!("resource type", &query.resource_type, AclResourceType)?;
-    let name = if kind == AclResourceType::Cluster {
-        CLUSTER_NAME.to_owned()
-    } else {
-        query.resource_name
-    };
-    let principal = Principal::parse(&principal(&query.principal))
-        .ok_or_else(|| ApiError::invalid("A principal is TYPE:NAME."))?;
-
-    let acls = match acls(&call, Some((kind, name.clone()))).await {
-        Err(error) if error.kind == ErrorKind::Unsupported => {
-            let reason = "The cluster has no authorizer, so everything is allowed.".to_owned();
-            return Ok(Json(AccessDecision { allowed: true, reason, acl: None, caveat: None }));
-        }
-        acls => acls?,
-    };
-
-    let (config, protected, caveat) = authorizer(&call).await;
-    let client = Client {
-        principal: &principal,
-        host: query.host.as_deref().filter(|it| !it.is_empty()).unwrap_or(WILDCARD),
-    };
-    let is_caller = call.caller.is_authenticated()
-        && principal == Principal::user(call.caller.name().to_owned());
-    // Consider group memberships only for the caller, because those of other users are known only
-    // to the identity provider.
-    let groups: Groups =
-        call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
-
-    let authorizer = StandardAuthorizer(config);
-    // For one of the services' groups, its own ACLs stand in for those of their topics.
-    let is_protected =
-        protected.applies_to(Member { client, groups: &groups }, kind, &name, |operation, _| {
-            let operation =
-                if kind == AclResourceType::Topic { operation } else { AclOperation::Read };
-            authorizer
-                .authorize_by(acls.iter(), Member { client, groups: &groups }, operation)
-                .allows()
-        });
-    let authorize = |groups: &Groups| {
-        let member = Member { client, groups };
-        match is_protected {
-            true => authorizer.authorize_protected_by(acls.iter(), member, operation),
-            false => authorizer.authorize_by(acls.iter(), member, operation),
-        }
-    };
-    let rule = authorize(&groups);
-
-    // If the checked principal is the caller and the ACLs deny it, also ask the broker, which knows
-    // the super users. The broker reports only the caller's own permissions.
-    let resource = match kind {
-        AclResourceType::Topic => Some(headwater_host::Resource::Topic(&name)),
-        AclResourceType::Cluster => Some(headwater_host::Resource::Cluster),
-        _ => None,
-    };
-    if let Some(resource) =
-        resource.filter(|_| is_caller && !rule.allows() && client.host == WILDCARD)
-        && call.caller.may(operation, resource).await?
-    {
-        let reason =
-            "The broker allows it to you, as a super user or by its own settings.".to_owned();
-        return Ok(Json(AccessDecision { allowed: true, reason, acl: None, caveat: None }));
-    }
-
-    let reason = match rule {
-        Rule::SuperUser => format!("{principal} is a super user."),
-        Rule::Acl(_) if rule.allows() => "An ACL allows it, and none denies it.".to_owned(),
-        Rule::Acl(_) => "An ACL denies it, and a denial wins.".to_owned(),
-        Rule::NoMatchingAcl if is_protected => {
-            "The resource is protected: it needs an ACL with its name or a prefix, not one for *."
-                .to_owned()
-        }
-        Rule::NoMatchingAcl => {
-            format!("The resource has ACLs, and none allows {principal} to {operation}.")
-        }
-        Rule::NoAcl { allows } => {
-            format!("The resource has no ACL, and allow.everyone.if.no.acl.found is {allows}.")
-        }
-    };
-    let acl = if let Rule::Acl(binding) = rule { Some(acl(binding)) } else { None };
-
-    let of_groups = group_caveat(&acls, rule.allows(), |groups| authorize(groups).allows());
-    let caveats = [of_groups.filter(|_| !is_caller), caveat.filter(|_| !rule.allows())];
-    let caveat = caveats.into_iter().flatten().reduce(|first, second| format!("{first} {second}"));
-    Ok(Json(AccessDecision { allowed: rule.allows(), reason, acl, caveat }))
-}
-
-/// Names the groups whose members get the opposite decision.
-fn group_caveat(
-    acls: &[AclBinding],
-    is_allowed: bool,
-    allows: impl Fn(&Groups) -> bool,
-) -> Option<String> {
-    let mut names =
-        BTreeSet::from_iter(acls.iter().filter_map(|it| it.entry.principal.strip_prefix("Group:")));
-    names.retain(|name| allows(&Groups::from_iter([group(name)])) != is_allowed);
-
-    let opposite = if is_allowed { "denied" } else { "allowed" };
-    (!names.is_empty()).then(|| {
-        let names = Vec::from_iter(names).join(" or ");
-        format!("It is {opposite} if the user's token has the group {names}.")
-    })
 }

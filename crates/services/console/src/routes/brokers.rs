@@ -36,8 +36,7 @@ impl Snapshot {
         let work =
             async move |admin: &Admin| Ok((View::of_brokers(admin, &metadata).await?, metadata));
         let (mut view, metadata) = call.kafka.run(work).await?;
-        let directories =
-            call.kafka.log_directories(view.brokers(), (!with_sizes).then(Vec::new)).await;
+        let directories = call.kafka.log_directories(view.brokers(), (!with_sizes).then(Vec::new));
         // A blocked DescribeQuorum would delay all other requests on its connection, so a
         // multi-node cluster gets a separate client for it.
         let kafka = match view.members.len() {
@@ -52,13 +51,19 @@ impl Snapshot {
                 admin.describe_quorum().await
             });
         let late = |_| Err(ApiError::new(ErrorKind::Unavailable, "No controller responded."));
-        let quorum = tokio::time::timeout(QUORUM_TIMEOUT, describe).await.unwrap_or_else(late).map(
-            |(quorum, response)| {
-                view.add_quorum(&quorum, &response);
-                quorum
-            },
-        );
+        let (directories, quorum) =
+            tokio::join!(directories, tokio::time::timeout(QUORUM_TIMEOUT, describe));
+        let quorum = quorum.unwrap_or_else(late).map(|(quorum, response)| {
+            view.add_quorum(&quorum, &response);
+            quorum
+        });
         Ok(Self { metadata, view, quorum, directories })
+    }
+
+    /// Whether some broker has not responded, so that a request to all of them would only time out.
+    pub(super) fn has_silent_brokers(&self) -> bool {
+        let mut errors = self.directories.values().filter_map(|it| it.as_ref().err());
+        errors.any(|error| error.kind == ErrorKind::Unavailable)
     }
 }
 
@@ -76,12 +81,15 @@ pub(super) async fn list(call: Call) -> Result<Json<Brokers>> {
         let directories = directories.remove(id).unwrap_or(Ok(Vec::new()));
         let is_refused =
             directories.as_ref().is_err_and(|error| error.kind == ErrorKind::Forbidden);
+        // Without a quorum no controller fences a broker that has stopped.
+        let is_silent =
+            directories.as_ref().is_err_and(|error| error.kind == ErrorKind::Unavailable);
         let rates = nodes.get(id).and_then(|node| node.rates).filter(|_| !is_refused);
         brokers.push(Broker {
             id: *id,
             address: member.broker.as_ref().map(ToString::to_string),
             rack: member.rack.clone(),
-            up: member.is_up && member.broker.is_some(),
+            up: member.is_up && member.broker.is_some() && !is_silent,
             controller: member.is_voter,
             leaders: view.partitions.iter().filter(|it| it.leader == *id).count(),
             replicas,
@@ -92,9 +100,10 @@ pub(super) async fn list(call: Call) -> Result<Json<Brokers>> {
         });
     }
 
-    let lagging =
-        view.partitions.into_iter().filter(|it| it.leader < 0 || it.isr.len() < it.replicas.len());
-    let out_of_sync = lagging.take(MAX_OUT_OF_SYNC).map(|it| OutOfSync {
+    let mut lagging = view.partitions;
+    lagging.retain(|it| it.leader < 0 || it.isr.len() < it.replicas.len());
+    lagging.sort_by_key(|it| (it.leader >= 0, it.name.topic.starts_with('_')));
+    let out_of_sync = lagging.into_iter().take(MAX_OUT_OF_SYNC).map(|it| OutOfSync {
         topic: it.name.topic,
         partition: it.name.partition.0,
         leader: (it.leader >= 0).then_some(it.leader),

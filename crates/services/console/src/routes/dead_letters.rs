@@ -19,6 +19,8 @@ use crate::records::parse_filter;
 use crate::stream::{self, Sender, push_line};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
+/// How long a preview waits for the end of a redrive of its topic.
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_EDITS: usize = 100;
 
 pub(super) async fn preview(
@@ -46,6 +48,13 @@ async fn start(
     call.kafka.require(&call.kafka.topic(&topic).await?, AclOperation::Read)?;
     let mut options = spawn_blocking(move || options(request)).await??;
     options.registry = call.registry().ok().map(|registry| registry.client.clone());
+    if !sends {
+        // A redrive that was stopped still commits its transaction, which the preview must count.
+        let mut running = call.console.redrives.subscribe();
+        let has_ended = async { running.wait_for(|topics| !topics.contains(&topic)).await.is_ok() };
+        let _ = tokio::time::timeout(STOP_TIMEOUT, has_ended).await;
+    }
+
     let permit = call.console.budget.search().await?;
     let (sender, response) = stream::response(stream::JSON_LINES);
     // Run the redrive on a blocking thread, because slow filters and edits would stall a tokio
@@ -97,7 +106,13 @@ async fn run(
     };
 
     let outcome = match sends {
-        true => headwater_redrive::execute(&clients, topic, options, on_progress).await,
+        true => {
+            let running = &call.console.redrives;
+            running.send_modify(|topics| topics.push(topic.to_owned()));
+            let outcome = headwater_redrive::execute(&clients, topic, options, on_progress).await;
+            running.send_modify(|topics| drop(topics.extract_if(.., |it| it == topic).next()));
+            outcome
+        }
         false => headwater_redrive::preview(&clients, topic, options, on_progress).await,
     };
     outcome.map_err(|error| match error.is_fenced() {

@@ -14,11 +14,13 @@ use headwater_host::audit;
 
 use super::DONE;
 use crate::api::*;
+use crate::clock::now_ms;
 use crate::console::Call;
 use crate::error::Result;
 use crate::history::Scope;
 use crate::kafka::{all, partition, partitions_of};
 use crate::lag::{self, GroupState};
+use crate::resets::starts_at;
 
 /// Summaries of the groups, the most lagging first.
 pub(super) async fn summaries(call: &Call, mut groups: Vec<GroupState>) -> Result<Vec<TopicGroup>> {
@@ -130,6 +132,7 @@ pub(super) async fn one(
         Resource::Group(&id),
     );
 
+    let last_reset = call.console.resets.undoable(&group);
     let members = group.members.into_iter();
     let members = members.map(|it| Member {
         id: it.id,
@@ -147,6 +150,7 @@ pub(super) async fn one(
         partitions,
         rebalances,
         denied,
+        last_reset,
     }))
 }
 
@@ -182,6 +186,11 @@ pub(super) async fn preview_reset(
         Some(topic) => partitions_of(&call.kafka.topic(topic).await?).collect(),
         None => group.partitions.keys().cloned().collect(),
     };
+    let is_absent = |index: &&i32| partitions.iter().all(|it| it.partition.0 != **index);
+    if let Some(absent) = request.partitions.iter().flatten().find(is_absent) {
+        let owner = request.topic.map_or(format!("group {id}"), |name| format!("topic {name}"));
+        return Err(ApiError::invalid(format!("The {owner} has no partition {absent}.")));
+    }
     partitions.retain(|it| {
         request.partitions.as_ref().is_none_or(|chosen| chosen.contains(&it.partition.0))
     });
@@ -240,11 +249,8 @@ pub(super) async fn set_offsets(
     }
 
     let mut offsets = BTreeMap::new();
-    for OffsetChange { topic, partition: index, old, new } in &changes {
-        let key = partition(topic, *index);
-        if group.partitions.get(&key).and_then(|position| position.committed)
-            != old.map(|old| old.0)
-        {
+    for change @ OffsetChange { topic, partition: index, new, .. } in &changes {
+        if !starts_at(&group, change) {
             return conflict(format!(
                 "The offset in {topic}-{index} has changed meanwhile. Preview the reset again."
             ));
@@ -252,15 +258,17 @@ pub(super) async fn set_offsets(
         if new.is_some_and(|new| new.0 < 0) {
             return Err(ApiError::invalid(format!("The offset for {topic}-{index} is negative.")));
         }
-        offsets.insert(key, new.map(|new| new.0));
+        offsets.insert(partition(topic, *index), new.map(|new| new.0));
     }
 
     // The console audits the offset reset, because a broker cannot distinguish it from a consumer's
     // commit.
-    let targets = offsets
-        .iter()
-        .map(|(key, new)| format!("{}-{}={}", key.topic, key.partition.0, new.unwrap_or(-1)));
+    let text = |offset: Option<Int64>| offset.map_or(-1, |it| it.0);
+    let targets = changes.iter().map(|OffsetChange { topic, partition, old, new }| {
+        format!("{topic}-{partition}={} (was {})", text(*new), text(*old))
+    });
     let detail = Vec::from_iter(targets).join(", ");
+    call.console.history.expect_reset(&id, &changes);
     let outcome = write_offsets(&call, &group, offsets).await;
     let event = audit::change(
         "ResetOffsets",
@@ -269,12 +277,12 @@ pub(super) async fn set_offsets(
     call.caller.audit(event.resource(format!("GROUP {id}")).detail(detail));
 
     outcome?;
-    Ok(Json(SetOffsets {
-        changes: changes
-            .into_iter()
-            .map(|it| OffsetChange { old: it.new, new: it.old, ..it })
-            .collect(),
-    }))
+    let inverse = changes.iter().map(|it| OffsetChange { old: it.new, new: it.old, ..it.clone() });
+    let undo = SetOffsets { changes: inverse.collect() };
+    let user = call.caller.is_authenticated().then(|| call.caller.name().to_owned());
+    let reset = LastReset { time: now_ms(), user, undo: undo.clone() };
+    call.console.resets.record(&id, &changes, reset);
+    Ok(Json(undo))
 }
 
 /// Writes a group's offsets. `None` deletes the committed offset, which undoes a reset of a

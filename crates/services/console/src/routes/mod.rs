@@ -3,6 +3,7 @@
 
 mod abort;
 mod access;
+mod access_check;
 mod brokers;
 mod clients;
 mod connectors;
@@ -144,7 +145,7 @@ fn reads() -> Router<Arc<Console>> {
         .route("/clients", get(clients::list))
         .route("/transactions", get(transactions::list))
         .route("/access", get(access::list))
-        .route("/access/check", get(access::check))
+        .route("/access/check", get(access_check::check))
         .route("/schemas/{id}", get(schemas::outline))
         .route("/registry/{*path}", any(schemas::forward))
         .route("/connect/{*path}", any(connectors::forward))

@@ -2,6 +2,7 @@
 //! key statistics.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use axum::Json;
 use axum::extract::Query;
@@ -9,6 +10,7 @@ use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_base::{AclOperation, Resource};
 use headwater_client::Admin;
 use headwater_client::admin::{TransactionFilter, TransactionState};
+use headwater_client::messages::list_groups_response::ListedGroup;
 use headwater_health::words::{listed, things};
 use headwater_health::{Directory, LeaderlessCause, Severity, TierReport};
 use headwater_host::platform::{self, Report, SubjectKind};
@@ -28,6 +30,8 @@ const MAX_PROBLEMS: usize = 50;
 /// The age at which the console reports an open transaction, because it has blocked its partitions'
 /// `read_committed` consumers for that long.
 const LONG_TRANSACTION_MS: i64 = 300_000;
+/// Leaves the other parts of the overview time within the limit of an HTTP request.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(15);
 const DAY_MS: i64 = 86_400_000;
 /// The minimum length of metric history, in milliseconds, that is needed to forecast disk usage.
 const MIN_GROWTH_MS: i64 = 3_600_000;
@@ -113,13 +117,11 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
 
     for (id, directories) in &snapshot.directories {
         let link = || Link::Broker { id: *id };
-        if let Some(error) =
-            directories.as_ref().err().filter(|error| error.kind == ErrorKind::Unavailable)
-        {
+        if directories.as_ref().is_err_and(|error| error.kind == ErrorKind::Unavailable) {
             problems.push(problem(
                 Health::Critical,
                 format!("Broker {id} does not respond"),
-                error.message.trim_end_matches('.'),
+                "it has stopped or cannot be reached, although no controller has fenced it",
                 link(),
             ));
         }
@@ -237,22 +239,15 @@ async fn tier_problems(call: &Call, snapshot: &Snapshot) -> Vec<Problem> {
     failures.chain(report.unknown().map(|it| unknown(&it.to_string()))).collect()
 }
 
-async fn problems(call: &Call, snapshot: &Snapshot, report: &Report) -> Result<Vec<Problem>> {
-    let mut problems = leaderless_problems(call, snapshot).await?;
-    problems.extend(node_problems(snapshot));
-    if snapshot.view.partitions.iter().any(|it| it.name.topic == METADATA_TOPIC) {
-        problems.extend(tier_problems(call, snapshot).await);
-    }
-    problems.extend(reported_problems(report));
-    let states = vec![TransactionState::Ongoing];
-    let longer_than_ms = Some(LONG_TRANSACTION_MS);
-    for it in transactions::describe(
-        call,
-        TransactionFilter { states, longer_than_ms, ..Default::default() },
-    )
-    .await
-    .unwrap_or_default()
-    {
+async fn transaction_problems(call: &Call) -> Vec<Problem> {
+    let filter = TransactionFilter {
+        states: vec![TransactionState::Ongoing],
+        longer_than_ms: Some(LONG_TRANSACTION_MS),
+        ..Default::default()
+    };
+    let open = transactions::describe(call, filter).await.unwrap_or_default();
+
+    let problems = open.into_iter().map(|it| {
         let minutes = (now_ms() - it.started.unwrap_or(0)) / 60_000;
         let title =
             format!("A transaction of {} has been open for {minutes} min", it.transactional_id);
@@ -260,11 +255,55 @@ async fn problems(call: &Call, snapshot: &Snapshot, report: &Report) -> Result<V
             "consumers of committed records wait for it in {}",
             things(it.partitions.len() as u64, "partition")
         );
-        problems.push(problem(Health::Warning, title, cause, Link::Transactions));
+        problem(Health::Warning, title, cause, Link::Transactions)
+    });
+    problems.collect()
+}
+
+/// What the overview and the sidebar are made of. Only the snapshot is required, because the other
+/// parts fail during the very outage that the snapshot explains.
+struct Survey {
+    snapshot: Snapshot,
+    /// `None` if not all brokers have listed theirs.
+    groups: Option<Vec<ListedGroup>>,
+    report: Report,
+    problems: Vec<Problem>,
+}
+
+impl Survey {
+    async fn take(call: &Call, with_sizes: bool) -> Result<Self> {
+        let late = |_| Err(ApiError::new(ErrorKind::Unavailable, "They did not respond in time."));
+        let (snapshot, groups, report) = tokio::join!(
+            Snapshot::take(call, with_sizes),
+            lag::list(&call.kafka),
+            tokio::time::timeout(REPORT_TIMEOUT, call.report())
+        );
+        let (snapshot, report) = (snapshot?, report.unwrap_or_else(late));
+
+        let mut problems = leaderless_problems(call, &snapshot).await?;
+        problems.extend(node_problems(&snapshot));
+        if snapshot.view.partitions.iter().any(|it| it.name.topic == METADATA_TOPIC) {
+            problems.extend(tier_problems(call, &snapshot).await);
+        }
+        problems.extend(report.iter().flat_map(reported_problems));
+        if !snapshot.has_silent_brokers() {
+            problems.extend(transaction_problems(call).await);
+        }
+
+        for (what, error, link) in [
+            ("groups", groups.as_ref().err(), Link::Brokers),
+            ("services", report.as_ref().err(), Link::Pipeline),
+        ] {
+            problems.extend(error.map(|error| {
+                let title = format!("The state of the {what} is unknown");
+                problem(Health::Warning, title, error.message.trim_end_matches('.'), link)
+            }));
+        }
+
+        problems.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
+        problems.truncate(MAX_PROBLEMS);
+        Ok(Self { snapshot, groups: groups.ok(), report: report.unwrap_or_default(), problems })
     }
-    problems.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
-    problems.truncate(MAX_PROBLEMS);
-    Ok(problems)
 }
 
 fn health(problems: &[Problem]) -> Health {
@@ -306,9 +345,7 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
     use AclOperation::{Alter, AlterConfigs, Create, Describe, DescribeConfigs};
     use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
 
-    let (snapshot, groups, report) =
-        tokio::try_join!(Snapshot::take(&call, false), lag::list(&call.kafka), call.report())?;
-    let problems = problems(&call, &snapshot, &report).await?;
+    let Survey { snapshot, groups, report, problems } = Survey::take(&call, false).await?;
 
     let request = DescribeClusterRequest {
         include_cluster_authorized_operations: true,
@@ -329,7 +366,8 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
         bootstrap_servers: addresses.join(","),
         health: health(&problems),
         topics: user_topics(&snapshot, &report).len(),
-        groups: groups.iter().filter(|group| report.group_owner(&group.group_id).is_none()).count(),
+        groups: groups
+            .map(|all| all.iter().filter(|it| report.group_owner(&it.group_id).is_none()).count()),
         brokers: addresses.len(),
         has_registry: call.console.registries.exists(),
         has_metrics: !call.console.metrics.nodes(&view.cluster_id).await.is_empty(),
@@ -342,11 +380,13 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
 }
 
 pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
-    let (snapshot, listed, report) =
-        tokio::try_join!(Snapshot::take(&call, true), lag::list(&call.kafka), call.report())?;
-    let groups = groups::summaries(&call, lag::describe(&call.kafka, listed).await).await?;
-    let groups: Vec<_> = groups.into_iter().map(|it| it.summary).collect();
-    let problems = problems(&call, &snapshot, &report).await?;
+    let Survey { snapshot, groups, report, problems } = Survey::take(&call, true).await?;
+    let groups = match groups {
+        Some(listed) => {
+            Some(groups::summaries(&call, lag::describe(&call.kafka, listed).await).await?)
+        }
+        None => None,
+    };
 
     let history = &call.console.history;
     let topics = user_topics(&snapshot, &report);
@@ -366,6 +406,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     let free =
         || directories.iter().filter(|it| it.total_bytes > 0).map(|it| it.available_bytes as i64);
     let disk_bytes = directories.iter().map(|it| it.log_bytes as i64).reduce(|a, b| a + b);
+    let disk_bytes = disk_bytes.filter(|_| !snapshot.has_silent_brokers());
 
     // Show cluster-wide metrics only if the caller is authorized to describe the log directories.
     let nodes = call.console.metrics.nodes(&snapshot.view.cluster_id).await;
@@ -402,11 +443,10 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
             .zip(growth)
             .map(|(least, growth)| least as f64 * directories.len() as f64 / growth),
         busiest_topics: busiest.collect(),
-        groups_behind: groups
-            .into_iter()
-            .filter(|it| it.lag > Some(0) || it.is_unavailable())
-            .take(TOP)
-            .collect(),
+        groups_behind: groups.map(|all| {
+            let summaries = all.into_iter().map(|it| it.summary);
+            summaries.filter(|it| it.lag > Some(0) || it.is_unavailable()).take(TOP).collect()
+        }),
     }))
 }
 

@@ -20,8 +20,11 @@ use crate::kafka::{TopicMetadata, all, partition, partitions_of};
 /// more than 10,000 metadata records.
 const MAX_PARTITIONS_PER_REQUEST: usize = 1_000;
 
-fn replicas_by_partition(topic: TopicMetadata) -> HashMap<i32, Vec<i32>> {
-    topic.partitions.into_iter().map(|it| (it.partition_index, it.replica_nodes)).collect()
+/// The replicas of the partitions that can move. New replicas copy from the leader, and without one
+/// the move could neither finish nor be cancelled.
+fn movable_replicas(topic: TopicMetadata) -> HashMap<i32, Vec<i32>> {
+    let led = topic.partitions.into_iter().filter(|it| it.leader_id >= 0);
+    led.map(|it| (it.partition_index, it.replica_nodes)).collect()
 }
 
 pub(super) async fn ongoing(
@@ -50,7 +53,7 @@ pub(super) async fn preview(
     Path(name): Path<String>,
     Json(target): Json<ReassignmentTarget>,
 ) -> Result<Json<Vec<ReplicaChange>>> {
-    let mut current = replicas_by_partition(call.kafka.topic(&name).await?);
+    let mut current = movable_replicas(call.kafka.topic(&name).await?);
     let metadata = call.kafka.metadata(Some(vec![name.clone()])).await?;
     let view =
         call.kafka.run(async move |admin: &Admin| View::of_brokers(admin, &metadata).await).await?;
@@ -85,7 +88,20 @@ pub(super) async fn start(
     Path(name): Path<String>,
     Json(changes): Json<Vec<ReplicaChange>>,
 ) -> Result<StatusCode> {
-    let current = replicas_by_partition(call.kafka.topic(&name).await?);
+    let topic = call.kafka.topic(&name).await?;
+    let mut leaderless = topic.partitions.iter().filter(|it| it.leader_id < 0);
+    if let Some(it) =
+        leaderless.find(|it| changes.iter().any(|change| change.partition == it.partition_index))
+    {
+        let message = format!(
+            "Partition {} has no leader, so its records cannot be copied. Move it when its broker \
+             is back.",
+            it.partition_index
+        );
+        return Err(ApiError::new(ErrorKind::Conflict, message));
+    }
+
+    let current = movable_replicas(topic);
     if let Some(stale) =
         changes.iter().find(|change| current.get(&change.partition) != Some(&change.old))
     {

@@ -86,7 +86,11 @@ fn audited(
 
 /// Stores a search with this query, or deletes it if there is none.
 async fn replace(call: &Call, id: &SavedSearchId, query: Option<String>) -> Result<()> {
-    call.caller.require(AclOperation::Read, Resource::Topic(&id.topic)).await?;
+    // An owner can delete a search whose topic is gone, or no longer readable.
+    let may_read = call.caller.require(AclOperation::Read, Resource::Topic(&id.topic)).await;
+    if query.is_some() {
+        may_read.clone()?;
+    }
     let is_administrator = call.caller.may(AclOperation::Alter, Resource::Cluster).await?;
     let user = call.caller.is_authenticated().then(|| call.caller.name().to_owned());
     let path = call.console.context.state_directory().await.map_err(ApiError::internal)?.join(FILE);
@@ -98,9 +102,11 @@ async fn replace(call: &Call, id: &SavedSearchId, query: Option<String>) -> Resu
         let former = searches.extract_if(.., |it| it.name == name && it.topic == topic).next();
         match former {
             Some(former) if former.owner != user && !is_administrator => {
+                may_read?;
                 return Err(not_the_owner(&former));
             }
             None if query.is_none() => {
+                may_read?;
                 return Err(ApiError::not_found(format!("There is no saved search {name}.")));
             }
             _ => {

@@ -17,6 +17,10 @@ use crate::console::{Call, Console};
 use crate::error::Result;
 use crate::lag;
 
+/// HTTP's Basic authentication ends the name at the first colon.
+pub(super) const COLON_IN_NAME: &str =
+    "A user with a colon in the name cannot sign in to the console or the other HTTP services.";
+
 fn describe(
     console: &Console,
     caller: Option<&Caller>,
@@ -84,6 +88,9 @@ pub(super) async fn sign_in(
     let authorization = match &request {
         SignIn { token: Some(token), .. } if !token.trim().is_empty() => {
             format!("Bearer {}", token.trim())
+        }
+        SignIn { user: Some(user), .. } if user.contains(':') => {
+            return Err(ApiError::invalid(COLON_IN_NAME));
         }
         SignIn { user: Some(user), password: Some(password), .. } => {
             format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))

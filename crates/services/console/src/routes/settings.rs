@@ -3,6 +3,8 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use headwater_base::config::copy_state::is_copy_setting;
+use headwater_base::config::{Definition, Kind, topic};
 use headwater_base::{AclOperation, Resource};
 use headwater_client::Admin;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
@@ -14,6 +16,9 @@ use crate::api::{ApiError, Setting, SettingChanges};
 use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::only;
+
+/// A topic setting that Headwater's brokers always list, and that Apache Kafka lacks.
+pub(super) const HEADWATER_ONLY: &str = "headwater.acks.all";
 
 /// The names of the config sources, indexed by their codes in DescribeConfigs.
 const SOURCES: [&str; 9] = [
@@ -31,7 +36,33 @@ const TYPES: [&str; 10] =
     ["UNKNOWN", "BOOLEAN", "STRING", "INT", "SHORT", "LONG", "DOUBLE", "LIST", "CLASS", "PASSWORD"];
 
 pub(super) async fn of_topic(call: Call, Path(name): Path<String>) -> Result<Json<Vec<Setting>>> {
-    describe(&call, ConfigResource::new(ResourceType::Topic, &name)).await.map(Json)
+    let mut settings = describe(&call, ConfigResource::new(ResourceType::Topic, &name)).await?;
+
+    if settings.iter().any(|it| it.name == HEADWATER_ONLY) {
+        let is_unlisted = |row: &&Definition| settings.iter().all(|it| it.name != row.name);
+        let extensions =
+            topic::definitions().filter(|it| it.extension && !is_copy_setting(it.name));
+        let unlisted = Vec::from_iter(extensions.filter(is_unlisted).map(unset));
+        settings.extend(unlisted);
+        settings.sort_by(|a, b| a.name.cmp(&b.name));
+    }
+    Ok(Json(settings))
+}
+
+/// An extension that a broker lists only once it is set, because Kafka's tools do not know it.
+fn unset(row: &Definition) -> Setting {
+    let value = Some(row.default_value().to_string());
+    Setting {
+        name: row.name.to_owned(),
+        default: value.clone(),
+        value,
+        source: "DEFAULT_CONFIG".to_owned(),
+        value_type: if row.kind == Kind::Boolean { "BOOLEAN" } else { "STRING" }.to_owned(),
+        doc: Some(row.documentation.to_owned()),
+        overridden: false,
+        read_only: false,
+        sensitive: false,
+    }
 }
 
 pub(super) async fn of_broker(call: Call, Path(id): Path<i32>) -> Result<Json<Vec<Setting>>> {

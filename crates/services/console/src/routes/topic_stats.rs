@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, HashMap};
 
 use axum::Json;
 use axum::extract::Path;
+use headwater_base::config::delete_protection;
 use headwater_base::{AclOperation, Resource};
 use headwater_client::admin::{ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
 use headwater_client::{Admin, TopicPartition};
 use headwater_health::TierReport;
 
+use super::settings::HEADWATER_ONLY;
 use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
@@ -92,6 +94,11 @@ impl BrokerTopicStats {
             compacted: is_compacted,
             can_be_emptied: !is_compacted
                 || setting("cleanup.policy").is_some_and(|policy| policy.contains("delete")),
+            is_protected: setting(HEADWATER_ONLY).map(|_| {
+                delete_protection::is_enabled(
+                    setting(delete_protection::SETTING).map(String::as_str),
+                )
+            }),
             readers,
         }
     }
@@ -137,7 +144,8 @@ async fn settings(
     call: &Call,
     topics: &[TopicMetadata],
 ) -> Result<HashMap<String, HashMap<String, String>>> {
-    let keys = || Some(vec!["retention.ms".to_owned(), "cleanup.policy".to_owned()]);
+    let names = ["retention.ms", "cleanup.policy", delete_protection::SETTING, HEADWATER_ONLY];
+    let keys = || Some(names.map(str::to_owned).to_vec());
     let asked = topics
         .iter()
         .map(|topic| (ConfigResource::new(ResourceType::Topic, name_of(topic)), keys()))

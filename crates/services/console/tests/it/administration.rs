@@ -122,8 +122,8 @@ fn users_and_quotas_are_set_and_removed() {
     assert_eq!(
         world
             .get("/access/check?principal=a&operation=read&resource_type=topic&resource_name=t")
-            .ok()["allowed"],
-        true
+            .ok()["verdict"],
+        "allowed"
     );
 }
 

@@ -106,7 +106,7 @@ fn a_user_acts_with_their_own_rights() {
         let mut it = world.get(&format!(
             "/access/check?principal={user}&operation={operation}&resource_type=TOPIC&resource_name={topic}"
         )).ok();
-        (it["allowed"].as_bool().unwrap(), it["acl"].take(), it["caveat"].is_string())
+        (it["verdict"] == "allowed", it["acl"].take(), it["caveat"].is_string())
     };
     assert!(matches!(
         may(&world, "eve", "DESCRIBE", "orders-private"), (true, acl, false) if acl == acls[0]

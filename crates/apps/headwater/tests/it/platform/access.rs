@@ -171,7 +171,7 @@ fn each_action_needs_its_acl() {
 
     let check = "GET \
                  /api/access/check?principal=wildcard&operation=READ&resource_type=TOPIC&resource_name=_schemas";
-    assert!(platform.expect(200, "admin", check).contains(r#""allowed":false"#));
+    assert!(platform.expect(200, "admin", check).contains(r#""verdict":"not_by_acls""#));
     assert!(
         !platform.expect(200, "admin", "GET /api/connect/connectors/file/config").contains("t0ken")
     );
