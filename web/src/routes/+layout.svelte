@@ -8,6 +8,7 @@
   import SignIn from '$lib/frame/SignIn.svelte'
   import { applyPreferences } from '$lib/preferences.svelte'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
+  import { dropRepetition } from '$lib/ui/forms'
   import Toast from '$lib/ui/Toast.svelte'
 
   let { children } = $props()
@@ -20,6 +21,8 @@
     connection.signedOut = false
   }
 </script>
+
+<svelte:window onclickcapture={dropRepetition} onkeydowncapture={dropRepetition} />
 
 {#if connection.signedOut || (session.data?.sign_in_required && !session.data.user)}
   <SignIn session={session.data} onsignin={signedIn} />

@@ -79,7 +79,8 @@
       {#if !data.topics}
         <NoTopics />
       {:else}
-        <History title="History" load={api.history} charts={CHARTS} showsLatest={false} />
+        {#if isPartial}<p class="padded muted">The history of the whole cluster needs DESCRIBE on the cluster.</p>
+        {:else if !frame.cluster.pending}<History title="History" load={api.history} charts={CHARTS} showsLatest={false} />{/if}
         <div class="lists">
           <section>
             <div class="heading"><h2>Busiest topics</h2></div>
@@ -98,11 +99,14 @@
                   </td>
                 {/snippet}
               </Table>
-            {:else}<p class="muted">No topic is being written to.</p>{/if}
+            {:else if data.records_in === null}<p class="muted">The rates are not known yet.</p>
+            {:else}<p class="muted">No topic {isPartial ? 'that you may describe ' : ''}is being written to.</p>{/if}
           </section>
           <section>
             <div class="heading"><h2>Groups furthest behind</h2></div>
-            {#if data.groups_behind.length}
+            {#if !data.groups_behind}
+              <p class="muted">Unknown, because the groups cannot be listed.</p>
+            {:else if data.groups_behind.length}
               <Table
                 label="Groups furthest behind"
                 columns={[{ title: 'Group', width: 160 }, { title: 'Status' }, { title: 'Lag', width: 88, right: true }]}
@@ -111,12 +115,12 @@
               >
                 {#snippet row(group)}
                   {const { text, tone } = $derived(describePace(group))}
-                  <td><Name kind="group" name={group.id} /></td><td class={tone}><Text {text} /></td><td class="right">
+                  <td><Name kind="group" name={group.id} /></td><td class="wraps {tone}"><Text {text} /></td><td class="right">
                     <Amount value={group.lag} />
                   </td>
                 {/snippet}
               </Table>
-            {:else}<p class="muted">No group is behind.</p>{/if}
+            {:else}<p class="muted">No group {isPartial ? 'that you may describe ' : ''}is behind.</p>{/if}
           </section>
         </div>
       {/if}

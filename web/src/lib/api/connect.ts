@@ -37,7 +37,7 @@ function connector(name: string) {
 
 export const connect = {
   connector,
-  names: (signal: AbortSignal) => request<string[]>('GET', '/connect/connectors', { signal }),
+  names: (signal?: AbortSignal) => request<string[]>('GET', '/connect/connectors', { signal }),
   async list(signal: AbortSignal): Promise<Connector[]> {
     const expanded = await request<Record<string, ExpandedConnector>>('GET', '/connect/connectors?expand=status&expand=lag', {
       signal,

@@ -17,13 +17,20 @@ function subject(name: string) {
   const encoded = encodeURIComponent(name)
   const path = `/registry/subjects/${encoded}`
   return {
-    versions: (signal: AbortSignal) => request<number[]>('GET', `${path}/versions`, { signal }),
+    versions: (signal?: AbortSignal) => request<number[]>('GET', `${path}/versions`, { signal }),
     version: (version: number | 'latest', signal: AbortSignal) =>
       request<Version>('GET', `${path}/versions/${version}`, { signal }),
     register: (body: Schema) => request<Pick<Version, 'id'>>('POST', `${path}/versions`, { body }),
+    /** The newest version that has this schema. */
+    async versionOf(id: number): Promise<number> {
+      const uses = await request<Pick<Version, 'subject' | 'version'>[]>('GET', `/registry/schemas/ids/${id}/versions`, {
+        query: { subject: name },
+      })
+      return Math.max(...uses.filter(use => use.subject === name).map(use => use.version))
+    },
     delete: () => request('DELETE', path),
     deleteVersion: (version: number) => request('DELETE', `${path}/versions/${version}`),
-    check: (body: Schema, signal: AbortSignal) =>
+    check: (body: Schema, signal?: AbortSignal) =>
       request<CompatibilityResult>('POST', `/registry/compatibility/subjects/${encoded}/versions`, {
         query: { verbose: true },
         body,

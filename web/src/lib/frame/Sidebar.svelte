@@ -34,7 +34,7 @@
   const failures: Record<string, number> = $derived({ SQL: failed('query'), Connectors: failed('connector') })
   const counts: Record<string, number | undefined> = $derived({
     Topics: cluster?.topics,
-    Groups: cluster?.groups,
+    Groups: cluster?.groups ?? undefined,
     'Dead letters': sum(frame.platform.deadLetters, topic => topic.waiting),
     SQL: jobs('query').length,
     Connectors: jobs('connector').length,
@@ -52,6 +52,12 @@
       })),
   ])
 
+  async function signOut() {
+    // The next user of this tab must not find the text of the SQL editor.
+    sessionStorage.clear()
+    await api.signOut().finally(() => location.reload())
+  }
+
   const items: MenuItem[] = $derived([
     ...(cluster
       ? [{ label: 'Copy the bootstrap servers', run: () => copy(cluster.bootstrap_servers, 'the bootstrap servers') }]
@@ -65,9 +71,7 @@
     { label: `Local times (${localZone()})`, checked: !preferences.utc, divided: true, run: () => (preferences.utc = false) },
     { label: 'Times in UTC', checked: preferences.utc, run: () => (preferences.utc = true) },
     { label: 'Keyboard shortcuts', divided: true, run: onhelp },
-    ...(frame.session.user
-      ? [{ label: `Sign out ${frame.session.user}`, run: () => api.signOut().finally(() => location.reload()) }]
-      : []),
+    ...(frame.session.user ? [{ label: `Sign out ${frame.session.user}`, run: () => signOut() }] : []),
   ])
 </script>
 

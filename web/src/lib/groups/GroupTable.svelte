@@ -24,7 +24,7 @@
   {#snippet row(group)}
     {const { text, tone } = $derived(describePace(group))}
     <td><Name kind="group" name={group.id} {search} /></td>
-    <td class={tone} title={text}><Text {text} /></td>
+    <td class="wraps {tone}"><Text {text} /></td>
     <td class="wide"><Sparkline values={group.sparkline} /></td>
     <td class="right"><Amount value={group.lag} /></td>
     <td class="right wide"><Amount value={group.members} /></td>

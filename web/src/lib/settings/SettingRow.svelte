@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { Setting } from '$lib/api/types'
   import Text from '$lib/ui/Text.svelte'
-  import { inOwnUnit, readable } from './readable'
+  import { DELETE_PROTECTION, inOwnUnit, readable } from './readable'
 
   interface Props {
     setting: Setting
@@ -25,6 +25,8 @@
     change !== undefined ? 'not saved' : setting.overridden ? 'set here' : (SOURCES[setting.source] ?? setting.source),
   )
   const [summary, more] = $derived(/^(.*?\.)\s+([A-Z].*)$/s.exec(setting.doc ?? '')?.slice(1) ?? [setting.doc ?? ''])
+  // The cluster refuses to remove this protection: only the value false lifts it.
+  const isProtecting = $derived(setting.name === DELETE_PROTECTION && setting.value === 'true')
   let expanded = $state(false)
 
   const edit = (value: string) => onchange(value === (setting.value ?? '') ? undefined : value)
@@ -68,7 +70,7 @@
     <span class="note">
       <span class={{ warn: change !== undefined }}>{source}</span>{setting.read_only ? ', needs a restart' : ''}
     </span>
-    {#if setting.overridden && !locked && change !== null}
+    {#if setting.overridden && !locked && change !== null && !isProtecting}
       <button
         type="button"
         class="link"

@@ -10,6 +10,7 @@
   import Diff from '$lib/ui/Diff.svelte'
   import Empty from '$lib/ui/Empty.svelte'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
+  import { protectWork } from '$lib/ui/forms'
   import Load from '$lib/ui/Load.svelte'
   import Search from '$lib/ui/Search.svelte'
   import Sheet from '$lib/ui/Sheet.svelte'
@@ -39,6 +40,7 @@
     ),
   )
   const edited = $derived(all.filter(setting => setting.name in changes))
+  protectWork(() => edited.length > 0)
 
   function describe(setting: Setting, value: string | null): string {
     const words = readable(setting.name, value)

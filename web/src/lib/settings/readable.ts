@@ -1,5 +1,7 @@
 import { bytes, duration } from '../text/numbers'
 
+export const DELETE_PROTECTION = 'headwater.delete.protection'
+
 const INT64_MAX = '9223372036854775807'
 const MS_PER_UNIT: Record<string, number> = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000 }
 
@@ -21,8 +23,15 @@ const MS_PER_SUFFIX: Record<string, number> = {
   h: 3_600_000,
   d: 86_400_000,
   w: 604_800_000,
+  second: 1000,
+  minute: 60_000,
+  hour: 3_600_000,
+  day: 86_400_000,
+  week: 604_800_000,
+  year: 365 * 86_400_000,
 }
 const BYTES_PER_SUFFIX: Record<string, number> = {
+  b: 1,
   kb: 1e3,
   mb: 1e6,
   gb: 1e9,
@@ -33,14 +42,15 @@ const BYTES_PER_SUFFIX: Record<string, number> = {
   tib: 2 ** 40,
 }
 
-/** `259200000` for `3d`, if the setting's name ends in a unit. Any other text stays as it is. */
+/** `259200000` for `3d` or `3 days`, if the setting's name ends in a unit. Any other text stays as it is. */
 export function inOwnUnit(name: string, text: string): string {
+  if (text.trim() === 'no limit' && name.includes('retention')) return '-1'
   const [, amount, suffix] = /^(\d+(?:\.\d{1,2})?) ?([a-zA-Z]+)$/.exec(text.trim()) ?? []
   if (!suffix) return text
   const unit = name.split('.').at(-1)!
   const number =
     unit === 'bytes'
       ? Number(amount) * BYTES_PER_SUFFIX[suffix.toLowerCase()]
-      : (Number(amount) * MS_PER_SUFFIX[suffix]) / MS_PER_UNIT[unit]
+      : (Number(amount) * MS_PER_SUFFIX[suffix.replace(/(?<=[a-z]{3})s$/, '')]) / MS_PER_UNIT[unit]
   return Number.isSafeInteger(number) ? String(number) : text
 }

@@ -2,6 +2,9 @@
 
 type Quantity = number | string | bigint
 
+/** The most that the API accepts as the number or count of partitions. */
+export const MAX_INT32 = 2 ** 31 - 1
+
 const grouped = new Intl.NumberFormat('en-US')
 
 export function exact(value: Quantity): string {

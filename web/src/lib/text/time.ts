@@ -28,6 +28,16 @@ export function day(ms: number, withYear = false): string {
 
 /** The time, after its day unless that is today. */
 export const moment = (ms: number) => (day(ms) === day(Date.now()) ? clock(ms) : `${day(ms)} ${minute(ms)}`)
+
+/** Two times, as exactly as it takes to tell them apart. */
+export function period(from: number, to: number): string {
+  const span = Math.abs(to - from)
+  if (span >= 600_000) return `${moment(from)} to ${moment(to)}`
+  const time = (ms: number) => clock(ms) + (span < 5000 ? millis(ms) : '')
+  const dayUnless = (ms: number, known: number) => (day(ms) === day(known) ? '' : `${day(ms)} `)
+  return `${dayUnless(from, Date.now())}${time(from)} to ${dayUnless(to, from)}${time(to)}`
+}
+
 export const fullTime = (ms: number) => (isTime(ms) ? `${day(ms, true)} ${clock(ms)}${millis(ms)}` : `${ms} (not a time)`)
 
 /** To and from the value of an `<input type="datetime-local">`. */

@@ -5,6 +5,7 @@
   import { visible } from '$lib/text/safe'
   import ErrorNote from './ErrorNote.svelte'
   import Modal from './Modal.svelte'
+  import Submit from './Submit.svelte'
   import Text from './Text.svelte'
 
   interface Props {
@@ -22,15 +23,10 @@
   const action = new Action()
   let typed = $state('')
   const ready = $derived(isComplete && typed.trim() === visible(name).trim())
-
-  function confirm(event: Event) {
-    event.preventDefault()
-    if (ready) action.run(onconfirm)
-  }
 </script>
 
 <Modal label={title} {onclose}>
-  <form class="stack padded" onsubmit={confirm}>
+  <form class="stack padded" onsubmit={event => event.preventDefault()}>
     <h2 class="lead"><Text text={title} /></h2>
     {@render children()}
     {#if name}
@@ -43,7 +39,7 @@
     <div class="inline">
       <span class="grow"></span>
       <button type="button" class="button" onclick={onclose}>Cancel</button>
-      <button class="button danger" disabled={!ready || action.running}>{verb}</button>
+      <Submit label={verb} danger disabled={!ready || action.running} onsend={() => action.run(onconfirm)} />
     </div>
   </form>
 </Modal>

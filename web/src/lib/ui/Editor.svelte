@@ -19,8 +19,13 @@
 
   function mount(parent: HTMLElement) {
     const [isJson, support] = [json, sql]
+    const onchange = (text: string) => {
+      value = text
+      // CodeMirror makes some edits itself, such as a paste, so the enclosing form would not learn of them.
+      parent.dispatchEvent(new Event('input', { bubbles: true }))
+    }
     const created = import('./codemirror').then(
-      module => (editor = module.createEditor(parent, label, isJson, text => (value = text), support)),
+      module => (editor = module.createEditor(parent, label, isJson, onchange, support)),
     )
     return () => void created.then(old => old.destroy())
   }

@@ -1,16 +1,21 @@
 <!-- @component A native modal dialog, open while it is mounted. `data-autofocus` marks the element that gets the focus. -->
 <script lang="ts">
   import type { Snippet } from 'svelte'
+  import { isInTopDialog } from './forms'
 
   interface Props {
     label: string
     onclose: () => void
+    /** Called before Escape closes the dialog. */
+    mayClose?: () => boolean
     /** A sheet is at the right edge, and a click beside it does not discard its form. */
     sheet?: boolean
     width?: number
     children: Snippet
   }
-  let { label, onclose, sheet = false, width = 440, children }: Props = $props()
+  let { label, onclose, mayClose = () => true, sheet = false, width = 440, children }: Props = $props()
+
+  let dialog: HTMLDialogElement
 
   function show(dialog: HTMLDialogElement) {
     const opener = document.activeElement as HTMLElement | null
@@ -18,15 +23,24 @@
     dialog.querySelector<HTMLElement>('[data-autofocus]')?.focus()
     return () => queueMicrotask(() => opener?.focus())
   }
+
+  // A browser lets a page refuse only the first of several cancel events, but every key.
+  function onkeydown(event: KeyboardEvent) {
+    if (event.key === 'Escape' && !event.defaultPrevented && isInTopDialog(dialog) && !mayClose()) event.preventDefault()
+  }
 </script>
 
+<svelte:window {onkeydown} />
+
 <dialog
+  bind:this={dialog}
   {@attach show}
   class={{ sheet }}
   aria-label={label}
   style:width="{width}px"
   {onclose}
-  onmousedown={event => !sheet && event.target === event.currentTarget && onclose()}
+  oncancel={event => event.target === dialog && event.cancelable && !mayClose() && event.preventDefault()}
+  onmousedown={event => !sheet && event.detail === 1 && event.target === dialog && onclose()}
 >
   {@render children()}
 </dialog>

@@ -22,7 +22,7 @@
     {#if parent}<a class="muted parent" href={parent[1]}>{parent[0]} /</a>{/if}
     <h1 class="clip"><Text text={title} /></h1>
     <p class="muted clip grow"><Text text={facts.filter(Boolean).join(' · ')} /></p>
-    <span class="inline">{@render children?.()}</span>
+    <span class="inline actions">{@render children?.()}</span>
   </div>
   {#if tabs}
     <nav aria-label="Sections">
@@ -80,6 +80,9 @@
     }
     h1 {
       flex: auto;
+    }
+    .actions {
+      flex-wrap: wrap;
     }
     .parent {
       display: none;

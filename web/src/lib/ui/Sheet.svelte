@@ -1,10 +1,12 @@
-<!-- @component A form at the right edge. A failure of `onsubmit` is shown above the buttons; Ctrl+Enter submits. -->
+<!-- @component A form at the right edge. A failure of `onsubmit` is shown above the buttons, and closing asks before it drops typed text. -->
 <script lang="ts">
   import X from '@lucide/svelte/icons/x'
   import type { Snippet } from 'svelte'
   import { Action } from '$lib/api/resource.svelte'
   import ErrorNote from './ErrorNote.svelte'
+  import { mayDiscard, protectWork } from './forms'
   import Modal from './Modal.svelte'
+  import Submit from './Submit.svelte'
   import Text from './Text.svelte'
 
   interface Props {
@@ -21,36 +23,41 @@
   let { title, onclose, submit, onsubmit, ready = true, width = 480, children, status }: Props = $props()
 
   const action = new Action()
-  let form: HTMLFormElement
+  /** Whether text was typed since the form was opened or last sent. */
+  let hasWork = false
+  protectWork(() => hasWork)
 
-  function send(event: Event) {
-    event.preventDefault()
-    if (ready && onsubmit) action.run(onsubmit)
+  function noteTyping({ target }: Event) {
+    hasWork ||= !!onsubmit && !(target as Element).matches('select, [type=checkbox], [type=radio], [type=file]')
   }
 
-  function sendOnControlEnter(event: KeyboardEvent) {
-    if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return
-    event.preventDefault()
-    event.stopPropagation()
-    form.requestSubmit()
+  async function send() {
+    const hadWork = hasWork
+    hasWork = false
+    await action.run(onsubmit!)
+    if (action.error) hasWork ||= hadWork
   }
+
+  function mayClose() {
+    hasWork &&= !mayDiscard()
+    return !hasWork
+  }
+  const close = () => mayClose() && onclose()
 </script>
 
-<svelte:window onkeydowncapture={sendOnControlEnter} />
-
-<Modal label={title} {onclose} sheet {width}>
-  <form bind:this={form} onsubmit={send}>
+<Modal label={title} {onclose} {mayClose} sheet {width}>
+  <form onsubmit={event => event.preventDefault()} oninput={noteTyping}>
     <div class="top inline">
       <h2 class="lead grow clip"><Text text={title} /></h2>
-      <button type="button" class="button icon quiet" aria-label="Close" onclick={onclose}><X /></button>
+      <button type="button" class="button icon quiet" aria-label="Close" onclick={close}><X /></button>
     </div>
     <div class="scroll stack padded">{@render children()}</div>
     {#if action.error}<ErrorNote what="{submit} failed" error={action.error} />{/if}
     {#if submit}
       <div class="bottom inline">
         <div class="grow note" role="status">{@render status?.()}</div>
-        <button type="button" class="button" onclick={onclose}>Cancel</button>
-        <button class="button primary" disabled={!ready || action.running}>{submit}</button>
+        <button type="button" class="button" onclick={close}>Cancel</button>
+        <Submit label={submit} disabled={!ready || action.running} onsend={send} />
       </div>
     {/if}
   </form>

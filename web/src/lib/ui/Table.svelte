@@ -104,7 +104,7 @@
 >
   <thead>
     <tr aria-rowindex="1">
-      {#each columns as column (column.title)}
+      {#each columns as column, index (index)}
         <th
           scope="col"
           class={{ right: column.right, wide: column.wide }}
@@ -187,6 +187,12 @@
   table :global(td) {
     height: 36px;
     border-bottom: 1px solid var(--hover);
+  }
+  /* Two lines fit into a row. */
+  table :global(td.wraps) {
+    line-height: 16px;
+    overflow-wrap: anywhere;
+    white-space: normal;
   }
   table :global(:is(th, td):first-child) {
     padding-left: 16px;

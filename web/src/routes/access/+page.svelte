@@ -22,7 +22,7 @@
   import Identity from './Identity.svelte'
   import QuotaForm from './QuotaForm.svelte'
   import UserForm from './UserForm.svelte'
-  import { describeAcl, describeEntity, describeLimits, entityKey } from './words'
+  import { asTyped, describeAcl, describeEntity, describeLimits, entityKey } from './words'
 
   /** A broker learns of a change a moment after the controller has accepted it. */
   const PROPAGATION_MS = 500
@@ -105,7 +105,7 @@
       {:else if data.acls_error}
         <ErrorNote what="Could not list the ACLs" error={data.acls_error} />
       {:else}
-        <Check principals={principals.map(({ name }) => name)} acls={data.acls} />
+        <Check principals={principals.map(({ principal }) => asTyped(principal))} acls={data.acls} />
       {/if}
 
       <div class="heading users">
@@ -148,7 +148,7 @@
             label="Actions for {name}"
             class="button icon quiet"
             items={[
-              { label: 'Grant access…', forbidden: mayNotGrant, run: () => open('acl', name) },
+              { label: 'Grant access…', forbidden: mayNotGrant, run: () => open('acl', asTyped(principal)) },
               ...(name === '*' || ofNodes
                 ? []
                 : [{ label: 'Set the password…', forbidden: mayNotAlter, run: () => open('user', name) }]),
@@ -222,7 +222,7 @@
   </Load>
 </div>
 
-{#if edit === 'acl'}<AclForm user={parameter('user')} onclose={close} />
+{#if edit === 'acl'}<AclForm user={parameter('user')} users={access.data?.users ?? []} onclose={close} />
 {:else if edit === 'user'}<UserForm user={parameter('user')} users={access.data?.users ?? []} onclose={close} />
 {:else if edit === 'quota' && access.data && (quota || !parameter('entity'))}<QuotaForm
     quotas={access.data.quotas}

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { api } from '$lib/api/routes'
-  import type { Acl } from '$lib/api/types'
+  import type { Acl, User } from '$lib/api/types'
   import { plural } from '$lib/text/numbers'
   import Choice from '$lib/ui/Choice.svelte'
   import Field from '$lib/ui/Field.svelte'
@@ -8,7 +8,7 @@
   import Text from '$lib/ui/Text.svelte'
   import { CLUSTER_NAME, describeAcl, lowerCase, OPERATIONS, withType } from './words'
 
-  let { user, onclose }: { user: string; onclose: (done?: string) => Promise<void> } = $props()
+  let { user, users, onclose }: { user: string; users: User[]; onclose: (done?: string) => Promise<void> } = $props()
 
   let principal = $derived(user)
   let role = $state<'consumer' | 'producer' | 'custom'>('consumer')
@@ -24,7 +24,7 @@
   function acl(operation: string, resource_type: string, pattern: string): Acl {
     const prefixed = pattern.length > 1 && pattern.endsWith('*')
     return {
-      principal: withType(principal.trim()),
+      principal: users.some(({ name }) => name === principal.trim()) ? `User:${principal.trim()}` : withType(principal.trim()),
       host: host.trim() || '*',
       permission: role === 'custom' ? permission : 'ALLOW',
       operation,
@@ -84,7 +84,9 @@
       <input bind:value={name} required spellcheck="false" />
     </Field>{/if}
   {#if role === 'consumer'}<Field label="Group" hint={PATTERN_HINT}><input bind:value={group} spellcheck="false" /></Field>{/if}
-  <Field label="From host"><input bind:value={host} placeholder="Any" spellcheck="false" /></Field>
+  <Field label="From host" hint="An IP address, or a range such as 10.0.0.0/8.">
+    <input bind:value={host} placeholder="Any" spellcheck="false" />
+  </Field>
   <div role="status">
     {#each acls as item, index (index)}<p><b><Text text={item.principal} /></b> <Text text={describeAcl(item)} />.</p>{/each}
   </div>

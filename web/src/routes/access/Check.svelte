@@ -3,17 +3,25 @@
   import { parameter, setParameters } from '$lib/address'
   import { pause, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
-  import type { Acl } from '$lib/api/types'
+  import type { Acl, Verdict } from '$lib/api/types'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { CLUSTER_NAME, describeAcl, lowerCase, OPERATIONS, verb } from './words'
 
   let { principals, acls }: { principals: string[]; acls: Acl[] } = $props()
 
+  const ANSWERS: Record<Verdict, [answer: string, tone: string]> = {
+    allowed: ['Yes.', 'ok'],
+    denied: ['No.', 'bad'],
+    not_by_acls: ['Not by its ACLs.', 'bad'],
+    depends_on_host: ['That depends on the address.', 'warn'],
+  }
+
   let principal = $state(parameter('who'))
   let type = $state(Object.hasOwn(OPERATIONS, parameter('type')) ? parameter('type') : 'TOPIC')
   let operation = $state(parameter('operation') || 'READ')
   let name = $state(parameter('name'))
+  let host = $state(parameter('host'))
 
   const aclsText = $derived(JSON.stringify(acls))
   const decision = new Resource(
@@ -25,6 +33,7 @@
         operation,
         resource_type: type,
         resource_name: type === 'CLUSTER' ? CLUSTER_NAME : name,
+        host,
       }
       return query.principal && query.resource_name ? pause(200, signal).then(() => api.checkAccess(query, signal)) : undefined
     },
@@ -33,7 +42,7 @@
 
   function remember() {
     if (!OPERATIONS[type].includes(operation)) operation = OPERATIONS[type][0]
-    setParameters({ who: principal, operation, type, name })
+    setParameters({ who: principal, operation, type, name, host })
   }
 </script>
 
@@ -64,14 +73,17 @@
         spellcheck="false"
         autocomplete="off"
       />{/if}
+    <span class="lead">from</span>
+    <input aria-label="Address to check" placeholder="any IP address" bind:value={host} spellcheck="false" autocomplete="off" />
     <span class="lead">?</span>
   </div>
   <div role="status">
     {#if decision.error}
       <ErrorNote what="Could not check" error={decision.error} flush />
     {:else if decision.data}
-      {const { allowed, reason, acl, caveat } = $derived(decision.data)}
-      <p><b class={allowed ? 'ok' : 'bad'}>{allowed ? 'Yes.' : 'No.'}</b> <Text text={reason} /></p>
+      {const { verdict, reason, acl, caveat } = $derived(decision.data)}
+      {const [answer, tone] = $derived(ANSWERS[verdict])}
+      <p><b class={tone}>{answer}</b> <Text text={reason} /></p>
       <p class="note">
         {#if acl}The ACL: <Text text="{acl.principal} {describeAcl(acl)}" />.{/if}
         <Text text={caveat ?? ''} />

@@ -24,6 +24,8 @@ const VERBS: Record<string, string> = {
 export const lowerCase = (constant: string) => constant.toLowerCase().replaceAll('_', ' ')
 export const verb = (operation: string) => VERBS[operation] ?? lowerCase(operation)
 export const withType = (principal: string) => (principal.includes(':') ? principal : `User:${principal}`)
+/** The shortest text from which `withType` makes this principal. */
+export const asTyped = (principal: string) => principal.replace(/^User:(?!.*:)/s, '')
 
 /** Such as "may read topics that start with orders-". */
 export function describeAcl(acl: Acl): string {

@@ -27,6 +27,7 @@
   let json = $state('')
   let jsonError = $state<string>()
   let checked = $state.raw<{ config: Config; validation: Validation }>()
+  let formerClass = ''
   const checking = new Action()
 
   const classes = new Resource(connect.classes)
@@ -57,6 +58,19 @@
     config = changed
   }
 
+  /** The settings of one class mean nothing to another, and can have its password. */
+  function choose(name: string) {
+    const alias = (full: string) => shortClass(full).replace(/Connector$/, '')
+    const isAnother = !!formerClass && alias(name) !== alias(formerClass)
+    if (isAnother) config = config.name ? { name: config.name } : {}
+    set('connector.class', name)
+  }
+
+  function leaveClass() {
+    formerClass = current
+    set('connector.class', '')
+  }
+
   function show(next: typeof view) {
     behindJson = config
     json = toJson(config, isSecret)
@@ -76,7 +90,12 @@
 
   async function check(): Promise<boolean> {
     const trial = config
-    const validation = await connect.validate(trial)
+    const [validation, taken] = await Promise.all([connect.validate(trial), stored ? [] : connect.names()])
+    // The worker validates for creations and changes alike, so it accepts any existing name.
+    if (taken.some(name => name === trial.name.trim()))
+      validation.configs
+        .find(({ value }) => value.name === 'name')
+        ?.value.errors.push('A connector with this name exists already.')
     checked = { config: trial, validation }
     return validation.configs.every(({ value }) => !value.errors.length)
   }
@@ -85,7 +104,7 @@
     const changed = changes(stored ?? {}, config)
     const incomplete = Object.keys(changed).find(name => changed[name]?.includes(HIDDEN))
     if (incomplete) throw new Error(`Enter the password in ${incomplete} again.`)
-    if (!hasHidden && !(await check())) return
+    if (!hasHidden && !(await check())) throw new Error('Correct the settings first.')
     await (stored ? connect.connector(stored.name).change(changed) : connect.create(config))
     showToast(`${stored ? 'Saved' : 'Created'} ${config.name}`)
     await (stored ? onclose() : goto(connectorAddress(config.name.trim()), { replaceState: true }))
@@ -131,16 +150,16 @@
         <p class="grow clip" title={current}>
           <b><Text text={shortClass(current)} /></b> <span class="note"><Text text={current} /></span>
         </p>
-        <button type="button" class="button" onclick={() => set('connector.class', '')}>Change the class</button>
+        <button type="button" class="button" onclick={leaveClass}>Change the class</button>
       </div>
       {#if errorOf('connector.class')}<p class="bad" role="alert"><Text text={errorOf('connector.class') || ''} /></p>{/if}
     {:else if classes.data}
-      <ClassPicker plugins={classes.data} onchoose={name => set('connector.class', name)} />
+      <ClassPicker plugins={classes.data} onchoose={choose} />
     {/if}
     {#if classes.error}<ErrorNote what="Could not load the classes" error={classes.error} flush />{/if}
     <!-- The definitions move each field to its group, which replaces an input that is being typed in. -->
     {#if !current || typed.data || typed.error}
-      <Settings {entries} {config} {isSecret} showsMissing={isChecked} onchange={set} />
+      {#key current}<Settings {entries} {config} {isSecret} showsMissing={isChecked} onchange={set} />{/key}
     {/if}
   {/if}
   {#if typed.error ?? checking.error}<ErrorNote

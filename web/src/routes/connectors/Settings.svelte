@@ -17,6 +17,10 @@
   }
   let { entries, config, isSecret, showsMissing, onchange }: Props = $props()
 
+  /** Kafka ranks these low, but records in another format than the worker's default fail the connector. */
+  const FORMAT = ['value.converter', 'value.converter.schemas.enable']
+  const FORMAT_HINT = ' For plain JSON, name JsonConverter and turn its schemas off. For text, name StringConverter.'
+
   let showsAll = $state(false)
   /** A field stays when its value is deleted. */
   const edited = new SvelteSet<string>()
@@ -33,10 +37,13 @@
   const isShown = ({ definition, value }: Entry) =>
     showsAll ||
     definition?.importance === 'HIGH' ||
+    FORMAT.includes(value.name) ||
     value.name in config ||
     edited.has(value.name) ||
     value.errors.length ||
     value.warnings
+  const hintOf = (name: string, definition: Entry['definition']) =>
+    `${definition?.required ? 'Required. ' : ''}${definition?.documentation ?? ''}${name === FORMAT[0] ? FORMAT_HINT : ''}`
   const groupOf = ({ definition }: Entry) => (definition ? (definition.group ?? 'Settings') : 'Other settings')
   const groups = $derived([...new Set(all.filter(isShown).map(groupOf))])
 
@@ -55,7 +62,7 @@
         definition?.type === 'BOOLEAN' ? ['true', 'false'] : definition?.type === 'LIST' ? [] : recommended_values,
       )}
       {const error = $derived((showsMissing || name in config) && errors.join(' '))}
-      <Field label={visible(name)} hint={`${definition?.required ? 'Required. ' : ''}${definition?.documentation ?? ''}`} {error}>
+      <Field label={visible(name)} hint={hintOf(name, definition)} {error}>
         {#if options.length}
           <select {value} onchange={event => change(name, event.currentTarget.value)}>
             <option value="">{definition?.default_value ? `Default: ${definition.default_value}` : ''}</option>

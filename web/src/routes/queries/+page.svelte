@@ -1,5 +1,6 @@
 <script lang="ts">
   import { onDestroy } from 'svelte'
+  import { base } from '$app/paths'
   import { parameter, setParameters } from '$lib/address'
   import { Resource } from '$lib/api/resource.svelte'
   import { sql } from '$lib/api/sql'
@@ -9,6 +10,7 @@
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Text from '$lib/ui/Text.svelte'
   import Catalog from './Catalog.svelte'
+  import { draft, mayHaveSecret, storeDraft } from './draft.svelte'
   import Head from './Head.svelte'
   import ResultTable from './ResultTable.svelte'
   import { MAX_ROWS, Script } from './script.svelte'
@@ -19,7 +21,8 @@
   const names = new Resource(sql.names)
   const script = new Script()
   // A link fills the editor and runs nothing.
-  let text = $state(parameter('sql'))
+  draft.text = parameter('sql') || draft.text
+  const text = $derived(draft.text)
   let editor = $state<Editor>()
 
   const result = $derived(script.result)
@@ -30,18 +33,27 @@
 
   async function run() {
     if (!text.trim()) return
-    setParameters({ sql: text.length <= MAX_ADDRESS_TEXT && !/\b(CONNECTOR|DEFINE)\b|:[^]*@|password/i.test(text) && text })
+    setParameters({ sql: text.length <= MAX_ADDRESS_TEXT && !mayHaveSecret(text) && text })
     await script.run(text)
     await names.refresh()
   }
 
+  function edit(typed: string) {
+    draft.text = typed
+    // A reload would otherwise replace the text with the one that has last run.
+    if (parameter('sql')) setParameters({ sql: null })
+  }
+
   function runExample(example: string) {
-    text = example
+    draft.text = example
     run()
   }
 
+  $effect(() => void storeDraft())
   onDestroy(() => script.stop())
 </script>
+
+<svelte:window onbeforeunload={event => mayHaveSecret(text) && script.text !== text && event.preventDefault()} />
 
 <Head
   queries={names.data?.queries.length}
@@ -55,7 +67,7 @@
       <Editor
         bind:this={editor}
         label="Statements"
-        bind:value={text}
+        bind:value={() => text, edit}
         height={160}
         sql={{ names: () => names.data, run }}
         problem={script.error && { line: script.errorLine, message: script.error.message }}
@@ -74,6 +86,11 @@
       {/each}
       {#if script.error}
         <div class="failure"><ErrorNote what="The statement failed" error={script.error} /></div>
+      {:else if script.outcome === 'Stopped waiting'}
+        <p class="padded warn">
+          No further statement runs, but a change that has begun can continue. The replacement of a view does, until you cancel it
+          on the view's page under <a class="link" href="{base}/views">Sources and views</a>.
+        </p>
       {:else if !script.outputs.length && !script.running && !script.outcome}
         <Empty title="Query a topic, a stream or a table">
           <p>A SELECT reads the records that exist now. With <code>EMIT CHANGES</code> it follows new ones.</p>

@@ -18,6 +18,13 @@
     return 32 + CHARACTER_WIDTH * Math.min(MAX_CHARACTERS, 8 * Math.ceil(Math.max(longest, 1.2 * title.length) / 8))
   }
 
+  /** A tombstone has only the key, so a deletion gets the values of the row that it ends, if that is still kept. */
+  function cellsOf({ number, cells, deleted }: Row): Json[] {
+    if (!deleted) return cells
+    const hasKey = (row: Row) => cells.every((cell, index) => cell.kind === 'null' || textOf(cell) === textOf(row.cells[index]))
+    return result.rows.find(row => row.number < number && !row.deleted && hasKey(row))?.cells ?? cells
+  }
+
   const columns: Column<Row>[] = $derived([
     { title: 'Row number', width: 76, untitled: true },
     ...result.columns.map(({ name, type }, index) => ({
@@ -30,12 +37,21 @@
 
 <div style:width="{sum(columns, column => column.width)}px">
   <Table label="Result" {columns} rows={result.rows} key={row => row.number}>
-    {#snippet row({ number, cells, deleted })}
+    {#snippet row(item)}
+      {const { number, deleted } = $derived(item)}
       <td class="muted">{deleted ? 'deleted' : number}</td>
-      {#each cells as cell, index (index)}
-        {const text = $derived(textOf(cell))}
-        <td class={['mono', { right: columns[index + 1].right, muted: cell.kind === 'null' }]} title={text}><Text {text} /></td>
+      {#each cellsOf(item) as cell, index (index)}
+        {const text = $derived(deleted && cell.kind === 'null' ? '' : textOf(cell))}
+        <td class={['mono', { right: columns[index + 1].right, muted: deleted || cell.kind === 'null', deleted }]} title={text}>
+          <Text {text} />
+        </td>
       {/each}
     {/snippet}
   </Table>
 </div>
+
+<style>
+  .deleted {
+    text-decoration: line-through;
+  }
+</style>

@@ -2,6 +2,7 @@
 import { Failure } from '$lib/api/client'
 import { sql, type ScriptEvent, type SqlSession } from '$lib/api/sql'
 import type { Json } from '$lib/text/json'
+import { tokens } from '$lib/text/sql'
 
 /** A live result keeps its newest rows, any other its first. */
 export const MAX_ROWS = 5000
@@ -28,6 +29,12 @@ export class Result {
   }
 }
 
+/** Whether closing the connection ends every statement of a script. */
+const onlyReads = (script: string) =>
+  tokens(script).every(
+    ({ text }, index, all) => (index && all[index - 1].text !== ';') || /^(SELECT|WITH|SET|SHOW|PRINT|\W)$/i.test(text),
+  )
+
 export class Script {
   /** A message or a table for each statement. */
   outputs = $state.raw<(string | Result)[]>([])
@@ -36,7 +43,10 @@ export class Script {
   error = $state.raw<Failure>()
   errorLine = $state<number>()
   /** How the last run ended. */
-  outcome = $state<'Completed' | 'Stopped' | 'Failed'>()
+  outcome = $state<'Completed' | 'Stopped' | 'Stopped waiting' | 'Failed'>()
+  /** The text of the last run. */
+  text = ''
+  #isReading = false
   #session?: SqlSession
   #controller?: AbortController
 
@@ -47,6 +57,8 @@ export class Script {
   async run(text: string) {
     this.stop()
     const { signal } = (this.#controller = new AbortController())
+    this.text = text
+    this.#isReading = false
     this.outputs = []
     this.progress = this.error = this.errorLine = this.outcome = undefined
     this.running = true
@@ -63,7 +75,7 @@ export class Script {
 
   stop() {
     this.#controller?.abort()
-    if (this.running) this.outcome = 'Stopped'
+    if (this.running) this.outcome = this.#isReading || onlyReads(this.text) ? 'Stopped' : 'Stopped waiting'
     this.running = false
   }
 
@@ -76,6 +88,7 @@ export class Script {
       }
       if (rows.length) this.result?.add(rows)
       rows = []
+      if ('header' in event || 'end' in event) this.#isReading = 'header' in event
       if ('header' in event) this.outputs = [...this.outputs, new Result(event.header.columns, event.header.live)]
       else if ('message' in event) this.outputs = [...this.outputs, event.message]
       else if ('progress' in event) this.progress = event.progress

@@ -12,6 +12,7 @@
   import Sheet from '$lib/ui/Sheet.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
+  import { addVersion } from './register'
   import { lineOf, reasonsOf, sourceOf } from './subjects'
 
   let {
@@ -42,6 +43,8 @@
     },
     { keep: true },
   )
+  const config = new Resource(signal => latest && registry.subject(subject).compatibility(signal))
+  const isInvalid = $derived(!!check.error || !!check.data?.messages?.some(message => message.startsWith('Invalid schema')))
   const reasons = $derived(
     check.error ? [check.error.message] : check.data?.is_compatible === false ? reasonsOf(check.data.messages ?? []) : [],
   )
@@ -53,8 +56,8 @@
   }
 
   async function register() {
-    const { id } = await registry.subject(name.trim()).register(schema)
-    showToast(`Registered schema ${id}`)
+    const version = await addVersion(name.trim(), schema)
+    showToast(`Registered version ${version}`)
     frame.subjects.refresh()
     onregistered?.()
     await goto(subjectAddress(name.trim()), { replaceState: true })
@@ -93,10 +96,13 @@
   />
   <div class="verdict" role="status">
     {#if reasons.length || check.data?.is_compatible === false}
-      <b class="bad">{check.error ? 'Not accepted' : 'Not compatible'}</b>
+      <b class="bad">{isInvalid ? 'Not accepted' : 'Not compatible'}</b>
       {#each reasons as reason, index (index)}<p><Text text={reason} multiline /></p>{/each}
+    {:else if check.data && config.data?.compatibilityLevel === 'NONE'}
+      <b class="warn">Compatibility was not checked</b>
+      <p>The schema is valid, but this subject's compatibility is NONE.</p>
     {:else if check.data}
-      <b class="ok">{latest ? `Compatible with version ${latest.version}` : 'The registry accepts this schema'}</b>
+      <b class="ok">{latest && config.data ? `Compatible with version ${latest.version}` : 'The registry accepts this schema'}</b>
     {:else}
       <span class="muted">The registry checks the schema as you type.</span>
     {/if}

@@ -6,7 +6,7 @@
   import type { TopicName, TopicStats } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
   import { describeSubject } from '$lib/platform/report'
-  import { count, duration, plural, rate, sum } from '$lib/text/numbers'
+  import { count, plural, rate, sum } from '$lib/text/numbers'
   import { matches } from '$lib/text/safe'
   import { moment } from '$lib/text/time'
   import ActionButton from '$lib/ui/ActionButton.svelte'
@@ -23,6 +23,7 @@
   import Text from '$lib/ui/Text.svelte'
   import CreateTopic from './CreateTopic.svelte'
   import NoTopics from './NoTopics.svelte'
+  import { retentionOf } from './retention'
   import { useTopicStats } from './stats.svelte'
 
   const DAY_MS = 86_400_000
@@ -71,10 +72,6 @@
     { title: 'Partitions', width: 96, wide: true, right: true, sort: topic => topic.partitions },
     { title: 'Retention', width: 108, right: true, wide: true, sort: ({ name }) => stats.of(name)?.retention_ms },
   ]
-
-  function retention({ compacted, retention_ms }: TopicStats): string {
-    return compacted ? 'compacted' : retention_ms === null ? '' : retention_ms < 0 ? 'forever' : duration(retention_ms)
-  }
 </script>
 
 <PageHead
@@ -159,7 +156,7 @@
           <td class="right wide">
             {count(topic.partitions)} <span class="muted" title="Replication factor">× {topic.replication_factor}</span>
           </td>
-          <td class="right wide muted">{figures && retention(figures)}</td>
+          <td class="right wide muted wraps">{figures && retentionOf(figures)}</td>
         {/snippet}
       </Table>
     {:else if !search && !show}

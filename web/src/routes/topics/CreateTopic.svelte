@@ -5,6 +5,7 @@
   import { api } from '$lib/api/routes'
   import type { CreateTopic } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
+  import { exact, MAX_INT32 } from '$lib/text/numbers'
   import Choice from '$lib/ui/Choice.svelte'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Field from '$lib/ui/Field.svelte'
@@ -37,6 +38,13 @@
       .filter(Boolean),
   )
   const badLine = $derived(lines.find(line => line.indexOf('=') < 1))
+  const outOfRange = (value: number | null, most: number) =>
+    value !== null &&
+    !(Number.isInteger(value) && value >= 1 && value <= most) &&
+    `Enter a whole number from 1 to ${exact(most)}.`
+  const badPartitions = $derived(outOfRange(partitions, MAX_INT32))
+  const badReplicas = $derived(outOfRange(replicas, 32_767))
+  const isValid = $derived(!badLine && !badPartitions && !badReplicas)
   const request: CreateTopic = $derived({
     name: name.trim(),
     partitions: partitions ?? undefined,
@@ -48,7 +56,7 @@
   })
   const check = new Resource(signal => {
     const trial = { ...request, validate_only: true }
-    return trial.name && !badLine ? pause(400, signal).then(() => api.createTopic(trial, signal)) : undefined
+    return trial.name && isValid ? pause(400, signal).then(() => api.createTopic(trial, signal)) : undefined
   })
 
   async function create() {
@@ -59,16 +67,16 @@
   }
 </script>
 
-<Sheet title="Create a topic" submit="Create" ready={!badLine && !check.error} onsubmit={create} {onclose}>
+<Sheet title="Create a topic" submit="Create" ready={isValid && !check.error} onsubmit={create} {onclose}>
   <Field label="Name" hint="Letters, digits, dots, underscores and hyphens.">
     <input bind:value={name} required spellcheck="false" autocomplete="off" data-autofocus />
   </Field>
   <div class="pair">
-    <Field label="Partitions" hint="The most consumers that can share the work.">
+    <Field label="Partitions" hint="The most consumers that can share the work." error={badPartitions}>
       <input type="number" min="1" bind:value={partitions} placeholder="Default" />
     </Field>
-    <Field label="Replication factor" hint="The copies of each partition.">
-      <input type="number" min="1" max="32767" bind:value={replicas} placeholder="Default" />
+    <Field label="Replication factor" hint="The copies of each partition." error={badReplicas}>
+      <input type="number" min="1" bind:value={replicas} placeholder="Default" />
     </Field>
   </div>
   <Choice

@@ -48,9 +48,14 @@ function ofManaged({ kind, name, status, writes }: Managed, objects: Objects, fr
     ...(writes.length > 1 ? [dropTables] : []),
     alter('REFRESH', 'Refresh the columns', 'The tables get the columns that the database has now. No rows are read again.'),
   ]
+  const repair = alter(
+    'REPAIR',
+    'Repair',
+    'This removes the stale rows of the table, writes all others again, and ends the gaps. It also creates a table that was dropped.',
+  )
   return [
     ['PAUSED', 'STOPPED', 'FAILED'].includes(status.state) ? resume : alter('PAUSE', 'Pause', whilePaused),
-    ...(kind === 'source' ? ofSource : []),
+    ...(kind === 'source' ? ofSource : [repair]),
     form('set-url', 'Change the URL'),
     ...(has('owner-denied') || has('owner-removed') ? [alter('ADOPT', 'Adopt', `You become the owner of the ${kind}.`)] : []),
     drop,

@@ -72,6 +72,13 @@ export function urlLiteral(database: Database, isMasked: boolean): string {
 const qualified = ({ schema, table }: Omit<TableChoice, 'alias'>) =>
   [schema, table].filter(Boolean).map(databaseIdentifier).join('.')
 
+/** A typed choice without spaces around its names. `public.orders` has a schema, unless one is given too. */
+export function tidied(choice: TableChoice): TableChoice {
+  const [schema, table] = [choice.schema.trim(), choice.table.trim()]
+  const [, before, after] = /^([^.]+)\.([^]+)$/.exec(table) ?? []
+  return { ...choice, ...(after && !schema ? { schema: before, table: after } : { schema, table }) }
+}
+
 function tableList(tables: TableChoice[]): string {
   const columnList = ({ columns = [] }: TableChoice) => (columns.length ? ` (${columns.map(databaseIdentifier).join(', ')})` : '')
   const entry = (choice: TableChoice) =>
@@ -114,6 +121,13 @@ export function parseQuery(text: string): { query: string; problem?: string } {
 export const newViewHead = (name: string) => `CREATE MATERIALIZED VIEW ${typedName(name)}`
 
 export const defineView = (head: string, query: string) => `${head} AS\n${parseQuery(query).query || '…'};`
+
+/** A message about a view's statement, with its lines counted as in the editor of the query. */
+export function withLinesOfQuery(message: string, head: string, text: string): string {
+  const inHead = head.split('\n').length
+  const blank = /^\s*/.exec(text)![0].split('\n').length - 1
+  return message.replace(/^line (\d+)/, (place, line) => (line > inHead ? `line ${line - inHead + blank}` : place))
+}
 
 /**
  * The stored statement of a view as a replacement, in two parts. The head keeps the view's schema, column names and properties,

@@ -4,7 +4,6 @@
   import { parameter, recordAddress, setParameters } from '$lib/address'
   import { Action, REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
-  import type { SetOffsets } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
   import { describeKind, describePace } from '$lib/groups/pace'
   import { describeSubject } from '$lib/platform/report'
@@ -41,18 +40,16 @@
   const owner = $derived(frame.platform.owner('group', id))
 
   let deleting = $state(false)
-  let undo = $state.raw<SetOffsets>()
+  const lastReset = $derived(missing ? undefined : group.data?.last_reset)
   const undoing = new Action()
 
-  async function afterReset(inverse: SetOffsets) {
-    undo = inverse
-    await setParameters({ reset: null })
+  async function afterReset() {
     await group.refresh()
+    await setParameters({ reset: null })
   }
 
   async function undoReset() {
-    await groupApi.setOffsets(undo!)
-    undo = undefined
+    await groupApi.setOffsets(lastReset!.undo)
     showToast('Restored the offsets')
     await group.refresh()
   }
@@ -100,13 +97,20 @@
   {/if}
 </PageHead>
 
-{#if undo}
+{#if lastReset}
   <div class="toolbar undo">
-    <b class="grow" role="status">Reset the offsets of {plural(undo.changes.length, 'partition')}.</b>
-    <button type="button" class="button" disabled={undoing.running} onclick={() => undoing.run(undoReset)}>Undo</button>
+    <p class="grow" role="status">
+      <b>The offsets of {plural(lastReset.undo.changes.length, 'partition')} were reset</b>
+      ({moment(lastReset.time)}{#if lastReset.user}, by <Text text={lastReset.user} />{/if}).
+    </p>
+    <ActionButton
+      label="Undo"
+      forbidden={forbidden('READ') ?? (summary?.members ? 'Stop its members first.' : undefined)}
+      onclick={() => undoing.run(undoReset)}
+    />
   </div>
-  {#if undoing.error}<ErrorNote what="Undo failed" error={undoing.error} />{/if}
 {/if}
+{#if undoing.error}<ErrorNote what="Undo failed" error={undoing.error} />{/if}
 
 {#if missing}
   <Empty title="There is no group {id}">

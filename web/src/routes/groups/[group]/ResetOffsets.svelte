@@ -2,7 +2,7 @@
 <script lang="ts">
   import { pause, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
-  import type { Group, OffsetChange, ResetTarget, SetOffsets } from '$lib/api/types'
+  import type { Group, OffsetChange, ResetTarget } from '$lib/api/types'
   import { exact, plural } from '$lib/text/numbers'
   import { fromInput, toInput, zone } from '$lib/text/time'
   import Choice from '$lib/ui/Choice.svelte'
@@ -11,7 +11,9 @@
   import Sheet from '$lib/ui/Sheet.svelte'
   import Table from '$lib/ui/Table.svelte'
 
-  let { group, onreset, onclose }: { group: Group; onreset: (undo: SetOffsets) => Promise<void>; onclose: () => void } = $props()
+  let { group, onreset, onclose }: { group: Group; onreset: () => Promise<void>; onclose: () => void } = $props()
+
+  const NUMBER_HINT = 'Enter a whole number of at most 18 digits.'
 
   let type = $state<ResetTarget['type']>('time')
   let time = $state(toInput(Date.now() - 3_600_000))
@@ -22,11 +24,11 @@
 
   const id = $derived(group.summary.id)
   const members = $derived(group.summary.members)
-  const badPartitions = $derived(!!topic && !/^[\d\s,]*$/.test(partitions))
+  const badPartitions = $derived(!!topic && /[^\d\s,]|\d{10}/.test(partitions))
   const target = $derived.by((): ResetTarget | undefined => {
     if (type === 'time') return time ? { type, time: fromInput(time) } : undefined
-    if (type === 'shift') return /^[+-]?\d+$/.test(by.trim()) ? { type, by } : undefined
-    if (type === 'offset') return /^\d+$/.test(offset.trim()) ? { type, offset } : undefined
+    if (type === 'shift') return /^[+-]?\d{1,18}$/.test(by.trim()) ? { type, by } : undefined
+    if (type === 'offset') return /^\d{1,18}$/.test(offset.trim()) ? { type, offset } : undefined
     return { type }
   })
   const plan = new Resource(
@@ -49,7 +51,8 @@
 
   async function apply() {
     try {
-      await onreset(await api.group(id).setOffsets({ changes }))
+      await api.group(id).setOffsets({ changes })
+      await onreset()
     } catch (error) {
       plan.refresh()
       throw error
@@ -82,11 +85,11 @@
   {#if type === 'time'}
     <Field label="First record at or after ({zone()})"><input type="datetime-local" step="1" bind:value={time} required /></Field>
   {:else if type === 'shift'}
-    <Field label="Shift by" hint="A negative number reads records again." error={!target && 'Enter a whole number.'}>
+    <Field label="Shift by" hint="A negative number reads records again." error={!target && NUMBER_HINT}>
       <input class="mono" bind:value={by} />
     </Field>
   {:else if type === 'offset'}
-    <Field label="Offset in each partition" error={!target && 'Enter a whole number.'}>
+    <Field label="Offset in each partition" error={!target && NUMBER_HINT}>
       <input class="mono" bind:value={offset} />
     </Field>
   {/if}
@@ -111,14 +114,14 @@
         <div class="preview">
           <Table
             label="Preview"
-            columns={[{ title: 'Partition' }, { title: 'Old → new', width: 200, right: true }, { title: 'Effect', width: 180 }]}
+            columns={[{ title: 'Partition' }, { title: 'Old → new', right: true }, { title: 'Effect' }]}
             rows={all}
             key={change => `${change.topic} ${change.partition}`}
           >
             {#snippet row(change)}
-              <td>{change.topic} <span class="muted">·</span> {change.partition}</td>
-              <td class="right mono"><span class="muted">{change.old ?? 'none'} →</span> {change.new ?? 'none'}</td>
-              <td class={{ muted: change.old === change.new }}>{effect(change)}</td>
+              <td class="wraps">{change.topic} <span class="muted">·</span> {change.partition}</td>
+              <td class="right mono wraps"><span class="muted">{change.old ?? 'none'} →</span> {change.new ?? 'none'}</td>
+              <td class={['wraps', { muted: change.old === change.new }]}>{effect(change)}</td>
             {/snippet}
           </Table>
         </div>

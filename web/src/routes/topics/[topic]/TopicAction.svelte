@@ -7,7 +7,7 @@
   import { useFrame } from '$lib/frame/context'
   import { groupLabel } from '$lib/platform/report'
   import { preferences } from '$lib/preferences.svelte'
-  import { bytes, plural } from '$lib/text/numbers'
+  import { bytes, MAX_INT32, plural } from '$lib/text/numbers'
   import Confirm from '$lib/ui/Confirm.svelte'
   import Field from '$lib/ui/Field.svelte'
   import Sheet from '$lib/ui/Sheet.svelte'
@@ -76,7 +76,7 @@
     onsubmit={() => changes.addPartitions({ total }).then(() => finish('Added the partitions'))}
   >
     <Field label="Partitions afterwards" hint="{topic.name} has {plural(partitions, 'partition')} now.">
-      <input type="number" min={partitions + 1} bind:value={total} required data-autofocus />
+      <input type="number" min={partitions + 1} max={MAX_INT32} bind:value={total} required data-autofocus />
     </Field>
     <p class="warn">
       Partitions cannot be removed again. Most keys will hash to another partition, so their new records can be read before their

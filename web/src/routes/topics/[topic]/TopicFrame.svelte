@@ -4,7 +4,7 @@
   import { goto } from '$app/navigation'
   import { base } from '$app/paths'
   import { page } from '$app/state'
-  import { parameter, setParameters, topicAddress } from '$lib/address'
+  import { parameter, setParameters, topicAddress, withQuery } from '$lib/address'
   import { listings } from '$lib/api/listings'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
@@ -12,13 +12,16 @@
   import { useShortcuts } from '$lib/keys.svelte'
   import { describeFreshness } from '$lib/platform/freshness'
   import { preferences, toggled } from '$lib/preferences.svelte'
-  import { bytes, duration, plural, rate } from '$lib/text/numbers'
+  import { DELETE_PROTECTION } from '$lib/settings/readable'
+  import { bytes, plural, rate } from '$lib/text/numbers'
   import ActionButton from '$lib/ui/ActionButton.svelte'
   import Empty from '$lib/ui/Empty.svelte'
   import Menu, { type MenuItem } from '$lib/ui/Menu.svelte'
   import PageHead from '$lib/ui/PageHead.svelte'
   import Text from '$lib/ui/Text.svelte'
+  import { retentionOf } from '../retention'
   import { setTopic } from './context'
+  import OrphanedSearches from './OrphanedSearches.svelte'
   import { describeOwner } from './owner'
   import ImportFile from './produce/ImportFile.svelte'
   import Produce from './produce/Produce.svelte'
@@ -33,8 +36,6 @@
   const details = new Resource(topicApi.describe, { everyMs: REFRESH_MS })
   const groups = new Resource(topicApi.groups, { everyMs: REFRESH_MS })
   const producers = new Resource(topicApi.producers, { everyMs: 3 * REFRESH_MS })
-  const hasRegistry = $derived(frame.cluster.data?.has_registry)
-  const schemas = new Resource(signal => (hasRegistry ? topicApi.schemas(signal) : undefined))
   const revision = $state({ value: 0 })
   const forbidden = (operation: string) =>
     details.error?.detail.kind === 'forbidden' ? details.error.message : frame.forbidden(operation, details.data?.denied ?? [])
@@ -50,7 +51,6 @@
     details,
     groups,
     producers,
-    schemas,
     revision,
     forbidden,
     get owner() {
@@ -67,10 +67,7 @@
   const tiers = $derived(details.data?.tiers)
   const facts = $derived.by(() => {
     if (!details.data || missing) return []
-    const { records, size_bytes, rate: perSecond, compacted, retention_ms } = details.data.stats
-    const kept = compacted
-      ? 'compacted'
-      : retention_ms !== null && `kept ${retention_ms < 0 ? 'forever' : duration(retention_ms)}`
+    const { records, size_bytes, rate: perSecond, is_protected } = details.data.stats
     const owner = frame.platform.owner('topic', name)
     return [
       owner && `owned by ${frame.platform.describe(owner)}`,
@@ -79,7 +76,8 @@
       size_bytes !== null && `${tiers ? 'local ' : ''}${bytes(size_bytes)}`,
       tiers && `remote ${tierTotal(tiers, 'remote_bytes')}`,
       !!perSecond && rate(perSecond),
-      kept,
+      retentionOf(details.data.stats, 'kept '),
+      is_protected && 'protected against deletion',
     ]
   })
   const tab = (label: string, count?: number) => ({ label, count, address: topicAddress(name, label.toLowerCase()) })
@@ -105,20 +103,30 @@
       ? 'A topic can be emptied only if its cleanup.policy includes delete.'
       : undefined,
   )
+  const isProtected = $derived(details.data?.stats.is_protected ?? undefined)
+  const mayNotDelete = $derived(
+    forbidden('DELETE') ?? (isProtected ? 'The topic is protected against deletion. Lift the protection first.' : undefined),
+  )
+  const protection: MenuItem = $derived({
+    label: isProtected ? 'Lift the protection…' : 'Protect against deletion…',
+    forbidden: forbidden('ALTER_CONFIGS'),
+    run: () => goto(withQuery(topicAddress(name, 'settings'), { q: DELETE_PROTECTION })),
+  })
   let action = $state<'partitions' | 'empty' | 'delete'>()
   const items: MenuItem[] = $derived([
     { label: pinned ? 'Unpin' : 'Pin to the sidebar', run: togglePin },
     { label: 'Produce from a file…', forbidden: forbidden('WRITE'), run: () => produce('file') },
     { label: 'Redrive dead letters…', run: () => goto(deadLetters.address) },
     { label: 'Add partitions…', forbidden: forbidden('ALTER'), run: () => (action = 'partitions') },
+    ...(isProtected === undefined ? [] : [protection]),
     {
       label: 'Empty the topic…',
       danger: true,
       divided: true,
-      forbidden: forbidden('DELETE') ?? cannotBeEmptied,
+      forbidden: mayNotDelete ?? cannotBeEmptied,
       run: () => (action = 'empty'),
     },
-    { label: 'Delete the topic…', danger: true, forbidden: forbidden('DELETE'), run: () => (action = 'delete') },
+    { label: 'Delete the topic…', danger: true, forbidden: mayNotDelete, run: () => (action = 'delete') },
   ])
 </script>
 
@@ -146,6 +154,7 @@
           Unpin
         </button>{/if}
     </div>
+    <OrphanedSearches />
   </Empty>
 {:else}
   {#if sqlOwner?.object}

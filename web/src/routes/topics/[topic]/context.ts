@@ -2,7 +2,7 @@
 import { createContext } from 'svelte'
 import type { Resource } from '$lib/api/resource.svelte'
 import type { TopicApi } from '$lib/api/routes'
-import type { Producer, Topic, TopicGroup, TopicSchemas } from '$lib/api/types'
+import type { Producer, Topic, TopicGroup } from '$lib/api/types'
 import type { TopicOwner } from './owner'
 
 export interface TopicContext {
@@ -11,7 +11,6 @@ export interface TopicContext {
   details: Resource<Topic>
   groups: Resource<TopicGroup[]>
   producers: Resource<Producer[]>
-  schemas: Resource<TopicSchemas>
   /** Set if the topic belongs to a source or a view. */
   owner: TopicOwner | undefined
   /** Why the user may not make a change to this topic, or undefined. */

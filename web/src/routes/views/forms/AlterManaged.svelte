@@ -3,7 +3,7 @@
   import { untrack } from 'svelte'
   import { identifier } from '$lib/text/sql'
   import type { Managed } from '../objects'
-  import { addTables, urlLiteral } from '../statements'
+  import { addTables, tidied, urlLiteral } from '../statements'
   import DatabaseFields from './DatabaseFields.svelte'
   import StatementSheet from './StatementSheet.svelte'
   import TableFields from './TableFields.svelte'
@@ -32,8 +32,8 @@
   <StatementSheet
     title="Add tables to the source {name}"
     submit="Add the tables"
-    statement={() => addTables(name, tables)}
-    ready={tables.some(choice => choice.table)}
+    statement={() => addTables(name, tables.map(tidied))}
+    ready={tables.some(choice => choice.table.trim())}
   >
     <TableFields bind:tables />
   </StatementSheet>

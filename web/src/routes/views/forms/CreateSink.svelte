@@ -5,7 +5,7 @@
   import { visible } from '$lib/text/safe'
   import Field from '$lib/ui/Field.svelte'
   import Load from '$lib/ui/Load.svelte'
-  import { catalogName, createSink, urlLiteral } from '../statements'
+  import { catalogName, createSink, tidied, urlLiteral } from '../statements'
   import DatabaseFields from './DatabaseFields.svelte'
   import NameField from './NameField.svelte'
   import StatementSheet from './StatementSheet.svelte'
@@ -16,13 +16,13 @@
   let name = $state('')
   let database = $state({ address: '', user: '', password: '' })
   let destination = $state({ schema: '', table: '' })
-  const lacksTable = $derived(!!destination.schema && !destination.table)
+  const lacksTable = $derived(!!destination.schema && !destination.table.trim())
 </script>
 
 <StatementSheet
   title="Create a sink"
   submit="Create the sink"
-  statement={isMasked => createSink(name, input, urlLiteral(database, isMasked), destination)}
+  statement={isMasked => createSink(name, input, urlLiteral(database, isMasked), tidied({ ...destination, alias: '' }))}
   ready={!!name.trim() && !!input && !!database.address.trim() && !lacksTable}
   next={objectAddress('sink', catalogName(name))}
 >

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { objectAddress } from '$lib/address'
-  import { catalogName, createSource, urlLiteral } from '../statements'
+  import { catalogName, createSource, tidied, urlLiteral } from '../statements'
   import DatabaseFields from './DatabaseFields.svelte'
   import NameField from './NameField.svelte'
   import StatementSheet from './StatementSheet.svelte'
@@ -14,8 +14,8 @@
 <StatementSheet
   title="Create a source"
   submit="Create the source"
-  statement={isMasked => createSource(name, urlLiteral(database, isMasked), tables)}
-  ready={!!name.trim() && !!database.address.trim() && tables.some(choice => choice.table)}
+  statement={isMasked => createSource(name, urlLiteral(database, isMasked), tables.map(tidied))}
+  ready={!!name.trim() && !!database.address.trim() && tables.some(choice => choice.table.trim())}
   next={objectAddress('source', catalogName(name))}
 >
   <p class="muted">The statement first checks the database, and names what its administrator must still do.</p>

@@ -6,7 +6,7 @@
   import { sql } from '$lib/api/sql'
   import Editor from '$lib/ui/Editor.svelte'
   import type { View } from '../objects'
-  import { catalogName, defineView, newViewHead, parseQuery, splitDefinition } from '../statements'
+  import { catalogName, defineView, newViewHead, parseQuery, splitDefinition, withLinesOfQuery } from '../statements'
   import NameField from './NameField.svelte'
   import StatementSheet from './StatementSheet.svelte'
 
@@ -16,6 +16,7 @@
   const stored = untrack(() => view?.query && splitDefinition(view.query))
   let name = $state('')
   let text = $state(stored?.query ?? '')
+  const head = $derived(stored?.head ?? newViewHead(name))
   const { query, problem } = $derived(parseQuery(text))
 
   // The sheet itself submits on Ctrl+Enter.
@@ -25,7 +26,8 @@
 <StatementSheet
   title={view ? `Replace the view ${view.name}` : 'Create a view'}
   submit={view ? 'Replace the view' : 'Create the view'}
-  statement={() => defineView(stored?.head ?? newViewHead(name), text)}
+  statement={() => defineView(head, text)}
+  explain={message => withLinesOfQuery(message, head, text)}
   ready={!!query && !problem && (!!view || !!name.trim())}
   next={view ? undefined : objectAddress('view', catalogName(name))}
 >

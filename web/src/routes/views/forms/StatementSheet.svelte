@@ -1,6 +1,7 @@
 <!-- @component A form that shows its statement below its fields, and runs it. -->
 <script lang="ts">
   import type { Snippet } from 'svelte'
+  import { Failure } from '$lib/api/client'
   import Sheet from '$lib/ui/Sheet.svelte'
   import Statement from '$lib/ui/Statement.svelte'
   import { closeForm } from '../actions'
@@ -14,16 +15,25 @@
     ready?: boolean
     /** The address to open after the statement. */
     next?: string
+    /** Rewrites the message of a failure. */
+    explain?: (message: string) => string
     children: Snippet
   }
-  let { title, submit, statement, ready = true, next, children }: Props = $props()
+  let { title, submit, statement, ready = true, next, explain = message => message, children }: Props = $props()
 
   const send = useSubmit()
   let isRunning = $state(false)
 
   async function run() {
     isRunning = true
-    await send(statement(false), next).finally(() => (isRunning = false))
+    try {
+      await send(statement(false), next)
+    } catch (error) {
+      const { detail, unreachable } = Failure.from(error)
+      throw new Failure({ ...detail, message: explain(detail.message) }, unreachable)
+    } finally {
+      isRunning = false
+    }
   }
 </script>
 

@@ -11,7 +11,7 @@
   import { useShortcuts } from '$lib/keys.svelte'
   import { preferences, toggled } from '$lib/preferences.svelte'
   import { count } from '$lib/text/numbers'
-  import { day, moment } from '$lib/text/time'
+  import { day, period } from '$lib/text/time'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import { useTopic } from '../context'
   import Checklist from './Checklist.svelte'
@@ -203,7 +203,7 @@
       title="Clear the time range"
       onclick={() => show({ from: null, to: null, start: null })}
     >
-      {moment(query.from)} to {moment(query.to)}<X />
+      {period(query.from, query.to)}<X />
     </button>
   {/if}
   <FilterField filter={query.filter ?? ''} rows={feed.sample} onapply={filter => show({ filter, key_partitions: null })} />

@@ -113,7 +113,9 @@
       bind:value={format}
     />
     <p class="note">
-      {format === 'jsonl' ? 'This file can be produced again, byte for byte.' : 'For spreadsheets. No cell runs as a formula.'}
+      {format === 'jsonl'
+        ? 'This file can be produced again, byte for byte: here up to 8 MiB, and with “headwater produce” at any size.'
+        : 'For spreadsheets. No cell runs as a formula.'}
     </p>
     <Field label="Most records"><input type="number" min="1" max="1000000" bind:value={limit} required /></Field>
     {#if truncatedAt}

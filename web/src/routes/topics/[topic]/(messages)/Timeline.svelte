@@ -2,7 +2,7 @@
 <script lang="ts">
   import type { Timeline } from '$lib/api/types'
   import { largest, plural } from '$lib/text/numbers'
-  import { clock, day, minute, moment } from '$lib/text/time'
+  import { clock, day, minute, moment, period } from '$lib/text/time'
 
   interface Props {
     timeline: Timeline | undefined
@@ -89,7 +89,7 @@
       {:else}
         {const share = $derived((100 * hovered) / counts.length)}
         <span class="tip" style:left="{share}%" style:translate="{-share}%">
-          {moment(timeOf(low))} to {moment(timeOf(high + 1))} · about {plural(
+          {period(timeOf(low), timeOf(high + 1))} · about {plural(
             counts.slice(low, high + 1).reduce((a, b) => a + b, 0),
             'record',
           )}

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
-import type { Row, TopicGroup } from '$lib/api/types'
+import type { Content, Row, TopicGroup } from '$lib/api/types'
 import { completions, condition, narrowed } from './filter'
 import { retreat, withNotes, type Item } from './items'
+import { recordAsJson } from './records'
 
 const item = (partition: number, offset: string, timestamp = 0): Item => ({
   type: 'row',
@@ -41,4 +42,14 @@ test('names are completed outside strings only', () => {
   expect(completions('size > 1 && del', rows)).toEqual({ start: 12, options: ['value.delay'] })
   expect(completions('headers.', rows).options).toEqual(['headers["trace-id"]'])
   expect(completions('key == "del', rows).options).toEqual([])
+})
+
+test('a record as JSON keeps repeated headers', () => {
+  const text = (text: string) => ({ format: 'text', text }) as Content
+  const headers = ['a', 'b'].map(value => ({ name: 'hop', value: text(value) }))
+  const json = recordAsJson('t', { partition: 0, offset: '1', timestamp: 2, key: text('k'), value: text('v'), headers })
+  expect(JSON.parse(json).headers).toEqual([
+    { name: 'hop', value: 'a' },
+    { name: 'hop', value: 'b' },
+  ])
 })

@@ -46,14 +46,14 @@ export function linesOf(content: Content): string {
   return tree ? flatten(tree, '').join('\n') : content.format === 'null' ? 'tombstone' : content.text
 }
 
-/** A record as JSON, with the digits of its numbers unchanged. */
+/** A record as JSON, with the digits of its numbers unchanged. Its headers are a list, because a name can repeat. */
 export function recordAsJson(
   topic: string,
   record: RecordId & { timestamp: number; key: Content; value: Content; headers: { name: string; value: Content }[] },
 ): string {
   const json = (content: Content) =>
     content.format === 'null' ? 'null' : isJson(content) ? content.text : JSON.stringify(content.text)
-  const headers = record.headers.map(header => `${JSON.stringify(header.name)}:${json(header.value)}`)
+  const headers = record.headers.map(header => `{"name":${JSON.stringify(header.name)},"value":${json(header.value)}}`)
   const position = `"topic":${JSON.stringify(topic)},"partition":${record.partition},"offset":${record.offset},"timestamp":${record.timestamp}`
-  return pretty(`{${position},"key":${json(record.key)},"value":${json(record.value)},"headers":{${headers}}}`)
+  return pretty(`{${position},"key":${json(record.key)},"value":${json(record.value)},"headers":[${headers}]}`)
 }

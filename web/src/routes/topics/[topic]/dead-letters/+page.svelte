@@ -159,7 +159,7 @@
       {#if report.causes.length}
         <Table label="Causes" columns={causeColumns} rows={report.causes} key={row => `${row.source} ${row.cause}`}>
           {#snippet row(group)}
-            <td title={group.cause}>
+            <td class="wraps">
               {#if group.cause}<a href={changed({ cause: group.cause })}><Text text={group.cause} /></a>
               {:else}<span class="muted">not stated</span>{/if}
             </td>
@@ -184,7 +184,7 @@
         <div class="heading"><h2>Skipped</h2></div>
         <Table label="Skipped" columns={skippedColumns} rows={report.skipped} key={row => row.reason}>
           {#snippet row({ reason, message, letters, partition, offset })}
-            <td title={message}>
+            <td class="wraps">
               <Text text={message} />
               {#if ['failed_again', 'no_source', 'unidentified', 'maybe_sent'].includes(reason)}
                 <button type="button" class="link" onclick={() => (showsOptions = true)}>Show the options</button>

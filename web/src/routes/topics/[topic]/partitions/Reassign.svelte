@@ -33,7 +33,7 @@
     Object.fromEntries(plan.data?.map(change => [change.partition, change.new.join(', ')]) ?? []),
   )
   const rows = $derived(
-    partitions.map(({ partition, replicas, size_bytes }) => {
+    partitions.map(({ partition, replicas, leader, size_bytes }) => {
       const text = texts[partition] ?? replicas.join(', ')
       const ids = text
         .split(/[\s,]+/)
@@ -41,11 +41,21 @@
         .map(Number)
       const added = ids.filter(id => !replicas.includes(id))
       const isValid = ids.length > 0 && new Set(ids).size === ids.length && added.every(id => available.includes(id))
-      return { partition, old: replicas, new: ids, text, isValid, copied: added.length * (size_bytes ?? 0) }
+      return {
+        partition,
+        old: replicas,
+        new: ids,
+        text,
+        isValid,
+        leader,
+        copied: added.length ? added.length * (size_bytes ?? NaN) : 0,
+      }
     }),
   )
   const changes = $derived(rows.filter(row => row.new.join() !== row.old.join()))
   const invalid = $derived(changes.find(row => !row.isValid))
+  const copied = $derived(sum(changes, row => row.copied))
+  const leaderless = partitions.filter(partition => partition.leader === null).length
   const minInSync = $derived(Number(settings.data?.find(setting => setting.name === 'min.insync.replicas')?.value ?? 1))
 
   async function submit() {
@@ -82,19 +92,24 @@
   {#if changes.some(row => row.isValid && row.new.length < minInSync)}<p class="warn">
       Some partitions would have fewer replicas than min.insync.replicas={minInSync}.
     </p>{/if}
+  {#if leaderless}<p class="warn">
+      {plural(leaderless, 'partition has', 'partitions have')} no leader to copy from, and must wait until a broker with its records
+      is back.
+    </p>{/if}
   <Table
     label="Replicas"
     columns={[{ title: 'Partition', width: 84 }, { title: 'Now' }, { title: 'Afterwards' }]}
     {rows}
     key={row => row.partition}
   >
-    {#snippet row({ partition, old, text, isValid })}
+    {#snippet row({ partition, old, text, isValid, leader })}
       <td>{partition}</td>
       <td class="muted">{old.join(', ')}</td>
       <td>
         <input
           aria-label="Replicas of partition {partition}"
           aria-invalid={!isValid}
+          disabled={leader === null}
           value={text}
           oninput={event => (texts = { ...texts, [partition]: event.currentTarget.value })}
         />
@@ -103,7 +118,9 @@
   </Table>
   {#snippet status()}
     {#if invalid}<span class="bad">Partition {invalid.partition} needs distinct brokers that are up.</span>
-    {:else}{plural(changes.length, 'partition changes', 'partitions change')}, {bytes(sum(changes, row => row.copied))} to copy{/if}
+    {:else}{plural(changes.length, 'partition changes', 'partitions change')}, {Number.isNaN(copied)
+        ? 'an unknown amount'
+        : bytes(copied)} to copy{/if}
   {/snippet}
 </Sheet>
 

@@ -25,6 +25,7 @@
   }
 
   const topic = useTopic()
+  const schemas = new Resource(topic.api.schemas)
   let files = $state<FileList>()
   let format = $state<ImportFormat | ''>('')
   let keyField = $state('')
@@ -43,8 +44,8 @@
 
   const file = $derived(files?.[0])
   const tooLarge = $derived(!!file && file.size > MAX_BYTES)
-  const schema = $derived(topic.schemas.data?.value)
-  const keySchema = $derived(topic.schemas.data?.key)
+  const schema = $derived(schemas.data?.value)
+  const keySchema = $derived(schemas.data?.key)
   const shownFormat = $derived(format || detected)
   const query: ImportQuery = $derived({
     format: format || undefined,
@@ -82,7 +83,7 @@
 <Sheet
   title="Produce from a file"
   submit={check.data ? `Produce ${plural(check.data.records, 'record')}` : 'Produce'}
-  ready={!!check.data?.records && (!topic.owner || isForced)}
+  ready={!schemas.pending && !!check.data?.records && (!topic.owner || isForced)}
   onsubmit={send}
   {onclose}
 >
@@ -135,6 +136,7 @@
       </Field>
     {/if}
   {/if}
+  {#if schemas.error}<ErrorNote what="Could not look up the topic's schemas" error={schemas.error} flush />{/if}
   {#if keySchema}<label class="inline">
       <input type="checkbox" bind:checked={useKeySchema} /> Encode keys with {keySchema.subject}, version {keySchema.version}
     </label>{/if}

@@ -3,6 +3,7 @@
   import { base } from '$app/paths'
   import { withQuery } from '$lib/address'
   import { SCHEMA_TYPES } from '$lib/api/registry'
+  import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { useFrame } from '$lib/frame/context'
   import FieldTable from '$lib/schemas/FieldTable.svelte'
   import NoRegistry from '$lib/schemas/NoRegistry.svelte'
@@ -14,6 +15,7 @@
 
   const frame = useFrame()
   const topic = useTopic()
+  const schemas = new Resource(topic.api.schemas, { everyMs: REFRESH_MS })
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (it may have no controls, and the keyboard must be able to scroll it) -->
@@ -21,7 +23,7 @@
   {#if frame.cluster.data?.has_registry === false}
     <NoRegistry />
   {:else}
-    <Load resource={topic.schemas} what="the schemas">
+    <Load resource={schemas} what="the schemas">
       {#snippet children({ key, value })}
         {#each [value, key].filter(latest => latest !== null) as latest (latest.subject)}
           <div class="heading">

@@ -88,7 +88,7 @@
     <dl class="facts">
       {#if object.kind === 'source' && object.delayMs !== null}
         <dt>Delay</dt>
-        <dd>{duration(object.delayMs)} <span class="note">from the last commit in the database until it was read</span></dd>
+        <dd>{duration(object.delayMs)} <span class="note">since it was last proved to have all changes of the database</span></dd>
       {/if}
       {#if typeof lag === 'number'}
         <dt>Lag</dt>
