@@ -157,6 +157,21 @@ def outage(run: Run) -> None:
     run.walk(["outage"], run.console(nodes[0].address).url)
 
 
+def quorum(run: Run) -> None:
+    (run.work / "quorum").mkdir()
+    cluster = Cluster(str(run.work / "quorum"), "static", voters=3, features=[])
+    nodes = [cluster.add(number, run.kind, BOTH, SETTINGS) for number in (1, 2, 3)]
+    for node in nodes:
+        run.cleanup.callback(node.close)
+    cluster.start(*nodes)
+    data.spread(cluster.bootstrap)
+    console = run.console(cluster.bootstrap)
+
+    for node in nodes[1:]:
+        node.kill()
+    run.walk(["quorum"], console.url)
+
+
 def connectors(run: Run) -> None:
     files = run.work / "files"
     files.mkdir()
@@ -247,7 +262,8 @@ def main() -> int:
     names = names or ["messages", "pages"]
     own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture,
                                                      "pipeline": pipeline, "failures": failures, "recipes": sign_on_recipes, "clients": clients,
-                                                     "views": views, "adoption": adoption}
+                                                     "views": views, "adoption": adoption, "quorum": quorum,
+                                                     "forms": lambda run: with_flights(run, ["forms"])}
     own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak),
                     "base-path": lambda run: sign_on(run, providers.mock, "/tools/kafka")}
     if modules := [name for name in names if name not in own_cluster]:

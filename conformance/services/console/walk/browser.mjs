@@ -36,12 +36,31 @@ page.on('pageerror', error => faults.push(`uncaught ${error.message}`))
 page.on('console', message => /Content Security Policy/.test(message.text()) && faults.push(message.text()))
 page.on('request', request => OWN_HOSTS.includes(new URL(request.url()).hostname) || faults.push(`request to ${request.url()}`))
 
+/** The answer to the next question about typed work. Any other question is a fault, unless a check opens another address. */
+let answer
+page.on('dialog', question => {
+  const expected = answer
+  answer = undefined
+  if (expected) return (expected.discards ? question.accept() : question.dismiss()).then(expected.done)
+  if (question.type() !== 'beforeunload') faults.push(`asks "${question.message()}"`)
+  return question.accept()
+})
+
+/** Does something that must ask before it drops typed work, and answers. */
+export async function asks(action, discards) {
+  let isAnswered = false
+  answer = { discards, done: () => (isAnswered = true) }
+  await action()
+  await eventually(() => ok(isAnswered, 'does not ask before it drops typed work'))
+}
+
 export const checks = []
 export const check = (name, run) => checks.push({ name, run })
 
 /** Why the check failed, or undefined. */
 export async function runCheck(name, run) {
   faults = []
+  answer = undefined
   try {
     await run()
     ok(!(await page.evaluate('window.attacked')), 'text ran as markup')
@@ -52,6 +71,7 @@ export async function runCheck(name, run) {
     return [place, error.message, ...faults].join(' ').replace(/\s+/g, ' ').slice(0, 700)
   } finally {
     await context.setOffline(false)
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
     await page.setViewportSize(VIEWPORT)
   }
 }
@@ -123,6 +143,16 @@ export async function api(method, path, data) {
   ok(response.ok(), `${method} ${path}: ${text}`)
   return text && JSON.parse(text)
 }
+
+/** Runs SQL through the console's API. */
+export async function sql(statements) {
+  const text = await (await context.request.post('/api/sql/script', { data: { sql: statements } })).text()
+  ok(text.includes('"done"'), text)
+}
+
+/** Whether all the text of an element can be seen. */
+export const isWhole = element =>
+  element.evaluate(it => it.scrollWidth <= it.clientWidth && it.getBoundingClientRect().right <= innerWidth)
 
 async function audit(name) {
   if (!(await page.evaluate('!!window.axe'))) await page.evaluate(AXE)

@@ -2,7 +2,7 @@
 import { equal, ok } from 'node:assert'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { api, becomes, check, choose, click, confirm, context, dialog, field, inspect, link, main, open, page } from './browser.mjs'
-import { pick, row, see } from './browser.mjs'
+import { button, isWhole, pick, row, see } from './browser.mjs'
 
 const { FILES } = process.env
 const SECRET = 'swordfish'
@@ -30,9 +30,31 @@ check('a connector is created from its form, which is checked against the file s
   await click('Create', dialog)
   await see(main, 'Failed', 'a.csv line 3: the row has 1 cells')
   await inspect('connector-failed')
+  await page.setViewportSize({ width: 420, height: 800 })
+  ok(await isWhole(button('More actions')), 'the menu is cut off')
   writeFileSync(`${FILES}/in/a.csv`, 'id;name\n1;Ann\n2;Eve\n3;Bob\n')
   await click('Restart failed tasks')
   await see(state, 'Running')
+})
+
+check('Check refuses a taken name and a missing directory, and another class starts without settings', async () => {
+  await open('/connectors?create=true')
+  await pick('JSON')
+  const former = { name: 'people', 'connector.class': 'JdbcSink', 'connection.password': SECRET }
+  await field('Settings').fill(JSON.stringify(former))
+  await pick('Form')
+  await click('Change the class')
+  await click(/A line for each record/)
+  await field('topics').fill('people')
+  await field('file').fill('absent/out.txt')
+  await see(dialog, 'For plain JSON')
+  await field('value.converter').selectOption('org.apache.kafka.connect.json.JsonConverter')
+  await field('value.converter.schemas.enable').selectOption('false')
+  await click('Check')
+  await see(dialog, 'its directory does not exist', 'A connector with this name exists already', '2 problems')
+  await pick('JSON')
+  await see(dialog, 'absent/out.txt')
+  ok(!(await dialog.innerText()).includes('connection.password'), 'keeps the password of the former class')
 })
 
 check('pasted JSON creates a sink whose password is never shown, and an edit keeps it', async () => {

@@ -329,6 +329,36 @@ check('copies, downloads and files keep every byte, and CSV has no formulas', as
   await api('DELETE', `/topics/${topic}`)
 })
 
+check('a download of plain JSON is encoded with the chosen schema, or refused', async () => {
+  const [plain, typed] = [await newTopic(), await newTopic()]
+  const schema = JSON.stringify({ type: 'record', name: 'Count', fields: [{ name: 'n', type: 'int' }] })
+  await api('POST', `/registry/subjects/${typed}-value/versions`, { schema })
+  const importAfter = async text => {
+    await api('POST', `/topics/${plain}/records`, { key: { type: 'null' }, value: { type: 'text', text } })
+    await open(`/topics/${plain}`)
+    const buffer = await download('JSON Lines')
+    await open(`/topics/${typed}?produce=file`)
+    await field('File').setInputFiles({ name: 'plain.jsonl', mimeType: 'application/octet-stream', buffer })
+  }
+
+  await importAfter('{"n":7}')
+  await click('Produce 1 record')
+  await dialog.waitFor({ state: 'detached' })
+  const { value } = await api('GET', `/topics/${typed}/records/0/0`)
+  deepStrictEqual([value.format, value.text], ['avro', '{"n":7}'])
+
+  await importAfter('{"n":"seven"}')
+  await see(dialog, 'the selected schema cannot encode it')
+  ok(await button('Produce', dialog).isDisabled())
+  for (const topic of [plain, typed]) await api('DELETE', `/topics/${topic}`)
+})
+
+check('a short range of another day is labelled with its seconds', async () => {
+  const from = Date.UTC(2020, 0, 2, 17, 48, 5)
+  await open(`/topics/flights?from=${from}&to=${from + 10_000}`)
+  await see(main, '2 Jan 2020 17:48:05 to 17:48:15')
+})
+
 check('a tombstone for a copied key goes to the partition of the original', async () => {
   const topic = fresh('keyed')
   await api('POST', '/topics', { name: topic, partitions: 6 })
@@ -391,6 +421,16 @@ check('a saved search appears in the sidebar', async () => {
   await see(footer, '1 match')
   await choose('Share or download', 'Delete this saved search')
   await click('Delete', dialog)
+  await link(name).waitFor({ state: 'detached' })
+})
+
+check('a saved search whose topic is gone can be deleted', async () => {
+  const [name, topic] = [fresh('Orphan'), await newTopic()]
+  await api('PUT', '/saved', { name, topic, query: 'filter=a' })
+  await api('DELETE', `/topics/${topic}`)
+  await open('/')
+  await link(name).click()
+  await click(`Delete the saved search ${name}`)
   await link(name).waitFor({ state: 'detached' })
 })
 

@@ -1,6 +1,6 @@
 // Two brokers, of which the second is down.
-import { equal } from 'node:assert'
-import { api, check, inspect, link, main, open, records, row, see } from './browser.mjs'
+import { equal, ok } from 'node:assert'
+import { api, button, check, click, context, dialog, field, inspect, link, main, open, page, records, row, see } from './browser.mjs'
 
 check('the overview names the broker that is down', async () => {
   await open('/')
@@ -13,6 +13,8 @@ check('brokers list the partitions that are out of sync', async () => {
   await see(main, 'Broker 2 is down')
   await see(row('mirrored'), '2 (out of sync)')
   await see(row('split'), 'none')
+  const topics = page.getByRole('table', { name: 'Partitions out of sync' }).locator('td:first-child')
+  equal((await topics.allInnerTexts()).slice(0, 3).join(), 'split,mirrored,__consumer_offsets')
   await inspect('outage-brokers')
   await link('Broker 2').click()
   // Two of them belong to the topic of the groups' offsets.
@@ -28,6 +30,18 @@ check('a partition without a leader leaves the others readable', async () => {
   await inspect('outage-messages')
   await link('Partitions').click()
   await see(main, '1 partition has no leader')
+})
+
+check('a partition without a leader is not reassigned', async () => {
+  await open('/topics/split/partitions')
+  await click('Reassign…')
+  await see(dialog, '1 partition has no leader to copy from', 'Broker 2 down', '0 partitions change')
+  ok(await field('Replicas of partition 1').isDisabled())
+  ok(await button('Reassign', dialog).isDisabled())
+
+  equal((await api('POST', '/topics/split/reassignment-preview', { brokers: [1], replication_factor: 1 })).length, 0)
+  const response = await context.request.put('/api/topics/split/reassignment', { data: [{ partition: 1, old: [2], new: [1] }] })
+  ok((await response.text()).includes('Partition 1 has no leader'))
 })
 
 check('the lag of a partition without a leader is unknown, and not zero', async () => {

@@ -2,7 +2,7 @@
 import { equal, ok } from 'node:assert'
 import { execFileSync } from 'node:child_process'
 import { api, becomes, button, check, choose, click, confirm, eventually, field, fresh, inspect, link, open, pick, press, row } from './browser.mjs'
-import { clipboard, see } from './browser.mjs'
+import { asks, clipboard, isWhole, offered, see } from './browser.mjs'
 import { context, dialog, main, MARKUP, onHeadwater, page, panel, records } from './browser.mjs'
 
 const tab = name => link(new RegExp(`^${name}`), page.getByRole('navigation', { name: 'Sections' })).click()
@@ -50,6 +50,8 @@ check('a topic is created, configured, extended, emptied and deleted', async () 
   await field('Name').fill('flights')
   await see(dialog, 'already exists')
   await field('Name').fill(name)
+  await field('Partitions').fill('99999999999')
+  await see(dialog, 'Enter a whole number from 1 to 2,147,483,647')
   await field('Partitions').fill('2')
   await field('Retention').selectOption('1 day')
   await inspect('topic-create')
@@ -87,6 +89,29 @@ check('a topic is created, configured, extended, emptied and deleted', async () 
   await see(main, `There is no topic ${name}`)
 })
 
+check('a topic shows both of its cleanup policies, and is protected and released', async () => {
+  const name = fresh('ledger')
+  await api('POST', '/topics', { name, settings: { 'cleanup.policy': 'compact,delete', 'retention.ms': '3600000' } })
+  await open('/topics')
+  await see(row(name), '1 h, compacted')
+  await link(name).click()
+  await see(main, 'kept 1 h, compacted')
+
+  for (const [item, value] of onHeadwater ? [['Protect against deletion', 'true'], ['Lift the protection', 'false']] : []) {
+    await choose('More actions', item)
+    await field('headwater.delete.protection').waitFor()
+    equal(await button('Reset headwater.delete.protection').count(), 0)
+    await field('headwater.delete.protection').selectOption(value)
+    await click('Review')
+    await click('Save')
+    await becomes(async () => (await main.locator('header').innerText()).includes('protected against deletion'), value === 'true')
+    equal((await offered('More actions')).includes('Delete the topic'), value === 'false')
+  }
+  const listed = (await api('GET', `/topics/${name}/settings`)).map(setting => setting.name)
+  equal(listed.includes('headwater.schema.validation'), onHeadwater)
+  await api('DELETE', `/topics/${name}`)
+})
+
 check('dead letters are shown by cause, edited and sent back once', async () => {
   const source = fresh('payments')
   const topic = `${source}-dlq`
@@ -107,6 +132,7 @@ check('dead letters are shown by cause, edited and sent back once', async () => 
   await open(`/topics/${topic}`)
   await tab('Dead letters')
   await see(main, 'To send 4', 'Skipped 1', 'onerror', '_schemas is internal', /Newest letters.*count five/)
+  ok(await isWhole(page.getByRole('cell', { name: 'org.apache.kafka.connect.errors.DataException' })), 'the cause is cut off')
   await link('org.apache.kafka.connect.errors.DataException').click()
   await click('Options')
   await field('Edits').fill('value.count=5')
@@ -130,6 +156,26 @@ check('dead letters are shown by cause, edited and sent back once', async () => 
   for (const name of [source, topic]) await api('DELETE', `/topics/${name}`)
 })
 
+check('a stopped redrive counts the letters of its last transaction', async () => {
+  const source = fresh('refunds')
+  const topic = `${source}-dlq`
+  for (const name of [source, topic]) await api('POST', '/topics', { name, partitions: 1 })
+  const { HEADWATER_BINARY, BOOTSTRAP } = process.env
+  execFileSync(HEADWATER_BINARY, ['produce', topic, '--server', BOOTSTRAP, '-H', `__connect.errors.topic=${source}`], { input: 'v\n'.repeat(900) })
+  await open(`/topics/${topic}/dead-letters`)
+  await click('Send 900 letters back…')
+  await field('Records a second').fill('2')
+  await click('Send', dialog)
+  await see(main, /Sent [1-9]\d* letter/)
+  await click('Stop')
+  await see(main, /Sent earlier [1-9]/)
+  const shown = /Sent earlier\s+(\d+)/.exec(await main.innerText())[1]
+
+  await page.reload()
+  await see(main, `To send ${900 - shown} `)
+  for (const name of [source, topic]) await api('DELETE', `/topics/${name}`)
+})
+
 check('an offset reset is previewed, applied and undone', async () => {
   await open('/groups/reports')
   await click('Reset offsets')
@@ -138,10 +184,24 @@ check('an offset reset is previewed, applied and undone', async () => {
   await pick('Shift')
   await see(dialog, 'Reads 600 records again', 'reads 100 again')
   await inspect('group-reset')
+  await page.setViewportSize({ width: 420, height: 800 })
+  ok(await isWhole(dialog.getByRole('cell', { name: 'reads 100 again' }).first()), 'the effect is cut off')
+  await field('Shift by').fill('9'.repeat(20))
+  await see(dialog, 'at most 18 digits')
+  await field('Shift by').fill('-100')
+  await field('Topic').selectOption('flights')
+  await field('Partitions').fill('0, 6')
+  await see(dialog, 'The topic flights has no partition 6')
+  await field('Partitions').fill('')
   await click('Reset 6 partitions')
   await see(main, '2,400 records left to read')
+
+  await open('/groups')
+  ok(await isWhole(row('reports').getByRole('cell').nth(1)), 'the status is cut off')
+  await link('reports').click()
   await click('Undo')
   await see(main, '1,800 records left to read')
+  equal(await button('Undo').count(), 0)
   await open('/groups/boards?reset=true')
   await see(dialog, 'This group has 1 member')
   ok(await button(/^Reset \d/, dialog).isDisabled())
@@ -208,9 +268,13 @@ check('a schema is registered, checked while typing, and deleted', async () => {
   await click('Register', dialog)
   await click('New version')
   await see(field('Schema'), 'Event')
+  await field('Schema').fill(withField({ name: 'total', type: 'lung' }))
+  await see(dialog, 'Not accepted', 'lung')
   await field('Schema').fill(withField({ name: 'total', type: 'long' }))
+  await press('Control+Enter')
   await see(dialog, 'Not compatible', 'total')
   await see(page.locator('.cm-lintRange-error'), 'total')
+  ok(!(await dialog.innerText()).includes('errorType'), "shows the registry's raw message")
   await inspect('schema-editor')
   await field('Schema').fill(withField({ name: 'total', type: 'long', default: 0 }))
   await see(dialog, 'Compatible with version 1')
@@ -220,6 +284,13 @@ check('a schema is registered, checked while typing, and deleted', async () => {
   await pick(/^NONE/)
   await click('Save')
   await see(main, 'compatibility: none')
+  await click('New version')
+  await field('Schema').fill('"int"')
+  await see(dialog, 'Compatibility was not checked')
+  await field('Schema').fill(JSON.stringify({ type: 'record', name: 'Event', fields: [{ name: 'id', type: 'string' }] }))
+  await click('Register', dialog)
+  await see(dialog, 'No version was added, because this schema is version 1')
+  await asks(() => click('Cancel'), true)
   await choose('More actions', 'Delete version 2')
   await confirm(subject, 'Delete')
   await see(main, '1 version ')
@@ -227,6 +298,18 @@ check('a schema is registered, checked while typing, and deleted', async () => {
   await confirm(subject, 'Delete')
   await row('flights-value').waitFor()
   equal(await row(subject).count(), 0)
+})
+
+check("a topic's Schema tab shows a version that is registered meanwhile", async () => {
+  const topic = fresh('sensors')
+  await api('POST', '/topics', { name: topic })
+  const register = schema => api('POST', `/registry/subjects/${topic}-value/versions`, { schema })
+  await register('"int"')
+  await open(`/topics/${topic}/schema`)
+  await see(main, 'version 1')
+  await register('"long"')
+  await see(main, 'version 2')
+  await api('DELETE', `/topics/${topic}`)
 })
 
 check('brokers show the quorum, log directories and settings', async () => {

@@ -1,7 +1,7 @@
 // A node of `start --secure` with the topics `orders` and `salaries`, and a read-only console.
 import { equal } from 'node:assert'
 import { api, button, check, choose, click, confirm, eventually, field, inspect, link, open, pick, row, see } from './browser.mjs'
-import { becomes, dialog, main, offered, page, records } from './browser.mjs'
+import { asks, becomes, dialog, main, offered, page, records } from './browser.mjs'
 
 const alice = page.getByRole('region', { name: 'User:alice' })
 
@@ -54,14 +54,63 @@ check('an administrator creates a user, grants access and checks it', async () =
   await see(alice, 'may not delete any topic')
   await field('User to check').fill('alice')
   await field('Resource to check').fill('salaries')
-  await see(main, 'No.')
+  await see(main, 'Not by its ACLs.', 'does not report super.users')
   await field('Resource to check').fill('orders')
   await see(main, 'Yes.', 'The ACL: User:alice may read topics that start with ord')
   await inspect('access')
 })
 
+check('the check knows hosts and the users of the nodes', async () => {
+  const acl = { principal: 'User:bob', operation: 'READ', resource_type: 'TOPIC', resource_name: 'salaries', pattern_type: 'LITERAL' }
+  const acls = [{ ...acl, host: '10.0.0.7', permission: 'ALLOW' }, { ...acl, resource_name: 'orders', host: '*', permission: 'ALLOW' },
+    { ...acl, resource_name: 'orders', host: '0:0:0:0:0:0:0:1', permission: 'DENY' }]
+  await api('POST', '/access/acls', acls)
+  for (const [who, name, host, answer] of [
+    ['bob', 'salaries', '', 'That depends on the address. ACLs allow it only from 10.0.0.7'],
+    ['bob', 'salaries', '10.0.0.7', 'Yes.'],
+    ['bob', 'orders', '', 'ACLs deny it from 0:0:0:0:0:0:0:1'],
+    ['bob', 'orders', '::1', 'An ACL denies it'],
+    ['headwater-services', 'salaries', '', 'Yes. User:headwater-services is a super user'],
+  ]) {
+    await open(`/access?${new URLSearchParams({ who, name, host })}`)
+    await see(main, answer)
+  }
+  for (const one of acls) await api('DELETE', `/access/acls?${new URLSearchParams(one)}`)
+})
+
+check('users and ACLs that cannot work are refused', async () => {
+  await open('/access?edit=user')
+  await field('Password').fill('secret')
+  for (const [name, refusal] of [['jörg', 'only ASCII'], ['a:b', 'cannot sign in']]) {
+    await field('Name').fill(name)
+    await click('Save')
+    await see(dialog, refusal)
+  }
+
+  await open('/access?edit=acl')
+  await field('User').fill('alice')
+  for (const [topic, host, refusal] of [['*-dlq', '', 'Only * alone'], ['a,b', '', 'one for each name'], ['t', 'app.local', 'not host names']]) {
+    await field('Topic').fill(topic)
+    await field('From host').fill(host)
+    await click('Create 1 ACL')
+    await see(dialog, refusal)
+  }
+
+  const acl = { principal: 'User:a:b', host: '*', permission: 'ALLOW', operation: 'READ', resource_type: 'GROUP', resource_name: 'g', pattern_type: 'LITERAL' }
+  await api('POST', '/access/acls', [acl])
+  await open('/access')
+  await choose('Actions for a:b', 'Grant access')
+  await field('Topic').fill('t')
+  await see(dialog, 'User:a:b may read topic t')
+  await asks(() => click('Cancel'), true)
+  await api('DELETE', `/access/acls?${new URLSearchParams(acl)}`)
+})
+
 check('a user acts with their own rights, and a forbidden action names the missing ACL', async () => {
   await switchTo('alice', 'alice-secret')
+  await open('/')
+  await see(main, 'The history of the whole cluster needs DESCRIBE', 'No group that you may describe is behind')
+  equal(await main.getByRole('alert').count(), 0)
   await open('/topics')
   await row('orders').waitFor()
   equal(await row('salaries').count(), 0)

@@ -52,8 +52,8 @@ check('a form creates a source, shows its statement without the password, and ke
   await mustHidePassword()
   await inspect('views-create-source')
 
-  await field('Table 2').fill('orders')
-  await run('Create the source', `CREATE SOURCE SHOP FROM 'postgresql://app:********@${ADDRESS}' FOR TABLES (customers, orders);`)
+  await field('Table 2').fill(' public.orders ')
+  await run('Create the source', `CREATE SOURCE SHOP FROM 'postgresql://app:********@${ADDRESS}' FOR TABLES (customers, public.orders);`)
   await see(state, 'The source is running', 'Delay', /Retained log \d/, 'Rows 5')
   await see(rowOf('Tables', 'ORDERS'), 'public.orders', 'shop.public.orders', /\b3 none/)
   await see(main, `FROM 'postgresql://${ADDRESS}' FOR TABLES (public.customers, public.orders);`)
@@ -105,6 +105,15 @@ check('forms create a view and its sink, and the list has the whole pipeline', a
   await see(rowOf('Views', 'REVENUE'), 'current', /\b2 CUSTOMERS, ORDERS REPORT/)
   await see(rowOf('Sinks', 'REPORT'), 'running', 'REVENUE Report')
   await inspect('views')
+})
+
+check("a sink's dropped table is repaired from its menu", async () => {
+  database('DROP TABLE "Report"')
+  await open('/views/sink/REPORT')
+  await choose('More actions', 'Repair')
+  await run('Repair', 'ALTER SINK REPORT REPAIR;')
+  await eventually(() => ok(database('SELECT COUNT(*) FROM "Report"') === '2', 'the table lacks rows'))
+  await see(state, 'The sink is running')
 })
 
 check('a paused source stops its view on every page, and the menus offer only what works', async () => {

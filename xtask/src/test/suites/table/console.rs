@@ -45,7 +45,7 @@ pub(super) const ROWS: &[Suite] = &[
     Suite {
         name: "console-connectors",
         subjects: &["crates/services/console"],
-        run: "conformance/services/console/run headwater connectors",
+        run: "conformance/services/console/run headwater connectors forms",
         ..DEFAULTS
     },
     Suite {
@@ -73,7 +73,7 @@ pub(super) const ROWS: &[Suite] = &[
     Suite {
         name: "console-clusters",
         subjects: &["crates/services/console"],
-        run: "conformance/services/console/run headwater secured outage",
+        run: "conformance/services/console/run headwater secured outage quorum",
         ..DEFAULTS
     },
 ];

@@ -1,0 +1,9 @@
+// Three nodes, of which the second and the third are down.
+import { check, inspect, main, open, see } from './browser.mjs'
+
+check('without a quorum, the overview names it and the nodes that are down', async () => {
+  await open('/')
+  await see(main, 'There is no active controller', /Broker 2 (does not respond|is down)/, /Broker 3 (does not respond|is down)/)
+  await see(main, 'Unknown, because the groups cannot be listed')
+  await inspect('quorum-overview')
+})
