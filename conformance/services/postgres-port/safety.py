@@ -87,7 +87,7 @@ def authenticates(node: Secured) -> None:
 
 
 def authorizes(node: Secured) -> None:
-    columns = "SELECT table_name, column_name FROM information_schema.columns WHERE table_schema = 'public' AND column_name ~ '_column' ORDER BY 1"
+    columns = "SELECT table_name, column_name FROM information_schema.columns WHERE table_schema IN ('public', 'topics') AND column_name ~ '_column' ORDER BY 1"
     with node.admin() as admin, node.ann() as ann:
         admin.execute("CREATE STREAM hidden (secret_column INT) WITH (KAFKA_TOPIC = 'secret', VALUE_FORMAT = 'JSON')")
         must(admin.execute(columns).fetchall() == [("hidden", "secret_column"), ("open", "open_column")], "the administrator lacks a column")

@@ -4,6 +4,7 @@ mod consistency;
 mod functions;
 mod indexes;
 mod managed;
+mod names;
 mod replacement;
 mod upgrade;
 
@@ -21,6 +22,8 @@ pub use consistency::Consistency;
 pub use functions::SqlFunction;
 pub use indexes::{Index, IndexColumn};
 pub use managed::{ConnectorPhase, SourceOrSink};
+pub use names::Namespace;
+pub(crate) use names::Resolver;
 pub use replacement::{Replacement, Switch};
 pub use upgrade::PLAN_VERSION;
 
@@ -135,7 +138,8 @@ pub struct Catalog {
     connectors: BTreeMap<String, Arc<SourceOrSink>>,
     /// The last sinks that were dropped, oldest first. A new sink can return to their tables.
     dropped_sinks: Arc<Vec<Arc<SourceOrSink>>>,
-    indexes: BTreeMap<String, Arc<Index>>,
+    indexes: Arc<BTreeMap<String, Arc<Index>>>,
+    names: Arc<names::Names>,
     functions: Arc<BTreeMap<String, SqlFunction>>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
     /// reuses the state of an old one.
@@ -270,6 +274,7 @@ impl Catalog {
             }
         }
 
+        self.update_names(&command.change);
         self.drop_orphaned_indexes();
         Ok(())
     }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::collation::{Collation, ColumnOrder};
 use crate::error::{Error, Result};
 use crate::format::{Format, FormatSpec};
+use crate::identifier::Spellings;
 use crate::types::{Field, PostgresType, Type};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +28,8 @@ impl fmt::Display for CollectionKind {
 /// A stream or a table.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Collection {
+    /// The key in the catalog. [`Catalog::relation_name`](crate::Catalog::relation_name) has the
+    /// schema and the identifier.
     pub name: String,
     pub kind: CollectionKind,
     pub columns: Vec<Column>,
@@ -42,6 +45,8 @@ pub struct Collection {
     /// Set for a table of CREATE SOURCE.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub capture: Option<Capture>,
+    #[serde(default, skip_serializing_if = "Spellings::is_empty")]
+    pub spellings: Spellings,
     /// The statement that created the stream or table.
     pub statement: String,
 }
@@ -163,6 +168,7 @@ impl Collection {
             read_only: true,
             is_view: false,
             capture: None,
+            spellings: Spellings::default(),
             statement: String::new(),
         }
     }

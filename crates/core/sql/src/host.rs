@@ -18,6 +18,12 @@ pub trait Topics {
     /// A topic's partition and replica counts; `None` if it does not exist.
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>>;
 
+    /// The id of a topic, which differs from that of an earlier one with its name; `None` if it is
+    /// unknown.
+    fn id(&self, _topic: &str) -> Option<String> {
+        None
+    }
+
     /// The names of the topics that the user may see.
     fn names(&self) -> Result<Vec<String>>;
 

@@ -32,6 +32,7 @@ mod expr;
 mod format;
 pub mod functions;
 mod host;
+mod identifier;
 pub mod limits;
 mod parser;
 mod plan;
@@ -51,8 +52,8 @@ use std::sync::Arc;
 
 pub use cast::cast;
 pub use catalog::{
-    Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, PLAN_VERSION,
-    PersistentQuery, Replacement, SourceOrSink, SqlFunction, Switch, TopicState,
+    Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, Namespace,
+    PLAN_VERSION, PersistentQuery, Replacement, SourceOrSink, SqlFunction, Switch, TopicState,
 };
 pub use chain::Links;
 pub use collation::{Collation, ColumnOrder};
@@ -66,6 +67,9 @@ pub use format::{
 };
 pub use host::{
     Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics,
+};
+pub use identifier::{
+    PUBLIC_SCHEMA, RelationName, SEARCH_PATH, SearchPath, Spellings, TOPICS_SCHEMA, presented_name,
 };
 pub use parser::{
     Dialect, KEYWORDS, is_complete, may_have_password, parse, parse_in, split, substitute,

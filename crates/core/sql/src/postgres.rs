@@ -6,8 +6,7 @@ use headwater_schema::with_usual_year;
 
 use crate::ast::Statement;
 use crate::ast::view::CatalogQuery;
-use crate::catalog::Catalog;
-use crate::collection::Collection;
+use crate::catalog::Namespace;
 use crate::error::{Error, ValueError};
 use crate::expr::postgres::cast;
 use crate::planner::Select;
@@ -22,18 +21,17 @@ pub use crate::planner::{Description, GenericPlan};
 const DAY_MICROS: i64 = DAY_MS * 1_000;
 
 /// Parses a SELECT, which EXPLAIN may precede, with PostgreSQL's grammar whatever it reads.
-pub fn parse(text: &str, catalog: &Catalog, parameters: &[Parameter]) -> Result<Statement, Error> {
-    crate::parser::parse_postgres(text, catalog, parameters)
+pub fn parse<'a>(
+    text: &str,
+    catalog: impl Into<Namespace<'a>>,
+    parameters: &[Parameter],
+) -> Result<Statement, Error> {
+    crate::parser::parse_postgres(text, &catalog.into(), parameters)
 }
 
 /// Parses a SELECT with the same grammar, and with what only queries of the system catalogs have.
 pub fn parse_catalog_query(text: &str) -> Result<CatalogQuery, Error> {
     crate::parser::parse_catalog_query(text)
-}
-
-/// The schema with which a query can qualify a view or table, in upper case, if it is known.
-pub fn schema_of(source: &Collection) -> Option<String> {
-    crate::parser::schema_of(source)
 }
 
 /// Parses PostgreSQL's text of a value. Times are in microseconds, and an INTERVAL is a struct of
@@ -80,12 +78,13 @@ fn distant_text(value: &Value, ty: &Type) -> Option<String> {
 }
 
 impl Select {
-    /// The columns with the types of their expressions, such as INTERVAL where
-    /// [`Select::columns`] has STRING.
+    /// The columns in PostgreSQL's spelling, and with the types of their expressions, such as
+    /// INTERVAL where [`Select::columns`] has STRING.
     pub fn postgres_columns(&self) -> Vec<Field> {
         let types = self.pipeline.view().map_or(&[][..], |view| &view.column_types);
         let typed = |(index, column): (usize, &Field)| {
-            Field::new(&column.name, types.get(index).unwrap_or(&column.ty).clone())
+            let name = self.spellings.get(index).unwrap_or(&column.name);
+            Field::new(name, types.get(index).unwrap_or(&column.ty).clone())
         };
         self.columns.iter().enumerate().map(typed).collect()
     }

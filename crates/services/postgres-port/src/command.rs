@@ -1,48 +1,25 @@
 //! Splits a query string into statements, and finds out what each of them is.
 
-use headwater_sql::Field;
 use headwater_sql::limits::MAX_STATEMENT_BYTES;
 
 use crate::copy::CopyFormat;
 use crate::error::{Error, Result, state};
-use crate::quoted_names::QuotedNames;
 use crate::settings::Settings;
 use crate::system;
 use crate::tokens::{Token, Tokens, scan};
-use crate::types::Column;
 
 /// A statement that returns rows.
 #[derive(Debug)]
 pub enum Query {
     /// A SELECT of views, tables and topics, or of nothing.
-    User(UserQuery),
+    User(String),
     System(Box<system::Query>),
     /// SHOW for one setting, or for all.
     Setting(Option<String>),
     /// One of Headwater's statements that change nothing, such as SHOW VIEWS or DESCRIBE.
     Inspection(String),
     /// EXPLAIN of a SELECT.
-    Explain(UserQuery),
-}
-
-#[derive(Debug)]
-pub struct UserQuery {
-    pub text: String,
-    names: QuotedNames,
-}
-
-impl UserQuery {
-    pub fn columns(&self, fields: &[Field]) -> Vec<Column> {
-        let column = |(index, field): (usize, &Field)| match self.names.keeps_case(
-            &field.name,
-            index,
-            fields.len(),
-        ) {
-            true => Column { name: field.name.clone(), ..Column::of(field) },
-            false => Column::of(field),
-        };
-        fields.iter().enumerate().map(column).collect()
-    }
+    Explain(String),
 }
 
 /// The modes that BEGIN or SET TRANSACTION names.
@@ -161,10 +138,6 @@ fn read_only() -> Error {
     Error::new(state::READ_ONLY_SQL_TRANSACTION, message)
 }
 
-fn user_query(tokens: &Tokens<'_>) -> UserQuery {
-    UserQuery { text: tokens.text.to_owned(), names: QuotedNames::of(tokens) }
-}
-
 fn select(text: &str) -> Result<Query> {
     let tokens = Tokens::new(text)?;
     if !QUERIES.iter().any(|start| tokens.is(start)) {
@@ -182,7 +155,7 @@ fn select(text: &str) -> Result<Query> {
 
     Ok(match system::Query::parse(&tokens)? {
         Some(query) => Query::System(Box::new(query)),
-        None => Query::User(user_query(&tokens)),
+        None => Query::User(text.to_owned()),
     })
 }
 
@@ -210,7 +183,7 @@ fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
         // A property of Headwater's queries has its name in single quotes.
         _ if tokens.is("set") && matches!(tokens.ahead(1), Token::Text(_)) => definition(false),
         _ if tokens.is("explain") && ["select", "with"].contains(&second) => {
-            Command::Query(Query::Explain(user_query(tokens)))
+            Command::Query(Query::Explain(text()))
         }
         _ if tokens.is("explain") && ["(", "analyze", "verbose"].contains(&second) => {
             return Err(Error::unsupported("options of EXPLAIN"));
@@ -354,9 +327,15 @@ fn set(tokens: &mut Tokens<'_>) -> Result<Command> {
     if tokens.take("default") {
         return Ok(Command::Set { name, value: None, is_local });
     }
-    let mut values = vec![tokens.value()?];
+    // Each value of the search path is one schema, also if it is a text.
+    let value = |tokens: &mut Tokens<'_>| {
+        tokens
+            .value()
+            .map(|it| if name == "search_path" { system::quote_identifier(&it) } else { it })
+    };
+    let mut values = vec![value(tokens)?];
     while tokens.take(",") {
-        values.push(tokens.value()?);
+        values.push(value(tokens)?);
     }
     Ok(Command::Set { name, value: Some(values.join(", ")), is_local })
 }

@@ -18,16 +18,15 @@ mod decode;
 mod encode;
 mod error;
 pub mod limits;
-mod quoted_names;
 mod settings;
 pub mod system;
 mod tokens;
 mod types;
 
-pub use command::{Command, Isolation, Query, UserQuery, split};
+pub use command::{Command, Isolation, Query, split};
 pub use copy::CopyFormat;
 pub use decode::parameter;
 pub use encode::{Format, write_row};
 pub use error::{Error, Result, state};
 pub use settings::{SERVER_VERSION, Settings};
-pub use types::{Column, Type, presented_name};
+pub use types::{Column, Type};

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_sql::SearchPath;
+
 use crate::error::{Error, Result, state};
 use crate::limits::MAX_SETTING_BYTES;
 use crate::tokens::parse_boolean;
@@ -13,14 +15,13 @@ pub const SERVER_VERSION: &str = concat!("15.0 (Headwater ", env!("CARGO_PKG_VER
 #[derive(Clone, Copy)]
 enum Rule {
     ReadOnly,
-    /// Any value, because it has no effect on what the port can do.
+    /// Any value.
     Any,
     Boolean,
     /// These spellings of the default, without regard to case and spaces.
     Default(&'static [&'static str]),
     OneOf(&'static [&'static str]),
     Duration,
-    SearchPath,
 }
 
 struct Definition {
@@ -66,7 +67,7 @@ const DEFINITIONS: &[Definition] = &[
     setting("max_identifier_length", "255", Rule::ReadOnly),
     setting("max_index_keys", "32", Rule::ReadOnly),
     setting("row_security", "on", Rule::Boolean),
-    setting("search_path", "\"$user\", public", Rule::SearchPath),
+    setting("search_path", "\"$user\", public", Rule::Any),
     setting("server_version_num", "150000", Rule::ReadOnly),
     setting("statement_timeout", "0", Rule::Duration),
     setting("synchronous_commit", "on", Rule::Any),
@@ -103,9 +104,6 @@ impl Definition {
     fn check(&self, value: &str) -> Result<String> {
         let name = self.name;
         let lower = value.to_ascii_lowercase();
-        let is_default_schema = |schema: &str| {
-            ["", "$user", "public", "pg_catalog"].contains(&schema.trim().trim_matches('"'))
-        };
 
         let checked = match self.rule {
             _ if value.len() > MAX_SETTING_BYTES => None,
@@ -120,7 +118,6 @@ impl Definition {
             }
             Rule::OneOf(values) => values.iter().copied().find(|it| *it == lower),
             Rule::Duration => parse_duration(value).map(|_| value),
-            Rule::SearchPath => value.split(',').all(is_default_schema).then_some(value),
         };
         let unsupported = || Error::unsupported(format_args!("{name} = '{value:.80}'"));
         checked.map(str::to_owned).ok_or_else(unsupported)
@@ -181,6 +178,10 @@ impl Settings {
 
     pub fn end_transaction(&mut self) {
         self.local.clear();
+    }
+
+    pub fn search_path(&self) -> SearchPath {
+        SearchPath::parse(self.get("search_path").map_or("", |(_, value)| value))
     }
 
     pub fn has_value(&self, name: &str, value: &str) -> bool {

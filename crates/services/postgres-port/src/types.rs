@@ -1,6 +1,6 @@
 //! PostgreSQL's types, and the names and types with which Headwater's columns are presented.
 
-use headwater_sql::{Field, PostgresType, Type as SqlType};
+use headwater_sql::{Field, PostgresType, Type as SqlType, presented_name};
 
 /// The OID of a type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -207,7 +207,7 @@ impl Column {
             _ => -1,
         };
         let nested = Type::of_plain(ty).is_none().then(|| with_presented_names(ty));
-        Column { name: presented_name(name), ty: Type::of(ty), modifier, nested }
+        Column { name: name.clone(), ty: Type::of(ty), modifier, nested }
     }
 }
 
@@ -219,10 +219,4 @@ fn with_presented_names(ty: &SqlType) -> SqlType {
         SqlType::Struct(fields) => SqlType::Struct(fields.iter().map(field).collect()),
         plain => plain.clone(),
     }
-}
-
-/// A name in lower case, unless the engine would then not find it in double quotes.
-pub fn presented_name(name: &str) -> String {
-    let is_plain = |it: u8| it.is_ascii_uppercase() || it.is_ascii_digit() || it == b'_';
-    if name.bytes().all(is_plain) { name.to_ascii_lowercase() } else { name.to_owned() }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use headwater_host::Settings;
 use headwater_host::definition::Definition;
-use headwater_sql::Dialect;
+use headwater_sql::{Dialect, SEARCH_PATH, SearchPath};
 
 use crate::failure::{Failure, Result};
 use crate::settings::ROWS;
@@ -59,9 +59,18 @@ pub(crate) fn is_ignored(name: &str) -> bool {
 
 fn settable() -> impl Iterator<Item = &'static Definition> {
     let is_settable = |name: &str| {
-        ["dialect", "streams.", "output.", "persistence.", "errors.", "source.", "query.push."]
-            .iter()
-            .any(|it| name.starts_with(it))
+        [
+            "dialect",
+            "search.",
+            "streams.",
+            "output.",
+            "persistence.",
+            "errors.",
+            "source.",
+            "query.push.",
+        ]
+        .iter()
+        .any(|it| name.starts_with(it))
     };
     ROWS.iter().filter(move |row| is_settable(row.name))
 }
@@ -126,6 +135,13 @@ pub(crate) fn all(
 pub(crate) fn dialect(settings: &Settings, session: &Properties) -> Option<Dialect> {
     let chosen = session.get(DIALECT).cloned();
     Dialect::named(chosen.unwrap_or_else(|| settings.value("dialect").to_string()).trim())
+}
+
+/// The search path of the session, or else that of the server.
+pub(crate) fn search_path(settings: &Settings, session: &Properties) -> SearchPath {
+    let of_server = || Some(settings.value("search.path").to_string()).filter(|it| !it.is_empty());
+    let text = session.get(SEARCH_PATH).cloned().or_else(of_server);
+    text.map_or_else(SearchPath::default, |text| SearchPath::parse(&text))
 }
 
 /// The properties to store with a new persistent query. Server-level Streams settings and the error

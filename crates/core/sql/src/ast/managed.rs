@@ -106,7 +106,7 @@ pub fn database_name(name: &str) -> String {
     if name.chars().any(char::is_lowercase) { name.to_owned() } else { name.to_lowercase() }
 }
 
-/// The SQL name of a database's table. Views and sinks also find it by the database's spelling.
+/// The key in the catalog that a database's table usually gets.
 pub fn default_sql_name(table: &str) -> String {
     table.to_uppercase().replace(' ', "_")
 }

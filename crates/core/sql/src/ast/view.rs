@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::{Direction, JoinKind, Literal, Name};
 use crate::error::Position;
+use crate::identifier::Identifier;
 use crate::types::Type;
 
 /// The schemas whose tables a [`CatalogQuery`] reads.
@@ -15,7 +16,7 @@ pub const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
 #[derive(Clone, Debug, PartialEq)]
 pub struct ViewDefinition {
     /// New names for the first columns of the query.
-    pub(crate) columns: Vec<Name>,
+    pub(crate) columns: Vec<ColumnAlias>,
     pub(crate) query: Query,
     /// The streams, tables and views that the query may refer to.
     pub(crate) inputs: Vec<Name>,
@@ -105,17 +106,6 @@ pub struct NamedQuery {
     pub is_recursive: bool,
 }
 
-impl Query {
-    /// See [`Select::spells_names`].
-    pub fn spells_names(&self) -> bool {
-        match &self.body {
-            Body::Select(select) => select.spells_names,
-            Body::SetOperation { branches, .. } => branches[0].spells_names(),
-            Body::Values(_) => true,
-        }
-    }
-}
-
 pub type SortKey = (Expr, Direction);
 
 #[derive(Clone, Debug, PartialEq)]
@@ -137,9 +127,9 @@ pub struct Select {
     pub is_distinct: bool,
     pub distinct_on: Vec<Expr>,
     pub items: Vec<SelectItem>,
-    /// Whether each column's name that is in upper case here is in lower case in PostgreSQL. That
-    /// is unknown for `*`, and wrong for `"ID"`.
-    pub spells_names: bool,
+    /// For each item, the identifiers that may name its column, and whose spelling in PostgreSQL
+    /// does not follow from their text, as that of `"ID"`.
+    pub(crate) spellings: Vec<Vec<Identifier>>,
     pub from: Vec<FromItem>,
     pub filter: Option<Expr>,
     pub group_by: GroupBy,
@@ -181,26 +171,10 @@ pub enum FrameBound {
 #[derive(Clone, Debug, PartialEq)]
 pub struct InputName {
     pub schema: Option<String>,
+    /// The key in the catalog, or in a [`CatalogQuery`] the name without its schema.
     pub name: Name,
     /// All parts in their original case, as a topic would have them.
     pub spelling: String,
-}
-
-impl InputName {
-    /// The names that the input can have in the catalog, which has no schemas. The first one that
-    /// exists counts.
-    pub fn candidates(&self) -> Vec<String> {
-        let name = &self.name.text;
-        let qualified = self
-            .schema
-            .iter()
-            .flat_map(|schema| [self.spelling.clone(), format!("{schema}_{name}")]);
-        let written = qualified.chain([name.clone()]);
-        let mut names: Vec<_> =
-            written.flat_map(|it| [it.clone(), super::default_sql_name(&it)]).collect();
-        names.dedup();
-        names
-    }
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -244,7 +218,15 @@ pub struct TableFunction {
 pub struct Alias {
     pub name: String,
     /// New names for the first columns.
-    pub columns: Vec<Name>,
+    pub columns: Vec<ColumnAlias>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct ColumnAlias {
+    pub text: String,
+    /// The name for PostgreSQL's clients.
+    pub spelling: String,
+    pub position: Position,
 }
 
 #[derive(Clone, Debug, PartialEq)]

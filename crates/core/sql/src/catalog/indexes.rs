@@ -3,6 +3,7 @@
 //! An index changes no result, topic or plan. So it is no [`Command`](super::Command), and a
 //! server that does not know indexes skips its record.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -23,6 +24,14 @@ pub struct Index {
     /// Whether the columns include the view's unique key, which a replacement must then keep.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unique: bool,
+}
+
+impl Index {
+    /// The name without the schema, which precedes it if that does the key of its view.
+    pub fn unqualified_name(&self) -> &str {
+        let schema = self.view.find('.').map_or("", |dot| &self.view[..=dot]);
+        self.name.strip_prefix(schema).unwrap_or(&self.name)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +62,10 @@ impl Catalog {
         self.indexes.values().map(|index| &**index)
     }
 
+    pub(crate) fn shared_indexes(&self) -> Arc<BTreeMap<String, Arc<Index>>> {
+        self.indexes.clone()
+    }
+
     pub fn indexes_of<'a>(&'a self, view: &'a str) -> impl Iterator<Item = &'a Index> {
         self.indexes().filter(move |index| index.view == view)
     }
@@ -60,12 +73,12 @@ impl Catalog {
     /// Adds an index, or rejects it without changing anything.
     pub fn create_index(&mut self, index: Index) -> Result<()> {
         self.check_index(&index)?;
-        self.indexes.insert(index.name.clone(), Arc::new(index));
+        Arc::make_mut(&mut self.indexes).insert(index.name.clone(), Arc::new(index));
         Ok(())
     }
 
     pub fn drop_index(&mut self, id: u64) {
-        self.indexes.retain(|_, index| index.id != id);
+        Arc::make_mut(&mut self.indexes).retain(|_, index| index.id != id);
     }
 
     pub(crate) fn check_index(&self, index: &Index) -> Result<()> {
@@ -93,7 +106,7 @@ impl Catalog {
     /// knows no indexes has replaced their view.
     pub(super) fn drop_orphaned_indexes(&mut self) {
         let mut indexes = std::mem::take(&mut self.indexes);
-        indexes.retain(|_, index| self.has_columns_of(index));
+        Arc::make_mut(&mut indexes).retain(|_, index| self.has_columns_of(index));
         self.indexes = indexes;
     }
 }

@@ -9,10 +9,8 @@ use sqlparser::tokenizer::{Token, Word};
 
 use super::cursor::{Cursor, is_above_limit};
 use super::parse_with;
-use super::schemas::schema_of;
-use crate::ast::{Name, Statement, default_sql_name};
-use crate::catalog::Catalog;
-use crate::collection::Collection;
+use crate::ast::{Name, Statement};
+use crate::catalog::{Catalog, Namespace};
 use crate::error::{Error, Result};
 
 /// The grammar, functions and rules of a statement.
@@ -40,7 +38,7 @@ impl Dialect {
 
 pub(super) fn statement(
     text: &str,
-    catalog: &Catalog,
+    catalog: &Namespace<'_>,
     mut chosen: Option<Dialect>,
 ) -> Result<Statement> {
     let mut has_choice = false;
@@ -67,35 +65,11 @@ pub(super) fn statement(
 
 fn has_postgres_inputs(select: &Statement, catalog: &Catalog) -> bool {
     let is_postgres = |name: &&Name| {
-        let source = named_source(&name.text, catalog);
+        let source = catalog.collection(&name.text);
         source.is_some_and(|source| source.is_view || source.capture.is_some())
     };
     let names = select.relations();
     !names.is_empty() && names.iter().all(is_postgres)
-}
-
-/// The source with a name that its schema may precede. Any other name with dots is that of a topic.
-fn named_source<'a>(name: &str, catalog: &'a Catalog) -> Option<&'a Collection> {
-    let find = |name: &str| {
-        catalog.collection(name).or_else(|| catalog.collection(&default_sql_name(name)))
-    };
-    let Some((schema, bare)) = name.rsplit_once('.') else { return find(name) };
-    if schema.eq_ignore_ascii_case("PUBLIC")
-        && let Some(source) = find(bare)
-    {
-        return Some(source);
-    }
-
-    if catalog.collections().any(|source| source.topic.eq_ignore_ascii_case(name)) {
-        return find(name);
-    }
-    let captured_topic = format!(".{}", name.to_lowercase());
-    let is_of_schema = |source: &&Collection| {
-        schema_of(source).is_some_and(|own| own.eq_ignore_ascii_case(schema))
-            || source.topic.to_lowercase().ends_with(&captured_topic)
-    };
-    let declared = find(&format!("{schema}_{bare}")).or_else(|| find(bare));
-    find(name).or(declared.filter(is_of_schema))
 }
 
 /// The error of the grammar that has accepted more of the statement.

@@ -15,7 +15,7 @@ use sqlparser::tokenizer::{Span, Token, TokenWithSpan};
 
 use super::cursor::{Cursor, to_parser_error};
 use super::standard::cast_to;
-use crate::catalog::SqlFunction;
+use crate::catalog::{Index, Resolver, SqlFunction};
 use crate::error::{Error, Result};
 use crate::limits::MAX_NESTING;
 use crate::types::Type;
@@ -29,8 +29,8 @@ pub(super) struct StreamDialect {
     pub types: Arc<BTreeMap<String, Type>>,
     /// The functions defined by CREATE FUNCTION.
     pub functions: Arc<BTreeMap<String, SqlFunction>>,
-    /// The schema with which each view was created, if the statement can name a view by its schema.
-    pub view_schemas: BTreeMap<String, String>,
+    pub indexes: Arc<BTreeMap<String, Arc<Index>>>,
+    pub resolver: Resolver,
     /// Whether the text is a query of PostgreSQL's system catalogs, which has PostgreSQL's tokens.
     pub is_for_catalogs: bool,
 }

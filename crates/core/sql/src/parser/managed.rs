@@ -3,6 +3,7 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
+use super::names::require_collection_name;
 use crate::ast::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement, TableMapping, database_name,
     default_sql_name,
@@ -30,18 +31,15 @@ impl Cursor<'_, '_> {
         let action = if kind == ConnectorKind::Source {
             let url = DatabaseUrl(self.string()?);
             self.expect("FOR")?;
-            ManageAction::CreateSource {
-                if_not_exists,
-                url,
-                tables: self.table_list(Self::source_table)?,
-            }
+            ManageAction::CreateSource { if_not_exists, url, tables: self.source_tables()? }
         } else {
-            let sql_name = self.name()?.text;
+            let input = self.dotted_name(Self::name)?;
+            let sql_name = self.relation_key(&input).text;
             self.expect("INTO")?;
             let url = DatabaseUrl(self.string()?);
             let (schema, table) = match self.take("TABLE") {
                 true => (self.database_schema()?, self.database_identifier()?),
-                false => (None, database_name(&sql_name)),
+                false => (None, database_name(&input.last().in_ksqldb())),
             };
             ManageAction::CreateSink {
                 if_not_exists,
@@ -55,7 +53,7 @@ impl Cursor<'_, '_> {
     pub(super) fn alter_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
         type Rule = fn(&mut Cursor<'_, '_>) -> Result<ManageAction>;
         const OF_SOURCES: [(&str, Rule); 4] = [
-            ("ADD", |it| it.table_list(Cursor::source_table).map(ManageAction::AddTables)),
+            ("ADD", |it| it.source_tables().map(ManageAction::AddTables)),
             ("DROP", |it| it.drop_tables()),
             ("REFRESH", |_| Ok(ManageAction::Refresh)),
             ("REPAIR", |it| it.repair_source()),
@@ -111,7 +109,7 @@ impl Cursor<'_, '_> {
     }
 
     fn drop_tables(&mut self) -> Result<ManageAction> {
-        let tables = self.table_list(Self::name)?;
+        let tables = self.table_list(Self::relation_name)?;
         let deletes_topics = self.take("DELETE");
         if deletes_topics {
             self.choose(&[("TOPICS", ()), ("TOPIC", ())])?;
@@ -129,6 +127,12 @@ impl Cursor<'_, '_> {
         Ok(tables)
     }
 
+    fn source_tables(&mut self) -> Result<Vec<TableMapping>> {
+        let mut tables = self.table_list(Self::source_table)?;
+        self.qualify_tables(&mut tables);
+        Ok(tables)
+    }
+
     fn source_table(&mut self) -> Result<TableMapping> {
         let schema = self.database_schema()?;
         let position = self.position();
@@ -138,7 +142,7 @@ impl Cursor<'_, '_> {
             return Ok(TableMapping {
                 schema,
                 table,
-                sql_name: self.collection_name()?.text,
+                sql_name: require_collection_name(self.name()?)?.text,
                 columns,
             });
         }

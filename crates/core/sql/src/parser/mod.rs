@@ -9,9 +9,9 @@ mod convert;
 mod cursor;
 mod dialect;
 mod managed;
+mod names;
 mod passwords;
 mod query;
-mod schemas;
 mod script;
 mod standard;
 mod statement;
@@ -25,8 +25,9 @@ use sqlparser::tokenizer::{Token, TokenWithSpan, Tokenizer};
 
 use crate::ast::view::{CatalogQuery, Parameter};
 use crate::ast::{Expr, Statement};
-use crate::catalog::Catalog;
+use crate::catalog::{Catalog, Namespace};
 use crate::error::{Error, Position, Result};
+use crate::identifier::SearchPath;
 use crate::limits::{MAX_NESTING, MAX_OPERATORS, MAX_STATEMENT_BYTES};
 use cursor::Cursor;
 use dialect::StreamDialect;
@@ -34,7 +35,6 @@ use dialect::StreamDialect;
 pub use choice::Dialect;
 pub(crate) use cursor::quoted;
 pub use passwords::{may_have_password, without_password};
-pub(crate) use schemas::schema_of;
 pub use script::{is_complete, split, substitute};
 
 /// The words of the language, for completion and for suggestions.
@@ -52,20 +52,25 @@ pub const KEYWORDS: &[&str] = &[
     "WINDOWEND", "WINDOWSTART", "WITH", "WITHIN",
 ];
 
-/// Parses one statement, with or without its semicolon. `catalog` resolves the custom types defined
-/// by CREATE TYPE.
-pub fn parse(text: &str, catalog: &Catalog) -> Result<Statement> {
+/// Parses one statement, with or without its semicolon. `catalog` resolves the names of relations,
+/// types and functions.
+pub fn parse<'a>(text: &str, catalog: impl Into<Namespace<'a>>) -> Result<Statement> {
     parse_in(None, text, catalog)
 }
 
 /// Like [`parse`], for a session that may have chosen the dialect of its SELECTs.
-pub fn parse_in(dialect: Option<Dialect>, text: &str, catalog: &Catalog) -> Result<Statement> {
-    choice::statement(text, catalog, dialect).map_err(|error| passwords::without_token(error, text))
+pub fn parse_in<'a>(
+    dialect: Option<Dialect>,
+    text: &str,
+    catalog: impl Into<Namespace<'a>>,
+) -> Result<Statement> {
+    choice::statement(text, &catalog.into(), dialect)
+        .map_err(|error| passwords::without_token(error, text))
 }
 
 pub(crate) fn parse_postgres(
     text: &str,
-    catalog: &Catalog,
+    catalog: &Namespace<'_>,
     parameters: &[Parameter],
 ) -> Result<Statement> {
     parse_with(text, catalog, |cursor| cursor.postgres_select(parameters))
@@ -78,7 +83,7 @@ pub(crate) fn parse_catalog_query(text: &str) -> Result<CatalogQuery> {
 }
 
 pub(crate) fn parse_expression(text: &str) -> Result<Expr> {
-    parse_with(text, &Catalog::default(), |cursor| cursor.expr())
+    parse_with(text, &(&Catalog::default()).into(), |cursor| cursor.expr())
 }
 
 fn check_length(text: &str) -> Result<()> {
@@ -93,18 +98,27 @@ fn check_length(text: &str) -> Result<()> {
 
 fn parse_with<T>(
     text: &str,
-    catalog: &Catalog,
+    catalog: &Namespace<'_>,
     parse: impl FnOnce(&mut Cursor<'_, '_>) -> Result<T>,
 ) -> Result<T> {
     check_length(text)?;
     let mut dialect = StreamDialect {
         types: catalog.shared_types(),
         functions: catalog.shared_functions(),
-        ..StreamDialect::default()
+        indexes: catalog.shared_indexes(),
+        resolver: catalog.resolver(),
+        is_for_catalogs: false,
     };
     let tokens = tokenize(&dialect, text)?;
-    if schemas::of_named_view(&tokens).is_some() || schemas::is_about_index(&tokens) {
-        dialect.view_schemas = schemas::of_views(catalog);
+
+    // Each call parses a function's body again, and must find the same relations.
+    let begins_with = |words: &str| {
+        words.split(' ').zip(&tokens).all(|(word, token)| {
+            matches!(&token.token, Token::Word(it) if it.value.eq_ignore_ascii_case(word))
+        })
+    };
+    if begins_with("CREATE FUNCTION") || begins_with("CREATE OR REPLACE FUNCTION") {
+        dialect.resolver.search_path = SearchPath::default();
     }
 
     parse_all(&dialect, tokens, parse)

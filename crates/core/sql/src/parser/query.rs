@@ -3,12 +3,14 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
+use super::names::DottedName;
 use super::subquery::{self, Enclosing};
 use crate::ast::{
     Direction, Emit, Expr, Join, JoinCondition, JoinKind, Name, Query, Relation, SelectItem,
     Window, WindowShape, Within,
 };
 use crate::error::{Error, Result};
+use crate::identifier::{Identifier, TOPICS_SCHEMA};
 use crate::limits::{MAX_SOURCES, MAX_WINDOWS_PER_RECORD};
 
 pub(super) const JOINS: [(&str, JoinKind); 8] = [
@@ -161,17 +163,52 @@ impl Cursor<'_, '_> {
         if self.is_reserved() {
             self.name()?;
         }
-        let is_bare = self.word(0).is_some();
         let mut position = self.position();
-        let spelling = self.spelling("the name of a stream, a table or a topic")?;
+        let name = self.input_parts()?;
+        let spelling = name.spelling();
         position.length = position.length.max(spelling.chars().count() as u32);
-        let text = if is_bare { spelling.to_uppercase() } else { spelling.clone() };
-        let subquery = enclosing
-            .named
-            .iter()
-            .rfind(|it| it.name.text == text)
-            .and_then(|it| it.subquery.clone());
-        Ok(Relation { name: Name { text, position }, spelling, subquery, alias: self.alias()? })
+
+        let own = Name { text: name.last().in_ksqldb(), position };
+        let is_named = |it: &&Relation| name.schema().is_none() && it.name.text == own.text;
+        if let Some(Relation { subquery, .. }) = enclosing.named.iter().rfind(is_named) {
+            let subquery = subquery.clone();
+            return Ok(Relation { name: own, spelling, subquery, alias: self.alias()? });
+        }
+
+        let mut key = self.input_key(&name, false).text;
+        // Backquotes are exact, so `orders` in them is the topic of a stream ORDERS.
+        if matches!(name.parts[..], [Identifier { quote: Some('`'), .. }])
+            && !self.dialect.resolver.is_written(&key)
+        {
+            key.clone_from(&spelling);
+        }
+
+        // A topic with dots is known by its whole name.
+        let has_schema = self.dialect.resolver.has_key(&key)
+            || name.schema().is_none_or(|it| it.in_postgres() == TOPICS_SCHEMA);
+        let own = if has_schema { own } else { Name { text: spelling.to_uppercase(), position } };
+        let alias = self.alias()?.or_else(|| (own.text != key).then_some(own));
+        Ok(Relation { name: Name { text: key, position }, spelling, subquery: None, alias })
+    }
+
+    /// Parses a name in FROM. That of a topic needs no quotes for its dashes and digits.
+    fn input_parts(&mut self) -> Result<DottedName> {
+        let is_quoted =
+            |token: &Token| matches!(token, Token::Word(it) if it.quote_style.is_some());
+        let dots = (0..2).take_while(|it| *self.peek(2 * it + 1) == Token::Period).count();
+        if (0..=dots).any(|part| is_quoted(self.peek(2 * part))) {
+            return self.dotted_name(Self::any_name);
+        }
+
+        let (position, is_bare) = (self.position(), self.word(0).is_some());
+        let spelling = self.spelling("the name of a stream, a table or a topic")?;
+        let parts = match is_bare {
+            true => Vec::from_iter(
+                spelling.split('.').map(|it| Identifier { written: it.to_owned(), quote: None }),
+            ),
+            false => vec![Identifier { written: spelling, quote: Some('`') }],
+        };
+        Ok(DottedName { parts, position })
     }
 
     fn within(&mut self) -> Result<Within> {

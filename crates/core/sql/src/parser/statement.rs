@@ -3,9 +3,7 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
-use crate::ast::{
-    ColumnDefinition, ConnectorKind, Create, Listing, Name, Properties, Statement, default_sql_name,
-};
+use crate::ast::{ColumnDefinition, ConnectorKind, Create, Listing, Name, Properties, Statement};
 use crate::collection::{CollectionKind, ColumnRole};
 use crate::error::{Error, Result};
 
@@ -58,23 +56,6 @@ const LISTINGS: [(&str, Listing); 18] = [
     ("SINK CONNECTORS", Listing::SinkConnectors),
     ("CONNECTOR PLUGINS", Listing::ConnectorPlugins),
 ];
-
-/// The characters in the name of a stream or table are restricted, because it becomes part of topic
-/// names.
-pub(super) fn require_collection_name(name: Name) -> Result<Name> {
-    let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
-    if !name.text.chars().all(is_legal) || name.text.len() > 128 {
-        let rule = "The name of a stream or table has at most 128 ASCII letters, digits, '.', '_' \
-                    and '-'.";
-        return Err(Error::at(name.position, rule));
-    }
-    Ok(name)
-}
-
-/// A view whose name has spaces is stored under the name that a source would give such a table.
-pub(super) fn without_spaces(name: Name) -> Name {
-    if name.text.contains(' ') { Name { text: default_sql_name(&name.text), ..name } } else { name }
-}
 
 impl Cursor<'_, '_> {
     pub(super) fn statement(&mut self) -> Result<Statement> {
@@ -140,7 +121,7 @@ impl Cursor<'_, '_> {
         let read_only = self.take("SOURCE");
         let kind = self.choose(&KINDS)?;
         let if_not_exists = self.take("IF NOT EXISTS");
-        let name = self.collection_name()?;
+        let name = self.new_collection_name()?;
         let columns = if *self.peek(0) == Token::LParen {
             self.parenthesized(|it| it.column(kind))?
         } else {
@@ -166,11 +147,6 @@ impl Cursor<'_, '_> {
             query,
             view: None,
         }))
-    }
-
-    /// Parses the name of a new stream or table.
-    pub(super) fn collection_name(&mut self) -> Result<Name> {
-        require_collection_name(self.name()?)
     }
 
     fn column(&mut self, kind: CollectionKind) -> Result<ColumnDefinition> {
@@ -212,7 +188,7 @@ impl Cursor<'_, '_> {
 
     fn insert(&mut self) -> Result<Statement> {
         self.expect("INTO")?;
-        let target = self.name()?;
+        let target = self.ksqldb_name()?;
         let properties = self.properties()?;
         if self.is("SELECT") || !properties.is_empty() {
             return Ok(Statement::InsertSelect { target, properties, query: self.query()? });
@@ -247,8 +223,9 @@ impl Cursor<'_, '_> {
         let what =
             self.choose(&["STREAM", "TABLE", "TYPE", "CONNECTOR"].map(|word| (word, word)))?;
         let if_exists = self.take("IF EXISTS");
-        let name = self.name()?;
-        Ok(match KINDS.iter().find(|(word, _)| *word == what) {
+        let kind = KINDS.iter().find(|(word, _)| *word == what);
+        let name = if kind.is_some() { self.ksqldb_name()? } else { self.name()? };
+        Ok(match kind {
             Some(&(_, kind)) => {
                 let delete_topic = self.take("DELETE TOPIC");
                 Statement::Drop { kind, name, if_exists, delete_topic, is_view: false }
@@ -265,7 +242,7 @@ impl Cursor<'_, '_> {
         self.refuse_altering_views()?;
 
         let kind = self.choose(&KINDS)?;
-        let name = self.name()?;
+        let name = self.ksqldb_name()?;
         let added = self.list(|it| {
             it.expect("ADD")?;
             it.take("COLUMN");
@@ -296,7 +273,7 @@ impl Cursor<'_, '_> {
             }
         }
         let extended = has_name && self.take("EXTENDED");
-        let name = without_spaces(self.name()?);
+        let name = self.relation_name()?;
         Ok(Statement::Describe { name, extended: extended || self.take("EXTENDED") })
     }
 

@@ -6,6 +6,7 @@ use crate::collection::{Capture, Collection, CollectionKind, Column, ColumnRole}
 use crate::error::{Error, Result};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::{Format, FormatSpec};
+use crate::identifier::Spellings;
 use crate::types::{PostgresType, Type};
 
 pub struct CapturedColumn {
@@ -40,11 +41,12 @@ impl Planner<'_> {
         mut capture: Capture,
     ) -> Result<Collection> {
         let mut format = FormatSpec::new(Format::Avro);
-        let mut declared = Vec::new();
+        let (mut declared, mut spellings) = (Vec::new(), Spellings::default());
         for CapturedColumn { name, field, ty, postgres_type, order, collation_name, is_key } in
             columns
         {
-            let name = sql_name(name, columns);
+            let (name, spelling) = (sql_name(name, columns), name);
+            spellings.insert(&name, spelling);
             if !name.eq_ignore_ascii_case(field) {
                 format.field_names.insert(name.clone(), field.clone());
             }
@@ -65,6 +67,7 @@ impl Planner<'_> {
             value_format: format,
             statement: format!("CREATE SOURCE {} …;", capture.source),
             capture: Some(capture),
+            spellings,
             ..Collection::undeclared(name, topic, declared)
         };
         self.check_source(&table)

@@ -22,8 +22,13 @@ impl Create {
 impl Catalog {
     /// The CREATE of a stream, table or view, as it was last written.
     pub fn stored_statement(&self, source: &Collection) -> Option<Create> {
-        match parse(&source.statement, self) {
-            Ok(Statement::Create(create)) => Some(create.plain()),
+        let query = self.materializer(&source.name);
+        let namespace = query.map_or(self.into(), |query| self.namespace_of(&query.properties));
+        match parse(&source.statement, namespace) {
+            Ok(Statement::Create(create)) => {
+                let name = Name { text: source.name.clone(), position: create.name.position };
+                Some(Create { name, ..create.plain() })
+            }
             _ => None,
         }
     }
@@ -121,7 +126,7 @@ impl Planner<'_> {
         };
         self.catalog.queries().filter(has_target).find(|query| {
             let Ok(Statement::InsertSelect { query: stored, .. }) =
-                parse(&query.statement, self.catalog)
+                parse(&query.statement, self.catalog.namespace_of(&query.properties))
             else {
                 return false;
             };

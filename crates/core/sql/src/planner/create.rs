@@ -73,6 +73,7 @@ impl Planner<'_> {
             read_only: create.read_only,
             is_view: false,
             capture: None,
+            spellings: Default::default(),
             statement: text.to_owned(),
         };
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use headwater_topology::Part;
 
 use super::create::to_columns;
+use super::declaration::find_topic;
 use super::join::join_key_name;
 use super::lineage::Lineage;
 use super::query::Mode;
@@ -339,8 +340,7 @@ impl Planner<'_> {
         }
 
         let names = self.topics.names()?;
-        let similar = names.iter().find(|name| name.eq_ignore_ascii_case(&relation.spelling));
-        let Some(topic) = names.iter().find(|name| **name == relation.spelling).or(similar) else {
+        let Some(topic) = find_topic(&names, &relation.spelling) else {
             let known = self
                 .catalog
                 .collections()
@@ -356,6 +356,7 @@ impl Planner<'_> {
             });
         };
 
+        self.check_inferable(topic)?;
         if mode == Mode::Persistent {
             return Err(Error::new(format!(
                 "A persistent query cannot read the topic {topic} directly. CREATE a STREAM for it \

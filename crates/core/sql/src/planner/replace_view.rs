@@ -216,7 +216,9 @@ impl Planner<'_> {
     fn relies_on_unique_key(&self, reader: &PersistentQuery, input: &str) -> bool {
         let Some(view) = reader.plan.sink.as_ref().filter(|it| it.is_view) else { return false };
         let catalog = self.catalog.without_unique_key(input).as_seen_by(&reader.plan);
-        let Ok(Statement::Create(create)) = parse(&reader.statement, &catalog) else { return true };
+        let parsed = parse(&reader.statement, catalog.namespace_of(&reader.properties));
+        let Ok(Statement::Create(mut create)) = parsed else { return true };
+        create.name.text.clone_from(&view.name);
 
         let planned = self.plan_in_place_of(view, &catalog, create, &reader.statement);
         let query = planned.as_ref().ok().and_then(|it| it.command.query());

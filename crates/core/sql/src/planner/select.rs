@@ -52,6 +52,8 @@ pub struct Select {
     pub(crate) is_windowed: bool,
     /// Whether the time of its planning has become a constant of the plan.
     pub(crate) has_planning_time: bool,
+    /// With PostgreSQL's rules, its spelling of each column.
+    pub(crate) spellings: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -272,6 +274,7 @@ impl Planner<'_> {
             lacks_key: flow.kind == CollectionKind::Table && flow.window.is_none() && !has_key,
             is_windowed: flow.window.is_some(),
             has_planning_time: false,
+            spellings: Vec::new(),
         })
     }
 }

@@ -178,6 +178,7 @@ impl Planner<'_> {
             read_only: false,
             is_view: false,
             capture: None,
+            spellings: Default::default(),
             statement: text.to_owned(),
         };
 

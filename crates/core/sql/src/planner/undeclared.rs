@@ -38,7 +38,9 @@ impl Planner<'_> {
     /// Returns the processing log as a query source if `relation` names the log's stream or topic.
     pub(super) fn processing_log(&self, relation: &Relation) -> Option<Collection> {
         let topic = self.topics.processing_log();
-        (relation.name.text == PROCESSING_LOG || relation.spelling.eq_ignore_ascii_case(topic))
+        [PROCESSING_LOG, topic]
+            .iter()
+            .any(|name| relation.spelling.eq_ignore_ascii_case(name))
             .then(|| processing_log_collection(topic))
     }
 

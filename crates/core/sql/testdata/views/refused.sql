@@ -6,8 +6,7 @@ SELECT (SELECT sum(b.n * a.n) FROM b WHERE b.k = a.k) FROM a GROUP BY k -- must 
 WITH w AS (SELECT n FROM b WHERE b.k = a.k) SELECT (SELECT max(n) FROM w) FROM a -- no relation A
 SELECT x.n FROM a, (SELECT n FROM b WHERE b.k = a.k) x -- no relation A
 (SELECT FROM a) -- without columns
-SELECT to_jsonb(a) FROM a -- whole row
-SELECT to_jsonb(x) FROM (SELECT k AS "K" FROM a) x -- whole row
+SELECT a FROM a -- whole row
 SELECT count(DISTINCT a.*) FROM a -- whole row
 SELECT to_jsonb(m / 3)::text FROM a -- no fixed scale
 SELECT list ->> 0 FROM (SELECT jsonb_agg(m / 3) AS list FROM a) x -- no fixed scale

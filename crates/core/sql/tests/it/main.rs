@@ -6,6 +6,7 @@ mod fast_paths;
 mod formats;
 mod functions;
 mod logical_types;
+mod names;
 mod nested;
 mod scripts;
 mod seeded;

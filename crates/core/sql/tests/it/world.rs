@@ -187,7 +187,9 @@ impl World {
             host: &self.host,
             properties: &self.properties,
         };
-        planner.plan(&parse(text, &self.catalog)?, text)
+        let search_path = headwater_sql::SearchPath::of(&self.properties);
+        let namespace = headwater_sql::Namespace { search_path, ..(&self.catalog).into() };
+        planner.plan(&parse(text, namespace)?, text)
     }
 
     pub fn plan_index(&self, text: &str) -> headwater_sql::Index {

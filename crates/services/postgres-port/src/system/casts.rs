@@ -61,7 +61,7 @@ pub(super) fn is_supported(from: Type, to: Type) -> bool {
     }
 }
 
-pub(super) fn quote_identifier(name: &str) -> String {
+pub(crate) fn quote_identifier(name: &str) -> String {
     let is_plain =
         name.bytes().all(|it| it.is_ascii_lowercase() || it.is_ascii_digit() || it == b'_')
             && name.starts_with(|first: char| !first.is_ascii_digit())
@@ -165,7 +165,11 @@ impl Catalog<'_> {
     fn object_name(&self, oid: i64, kind: Type) -> Result<Option<String>> {
         let qualified = |class: &Class| {
             let name = quote_identifier(&class.relation.name);
-            if class.is_visible() { name } else { format!("{}.{name}", class.relation.schema) }
+            if class.relation.is_visible {
+                name
+            } else {
+                format!("{}.{name}", class.relation.schema)
+            }
         };
         Ok(match kind {
             _ if oid == 0 => Some("-".to_owned()),

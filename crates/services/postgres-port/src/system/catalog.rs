@@ -28,6 +28,8 @@ pub struct Relation {
     pub schema: String,
     pub name: String,
     pub is_view: bool,
+    /// Whether its name means it also without the schema.
+    pub is_visible: bool,
 }
 
 /// The relations that the session's user may describe. The calls may block.
@@ -104,13 +106,6 @@ pub(super) struct Class {
     columns: OnceCell<Vec<Column>>,
 }
 
-impl Class {
-    /// Whether the name needs no schema.
-    pub fn is_visible(&self) -> bool {
-        self.relation.schema != SYSTEM_SCHEMAS[1]
-    }
-}
-
 pub(super) struct Catalog<'a> {
     pub session: &'a Session<'a>,
     classes: OnceCell<BTreeMap<i64, Class>>,
@@ -169,7 +164,8 @@ impl<'a> Catalog<'a> {
         get_or_try_init(&self.classes, || {
             let system = TABLES.iter().map(|table| {
                 let (schema, name) = (table.schema.to_owned(), table.name.to_owned());
-                (Relation { schema, name, is_view: table.oid.is_none() }, Some(table))
+                let (is_view, is_visible) = (table.oid.is_none(), schema == SYSTEM_SCHEMAS[0]);
+                (Relation { schema, name, is_view, is_visible }, Some(table))
             });
             let mut own = self.session.database.relations()?;
             own.sort_by(|first, second| first.name.cmp(&second.name));
@@ -197,7 +193,7 @@ impl<'a> Catalog<'a> {
         self.count_steps(classes.len())?;
         Ok(classes.values().find(|class| {
             let Relation { schema: own, name: own_name, .. } = &class.relation;
-            own_name == name && schema.map_or(class.is_visible(), |schema| schema == own)
+            own_name == name && schema.map_or(class.relation.is_visible, |schema| schema == own)
         }))
     }
 

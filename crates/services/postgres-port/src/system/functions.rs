@@ -45,10 +45,14 @@ static SESSION_FUNCTIONS: &[Function] = &[
     strict("current_user current_role session_user user", &["-> name"], |catalog, _| {
         Ok(catalog.session.user.into())
     }),
-    strict("current_schema", &["-> name"], |_, _| Ok("public".into())),
-    strict("current_schemas", &["bool -> _name"], |_, args| {
+    strict("current_schema", &["-> name"], |catalog, _| {
+        Ok(catalog.session.settings.borrow().search_path().schemas().first().cloned().into())
+    }),
+    strict("current_schemas", &["bool -> _name"], |catalog, args| {
         let implicit = (args[0] == true.into()).then_some(SYSTEM_SCHEMAS[0]);
-        Ok(Value::array(implicit.into_iter().chain(["public"]).map(Value::from)))
+        let path = catalog.session.settings.borrow().search_path();
+        let schemas = path.schemas().iter().map(String::as_str);
+        Ok(Value::array(implicit.into_iter().chain(schemas).map(Value::from)))
     }),
     strict(
         "current_setting",
@@ -87,7 +91,7 @@ static SESSION_FUNCTIONS: &[Function] = &[
         })
     },
     strict("pg_table_is_visible", &["oid -> bool"], |catalog, args| {
-        Ok(catalog.class(&args[0])?.map(|class| class.is_visible()).into())
+        Ok(catalog.class(&args[0])?.map(|class| class.relation.is_visible).into())
     }),
     strict(
         "pg_type_is_visible pg_function_is_visible pg_collation_is_visible",

@@ -23,6 +23,7 @@ use headwater_sql::Value;
 use headwater_sql::ast::view as ast;
 use headwater_sql::postgres::Parameter;
 
+pub(crate) use casts::quote_identifier;
 pub use catalog::{Database, Relation, Session};
 
 use crate::error::Result;

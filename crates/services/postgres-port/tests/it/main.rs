@@ -19,8 +19,12 @@ struct Shop;
 
 impl Database for Shop {
     fn relations(&self) -> Result<Vec<Relation>> {
-        let table =
-            |name: &str| Relation { schema: "public".into(), name: name.into(), is_view: false };
+        let table = |name: &str| Relation {
+            schema: "public".into(),
+            name: name.into(),
+            is_view: false,
+            is_visible: true,
+        };
         Ok(vec![table("orders"), table("Odd name")])
     }
 

@@ -228,6 +228,7 @@ impl Session {
             }
         }
 
+        self.executor.apply_settings();
         let presentation = match change {
             Some(_) => self.change_catalog(text.to_owned()).await?,
             None => run_statement(&self.executor.call(), &mut self.executor.session, text).await?,

@@ -6,12 +6,10 @@ use std::time::{Duration, Instant};
 
 use futures_util::FutureExt as _;
 use headwater_host::Login;
-use headwater_postgres_port::{
-    Column, Error, Query, Result, Settings, Type, UserQuery, state, system,
-};
+use headwater_postgres_port::{Column, Error, Query, Result, Settings, Type, state, system};
 use headwater_sql::ast::Statement;
 use headwater_sql::postgres::{self, Parameter};
-use headwater_sql::{Row, Value};
+use headwater_sql::{Row, SEARCH_PATH, Value};
 use tokio::task::block_in_place;
 
 use super::relations::{Relations, error_of};
@@ -22,6 +20,7 @@ use crate::catalog::State;
 use crate::engine::SharedSchemas;
 use crate::health::readers;
 use crate::present::{Presenter, present};
+use crate::properties::{self, Properties};
 use crate::server::recent::RecentChecks;
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Plans, Session, describe, execute_parsed};
@@ -139,7 +138,8 @@ pub(super) async fn run_statement(
     text: &str,
 ) -> Result<Presentation> {
     let state = call.state().await.map_err(error_of)?;
-    let statement = block_in_place(|| headwater_sql::parse(text, &state.catalog));
+    let statement =
+        block_in_place(|| headwater_sql::parse(text, session.namespace(call, &state.catalog)));
     presented(call, session, &state, text, &statement.map_err(syntax_error)?).await
 }
 
@@ -170,6 +170,22 @@ impl Executor {
         Call::of_login(&self.server, &self.login)
     }
 
+    /// Gives the settings that Headwater's statements depend on to their session.
+    pub(super) fn apply_settings(&mut self) {
+        let Executor { settings, session, server, identity, .. } = self;
+        session.database.get_or_insert_with(|| identity.database.clone());
+
+        // A persistent query stores the property, and an export then repeats it.
+        let settings = settings.get_mut();
+        let of_server = properties::search_path(server.context.settings(), &Properties::new());
+        match settings.get("search_path") {
+            Ok((_, path)) if settings.search_path() != of_server => {
+                session.properties.insert(SEARCH_PATH.to_owned(), path.to_owned())
+            }
+            _ => session.properties.remove(SEARCH_PATH),
+        };
+    }
+
     /// Runs `work`, which blocks, with what a query of the system catalogs can read.
     fn with_catalogs<T>(&self, work: impl FnOnce(&system::Session<'_>) -> T) -> T {
         let call = self.call();
@@ -190,6 +206,7 @@ impl Executor {
         query: &Query,
         declared: &[Type],
     ) -> Result<(Vec<Column>, Vec<Type>)> {
+        self.apply_settings();
         let (columns, types) = match query {
             Query::User(query) => self.describe_select(query, declared).await?,
             Query::System(query) => self.with_catalogs(|it| query.describe(it, declared))?,
@@ -206,7 +223,7 @@ impl Executor {
 
     async fn describe_select(
         &self,
-        query: &UserQuery,
+        text: &str,
         declared: &[Type],
     ) -> Result<(Vec<Column>, Vec<Type>)> {
         let null = |ty: &Type| {
@@ -222,7 +239,8 @@ impl Executor {
         let call = self.call();
         let state = call.state().await.map_err(error_of)?;
         let statement =
-            postgres::parse(&query.text, &state.catalog, &nulls).map_err(syntax_error)?;
+            postgres::parse(text, self.session.namespace(&call, &state.catalog), &nulls)
+                .map_err(syntax_error)?;
         let description = describe::select(&call, &self.session, &state, &statement);
         let description = description.await.map_err(error_of)?;
 
@@ -232,10 +250,11 @@ impl Executor {
                 types[*index] = Type::of(ty);
             }
         }
-        Ok((query.columns(&description.columns), types))
+        Ok((description.columns.iter().map(Column::of).collect(), types))
     }
 
     pub(super) async fn start(&mut self, query: &Query, arguments: Arguments<'_>) -> Result<Rows> {
+        self.apply_settings();
         let Arguments { declared, values, .. } = arguments;
         match query {
             Query::User(query) => self.select(query, arguments).await,
@@ -258,11 +277,12 @@ impl Executor {
                 let presentation = run_statement(&self.call(), &mut self.session, text).await?;
                 Ok(presentation.into_rows("description"))
             }
-            Query::Explain(UserQuery { text, .. }) => {
+            Query::Explain(text) => {
                 let call = self.call();
                 let state = call.state().await.map_err(error_of)?;
                 let statement =
-                    postgres::parse(text, &state.catalog, values).map_err(syntax_error)?;
+                    postgres::parse(text, self.session.namespace(&call, &state.catalog), values)
+                        .map_err(syntax_error)?;
                 let presentation = presented(&call, &mut self.session, &state, text, &statement);
                 Ok(presentation.await?.into_rows(EXPLAIN_COLUMN))
             }
@@ -281,7 +301,9 @@ impl Executor {
             return Ok(running);
         }
 
-        let statement = postgres::parse(text, &state.catalog, parameters).map_err(syntax_error)?;
+        let statement =
+            postgres::parse(text, self.session.namespace(call, &state.catalog), parameters)
+                .map_err(syntax_error)?;
         let executed =
             execute_parsed(call, &mut self.session, state, text, &statement, Accepted::All);
         let Executed::Query(running) = Box::pin(executed).await.map_err(error_of)? else {
@@ -296,7 +318,7 @@ impl Executor {
         Ok(running)
     }
 
-    async fn select(&mut self, query: &UserQuery, arguments: Arguments<'_>) -> Result<Rows> {
+    async fn select(&mut self, text: &str, arguments: Arguments<'_>) -> Result<Rows> {
         let mut call = self.call();
         if arguments.is_repeated {
             self.recent.take_if(|recent| recent.start.elapsed() > RECENT_LIFETIME);
@@ -311,7 +333,7 @@ impl Executor {
         let log = call.server.catalog().await.map_err(error_of)?;
         let state = if arguments.is_repeated { log.current() } else { log.refreshed().await };
         let state = self.server.denials.apply(state);
-        let running = self.start_select(&call, &state, &query.text, arguments.values).await?;
+        let running = self.start_select(&call, &state, text, arguments.values).await?;
 
         // The statement has waited for builds. Other entrances only warn of one that has not ended.
         let state = log.current();
@@ -331,6 +353,6 @@ impl Executor {
         let sink = Sink::default();
         let mut output = sink.clone();
         let run = async move { running.run(&call, &mut output).await.map(drop).map_err(error_of) };
-        Rows::start(sink, run.boxed_local(), |fields| query.columns(fields)).await
+        Rows::start(sink, run.boxed_local()).await
     }
 }

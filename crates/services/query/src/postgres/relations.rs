@@ -6,9 +6,8 @@ use std::sync::Arc;
 
 use headwater_host::{AclOperation, Resource};
 use headwater_postgres_port::system::{Database, Relation};
-use headwater_postgres_port::{Column, Error, Result, presented_name, state};
-use headwater_sql::Collection;
-use headwater_sql::postgres::schema_of;
+use headwater_postgres_port::{Column, Error, Result, state};
+use headwater_sql::{Collection, RelationName, TOPICS_SCHEMA};
 use tokio::runtime::Handle;
 
 use crate::catalog::State;
@@ -41,8 +40,8 @@ pub(super) struct Relations<'a> {
 
 struct Listing {
     state: Arc<State>,
-    /// By presented name, the name in the catalog; `None` for a topic.
-    names: BTreeMap<String, Option<String>>,
+    /// The key in the catalog; `None` for a topic.
+    names: BTreeMap<RelationName, Option<String>>,
 }
 
 fn wait_for<T>(work: impl Future<Output = crate::failure::Result<T>>) -> Result<T> {
@@ -52,25 +51,22 @@ fn wait_for<T>(work: impl Future<Output = crate::failure::Result<T>>) -> Result<
 async fn list(call: &Call) -> crate::failure::Result<Listing> {
     let state = call.state().await?;
     let visible = call.visible_topics(&state).await?;
-    let sources = || state.catalog.collections();
+    let catalog = &state.catalog;
 
-    // A name in lower case would be read as the one in upper case.
-    let is_reachable = |source: &&Collection| {
-        let upper = source.name.to_ascii_uppercase();
-        upper == source.name || presented_name(&upper) != source.name
-    };
-    let listed = sources().filter(is_reachable).filter(|source| visible.contains(&source.topic));
-    let mut names =
-        BTreeMap::from_iter(listed.map(|it| (presented_name(&it.name), Some(it.name.clone()))));
+    let listed = catalog.collections().filter(|source| visible.contains(&source.topic));
+    let mut names = BTreeMap::from_iter(listed.filter_map(|source| {
+        Some((catalog.relation_name(&source.name)?.clone(), Some(source.name.clone())))
+    }));
 
-    // A stream or table stands for its own topic, and hides one with its name.
-    let declared = BTreeSet::from_iter(sources().map(|source| source.topic.as_str()));
+    // A stream or table stands for its own topic.
+    let declared = BTreeSet::from_iter(catalog.collections().map(|source| source.topic.as_str()));
     for topic in call.caller.clients().admin()?.list_topics().await? {
         let name = topic.name;
-        let is_hidden =
-            [&name, &name.to_uppercase()].iter().any(|it| state.catalog.collection(it).is_some());
-        if !name.starts_with('_') && !is_hidden && !declared.contains(name.as_str()) {
-            names.insert(name, None);
+        if !name.starts_with('_')
+            && !declared.contains(name.as_str())
+            && !catalog.has_written(&name, &topic.id.to_string())
+        {
+            names.entry(RelationName::new(TOPICS_SCHEMA, name)).or_insert(None);
         }
     }
     Ok(Listing { state, names })
@@ -88,35 +84,40 @@ impl<'a> Relations<'a> {
         wait_for(list(self.call)).map(|listing| self.listing.get_or_init(|| listing))
     }
 
-    fn collection(&self, name: &str) -> Result<Option<&Collection>> {
+    fn collection(&self, Relation { schema, name, .. }: &Relation) -> Result<Option<&Collection>> {
         let Listing { state, names } = self.listing()?;
-        Ok(names.get(name).and_then(|name| state.catalog.collection(name.as_ref()?)))
+        let key = names.get(&RelationName::new(schema, name));
+        Ok(key.and_then(|key| state.catalog.collection(key.as_ref()?)))
     }
 }
 
 impl Database for Relations<'_> {
     fn relations(&self) -> Result<Vec<Relation>> {
-        let relation = |name: &String| {
-            let source = self.collection(name)?;
-            let schema = source.and_then(schema_of).map(|schema| presented_name(&schema));
-            Ok(Relation {
-                schema: schema.unwrap_or_else(|| "public".to_owned()),
+        let Listing { state, names } = self.listing()?;
+        let namespace = self.session.namespace(self.call, &state.catalog);
+
+        let relation = |(RelationName { schema, name }, key): (&RelationName, &Option<String>)| {
+            let source = key.as_ref().and_then(|key| state.catalog.collection(key));
+            Relation {
+                schema: schema.clone(),
                 name: name.clone(),
                 is_view: source.is_some_and(|source| source.is_view),
-            })
+                is_visible: namespace.unqualified(name).map(|it| &it.name) == key.as_ref(),
+            }
         };
-        self.listing()?.names.keys().map(relation).collect()
+        Ok(names.iter().map(relation).collect())
     }
 
     /// The columns of `SELECT *`. A relation that the dialect cannot read in full has none.
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>> {
         // A topic's columns are inferred from its records.
-        if self.collection(&relation.name)?.is_none() && !self.may_read(relation)? {
+        if self.collection(relation)?.is_none() && !self.may_read(relation)? {
             return Ok(Vec::new());
         }
 
         let state = &self.listing()?.state;
-        let text = format!("SELECT * FROM \"{}\"", relation.name.replace('"', "\"\""));
+        let [schema, name] = [&relation.schema, &relation.name].map(|it| it.replace('"', "\"\""));
+        let text = format!("SELECT * FROM \"{schema}\".\"{name}\"");
         let described = Handle::current().block_on(async {
             let statement = headwater_sql::postgres::parse(&text, &state.catalog, &[])?;
             describe::select(self.call, self.session, state, &statement).await
@@ -129,13 +130,13 @@ impl Database for Relations<'_> {
     }
 
     fn definition(&self, relation: &Relation) -> Result<Option<String>> {
-        let Some(source) = self.collection(&relation.name)? else { return Ok(None) };
+        let Some(source) = self.collection(relation)? else { return Ok(None) };
         let statement = wait_for(visible_statement(self.call, &self.listing()?.state, source))?;
         Ok(headwater_postgres_port::system::view_query(statement).map(str::to_owned))
     }
 
     fn may_read(&self, relation: &Relation) -> Result<bool> {
-        let topic = self.collection(&relation.name)?.map_or(&relation.name, |source| &source.topic);
+        let topic = self.collection(relation)?.map_or(&relation.name, |source| &source.topic);
         wait_for(async {
             Ok(self.call.caller.may(AclOperation::Read, Resource::Topic(topic)).await?)
         })

@@ -99,12 +99,12 @@ impl Rows {
     pub(super) async fn start(
         sink: Sink,
         query: LocalBoxFuture<'static, Result<()>>,
-        columns: impl FnOnce(&[Field]) -> Vec<Column>,
     ) -> Result<Rows> {
         let mut rows =
             Rows { columns: Vec::new(), notices: Vec::new(), sink, running: Some(query) };
         rows.run_until(|buffer| buffer.fields.is_some()).await?;
-        rows.columns = columns(&lock(&rows.sink.0).fields.take().unwrap_or_default());
+        let fields = lock(&rows.sink.0).fields.take();
+        rows.columns = fields.iter().flatten().map(Column::of).collect();
         Ok(rows)
     }
 

@@ -12,6 +12,7 @@ use axum::http::StatusCode;
 use bytes::Buf as _;
 use headwater_host::{Context, Login};
 use headwater_postgres_port::{Error, Result, Settings, state};
+use headwater_sql::SearchPath;
 use pgwire::messages::startup::{Authentication, NegotiateProtocolVersion};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
@@ -106,7 +107,13 @@ pub(super) async fn open(context: &Context, stream: &Arc<TcpStream>) -> io::Resu
         let login = log_in(context, address, user, (&mut reader, &mut writer)).await?;
         let user = if login.caller.is_authenticated() { login.caller.name() } else { user };
         let identity = Identity { user: user.to_owned(), database: database.to_owned() };
-        Ok((login, identity, initial_settings(&parameters)?))
+        let (mut settings, warnings) = initial_settings(&parameters)?;
+
+        let search_path = context.settings().value("search.path").to_string();
+        if !search_path.is_empty() && settings.search_path() == SearchPath::default() {
+            settings.set_initial("search_path", &search_path)?;
+        }
+        Ok((login, identity, (settings, warnings)))
     };
 
     match outcome.await {

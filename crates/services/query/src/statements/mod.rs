@@ -25,7 +25,7 @@ use std::time::Duration;
 use headwater_host::AclOperation;
 use headwater_host::platform::json::error_message;
 use headwater_sql::ast::{Listing, Manage, Name, Statement};
-use headwater_sql::{Planned, Planner, parse_in, substitute};
+use headwater_sql::{Catalog, Namespace, Planned, Planner, parse_in, substitute};
 use serde_json::{Map, Value};
 use tokio::time::Instant;
 
@@ -53,6 +53,8 @@ pub(crate) struct Session {
     pub properties: Properties,
     /// The session's variables, by lower-case name.
     pub variables: BTreeMap<String, String>,
+    /// The database that a client of the PostgreSQL port has named.
+    pub database: Option<String>,
     /// Warnings to attach to the next statement that has a response.
     warnings: Vec<Warning>,
 }
@@ -69,6 +71,11 @@ impl Session {
         }
         variables.into_iter().try_for_each(|(name, value)| session.define(&name, text(value)))?;
         Ok(session)
+    }
+
+    pub(crate) fn namespace<'a>(&'a self, call: &Call, catalog: &'a Catalog) -> Namespace<'a> {
+        let search_path = properties::search_path(call.server.context.settings(), &self.properties);
+        Namespace { catalog, search_path, database: self.database.as_deref() }
     }
 
     fn set(&mut self, name: &str, value: &str) -> Result<()> {
@@ -131,7 +138,8 @@ pub(crate) async fn execute(
 
     let state = call.state().await?;
     let dialect = properties::dialect(call.server.context.settings(), &session.properties);
-    let statement = tokio::task::block_in_place(|| parse_in(dialect, &text, &state.catalog))
+    let namespace = session.namespace(call, &state.catalog);
+    let statement = tokio::task::block_in_place(|| parse_in(dialect, &text, namespace))
         .map_err(|error| located(error.into()))?;
     match (
         matches!(

@@ -168,6 +168,10 @@ impl Topics for SurveyedTopics<'_> {
         self.call.describe(topic)
     }
 
+    fn id(&self, topic: &str) -> Option<String> {
+        self.call.id(topic)
+    }
+
     fn names(&self) -> std::result::Result<Vec<String>, Error> {
         self.call.names()
     }

@@ -42,6 +42,11 @@ impl Topics for Call {
         }
     }
 
+    fn id(&self, topic: &str) -> Option<String> {
+        let admin = self.caller.clients().admin().ok()?;
+        Some(Handle::current().block_on(admin.describe_topic(topic)).ok()?.id.to_string())
+    }
+
     fn names(&self) -> Result<Vec<String>, Error> {
         let topics = Handle::current()
             .block_on(async { self.caller.clients().admin()?.list_topics().await });

@@ -5,10 +5,11 @@ use sqlparser::tokenizer::Token;
 use super::ViewParser;
 use super::expr::{literal, negated_if, node};
 use crate::ast::view::{
-    CatalogQuery, Expr, ExprKind, FromItem, SYSTEM_SCHEMAS, SubqueryKind, TableFunction,
+    CatalogQuery, Expr, ExprKind, FromItem, InputName, SYSTEM_SCHEMAS, SubqueryKind, TableFunction,
 };
 use crate::ast::{Literal, Name};
 use crate::error::Result;
+use crate::identifier::Identifier;
 use crate::parser::cursor::Cursor;
 
 /// The functions about the session that need no parentheses.
@@ -51,7 +52,12 @@ impl ViewParser<'_, '_, '_> {
             return Ok(FromItem::Function(Box::new(function)));
         }
 
-        let input = self.input_name()?;
+        let written = self.qualified_name()?;
+        let input = InputName {
+            schema: written.schema().map(Identifier::in_postgres),
+            name: Name { text: written.last().in_postgres(), position: written.position },
+            spelling: written.spelling(),
+        };
         if input.schema.is_some() || self.named.iter().all(|(it, ..)| it.name != input.name.text) {
             self.used.relations.push(input.clone());
         }

@@ -18,16 +18,18 @@ use std::sync::Arc;
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
+use super::names::DottedName;
 use super::query::JOINS;
-use super::statement::{require_collection_name, without_spaces};
 use crate::ast::view::{
-    Alias, Body, CastTarget, Expr, ExprKind, FromItem, InputName, NamedQuery, Parameter, Query,
-    Select, SelectItem, SetOperator, SortKey, TableFunction, UsedNames, ViewDefinition,
+    Alias, Body, CastTarget, ColumnAlias, Expr, ExprKind, FromItem, InputName, NamedQuery,
+    Parameter, Query, Select, SelectItem, SetOperator, SortKey, TableFunction, UsedNames,
+    ViewDefinition,
 };
-use crate::ast::{Create, JoinKind, Name, Statement, default_sql_name};
+use crate::ast::{Create, JoinKind, Name, Statement};
 use crate::collection::CollectionKind;
 use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::refusal;
+use crate::identifier::{Identifier, folded_name, presented_name};
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 
 /// The words that need quotes as the name of a column or relation.
@@ -51,6 +53,8 @@ struct ViewParser<'c, 'p, 'd> {
     value_parameters: Vec<usize>,
     /// The size of the constants into which parameters have been turned.
     parameter_bytes: usize,
+    /// Whether the text is a SELECT that runs once, and so can read topics.
+    reads_topics: bool,
     /// Whether `$1` is a parameter of the function that is being defined.
     is_in_function: bool,
     /// The functions of the catalog that have been called.
@@ -77,7 +81,7 @@ impl Cursor<'_, '_> {
     /// Parses what follows CREATE MATERIALIZED VIEW.
     pub(super) fn create_view(&mut self, or_replace: bool) -> Result<Statement> {
         let if_not_exists = !or_replace && self.take("IF NOT EXISTS");
-        let name = require_collection_name(self.view_name()?)?;
+        let name = self.new_view_name()?;
 
         let mut parser = ViewParser::new(self);
         let columns = parser.column_names()?;
@@ -127,7 +131,7 @@ impl Cursor<'_, '_> {
     pub(super) fn refresh_view(&mut self) -> Result<Statement> {
         self.expect("MATERIALIZED VIEW")?;
         self.take("CONCURRENTLY");
-        let name = self.view_name()?;
+        let name = self.relation_name()?;
         self.take("WITH DATA");
         Ok(Statement::RefreshView(name))
     }
@@ -135,7 +139,7 @@ impl Cursor<'_, '_> {
     /// Parses what follows DROP MATERIALIZED VIEW.
     pub(super) fn drop_view(&mut self) -> Result<Statement> {
         let if_exists = self.take("IF EXISTS");
-        let name = self.view_name()?;
+        let name = self.relation_name()?;
         let delete_topic = self.take("DELETE TOPIC");
         Ok(Statement::Drop {
             kind: CollectionKind::Table,
@@ -149,7 +153,7 @@ impl Cursor<'_, '_> {
     /// Parses a SELECT, which EXPLAIN may precede.
     pub(super) fn postgres_select(&mut self, parameters: &[Parameter]) -> Result<Statement> {
         let is_explained = self.take("EXPLAIN");
-        let mut parser = ViewParser { parameters, ..ViewParser::new(self) };
+        let mut parser = ViewParser { parameters, reads_topics: true, ..ViewParser::new(self) };
         let query = parser.query()?;
 
         let definition = parser.definition(Vec::new(), query);
@@ -159,29 +163,14 @@ impl Cursor<'_, '_> {
 
     /// Parses a name with `rule`. As in PostgreSQL, `"total"` is `total`.
     fn folded(&mut self, rule: fn(&mut Self) -> Result<Name>) -> Result<Name> {
-        let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '_';
         let has_double_quotes =
             matches!(self.peek(0), Token::Word(it) if it.quote_style == Some('"'));
 
         let mut name = rule(self)?;
-        if has_double_quotes && name.text.chars().all(is_plain) {
-            name.text.make_ascii_uppercase();
+        if has_double_quotes {
+            name.text = folded_name(&name.text);
         }
         Ok(name)
-    }
-
-    /// Parses the name of a view. `hr.totals` is TOTALS, unless that is the view of another schema.
-    /// It is then HR_TOTALS, which a query also reads as `hr.totals`.
-    fn view_name(&mut self) -> Result<Name> {
-        let schema = self.skip_schema()?;
-        let name = self.folded(Cursor::name).map(without_spaces)?;
-        let Some(schema) = schema else { return Ok(name) };
-
-        let qualified = default_sql_name(&format!("{schema}_{}", name.text));
-        let schemas = &self.dialect.view_schemas;
-        let is_qualified = schemas.get(&qualified) == Some(&schema)
-            || schemas.get(&name.text).is_some_and(|other| *other != schema);
-        Ok(if is_qualified { Name { text: qualified, ..name } } else { name })
     }
 
     /// Skips the schema that pg_dump writes before each name, and returns it.
@@ -207,13 +196,14 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             count_parameters: Vec::new(),
             value_parameters: Vec::new(),
             parameter_bytes: 0,
+            reads_topics: false,
             is_in_function: false,
             calls: BTreeSet::new(),
             used: UsedNames::default(),
         }
     }
 
-    fn definition(self, columns: Vec<Name>, query: Query) -> ViewDefinition {
+    fn definition(self, columns: Vec<ColumnAlias>, query: Query) -> ViewDefinition {
         let ViewParser { inputs, count_parameters, value_parameters, .. } = self;
         ViewDefinition { columns, query, inputs, count_parameters, value_parameters }
     }
@@ -292,9 +282,18 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         (self.take("AS") || self.is_identifier()).then(|| self.label()).transpose()
     }
 
-    fn column_names(&mut self) -> Result<Vec<Name>> {
+    fn column_alias(&mut self, rule: fn(&mut Self) -> Result<Name>) -> Result<ColumnAlias> {
+        let word = if let Token::Word(it) = self.peek(0) { Some(Identifier::of(it)) } else { None };
+        let Name { text, position } = rule(self)?;
+        let spelling = word.map_or_else(|| presented_name(&text), |word| word.in_postgres());
+        Ok(ColumnAlias { text, spelling, position })
+    }
+
+    fn column_names(&mut self) -> Result<Vec<ColumnAlias>> {
         match self.peek(0) {
-            Token::LParen => self.enclosed(|it| it.separated(Self::identifier)),
+            Token::LParen => {
+                self.enclosed(|it| it.separated(|it| it.column_alias(Self::identifier)))
+            }
             _ => Ok(Vec::new()),
         }
     }
@@ -462,12 +461,10 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         let is_distinct = distinct_on.is_empty() && !self.take("ALL") && self.take("DISTINCT");
 
         // In a view, only EXISTS and an enclosing COUNT can use a query without columns.
-        let start = self.parser.index();
         let is_empty =
             self.is("FROM") && !is_distinct && (self.nesting > 0 || self.dialect.is_for_catalogs);
-        let items = if is_empty { Vec::new() } else { self.separated(Self::select_item)? };
-        let spells_names = items.iter().all(|item| matches!(item, SelectItem::Expr(..)))
-            && !self.has_quoted_upper_case(start);
+        let items = if is_empty { Vec::new() } else { self.separated(Self::spelled_item)? };
+        let (items, spellings) = items.into_iter().unzip();
         if !self.is("FROM") {
             self.count_relation()?;
         }
@@ -476,7 +473,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             is_distinct,
             distinct_on,
             items,
-            spells_names,
+            spellings,
             from: self.listed("FROM", Self::joins)?,
             filter: self.take("WHERE").then(|| self.expr()).transpose()?,
             group_by: if self.take("GROUP BY") { self.group_by()? } else { Default::default() },
@@ -493,11 +490,33 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         })
     }
 
+    /// Parses an item of SELECT, with its part of [`Select::spellings`].
+    fn spelled_item(&mut self) -> Result<(SelectItem, Vec<Identifier>)> {
+        let start = self.parser.index();
+        let item = self.select_item()?;
+        let end = self.parser.index();
+
+        let start = if let SelectItem::Expr(_, Some(_)) = item { end - 1 } else { start };
+        let words = (start..end).filter_map(|index| match &self.parser.token_at(index).token {
+            Token::Word(word) if word.quote_style.is_some() || !word.value.is_ascii() => {
+                Some(Identifier::of(word))
+            }
+            _ => None,
+        });
+        let is_irregular = |it: &Identifier| presented_name(&it.in_ksqldb()) != it.in_postgres();
+        Ok((item, words.filter(is_irregular).collect()))
+    }
+
     fn select_item(&mut self) -> Result<SelectItem> {
         if self.take_token(&Token::Mul) {
             return Ok(SelectItem::All(None));
         }
-        if [self.peek(1), self.peek(2)] == [&Token::Period, &Token::Mul] {
+        let is_star = |dots: &usize| {
+            (0..*dots).all(|it| *self.peek(2 * it + 1) == Token::Period)
+                && *self.peek(2 * dots) == Token::Mul
+        };
+        if let Some(dots) = (1..=3).find(is_star) {
+            (1..dots).try_for_each(|_| self.skip_schema().map(drop))?;
             let relation = self.identifier()?;
             (0..2).for_each(|_| self.advance());
             return Ok(SelectItem::All(Some(relation)));
@@ -555,15 +574,24 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             return self.table_function(&name).map(|it| FromItem::Function(Box::new(it)));
         }
 
-        let input = self.input_name()?;
-        let Name { text, position } = input.name.clone();
-        let named = self.named.iter().rfind(|(it, ..)| input.schema.is_none() && it.name == text);
+        let written = self.qualified_name()?;
+        let text = match written.last() {
+            last @ Identifier { quote: Some('"'), .. } => folded_name(&last.written),
+            last => last.in_ksqldb(),
+        };
+        let is_named = |alias: &Alias| written.schema().is_none() && alias.name == text;
+        let named = self.named.iter().rfind(|(alias, ..)| is_named(alias));
         if let Some((Alias { name, columns }, Some(query), level)) = named.cloned() {
             let alias = self.relation_alias(&name, &columns)?;
             return Ok(FromItem::Subquery { query, alias, levels_up: self.level - level });
         }
 
-        self.inputs.extend(input.candidates().into_iter().map(|text| Name { text, position }));
+        let input = InputName {
+            schema: written.schema().map(Identifier::in_postgres),
+            name: self.input_key(&written, !self.reads_topics),
+            spelling: written.spelling(),
+        };
+        self.inputs.push(input.name.clone());
         Ok(FromItem::Input(Box::new(input), self.relation_alias(&text, &[])?))
     }
 
@@ -580,7 +608,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         self.take("AS");
         let name = if self.is_identifier() { self.label()?.text } else { name.to_owned() };
         let start = self.parser.index();
-        let column = |it: &mut Self| match (it.label()?, it.cast_target()?) {
+        let column = |it: &mut Self| match (it.column_alias(Self::label)?, it.cast_target()?) {
             (_, ExprKind::Cast(CastTarget::Array(_), _)) => Err(it.refusal("an array in a record")),
             (name, ExprKind::Cast(ty, _)) => Ok((name, ty)),
             _ => unreachable!("it is a cast"),
@@ -595,23 +623,14 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     }
 
     /// Parses a name that a database and a schema may precede.
-    fn input_name(&mut self) -> Result<InputName> {
-        let (mut schema, mut spelling) = (None, String::new());
-        loop {
-            if let Token::Word(word) = self.peek(0) {
-                spelling += &word.value;
-            }
-            let name = if schema.is_some() { self.label()? } else { self.identifier()? };
-            if !self.take_token(&Token::Period) {
-                return Ok(InputName { schema, name, spelling });
-            }
-
-            schema = Some(name.text);
-            spelling.push('.');
+    fn qualified_name(&mut self) -> Result<DottedName> {
+        if !self.is_identifier() {
+            return Err(self.expected("a name"));
         }
+        self.dotted_name(Cursor::any_name)
     }
 
-    fn relation_alias(&mut self, own_name: &str, own_columns: &[Name]) -> Result<Alias> {
+    fn relation_alias(&mut self, own_name: &str, own_columns: &[ColumnAlias]) -> Result<Alias> {
         let name = self.alias()?.map_or_else(|| own_name.to_owned(), |it| it.text);
         let mut columns = self.column_names()?;
         columns.extend(own_columns.iter().skip(columns.len()).cloned());

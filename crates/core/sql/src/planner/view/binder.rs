@@ -7,7 +7,7 @@ use super::collate::Orders;
 use super::relation::{
     BoundCall, BoundWindowCall, ColumnId, ColumnSet, LEFT, Relation, columns_of, position_of,
 };
-use super::scope::Scope;
+use super::scope::{ColumnName, Scope};
 use crate::ast::Direction;
 use crate::ast::view::Window;
 use crate::error::{Condition, Error, Result};
@@ -36,8 +36,6 @@ pub(super) struct Binder<'a> {
     pub orders: Orders,
     /// The functions of the catalog that have been inlined.
     pub functions: BTreeSet<String>,
-    /// The schema with which the query has named each input.
-    pub schemas: BTreeMap<String, String>,
     pub inputs: Vec<Pipeline>,
     /// The reference to each column, by its id.
     pub columns: Vec<Expr>,
@@ -52,7 +50,7 @@ pub(super) struct Binder<'a> {
 #[derive(Clone)]
 pub(super) struct Bound {
     pub relation: Relation,
-    pub names: Vec<String>,
+    pub names: Vec<ColumnName>,
     pub exprs: Vec<Expr>,
     /// The ORDER BY of the query, or else the order in which FROM gives it its rows.
     pub order: Vec<(Expr, Direction)>,
@@ -205,7 +203,7 @@ fn too_large() -> Error {
 
 impl<'a> Binder<'a> {
     pub fn new(planner: &'a Planner<'a>, now_ms: Option<i64>) -> Binder<'a> {
-        let (schemas, inputs, columns) = Default::default();
+        let (inputs, columns) = Default::default();
         Binder {
             planner,
             now_ms,
@@ -214,7 +212,6 @@ impl<'a> Binder<'a> {
             reads_time_zone: false,
             orders: Orders::default(),
             functions: BTreeSet::new(),
-            schemas,
             inputs,
             columns,
             opaque_types: BTreeMap::new(),

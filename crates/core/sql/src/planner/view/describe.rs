@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::binder::{Binder, Bound};
 use super::output::stored_columns;
 use super::relation::Relation;
+use super::scope::ColumnName;
 use super::types::typed;
 use crate::ast::{Literal, Statement};
 use crate::error::{Error, Result};
@@ -15,6 +16,7 @@ use crate::types::{Field, Type};
 /// The types of a SELECT that has not run.
 #[derive(Debug)]
 pub struct Description {
+    /// They have PostgreSQL's spelling.
     pub columns: Vec<Field>,
     /// By position from 0, the type to which the query converts each NULL parameter without a type.
     pub parameters: BTreeMap<usize, Type>,
@@ -52,7 +54,9 @@ impl Planner<'_> {
         }
 
         let exprs = Vec::from_iter(exprs.into_iter().map(typed));
-        let columns = names.iter().zip(&exprs).map(|(name, it)| Field::new(name, it.ty.clone()));
+        let (names, spellings) = ColumnName::unzip(names);
+        let columns =
+            spellings.iter().zip(&exprs).map(|(name, it)| Field::new(name, it.ty.clone()));
         let columns = columns.collect();
         stored_columns(&names, exprs).map(|_| Description { columns, parameters })
     }

@@ -66,11 +66,12 @@ fn whole_row(function: &str, arg: &ast::Expr, cx: &Context<'_>) -> Result<Option
 
     match function {
         "COUNT" => Ok(Some(row.is_present.clone())),
-        "ROW_TO_JSON" | "TO_JSON" | "TO_JSONB" | "JSON_AGG" | "JSONB_AGG" if row.spells_names => {
+        "ROW_TO_JSON" | "TO_JSON" | "TO_JSONB" | "JSON_AGG" | "JSONB_AGG" => {
             let members = scope
                 .visible(Some(alias))
                 .into_iter()
-                .flat_map(|entry| [calls::json_key(&entry.name), entry.expr.clone()]);
+                .filter(|entry| !entry.is_hidden)
+                .flat_map(|entry| [types::text(&entry.spelling), entry.expr.clone()]);
             let object = calls::function("JSONB_BUILD_OBJECT", members.collect())?;
             Ok(Some(case(vec![row.is_present.clone(), object])))
         }

@@ -5,10 +5,10 @@ use super::expr::implied_conditions;
 use super::lateral::{begins_lateral, is_lateral, may_be_lateral};
 use super::operators::operator;
 use super::relation::{INNER, LEFT, Relation, Top, columns_of, equated};
-use super::scope::{Entry, Scope, WholeRow};
+use super::scope::{ColumnName, Entry, Scope, WholeRow};
 use super::sets::NamedRows;
 use super::types::{self, typed, unsupported};
-use crate::ast::view::{self as ast, Alias, FromItem, Query, Select};
+use crate::ast::view::{self as ast, Alias, ColumnAlias, FromItem, Query, Select};
 use crate::ast::{JoinKind, Name};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
@@ -23,23 +23,23 @@ pub(super) struct Rows {
     pub correlation: Vec<Expr>,
 }
 
-pub(super) fn rename(names: &mut [String], new_names: &[Name]) -> Result<()> {
+pub(super) fn rename(names: &mut [ColumnName], new_names: &[ColumnAlias]) -> Result<()> {
     if let Some(extra) = new_names.get(names.len()) {
         return Err(Error::at(extra.position, "There are more names than columns."));
     }
-    names.iter_mut().zip(new_names).for_each(|(name, new)| name.clone_from(&new.text));
+    names.iter_mut().zip(new_names).for_each(|(name, new)| {
+        *name = ColumnName { text: new.text.clone(), spelling: new.spelling.clone() }
+    });
     Ok(())
 }
 
-pub(super) fn aliased(alias: &Alias, mut names: Vec<String>, exprs: Vec<Expr>) -> Result<Scope> {
+pub(super) fn aliased(
+    alias: &Alias,
+    mut names: Vec<ColumnName>,
+    exprs: Vec<Expr>,
+) -> Result<Scope> {
     rename(&mut names, &alias.columns)?;
-    let entry = |(name, expr)| Entry {
-        relation: alias.name.clone(),
-        name,
-        expr,
-        is_merged: false,
-        is_hidden: false,
-    };
+    let entry = |(name, expr)| Entry::new(alias.name.clone(), name, expr);
     Ok(Scope { entries: names.into_iter().zip(exprs).map(entry).collect(), ..Scope::default() })
 }
 
@@ -213,8 +213,7 @@ impl Binder<'_> {
             }));
         }
 
-        let (relation, scope) =
-            self.named_rows((relation, names, exprs), alias, query.spells_names())?;
+        let (relation, scope) = self.named_rows((relation, names, exprs), alias)?;
         Ok((relation, Scope { is_sorted, order, ..scope }))
     }
 
@@ -223,7 +222,6 @@ impl Binder<'_> {
         &mut self,
         (relation, names, mut exprs): NamedRows,
         alias: &Alias,
-        spells_names: bool,
     ) -> Result<(Relation, Scope)> {
         exprs.push(types::boolean(true));
         let relation = self.compute(relation, &mut exprs);
@@ -231,7 +229,6 @@ impl Binder<'_> {
         let whole_row = WholeRow {
             relation: alias.name.clone(),
             is_present: exprs.pop().expect("it has just been added"),
-            spells_names: spells_names && alias.columns.is_empty(),
         };
         Ok((relation, Scope { whole_rows: vec![whole_row], ..aliased(alias, names, exprs)? }))
     }
@@ -244,6 +241,11 @@ impl Binder<'_> {
         using: Option<Vec<Name>>,
     ) -> Result<(Relation, Scope)> {
         let using = using.unwrap_or_else(|| common_names(scopes.each_ref()));
+        let spelled = |name: &Name| match scopes[0].find(None, &name.text) {
+            Ok(Some(entry)) => ColumnName { text: name.text.clone(), ..entry.column_name() },
+            _ => ColumnName::new(&name.text),
+        };
+        let names = using.iter().map(spelled).collect();
         let merges = using.iter().map(|name| {
             merge(scopes.each_mut(), name, kind).map_err(|error| error.or_at(name.position))
         });
@@ -251,7 +253,6 @@ impl Binder<'_> {
         let join = Relation::join(sides, Matching::Pairs(kind), conditions, None);
         let join = self.compute(join, &mut merged);
 
-        let names = using.into_iter().map(|name| name.text).collect();
         let mut scope =
             aliased(&Alias { name: String::new(), columns: Vec::new() }, names, merged)?;
         scopes.into_iter().try_for_each(|side| scope.append(side))?;

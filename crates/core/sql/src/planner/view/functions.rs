@@ -3,7 +3,7 @@
 use super::binder::{Binder, Context, Prerequisites};
 use super::operators::operator;
 use super::overloads::no_overload;
-use super::scope::{Entry, Scope};
+use super::scope::{ColumnName, Entry, Scope};
 use super::types::{self, explicit_cast, is_untyped};
 use crate::ast::Statement;
 use crate::ast::view::{CastTarget, CreateFunction};
@@ -61,11 +61,9 @@ fn parameter_scope(function: &CreateFunction, args: &[Expr]) -> Scope {
     let mut entries = Vec::new();
     for ((parameter, arg), number) in function.parameters.iter().zip(args).zip(1..) {
         let entry = |relation: &str, name: String, is_merged| Entry {
-            relation: relation.to_owned(),
-            name,
-            expr: arg.clone(),
             is_merged,
             is_hidden: true,
+            ..Entry::new(relation.to_owned(), ColumnName::new(&name), arg.clone())
         };
         entries.push(entry("$", format!("{number}"), true));
         entries.extend(parameter.name.clone().map(|name| entry(&function.name.text, name, false)));

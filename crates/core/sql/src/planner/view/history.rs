@@ -4,6 +4,7 @@ use std::convert::Infallible;
 
 use super::binder::{Binder, Bound};
 use super::output::stored_columns;
+use super::scope::ColumnName;
 use super::selection::{FirstRows, Selection};
 use super::types::{call, typed};
 use crate::ast::Comparison;
@@ -54,6 +55,7 @@ impl Planner<'_> {
         let (bound, query) = if query.has_ties { (query, &unlimited) } else { (&unlimited, query) };
         let mut binder = Binder::new(self, Some(self.host.now_ms()));
         let Bound { relation, names, exprs, order, .. } = binder.statement(bound)?;
+        let (names, spellings) = ColumnName::unzip(names);
         // The rows arrive in the order of FROM, so only the query's own order needs a sort.
         let (sort_keys, order): (Vec<_>, Vec<_>) =
             order.into_iter().take(query.order_by.len()).unzip();
@@ -101,6 +103,7 @@ impl Planner<'_> {
             lacks_key: false,
             is_windowed: false,
             has_planning_time,
+            spellings,
         };
         select.inputs = self.bounded_inputs(&select, input_count);
         Ok(select)

@@ -3,18 +3,16 @@
 use super::binder::Binder;
 use super::index::read_type;
 use super::relation::{ColumnSet, Relation};
-use super::scope::{Entry, Scope};
+use super::scope::{ColumnName, Entry, Scope};
 use super::types::{cast, unsupported};
+use crate::ast;
 use crate::ast::view::{Alias, InputName};
-use crate::ast::{self, Name};
 use crate::collation::ColumnOrder;
 use crate::collection::{Collection, ColumnRole};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::expr::postgres::{CHAR, CITEXT, ENUM, OPAQUE, TIMESTAMPTZ};
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
-use crate::parser::schema_of;
 use crate::plan::Pipeline;
-use crate::planner::Planner;
 use crate::planner::query::Mode;
 use crate::types::Type;
 
@@ -79,14 +77,15 @@ impl Binder<'_> {
             let is_key = column.role == ColumnRole::Key;
             key.extend(is_key.then_some(columns[index]));
             let list = if is_key && source.is_view { &mut hidden } else { &mut shown };
-            list.push((column.name.clone(), values[index].clone()));
+            let (text, spelling) = (column.name.clone(), source.spellings.of(&column.name));
+            list.push((ColumnName { text, spelling }, values[index].clone()));
         }
         for (name, ty) in &PSEUDO_COLUMNS[..self.pseudo_column_count(&source)] {
             let id = self.new_column(name, ty);
             columns.push(id);
             // A TIMESTAMP column does not become the record's time here.
             if *name != ROWTIME || source.timestamp.is_none() {
-                hidden.push(((*name).to_owned(), self.column(id)));
+                hidden.push((ColumnName::new(name), self.column(id)));
             }
         }
 
@@ -99,13 +98,13 @@ impl Binder<'_> {
         };
         let (names, exprs) = shown.into_iter().unzip();
         let rows = (Relation::Read { input, columns, primary_key }, names, exprs);
-        let (relation, mut scope) = self.named_rows(rows, alias, false)?;
+        let (relation, mut scope) = self.named_rows(rows, alias)?;
 
         dependency.1.extend(scope.columns());
         scope.dependencies.extend(source.keeps_rows().then_some(dependency));
         for (name, expr) in hidden.into_iter().filter(|_| self.is_history()) {
             let relation = alias.name.clone();
-            scope.entries.push(Entry { relation, name, expr, is_merged: false, is_hidden: true });
+            scope.entries.push(Entry { is_hidden: true, ..Entry::new(relation, name, expr) });
         }
         Ok((relation, scope))
     }
@@ -119,51 +118,15 @@ impl Binder<'_> {
         }
     }
 
-    fn source(&mut self, input: &InputName) -> Result<Collection> {
-        let Planner { catalog, topics, .. } = *self.planner;
-        let InputName { schema, name, spelling } = input;
-        let declared = input.candidates().iter().find_map(|name| catalog.collection(name));
-
-        let has_topic = |topic: &str| {
-            topics.names().map(|names| names.iter().any(|name| name.eq_ignore_ascii_case(topic)))
-        };
-
-        // As in any other SELECT, a name with dots is first that of a topic.
-        if self.is_history()
-            && (declared.is_none() || schema.is_some() && topics.names()?.contains(spelling))
-        {
-            // PostgreSQL's catalogs list the topics in the schema `public`.
-            let spelling = match spelling.strip_prefix("public.") {
-                Some(topic) if has_topic(topic)? && !has_topic(spelling)? => topic.to_owned(),
-                _ => spelling.clone(),
-            };
-            let name = Name { text: spelling.to_uppercase(), ..name.clone() };
+    fn source(&self, InputName { name, spelling, .. }: &InputName) -> Result<Collection> {
+        if self.is_history() {
+            let (name, spelling) = (name.clone(), spelling.clone());
             let relation = ast::Relation { name, spelling, subquery: None, alias: None };
             return self.planner.relation(&relation, Mode::History);
         }
 
-        let source = declared
-            .map_or_else(|| catalog.require(&name.text), Ok)
-            .map_err(|missing| self.planner.undeclared_topic(spelling).unwrap_or(missing))?;
-        schema.iter().try_for_each(|schema| self.check_schema(source, schema))?;
-        Ok(source.clone())
-    }
-
-    /// Refuses a table or view that is known to be of another schema, also because the query has
-    /// already used it for another one. Every view is in `public` too.
-    fn check_schema(&mut self, source: &Collection, schema: &str) -> Result<()> {
-        let name = &source.name;
-        let is_public_view = source.is_view && schema.eq_ignore_ascii_case("PUBLIC");
-        let own = schema_of(source).filter(|_| !is_public_view);
-
-        let known = self.schemas.entry(name.clone());
-        let known = known.or_insert_with(|| own.unwrap_or_else(|| schema.to_uppercase()));
-        if !known.eq_ignore_ascii_case(schema) {
-            return Err(Error::new(format!(
-                "{name} is of the schema {known}. Declare that of {schema} as {schema}_{name}."
-            )));
-        }
-        Ok(())
+        let declared = self.planner.catalog.require(&name.text).cloned();
+        declared.map_err(|missing| self.planner.undeclared_topic(spelling).unwrap_or(missing))
     }
 
     fn input_index(&mut self, source: &Collection) -> Result<usize> {

@@ -6,7 +6,7 @@ use super::from::aliased;
 use super::operators::operator;
 use super::overloads::{no_overload, overload};
 use super::relation::{INNER, Relation, position_of};
-use super::scope::{Entry, Scope};
+use super::scope::{ColumnName, Entry, Scope};
 use super::subquery::single_row_join;
 use super::types::{self, typed};
 use crate::ast::view::{
@@ -99,7 +99,7 @@ impl Binder<'_> {
             {
                 let rows = self.values(rows, left, &cx)?;
                 scope.order.extend(self.element_order(&rows.0));
-                self.named_rows(rows, alias, false)?
+                self.named_rows(rows, alias)?
             }
             FromItem::Lateral(query, alias) => {
                 return self.lateral_query(left, scope, (query, alias), (kind, on), outer);
@@ -135,16 +135,14 @@ impl Binder<'_> {
             }
             (None, JoinKind::Inner) => Relation::join([left, relation], INNER, correlation, None),
             _ => {
-                let (right, names) =
-                    self.named_rows((relation, names, exprs), alias, query.spells_names())?;
+                let (right, names) = self.named_rows((relation, names, exprs), alias)?;
                 scope.append(names)?;
                 let cx = Context::new(scope, outer);
                 return self.join_on([left, right], kind, correlation, on, &cx);
             }
         };
 
-        let (joined, names) =
-            self.named_rows((joined, names, exprs), alias, query.spells_names())?;
+        let (joined, names) = self.named_rows((joined, names, exprs), alias)?;
         scope.append(names).map(|()| joined)
     }
 
@@ -233,7 +231,7 @@ impl Binder<'_> {
         let rows = Relation::Unnest(Box::new(left), id, array);
         let order = self.element_order(&rows);
         let rows = self.compute(rows, &mut exprs);
-        let mut scope = aliased(alias, names.into_iter().map(str::to_owned).collect(), exprs)?;
+        let mut scope = aliased(alias, names.into_iter().map(ColumnName::new).collect(), exprs)?;
 
         // The alias stands for the only column, also where that has a name of its own.
         if let [only] = &scope.entries[..]

@@ -62,6 +62,7 @@ use crate::expr::Expr;
 use crate::expr::postgres::LOCAL_TIMESTAMP;
 use crate::format::{Format, FormatSpec, derive_schema};
 use crate::host::TopicInfo;
+use crate::identifier::Spellings;
 use crate::plan::view::View;
 use crate::plan::{Options, Pipeline, Plan, Step};
 use crate::types::{Field, Type};
@@ -156,8 +157,9 @@ impl Planner<'_> {
         let (properties, own) = split_properties(&create.properties)?;
         let with = WithClause::new(&properties)?;
 
-        let (mut pipeline, columns) = self.view_pipeline(definition, own, earlier)?;
+        let (mut pipeline, columns, spellings) = self.view_pipeline(definition, own, earlier)?;
         let sink = self.view_table(name, columns, &pipeline.source, with, text)?;
+        let sink = Collection { spellings, ..sink };
         let schemas = Vec::from_iter(self.sink_schema(&sink.as_written(), Part::Value, with)?);
 
         let (options, widest) = if pipeline.has_no_input() {
@@ -184,12 +186,15 @@ impl Planner<'_> {
         definition: &ViewDefinition,
         OwnProperties { allows_incomplete_input, names_time_zone, time_zone }: OwnProperties,
         earlier: Option<&Plan>,
-    ) -> Result<(Pipeline, Vec<Field>)> {
+    ) -> Result<(Pipeline, Vec<Field>, Spellings)> {
         let mut binder = Binder::new(self, None);
         binder.time_zone.clone_from(&time_zone);
 
         let Bound { mut relation, mut names, exprs, .. } = binder.statement(&definition.query)?;
         from::rename(&mut names, &definition.columns)?;
+        let mut spellings = Spellings::default();
+        names.iter().for_each(|name| spellings.insert(&name.text, &name.spelling));
+        let names = Vec::from_iter(names.into_iter().map(|name| name.text));
         let exprs: Vec<_> = exprs.into_iter().map(types::typed).collect();
         let exprs = keep_bigints(&names, exprs, earlier)?;
         let column_types = Vec::from_iter(exprs.iter().map(|expr| expr.ty.clone()));
@@ -242,7 +247,7 @@ impl Planner<'_> {
             ordered_enums: orders.ordered_enums,
             ordered_texts: orders.ordered_texts,
         };
-        Ok((Pipeline { steps: vec![Step::View(Box::new(view))], ..first }, fields))
+        Ok((Pipeline { steps: vec![Step::View(Box::new(view))], ..first }, fields, spellings))
     }
 
     fn view_table(
@@ -290,6 +295,7 @@ impl Planner<'_> {
             read_only: false,
             is_view: true,
             capture: None,
+            spellings: Default::default(),
             statement: text.to_owned(),
         };
         self.check_source(&table).map(|()| table)

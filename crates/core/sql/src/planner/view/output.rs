@@ -2,6 +2,7 @@
 
 use super::binder::{Binder, Context, Prerequisites};
 use super::collate::collated;
+use super::scope::ColumnName;
 use super::types::{cast, fixed, numeric, unsupported};
 use crate::ast::Literal;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryKind};
@@ -50,7 +51,11 @@ fn first_name(query: &Query) -> Option<&str> {
 }
 
 /// The selected expression that `key` refers to by its position or name, if it does.
-pub(super) fn selected(key: &ast::Expr, names: &[String], exprs: &[Expr]) -> Result<Option<Expr>> {
+pub(super) fn selected(
+    key: &ast::Expr,
+    names: &[ColumnName],
+    exprs: &[Expr],
+) -> Result<Option<Expr>> {
     match &key.kind {
         ExprKind::Literal(Literal::Integer(position @ 1..))
             if *position as usize <= exprs.len() =>
@@ -62,7 +67,7 @@ pub(super) fn selected(key: &ast::Expr, names: &[String], exprs: &[Expr]) -> Res
                 .with_cause(Condition::InvalidColumnReference))
         }
         ExprKind::Column { relation: None, name } => {
-            let mut found = names.iter().zip(exprs).filter(|it| it.0 == name).map(|it| it.1);
+            let mut found = names.iter().zip(exprs).filter(|it| it.0.text == *name).map(|it| it.1);
             let first = found.next();
             if found.any(|other| Some(other) != first) {
                 return Err(Error::at(key.position, format!("SELECT has several columns {name}.")));
@@ -120,16 +125,20 @@ pub(super) fn stored_columns(
 impl Binder<'_> {
     pub fn select_list(
         &mut self,
-        items: &[SelectItem],
+        select: &ast::Select,
         cx: &Context<'_>,
         needs: &mut Prerequisites,
-    ) -> Result<(Vec<String>, Vec<Expr>)> {
+    ) -> Result<(Vec<ColumnName>, Vec<Expr>)> {
         let mut columns = Vec::new();
-        for item in items {
+        for (item, spellings) in select.items.iter().zip(&select.spellings) {
             match item {
                 SelectItem::Expr(expr, alias) => {
                     let name = alias.as_ref().map_or(default_name(expr), |alias| &alias.text);
-                    columns.push((name.to_owned(), self.expr(expr, cx, needs)?));
+                    let mut name = ColumnName::new(name);
+                    if let Some(written) = spellings.iter().find(|it| it.in_ksqldb() == name.text) {
+                        name.spelling = written.in_postgres();
+                    }
+                    columns.push((name, self.expr(expr, cx, needs)?));
                 }
                 SelectItem::All(relation) => {
                     let relation = relation.as_ref().map(|it| it.text.as_str());
@@ -138,7 +147,7 @@ impl Binder<'_> {
                     if entries.is_empty() {
                         return Err(cx.scope.unknown(relation, "*"));
                     }
-                    columns.extend(entries.iter().map(|it| (it.name.clone(), it.expr.clone())));
+                    columns.extend(entries.iter().map(|it| (it.column_name(), it.expr.clone())));
                 }
             }
 

@@ -4,17 +4,49 @@ use super::relation::{ColumnSet, columns_of};
 use crate::ast::Direction;
 use crate::error::{Condition, Error, Result, suggestion};
 use crate::expr::Expr;
+use crate::identifier::presented_name;
+
+/// The name of a result's column.
+#[derive(Clone)]
+pub(super) struct ColumnName {
+    /// The name in plans and records, and for ksqlDB's clients.
+    pub text: String,
+    /// The name for PostgreSQL's clients.
+    pub spelling: String,
+}
+
+impl ColumnName {
+    pub fn new(text: &str) -> ColumnName {
+        ColumnName { text: text.to_owned(), spelling: presented_name(text) }
+    }
+
+    /// The texts and the spellings of `names`.
+    pub fn unzip(names: Vec<ColumnName>) -> (Vec<String>, Vec<String>) {
+        names.into_iter().map(|name| (name.text, name.spelling)).unzip()
+    }
+}
 
 #[derive(Clone)]
 pub(super) struct Entry {
     /// The alias of the column's relation; empty if it has none.
     pub relation: String,
     pub name: String,
+    pub spelling: String,
     pub expr: Expr,
     /// Whether USING has merged the column, so that only its qualified name refers to it.
     pub is_merged: bool,
     /// Whether `*` leaves the column out, as it does ROWID and the pseudo columns.
     pub is_hidden: bool,
+}
+
+impl Entry {
+    pub fn new(relation: String, ColumnName { text, spelling }: ColumnName, expr: Expr) -> Entry {
+        Entry { relation, name: text, spelling, expr, is_merged: false, is_hidden: false }
+    }
+
+    pub fn column_name(&self) -> ColumnName {
+        ColumnName { text: self.name.clone(), spelling: self.spelling.clone() }
+    }
 }
 
 #[derive(Clone, Default)]
@@ -35,8 +67,6 @@ pub(super) struct WholeRow {
     pub relation: String,
     /// TRUE, or NULL where an outer join has found no row.
     pub is_present: Expr,
-    /// Whether the case that the columns' names have in PostgreSQL is known.
-    pub spells_names: bool,
 }
 
 impl Scope {
@@ -85,9 +115,19 @@ impl Scope {
     pub fn find(&self, relation: Option<&str>, name: &str) -> Result<Option<&Entry>> {
         let mut found = self.visible(relation);
         // A table with inferred columns has them in upper case, whatever the database calls them.
-        found.retain(|entry| entry.name.eq_ignore_ascii_case(name));
-        if found.iter().any(|entry| entry.name == name) {
-            found.retain(|entry| entry.name == name);
+        found.retain(|entry| entry.name.eq_ignore_ascii_case(name) || entry.spelling == name);
+        if found.len() > 1 {
+            // `id` and `"ID"` have one text, so with both columns either is ambiguous.
+            let presented = presented_name(name);
+            let is_spelled = |entry: &&Entry| entry.spelling == name || entry.spelling == presented;
+            if found.iter().any(is_spelled) {
+                found.retain(is_spelled);
+            }
+            if found.iter().all(|entry| entry.spelling == found[0].spelling)
+                && found.iter().any(|entry| entry.name == name)
+            {
+                found.retain(|entry| entry.name == name);
+            }
         }
 
         match found[..] {

@@ -16,6 +16,7 @@ use super::output::selected;
 use super::relation::{
     Aggregate, ColumnId, ColumnSet, INNER, Relation, Top, columns_of, position_of,
 };
+use super::scope::ColumnName;
 use super::scope::Scope;
 use super::sets::NamedRows;
 use super::subquery::partition;
@@ -33,7 +34,7 @@ use crate::types::Type;
 /// The bound clauses of a query that follow WHERE. Each is removed when it has been applied.
 #[derive(Default)]
 struct Clauses {
-    names: Vec<String>,
+    names: Vec<ColumnName>,
     exprs: Vec<Expr>,
     group_by: Vec<Expr>,
     /// The positions in `group_by` of the keys of each grouping set.
@@ -221,7 +222,7 @@ impl Binder<'_> {
                 return Err(Error::at(having.position, "HAVING cannot have a window function."));
             }
         }
-        let (names, exprs) = self.select_list(&select.items, cx, &mut clauses.needs)?;
+        let (names, exprs) = self.select_list(select, cx, &mut clauses.needs)?;
 
         // GROUP BY prefers a column of FROM to a selected one, and the other clauses the opposite.
         for key in &select.group_by.keys {

@@ -5,6 +5,7 @@ use super::calls::function;
 use super::operators::operator;
 use super::overloads::overload;
 use super::relation::{Aggregate, ColumnId, ColumnSet, Relation};
+use super::scope::ColumnName;
 use super::types::{self, bigint, boolean, integer, null};
 use crate::ast::view::{self as ast, Query, SetOperator};
 use crate::error::{Condition, Error, Result};
@@ -15,7 +16,7 @@ use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::types::Type;
 
 /// A relation, with the names and the expressions of a query's columns.
-pub(super) type NamedRows = (Relation, Vec<String>, Vec<Expr>);
+pub(super) type NamedRows = (Relation, Vec<ColumnName>, Vec<Expr>);
 
 impl Binder<'_> {
     pub fn set_operation(
@@ -46,7 +47,7 @@ impl Binder<'_> {
         for ((a, b), name) in left.exprs.iter_mut().zip(&mut right.exprs).zip(&left.names) {
             let ty = types::common_type(&[a.clone(), b.clone()])?;
             (*a, *b) = (types::cast(a.clone(), &ty)?, types::cast(b.clone(), &ty)?);
-            let id = self.new_column(name, &ty);
+            let id = self.new_column(&name.text, &ty);
             self.inherit_opaque_type(id, &[a.clone(), b.clone()]);
             ids.push(id);
         }
@@ -122,7 +123,7 @@ impl Binder<'_> {
 
         let array = types::array(bound.into_iter().map(types::structure).collect());
         let id = self.element_column("VALUES", &array);
-        let names = (1..=width).map(|number| format!("COLUMN{number}")).collect();
+        let names = (1..=width).map(|number| ColumnName::new(&format!("COLUMN{number}"))).collect();
         Ok((Relation::Unnest(Box::new(input), id, array), names, types::fields(&self.column(id))))
     }
 

@@ -1,7 +1,6 @@
 //! Compares views with PostgreSQL for the column types that only a source's table has.
 
-use headwater_sql::ast::Statement;
-use headwater_sql::{Capture, Change, Collection, Command, PostgresType, parse};
+use headwater_sql::{Capture, Change, Collection, Command, PostgresType};
 
 use super::oracle::{Oracle, sorted};
 use super::view::{View, record, select, world};
@@ -102,27 +101,6 @@ fn the_removal_of_a_former_key_deletes_no_row_of_a_push_query() {
     assert_eq!(session.run("send t 1 {}"), ["push: 1"]);
     assert_eq!(session.run("send t 1 - #__headwater.repair.former.key=-"), [""; 0]);
     assert_eq!(session.run("send t 1 -"), ["push: 1 (tombstone)"]);
-}
-
-#[test]
-fn a_select_names_a_captured_table_with_its_schema() {
-    let mut world = with_captured_table();
-    for (name, topic) in [("ORDERS", "shop.sales.orders"), ("HR_ORDERS", "shop.hr.orders")] {
-        let table = world.catalog.collection("T").expect("the table").clone();
-        let table = Collection { name: name.to_owned(), topic: topic.to_owned(), ..table };
-        let change = Change::Create { source: table.into(), query: None, replace: false };
-        world.catalog.apply(&Command::from(change)).expect("the name is free");
-        world.produce(topic, record(name.len(), Some("{}"))).unwrap();
-    }
-
-    let ids = |name: &str| select(&world, &format!("SELECT id FROM {name}"), usize::MAX);
-    assert_eq!(ids("sales.orders").unwrap(), [r#"{"ID":6}"#]);
-    assert_eq!(ids("hr.orders").unwrap(), [r#"{"ID":9}"#]);
-    assert!(ids("other.orders").unwrap_err().message.contains("There is no"));
-
-    // The topic itself keeps ksqlDB's rules.
-    let of_topic = parse("SELECT * FROM shop.sales.orders", &world.catalog);
-    assert!(matches!(of_topic, Ok(Statement::Select(_))));
 }
 
 #[test]

@@ -29,6 +29,17 @@ fn describe(create: &Create) -> String {
     }
 }
 
+impl DryRun<'_> {
+    /// Whether a name may mean a relation that an earlier statement would create. The parser has not
+    /// found that relation, so the name's key can differ from the relation's in its schema and case.
+    pub(in crate::statements) fn is_unknown(&self, key: &str) -> bool {
+        let identifier = |key: &str| key.rsplit('.').next().unwrap_or(key).to_uppercase();
+        let is_similar = |unknown: &String| identifier(unknown) == identifier(key);
+        self.unknown.contains(key)
+            || self.catalog.collection(key).is_none() && self.unknown.iter().any(is_similar)
+    }
+}
+
 impl Execution<'_> {
     pub(super) async fn compare(&self, run: &mut DryRun<'_>) -> Result<Difference> {
         // Authorization comes before planning, because the planner's errors reveal columns.
@@ -103,8 +114,7 @@ impl Execution<'_> {
     }
 
     fn reads_unknown(&self, run: &DryRun<'_>) -> bool {
-        let is_unknown =
-            |name: &&Name| run.unknown.iter().any(|it| it.eq_ignore_ascii_case(&name.text));
+        let is_unknown = |name: &&Name| run.is_unknown(&name.text);
 
         // The parser knows only the functions of the catalog, so a call is found by its name.
         let text = self.text.to_uppercase();

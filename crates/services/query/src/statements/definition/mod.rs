@@ -132,12 +132,13 @@ fn change_session(session: &mut Session, statement: &Statement) -> Result<bool> 
 }
 
 fn read(
+    call: &Call,
     located: &Located<'_>,
     session: &Session,
     catalog: &Catalog,
 ) -> Result<(String, Statement)> {
     let text = substitute(located.text, &session.variables)?;
-    let statement = tokio::task::block_in_place(|| parse(&text, catalog))?;
+    let statement = tokio::task::block_in_place(|| parse(&text, session.namespace(call, catalog)))?;
     Ok((text, statement))
 }
 
@@ -182,7 +183,7 @@ pub(crate) async fn plan(call: &Call, request: &Scripts) -> Result<Vec<Step>> {
     let mut steps = Vec::new();
     for (index, located) in statements(&request.scripts).iter().enumerate() {
         let difference = async {
-            let (text, statement) = read(located, &session, &run.catalog)?;
+            let (text, statement) = read(call, located, &session, &run.catalog)?;
             if change_session(&mut session, &statement)? {
                 return Ok(Difference::None);
             }
@@ -228,11 +229,11 @@ async fn apply_statement(call: &Call, request: &ApplyStatement) -> Result<Vec<St
 
     let mut session = new_session(&request.definition)?;
     for earlier in all[..request.statement].iter().filter(|it| is_of_session(it.text)) {
-        let (_, statement) = read(earlier, &session, &run.catalog)?;
+        let (_, statement) = read(call, earlier, &session, &run.catalog)?;
         change_session(&mut session, &statement)?;
     }
 
-    let (text, statement) = read(located, &session, &run.catalog)?;
+    let (text, statement) = read(call, located, &session, &run.catalog)?;
     let Difference::Change { statements, .. } =
         compare(call, &mut run, &session, (&text, &statement)).await?
     else {

@@ -44,6 +44,10 @@ impl Topics for PlannedTopics<'_> {
         }
     }
 
+    fn id(&self, topic: &str) -> Option<String> {
+        self.call.id(topic)
+    }
+
     fn names(&self) -> Result<Vec<String>, Error> {
         let mut names = self.call.names()?;
         names.extend(self.planned.keys().cloned());

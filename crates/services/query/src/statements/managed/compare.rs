@@ -5,7 +5,7 @@ use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::provisioning::{Plan, TableColumns};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{
-    ConnectorKind, DatabaseUrl, Manage, ManageAction, Statement, TableMapping, default_sql_name,
+    ConnectorKind, DatabaseUrl, Manage, ManageAction, Statement, TableMapping,
 };
 use headwater_sql::{ConnectorPhase, SourceOrSink};
 
@@ -90,14 +90,11 @@ impl Execution<'_> {
             run.unknown.extend(tables.iter().map(|table| table.sql_name.clone()));
             self.check_tables(&draft, Some(url), tables).await?;
         } else {
-            let names = [tables[0].sql_name.clone(), default_sql_name(&tables[0].sql_name)];
-            is_unchecked = names.iter().any(|name| run.unknown.contains(name));
+            is_unchecked = run.is_unknown(&tables[0].sql_name);
 
             if !is_unchecked {
                 let catalog = &run.catalog;
-                let input = catalog
-                    .require(&names[0])
-                    .or_else(|it| catalog.collection(&names[1]).ok_or(it))?;
+                let input = catalog.require(&tables[0].sql_name)?;
                 columns::require_rows(input, url.expose())?;
                 let rows = columns::rows(catalog, input, None)?;
                 draft.tables =
@@ -247,8 +244,7 @@ fn require_same_table(sink: &SourceOrSink, declared: &TableMapping) -> Result<()
     require_ready(sink)?;
 
     let known = &sink.tables[0];
-    let has_input =
-        [&declared.sql_name, &default_sql_name(&declared.sql_name)].contains(&&known.sql_name);
+    let has_input = declared.sql_name == known.sql_name;
     if has_input && (&known.schema, &known.table) == (&declared.schema, &declared.table) {
         return Ok(());
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_host::platform::provisioning::{Plan, Rows};
-use headwater_sql::ast::{DatabaseUrl, TableMapping, default_sql_name};
+use headwater_sql::ast::{DatabaseUrl, TableMapping};
 use headwater_sql::{Collection, Consistency, Format, Host as _, PersistentQuery, SourceOrSink};
 
 use super::{columns, omitted_fields, require_ready, require_same_definition};
@@ -28,9 +28,7 @@ impl Execution<'_> {
         table: &TableMapping,
     ) -> Result<Entity> {
         let server = &self.call.server;
-        let input = state.catalog.require(&table.sql_name).or_else(|error| {
-            state.catalog.collection(&default_sql_name(&table.sql_name)).ok_or(error)
-        })?;
+        let input = state.catalog.require(&table.sql_name)?;
         self.authorize_topics(sink.kind, vec![input]).await?;
         self.require_unambiguous(state, input).await?;
         columns::require_rows(input, url.expose())?;

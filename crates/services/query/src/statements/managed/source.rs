@@ -185,8 +185,10 @@ impl Execution<'_> {
         self.require_adopted(old).await?;
 
         let find = |name: &Name| {
-            let in_database = || old.tables.iter().find(|it| it.qualified_table() == name.text);
-            old.table(&name.text).or(old.table(&default_sql_name(&name.text))).or_else(in_database)
+            let in_database = || {
+                old.tables.iter().find(|it| it.qualified_table().eq_ignore_ascii_case(&name.text))
+            };
+            old.table(&name.text).or_else(in_database)
         };
         let removed = Vec::from_iter(names.iter().filter_map(find).cloned());
         if let Some(name) = names.iter().find(|name| find(name).is_none()) {
@@ -401,7 +403,7 @@ impl Execution<'_> {
 
             // Equal columns need the later offset too: a migration may have been reverted, or the
             // source may have been behind at the last declaration.
-            if known != Some(&table) {
+            if known.is_none_or(|it| *it != table || it.spellings.differs_from(&table.spellings)) {
                 tables.push(table);
             }
         }

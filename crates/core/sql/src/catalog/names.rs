@@ -1,0 +1,328 @@
+//! Resolves the names of streams, tables and views, for both dialects (decision 170).
+//!
+//! A relation has a [`RelationName`], which is a schema and an exact identifier, and a *key*. The
+//! key is its name in the catalog and in stored plans, and the one that ksqlDB's statements show:
+//! `TOTALS` for `public.totals`, and `STAGING.TOTALS` for `staging.totals`. The parser replaces each
+//! name by a key, so nothing after it knows schemas.
+//!
+//! Names are derived from the commands while they are applied, and are not stored.
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::sync::Arc;
+
+use sqlparser::tokenizer::Token;
+
+use super::{Catalog, Change};
+use crate::ast::{TableMapping, default_sql_name};
+use crate::collection::Collection;
+use crate::identifier::{
+    Identifier, PUBLIC_SCHEMA, RelationName, SearchPath, folded_name, presented_name, tokens_of,
+};
+
+/// A catalog, as the statements of one session see it.
+#[derive(Clone)]
+pub struct Namespace<'a> {
+    pub catalog: &'a Catalog,
+    pub search_path: SearchPath,
+    /// The database to which the client has connected, and which may precede any schema.
+    pub database: Option<&'a str>,
+}
+
+impl<'a> From<&'a Catalog> for Namespace<'a> {
+    fn from(catalog: &'a Catalog) -> Namespace<'a> {
+        Namespace { catalog, search_path: SearchPath::default(), database: None }
+    }
+}
+
+impl Deref for Namespace<'_> {
+    type Target = Catalog;
+
+    fn deref(&self) -> &Catalog {
+        self.catalog
+    }
+}
+
+impl Namespace<'_> {
+    pub(crate) fn resolver(&self) -> Resolver {
+        Resolver {
+            names: Arc::clone(&self.catalog.names),
+            search_path: self.search_path.clone(),
+            database: self.database.map(str::to_owned),
+        }
+    }
+
+    /// The relation that an identifier in double quotes means without a schema.
+    pub fn unqualified(&self, name: &str) -> Option<&Collection> {
+        let name = Identifier { written: name.to_owned(), quote: Some('"') };
+        self.catalog.collection(self.resolver().find(&[name])?)
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Entry {
+    name: RelationName,
+    topic: String,
+    /// The source of a captured table, in lower case.
+    source: Option<String>,
+    /// False for a stream or table of ksqlDB's statements, which may stand for one in any case.
+    has_exact_case: bool,
+}
+
+/// A topic that a query or a source writes or has written.
+#[derive(Clone, Debug)]
+pub(crate) struct WrittenTopic {
+    /// The key of the relation, until that is dropped.
+    pub writer: Option<String>,
+    /// Tells the topic from a later one with its name, if it is known.
+    pub id: Option<String>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Names {
+    by_key: BTreeMap<String, Entry>,
+    written_topics: BTreeMap<String, WrittenTopic>,
+}
+
+impl Names {
+    /// ksqlDB can tell `ORDERS` from `orders`, which have one name. The first in this order has it.
+    fn key_of(&self, schema: &str, name: &str) -> Option<&str> {
+        let named =
+            self.by_key.iter().filter(|(_, it)| it.name.name == name && it.name.schema == schema);
+        named.map(|(key, _)| key.as_str()).min_by_key(|key| key.len())
+    }
+
+    /// The relation whose key is `name` without a schema, as that of a captured table usually is.
+    fn by_short_key(&self, name: &Identifier) -> Option<(&String, &Entry)> {
+        let spelling = name.in_postgres();
+        self.by_key.get_key_value(&name.in_ksqldb()).or_else(|| {
+            let found = self.by_key.get_key_value(&default_sql_name(&spelling));
+            found.filter(|(_, entry)| !entry.has_exact_case || entry.name.name == spelling)
+        })
+    }
+}
+
+/// The part of a key that an identifier becomes. Keys become names of topics, so they have no spaces.
+fn key_part(identifier: &str) -> String {
+    if identifier.contains(' ') { default_sql_name(identifier) } else { folded_name(identifier) }
+}
+
+/// The part of a [`Namespace`] that the parser needs.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Resolver {
+    names: Arc<Names>,
+    pub search_path: SearchPath,
+    database: Option<String>,
+}
+
+impl Resolver {
+    /// The key of the relation with a name of the form `[[database.]schema.]name`.
+    pub fn find(&self, parts: &[Identifier]) -> Option<&str> {
+        let names = &*self.names;
+        match parts {
+            [name] => {
+                let key = names.by_key.get_key_value(&name.written);
+                let key = key.filter(|_| name.quote == Some('`')).map(|(key, _)| key.as_str());
+                let (spelling, schemas) = (name.in_postgres(), self.search_path.schemas());
+                let short = || names.by_short_key(name).filter(|_| self.search_path.has_public());
+
+                key.or_else(|| schemas.iter().find_map(|schema| names.key_of(schema, &spelling)))
+                    .or_else(|| Some(short()?.0.as_str()))
+            }
+            [schema, name] | [_, schema, name] => {
+                let schema = schema.in_postgres();
+                let short = || names.by_short_key(name).filter(|it| it.1.name.schema == schema);
+                names.key_of(&schema, &name.in_postgres()).or_else(|| Some(short()?.0.as_str()))
+            }
+            _ => None,
+        }
+    }
+
+    /// The key of the relation that a query reads under a name which can also be that of a topic.
+    ///
+    /// Change capture names its topics like `shop.public.orders`. So unless `is_in_definition`,
+    /// that is the table `public.orders` only if `shop` is known to be its database.
+    pub fn find_input(&self, parts: &[Identifier], is_in_definition: bool) -> Option<&str> {
+        let names = &*self.names;
+        let dotted =
+            |part: fn(&Identifier) -> String| Vec::from_iter(parts.iter().map(part)).join(".");
+        let writer =
+            || names.written_topics.get(&dotted(|it| it.written.clone()))?.writer.as_deref();
+        // A name in quotes can have dots of its own.
+        let key = || {
+            let found = names.by_key.get_key_value(&dotted(Identifier::in_ksqldb));
+            found.filter(|(_, it)| it.name.name.contains('.')).map(|(key, _)| key.as_str())
+        };
+
+        // A view cannot read a topic, so there its name can stand for its only declaration.
+        let declaration = || {
+            let topic = dotted(|it| it.written.clone());
+            let mut found = names.by_key.iter().filter(|(_, it)| it.topic == topic);
+            let (first, is_only) = (found.next()?, found.next().is_none());
+            (is_in_definition && is_only && parts.len() > 1).then_some(first.0.as_str())
+        };
+        let key = || key().or_else(declaration);
+
+        let [database, _, _] = parts else {
+            return self.find(parts).or_else(|| key().filter(|_| parts.len() > 1)).or_else(writer);
+        };
+        let database = Some(database.in_postgres());
+        let is_in_database = |key: &&str| {
+            let Entry { topic, source, .. } = &names.by_key[*key];
+            is_in_definition
+                || database == self.database
+                || database == *source
+                || topic.eq_ignore_ascii_case(&dotted(|it| it.written.clone()))
+                || source.is_none() && names.by_key.values().any(|it| it.source == database)
+        };
+        writer().or_else(|| self.find(parts).filter(is_in_database)).or_else(key)
+    }
+
+    /// The key of the relation with exactly this name, or else one that no relation has.
+    pub fn key_for(&self, RelationName { schema, name }: &RelationName) -> String {
+        if let Some(key) = self.names.key_of(schema, name) {
+            return key.to_owned();
+        }
+
+        let (short, qualified) = (key_part(name), [key_part(schema), key_part(name)].join("."));
+        let numbered = (2..).map(|number| format!("{qualified}_{number}"));
+        let short = (schema == PUBLIC_SCHEMA).then_some(short);
+        let mut keys = short.into_iter().chain([qualified.clone()]).chain(numbered);
+        keys.find(|key| !self.has_key(key)).expect("the keys do not end")
+    }
+
+    pub fn has_key(&self, key: &str) -> bool {
+        self.names.by_key.contains_key(key)
+    }
+
+    /// Whether a query or a source writes the relation with this key.
+    pub fn is_written(&self, key: &str) -> bool {
+        self.names
+            .by_key
+            .get(key)
+            .is_some_and(|it| self.names.written_topics.contains_key(&it.topic))
+    }
+
+    pub fn name_of(&self, key: &str) -> Option<&RelationName> {
+        self.names.by_key.get(key).map(|entry| &entry.name)
+    }
+}
+
+/// The parts of the name in a statement that creates a stream, table or view.
+fn created_name(statement: &str) -> Vec<Identifier> {
+    let is_among = |token: &Token, words: &[&str]| {
+        matches!(token, Token::Word(word) if word.quote_style.is_none()
+            && words.iter().any(|it| it.eq_ignore_ascii_case(&word.value)))
+    };
+    let tokens = tokens_of(statement).skip_while(|it| !is_among(it, &["STREAM", "TABLE", "VIEW"]));
+    let tokens = Vec::from_iter(tokens.skip(1).take(8));
+    let has_condition = tokens.get(1).is_some_and(|it| is_among(it, &["NOT"]));
+
+    let mut parts = Vec::new();
+    for pair in tokens.get(if has_condition { 3 } else { 0 }..).unwrap_or_default().chunks(2) {
+        let Token::Word(word) = &pair[0] else { return Vec::new() };
+        parts.push(Identifier::of(word));
+        if pair.get(1) != Some(&Token::Period) {
+            break;
+        }
+    }
+    parts
+}
+
+/// The name of a relation that CREATE has declared.
+fn declared_name(relation: &Collection) -> RelationName {
+    let key = &relation.name;
+    match &created_name(&relation.statement)[..] {
+        [.., schema, name] => RelationName::new(schema.in_postgres(), name.in_postgres()),
+        // The search path has chosen the schema, which the key then begins with.
+        [name] if relation.is_view => {
+            let prefix = key.split_once('.').filter(|_| !name.written.contains('.'));
+            let schema = prefix.map_or(PUBLIC_SCHEMA.to_owned(), |it| presented_name(it.0));
+            RelationName::new(schema, name.in_postgres())
+        }
+        _ => match Vec::from_iter(relation.topic.split('.'))[..] {
+            // The table is declared for the topic of a connector, such as `shop.sales.orders`.
+            [_, .., schema, table] if table.eq_ignore_ascii_case(key) => {
+                RelationName::new(schema, presented_name(key))
+            }
+            _ => RelationName::new(PUBLIC_SCHEMA, presented_name(key)),
+        },
+    }
+}
+
+/// A captured table has the name that it has in its database, unless AS has given it another.
+fn captured_name(TableMapping { schema, table, sql_name, .. }: &TableMapping) -> RelationName {
+    let schema = schema.as_deref().unwrap_or(PUBLIC_SCHEMA);
+    let is_key = |name: &str| default_sql_name(name) == *sql_name;
+    let is_own = is_key(table)
+        || is_key(&format!("{schema}.{table}"))
+        || schema != PUBLIC_SCHEMA && is_key(&format!("{schema}_{table}"));
+
+    match is_own {
+        true => RelationName::new(schema, table),
+        false => RelationName::new(PUBLIC_SCHEMA, presented_name(sql_name)),
+    }
+}
+
+impl Catalog {
+    /// The schema and the identifier of the relation with this key. A relation whose name another
+    /// one has can be reached only by its key.
+    pub fn relation_name(&self, key: &str) -> Option<&RelationName> {
+        let name = &self.names.by_key.get(key)?.name;
+        Some(name).filter(|name| self.names.key_of(&name.schema, &name.name) == Some(key))
+    }
+
+    /// The catalog as the statement of a persistent query has seen it.
+    pub(crate) fn namespace_of(&self, properties: &BTreeMap<String, String>) -> Namespace<'_> {
+        Namespace { search_path: SearchPath::of(properties), ..self.into() }
+    }
+
+    pub(crate) fn written_topic(&self, topic: &str) -> Option<&WrittenTopic> {
+        self.names.written_topics.get(topic)
+    }
+
+    /// Whether a query or a source writes the topic with this name and id, or has written it.
+    pub fn has_written(&self, topic: &str, id: &str) -> bool {
+        self.written_topic(topic).is_some_and(|it| it.id.as_ref().is_none_or(|own| own == id))
+    }
+
+    /// Follows a change that has been applied to the relations.
+    pub(super) fn update_names(&mut self, change: &Change) {
+        let Names { by_key, written_topics } = Arc::make_mut(&mut self.names);
+        by_key.retain(|key, _| self.collections.contains_key(key));
+        for topic in written_topics.values_mut() {
+            topic.writer.take_if(|key| !by_key.contains_key(key));
+        }
+
+        let written = |relation: &Collection, id| {
+            (relation.topic.clone(), WrittenTopic { writer: Some(relation.name.clone()), id })
+        };
+        match change {
+            Change::Create { source, query, .. } => {
+                by_key.entry(source.name.clone()).or_insert_with(|| Entry {
+                    name: declared_name(source),
+                    topic: source.topic.clone(),
+                    source: None,
+                    has_exact_case: source.is_view,
+                });
+                let writer = query.as_ref().filter(|query| query.plan.sink.is_some());
+                written_topics.extend(writer.map(|query| {
+                    written(source, query.topics.get(&source.topic).map(|it| it.id.clone()))
+                }));
+            }
+            Change::PutConnector(connector, tables) => {
+                for table in tables.iter().filter(|it| self.collections.contains_key(&it.name)) {
+                    let Some(mapping) = connector.table(&table.name) else { continue };
+                    let (name, topic) = (captured_name(mapping), table.topic.clone());
+                    let source = Some(connector.connector_name());
+                    by_key.insert(
+                        table.name.clone(),
+                        Entry { name, topic, source, has_exact_case: true },
+                    );
+                    written_topics.extend([written(table, None)]);
+                }
+            }
+            _ => {}
+        }
+    }
+}

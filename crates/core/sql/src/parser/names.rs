@@ -1,0 +1,189 @@
+//! Parses the names of relations, and replaces them by their keys in the catalog. A name that
+//! means no relation gets a key that none has.
+
+use sqlparser::tokenizer::Token;
+
+use super::cursor::Cursor;
+use crate::ast::view::SYSTEM_SCHEMAS;
+use crate::ast::{Name, TableMapping, default_sql_name};
+use crate::error::{Error, Position, Result};
+use crate::identifier::{
+    Identifier, PUBLIC_SCHEMA, RelationName, TOPICS_SCHEMA, folded_name, presented_name,
+};
+
+/// A name of the form `[[database.]schema.]name`, or that of a topic with dots.
+pub(super) struct DottedName {
+    pub parts: Vec<Identifier>,
+    /// The position of the last part.
+    pub position: Position,
+}
+
+impl DottedName {
+    pub fn last(&self) -> &Identifier {
+        self.parts.last().expect("a name has a part")
+    }
+
+    pub fn schema(&self) -> Option<&Identifier> {
+        self.parts.iter().nth_back(1)
+    }
+
+    /// All parts in their original case, as a topic would have them.
+    pub fn spelling(&self) -> String {
+        Vec::from_iter(self.parts.iter().map(|part| part.written.as_str())).join(".")
+    }
+
+    fn with_key(&self, key: impl Into<String>) -> Name {
+        Name { text: key.into(), position: self.position }
+    }
+}
+
+/// The characters in the name of a stream or table are restricted, because it becomes part of topic
+/// names.
+pub(super) fn require_collection_name(name: Name) -> Result<Name> {
+    let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
+    if !name.text.chars().all(is_legal) || name.text.len() > 128 {
+        let rule = "The name of a stream or table has at most 128 ASCII letters, digits, '.', '_' \
+                    and '-'.";
+        return Err(Error::at(name.position, rule));
+    }
+    Ok(name)
+}
+
+impl Cursor<'_, '_> {
+    /// Parses a name whose first part `first` accepts. The others may be reserved words.
+    pub(super) fn dotted_name(
+        &mut self,
+        first: fn(&mut Self) -> Result<Name>,
+    ) -> Result<DottedName> {
+        let mut parts = Vec::new();
+        loop {
+            let word =
+                if let Token::Word(it) = self.peek(0) { Some(Identifier::of(it)) } else { None };
+            let Name { text, position } =
+                if parts.is_empty() { first(self)? } else { self.any_name()? };
+            parts.push(word.unwrap_or(Identifier { written: text, quote: None }));
+
+            if !self.take_token(&Token::Period) {
+                return Ok(DottedName { parts, position });
+            }
+        }
+    }
+
+    /// The key of a name that means no relation.
+    fn unused_key(&self, name: &DottedName) -> String {
+        let resolver = &self.dialect.resolver;
+        let first = resolver.search_path.schemas().first().cloned();
+        let schema = name.schema().map(Identifier::in_postgres).or(first).unwrap_or_default();
+
+        // The relation exists if only its database is wrong.
+        let key = resolver.key_for(&RelationName::new(schema, name.last().in_postgres()));
+        if resolver.has_key(&key) { name.spelling().to_uppercase() } else { key }
+    }
+
+    /// Resolves a name in FROM, which the planner looks up among the topics if it means no relation.
+    pub(super) fn input_key(&self, name: &DottedName, is_in_definition: bool) -> Name {
+        let found = self.dialect.resolver.find_input(&name.parts, is_in_definition);
+        name.with_key(found.map_or_else(|| self.unused_key(name), str::to_owned))
+    }
+
+    pub(super) fn relation_key(&self, name: &DottedName) -> Name {
+        let found = self.dialect.resolver.find(&name.parts);
+        name.with_key(found.map_or_else(|| self.unused_key(name), str::to_owned))
+    }
+
+    /// Parses the name of an existing stream, table or view.
+    pub(super) fn relation_name(&mut self) -> Result<Name> {
+        self.dotted_name(Self::name).map(|name| self.relation_key(&name))
+    }
+
+    /// The same in a statement that changes a stream or table. As in ksqlDB, a name in quotes is
+    /// exact there.
+    pub(super) fn ksqldb_name(&mut self) -> Result<Name> {
+        let name = self.dotted_name(Self::name)?;
+        Ok(match &name.parts[..] {
+            [only] if only.quote.is_some() => name.with_key(&only.written),
+            _ => self.relation_key(&name),
+        })
+    }
+
+    /// Parses the name in CREATE STREAM or CREATE TABLE.
+    pub(super) fn new_collection_name(&mut self) -> Result<Name> {
+        let name = self.dotted_name(Self::name)?;
+        let key = self.new_key(&name)?;
+        let [only] = &name.parts[..] else { return require_collection_name(key) };
+
+        // A declaration keeps no properties, so its text alone must tell its schema.
+        if self.dialect.resolver.search_path.schemas()[0] != PUBLIC_SCHEMA {
+            let message = "With this search path, a new stream or table needs its schema.";
+            return Err(Error::at(name.position, message));
+        }
+        let is_taken = only.quote.is_none() && self.dialect.resolver.has_key(&key.text);
+        require_collection_name(if is_taken { key } else { name.with_key(only.in_ksqldb()) })
+    }
+
+    /// Parses the name in CREATE MATERIALIZED VIEW.
+    pub(super) fn new_view_name(&mut self) -> Result<Name> {
+        let name = self.dotted_name(Self::name)?;
+        match &name.parts[..] {
+            [only] if only.quote == Some('`') && self.dialect.resolver.has_key(&only.written) => {
+                Ok(name.with_key(&only.written))
+            }
+            _ => require_collection_name(self.new_key(&name)?),
+        }
+    }
+
+    fn new_key(&self, name: &DottedName) -> Result<Name> {
+        let resolver = &self.dialect.resolver;
+        let refuse = |message: String| Err(Error::at(name.position, message));
+
+        let schema = match (name.schema(), resolver.search_path.schemas().first()) {
+            _ if name.parts.len() > 3 => return refuse("A name has at most three parts.".into()),
+            (Some(schema), _) => schema.in_postgres(),
+            // Only the key tells the schema later.
+            (None, Some(schema))
+                if presented_name(&folded_name(schema)) == *schema
+                    && !schema.contains([' ', '.'])
+                    && (schema == PUBLIC_SCHEMA || !name.last().written.contains('.')) =>
+            {
+                schema.clone()
+            }
+            (None, _) => return refuse("With this search path, the name needs a schema.".into()),
+        };
+        if schema == TOPICS_SCHEMA || SYSTEM_SCHEMAS.contains(&schema.as_str()) {
+            return refuse(format!("Nothing can be created in the schema {schema}."));
+        }
+        Ok(name.with_key(resolver.key_for(&RelationName::new(schema, name.last().in_postgres()))))
+    }
+
+    /// Chooses the keys of the tables that a source captures without AS. A table's key has its
+    /// schema only if another relation has, or could claim, the one without.
+    pub(super) fn qualify_tables(&self, tables: &mut [TableMapping]) {
+        let resolver = &self.dialect.resolver;
+        let requested = tables.to_vec();
+
+        for (index, mapping) in tables.iter_mut().enumerate() {
+            let TableMapping { schema: Some(schema), table, sql_name, .. } = mapping else {
+                continue;
+            };
+            let qualified = default_sql_name(&format!("{schema}.{table}"));
+            let is_rival = |(at, other): (usize, &TableMapping)| {
+                let is_public = other.schema.as_deref().is_none_or(|it| it == PUBLIC_SCHEMA);
+                other.sql_name == *sql_name
+                    && (&other.schema, &other.table) != (&requested[index].schema, table)
+                    && (schema != PUBLIC_SCHEMA || is_public && at < index)
+            };
+            // MySQL may ignore the case of the name that the statement has.
+            let is_own = |key: &str| {
+                resolver.name_of(key).map(|it| {
+                    it.schema.eq_ignore_ascii_case(schema) && it.name.eq_ignore_ascii_case(table)
+                })
+            };
+
+            let is_contested = is_own(&qualified) == Some(true)
+                || is_own(sql_name).map_or(requested.iter().enumerate().any(is_rival), |it| !it);
+            if is_contested && *sql_name == default_sql_name(table) {
+                *sql_name = qualified;
+            }
+        }
+    }
+}
