@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::change_event::is_data;
-use crate::{Field, Value};
+use crate::change_event::{is_data, truncated_table};
+use crate::{Field, Record, Value};
 
 /// Data of one record that a transform or a converter does not pass on, although no setting asks
 /// for that. A setting that is given is the user's choice, and its effect is no loss.
@@ -19,6 +19,16 @@ pub enum Loss {
     KeyColumn,
     /// A truncate event is dropped.
     Truncate { table: String, source_time: String },
+}
+
+impl Loss {
+    /// The loss of dropping `record`, if that is a truncate event.
+    pub(crate) fn of_truncate(record: &Record) -> Option<Self> {
+        let table = truncated_table(record)?;
+        let source = record.value.value.get("source")?;
+        let time = source.get("ts_us").or(source.get("ts_ms"));
+        Some(Self::Truncate { table, source_time: time.unwrap_or(&Value::Null).to_string() })
+    }
 }
 
 /// What a transform that reduces change events to their rows makes of a delete event.

@@ -1,4 +1,4 @@
-//! The transforms that Kafka ships, and some of Debezium's.
+//! The transforms that Kafka ships, and some of Debezium's and Apache Iceberg's.
 
 mod cast;
 mod chain;
@@ -8,6 +8,7 @@ mod fields;
 mod flatten;
 mod headers;
 mod hoist_field;
+mod iceberg;
 mod insert_field;
 mod mask_field;
 mod replace_field;
@@ -137,6 +138,12 @@ pub const ALL: &[Plugin<dyn Transform>] = &[
     on_record::<debezium::TimezoneConverter>("io.debezium.transforms.TimezoneConverter"),
     on_record::<debezium::ToLogicalTopicRouter>("io.debezium.transforms.ToLogicalTopicRouter"),
     on_record::<debezium::EventRouter>("io.debezium.transforms.outbox.EventRouter"),
+    on_record::<iceberg::DebeziumTransform>(
+        "org.apache.iceberg.connect.transforms.DebeziumTransform",
+    ),
+    on_record::<iceberg::KafkaMetadataTransform>(
+        "org.apache.iceberg.connect.transforms.KafkaMetadataTransform",
+    ),
     on_key::<cast::Cast>("org.apache.kafka.connect.transforms.Cast$Key"),
     on_value::<cast::Cast>("org.apache.kafka.connect.transforms.Cast$Value"),
     on_record::<headers::DropHeaders>("org.apache.kafka.connect.transforms.DropHeaders"),

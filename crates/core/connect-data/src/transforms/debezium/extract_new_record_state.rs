@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::envelope;
-use crate::change_event::truncated_table;
 use crate::loss::{Loss, UnwrappedDelete};
 use crate::transforms::Configurable;
 use crate::transforms::fields::{Defaults, Projection, require_struct, struct_like, unknown_field};
@@ -287,12 +286,7 @@ fn routed_topic(row: &Struct, field: &str) -> Result<Option<Arc<str>>> {
 
 impl Transform for ExtractNewRecordState {
     fn report_losses(&self, record: &Record, losses: &mut Vec<Loss>) {
-        let Some(event) = envelope(record) else { return };
-        let Some(table) = truncated_table(record) else { return };
-
-        let time = event.get("source").and_then(|it| it.get("ts_us").or(it.get("ts_ms")));
-        let source_time = time.unwrap_or(&Value::Null).to_string();
-        losses.push(Loss::Truncate { table, source_time });
+        losses.extend(envelope(record).and_then(|_| Loss::of_truncate(record)));
     }
 
     fn unwrapped_delete(&self) -> Option<UnwrappedDelete> {
