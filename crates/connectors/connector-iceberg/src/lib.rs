@@ -14,14 +14,14 @@
 //! | `catalog/` | the worker's own catalog, and the client of a REST catalog |
 //! | `maintenance.rs` | compaction, expiry and the removal of orphans |
 //! | `parquet/`, `storage.rs`, `location.rs` | Parquet files with field ids, in a directory or in S3 |
-//! | `provisioner.rs`, `input.rs`, `verification.rs` | CREATE SINK, its recorded input, and `connectors verify` |
+//! | `provisioner.rs`, `input.rs`, `verification/` | CREATE SINK, its recorded input, and `connectors verify` |
 //!
 //! Invariants:
 //! - The rules of `headwater-iceberg` decide each commit. Records below a table's offsets are skipped.
 //! - No file is deleted after a failure, because the failed commit may still succeed.
 //! - Only a file with one of the sink's marks is deleted, and only when no snapshot reaches it.
 //! - A gap is stored before the commit that passes its records.
-//! - A value is stored exactly, or its record is refused.
+//! - A value is stored exactly, or its record is refused. Only a setting lets it be left out.
 //! - A value with a schema is never converted to another kind of type.
 
 mod append;

@@ -1,5 +1,5 @@
 //! The sink's settings. Those that Apache's sink also has keep their names and defaults, except the
-//! commit interval and the replacement of nulls.
+//! commit interval, and those with which a value would be lost.
 
 use std::time::Duration;
 
@@ -18,6 +18,12 @@ use crate::url::{self, CATALOG_PREFIX, PASSWORD, URL};
 pub(crate) const TABLES: &str = "iceberg.tables";
 pub(crate) const ISOLATION_LEVEL: &str = "consumer.override.isolation.level";
 pub(crate) const RECORD_COLUMNS: &str = "iceberg.tables.record-columns-enabled";
+pub(crate) const EVOLVES: &str = "iceberg.tables.evolve-schema-enabled";
+pub(crate) const IGNORES_CASE: &str = "iceberg.tables.schema-case-insensitive";
+pub(crate) const UPSERTS: &str = "iceberg.tables.upsert-mode-enabled";
+pub(crate) const ID_COLUMNS: &str = "iceberg.tables.default-id-columns";
+pub(crate) const CDC_FIELD: &str = "iceberg.tables.cdc-field";
+pub(crate) const ON_NULL: &str = "behavior.on.null.values";
 const OMITTED_FIELDS: &str = "headwater.table.omitted.fields";
 const TYPE: &str = "iceberg.catalog.type";
 const URI: &str = "iceberg.catalog.uri";
@@ -36,6 +42,13 @@ choices! {
     pub(crate) enum WriteMode {
         MergeOnRead = "merge-on-read",
         CopyOnWrite = "copy-on-write",
+    }
+}
+
+choices! {
+    pub(crate) enum OnNull {
+        Ignore = "ignore",
+        Fail = "fail",
     }
 }
 
@@ -118,31 +131,38 @@ settings! {
         route_field: Option<String> = string(ROUTE_FIELD);
         /// Whether the value of the route field is the name of the table.
         is_dynamic: bool = boolean("iceberg.tables.dynamic-enabled").default(false);
-        /// Whether a missing table is created from the schema of its first record.
+        /// Whether a missing table is created from its first records.
         creates_tables: bool = boolean("iceberg.tables.auto-create-enabled").default(false);
         /// A property of new tables.
         table_properties: Properties = string("iceberg.tables.auto-create-props.*").low();
         /// The partitioning of new tables, such as day(created), bucket(id, 16).
         partition_by: String = string("iceberg.tables.default-partition-by");
-        /// Whether columns are added and widened to follow the schemas of the records.
-        evolves: bool = boolean("iceberg.tables.evolve-schema-enabled").default(false);
-        /// Whether fields match columns whatever the case of their names is.
-        ignores_case: bool = boolean("iceberg.tables.schema-case-insensitive").default(false).low();
+        /// Whether columns are added and widened to follow the records, or values without a column
+        /// are left out. If it is not set, the task stops at the first such value.
+        evolves: Option<bool> = boolean(EVOLVES);
+        /// Whether a field without a column of exactly its name matches one that differs in case.
+        /// If it is not set, it does.
+        ignores_case: Option<bool> = boolean(IGNORES_CASE).low();
         /// Whether a null is replaced with the default value of its field. If it is not set, that
         /// happens only in a required field.
         defaults: Defaults = boolean("iceberg.tables.replace-null-with-default").low();
         /// Whether the sink adds the columns _topic, _partition, _offset and _timestamp.
         has_record_columns: bool = boolean(RECORD_COLUMNS).default(false);
         /// Whether a record replaces the row with its key, and a tombstone deletes that row.
-        upserts: bool = boolean("iceberg.tables.upsert-mode-enabled").default(false);
+        upserts: bool = boolean(UPSERTS).default(false);
+        /// The field that says whether a record inserts, updates or deletes its row, such as
+        /// _cdc.op. It turns on upsert mode.
+        cdc_field: Option<String> = string(CDC_FIELD);
+        /// Whether a tombstone is skipped or is a bad record. If it is not set, a tombstone deletes
+        /// its row in upsert mode without a route field, and otherwise stops the task.
+        on_null: Option<OnNull> = string(ON_NULL);
         /// The key's columns in upsert mode; by default the fields of the record's key.
-        id_columns: Vec<String> = list("iceberg.tables.default-id-columns");
+        id_columns: Vec<String> = list(ID_COLUMNS);
         /// Whether replaced rows are listed in position delete files, or their files are rewritten.
         write_mode: WriteMode = string("iceberg.tables.write-mode").default("merge-on-read");
         /// For one table, NAME.id-columns, NAME.partition-by or NAME.route-regex.
         of_tables: Properties = string("iceberg.table.*").low();
         .only("iceberg.tables.default-commit-branch", "main", "the sink commits to main");
-        .refuse(&["iceberg.tables.cdc-field"], "upsert mode reads Debezium's events and tombstones");
         .refuse(&["iceberg.tables.write-props.*"], "set the properties of the table instead");
         .ignore(&["iceberg.tables.schema-force-optional"]);
         .group("Commits");
@@ -211,6 +231,7 @@ impl Settings {
 
         let declared = config.columns.as_deref().map(Column::parse_list).transpose();
         let declared = declared.map_err(|error| Problem::error(TABLE_COLUMNS, error.message()))?;
+        config.upserts |= config.cdc_field.is_some();
         if declared.is_some() {
             config.upserts = !config.appends;
             config.has_record_columns = config.appends;
@@ -307,9 +328,9 @@ fn check_routing(config: &Config) -> Result<(), Problem> {
         (false, true) => Err(refusal(TABLES, "must name a table")),
         (true, false) => Err(refusal(TABLES, "must be empty if tables are dynamic")),
         (true, true) if !is_routed => Err(refusal(ROUTE_FIELD, "is needed for dynamic tables")),
-        _ if is_routed && config.upserts => Err(refusal(
+        _ if is_routed && config.upserts && config.cdc_field.is_none() => Err(refusal(
             ROUTE_FIELD,
-            "cannot be used in upsert mode, because a delete has no fields",
+            format_args!("needs {CDC_FIELD} in upsert mode, because a tombstone has no fields"),
         )),
         _ => Ok(()),
     }

@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result};
 use headwater_connector_api::{
-    Durable, Flush, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
+    Choice, Durable, Flush, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
 
 use crate::catalog::Catalog;
 use crate::gaps;
 use crate::records::{Mapper, Route, route};
+use crate::settings::{ON_NULL, Settings};
 use crate::table::{Table, missing};
 use crate::verification::is_being_verified;
 use crate::writer::TableWriter;
@@ -20,6 +21,12 @@ use crate::writer::TableWriter;
 const LINGER: Duration = Duration::from_secs(1);
 /// The most tables that a task with dynamic tables writes.
 const MAX_TABLES: usize = 1000;
+
+const TOMBSTONE: Choice = Choice {
+    cause: "is a tombstone, which deletes a row only in upsert mode without a route field",
+    setting: ON_NULL,
+    values: &[("ignore", "skip tombstones"), ("fail", "treat them as bad records")],
+};
 
 #[derive(Default)]
 struct Topic {
@@ -72,8 +79,8 @@ impl Task {
         })
     }
 
-    /// Opens or creates a table, unless it is missing and the record has no row.
-    async fn open(&mut self, name: &str, record: &SinkRecord) -> Result<()> {
+    /// Opens or creates a table, unless it is missing and the first record has no row.
+    async fn open(&mut self, name: &str, records: &[SinkRecord]) -> Result<()> {
         let catalog = &self.catalog;
         catalog.settings.check_name(name).map_err(|it| ConnectError::data(it.message))?;
         if self.writers.len() >= MAX_TABLES {
@@ -85,9 +92,9 @@ impl Task {
             None if !catalog.settings.config.creates_tables => {
                 return Err(missing(name).with_kind(ErrorKind::Data));
             }
-            None => match Mapper::new(catalog, name).columns_of_new_table(&record.record)? {
+            None => match Mapper::new(catalog, name).columns_of_new_table(records)? {
                 Some(fields) => {
-                    Table::create(catalog, name, &fields, &record.partition.topic).await?
+                    Table::create(catalog, name, &fields, &records[0].partition.topic).await?
                 }
                 None => return Ok(()),
             },
@@ -100,8 +107,9 @@ impl Task {
         let Partition { topic: topic_name, index: partition } = &run.records[0].partition;
         let mut records = (run.first_index..).zip(run.records).peekable();
         while !self.writers.contains_key(name) {
-            let Some(&(index, record)) = records.peek() else { return Ok(()) };
-            report(Box::pin(self.open(name, record)).await, index, put)?;
+            let Some(&(index, _)) = records.peek() else { return Ok(()) };
+            let rest = &run.records[index - run.first_index..];
+            report(Box::pin(self.open(name, rest)).await, index, put)?;
             records.next_if(|_| !self.writers.contains_key(name));
         }
 
@@ -244,6 +252,14 @@ impl SinkTask for Task {
 
     fn set_topic_origins(&mut self, topic: &str, origins: String) {
         self.topics.entry(topic.to_owned()).or_default().origins = origins;
+    }
+
+    /// SQL skips a record without a value in a stream, and so does its sink.
+    fn required_choice(&self, record: &Record, _is_update: bool) -> Option<Choice> {
+        let Settings { config, declared, .. } = &self.catalog.settings;
+        let deletes = config.upserts && config.route_field.is_none();
+        let is_decided = deletes || config.on_null.is_some() || declared.is_some();
+        (record.is_tombstone() && !is_decided).then_some(TOMBSTONE)
     }
 
     /// The worker finds the end of a transaction in one partition, and that of a rewrite in all.

@@ -57,7 +57,7 @@ impl TableWriter {
             batch,
             schema: table.metadata().schema().clone(),
             last_column_id: table.metadata().last_column_id,
-            mapper: Mapper::new(&table.catalog, &table.name),
+            mapper: Mapper::of_table(&table.catalog, &table.name, table.metadata())?,
             appends: None,
             upserts: Upserts::default(),
             buffered_bytes: 0,
@@ -79,11 +79,20 @@ impl TableWriter {
     /// Buffers a record. A data error means that the record does not fit the table.
     /// `is_ordered` says that all records of the table come from this one's partition.
     pub(crate) async fn add(&mut self, record: &SinkRecord, is_ordered: bool) -> Result<()> {
-        if let Some(shape) = self.mapper.new_shape(&record.record)? {
+        if let Some(shape) = self.mapper.new_shape(&record.record, &self.schema)? {
             Box::pin(self.follow(&shape, &record.record)).await?;
         }
 
-        let (row, unchanged, is_delete) = match self.mapper.read(record, &self.schema)? {
+        // A record without a schema shows only by its values that it needs other columns.
+        let mut operation = self.mapper.read(record, &self.schema)?;
+        if !self.mapper.omitted.is_empty() && self.evolves() {
+            let shape = self.mapper.inferred_shape(&record.record, &self.schema)?;
+            Box::pin(self.follow(&shape, &record.record)).await?;
+            operation = self.mapper.read(record, &self.schema)?;
+        }
+        self.mapper.require_all_values(record)?;
+
+        let (row, unchanged, is_delete) = match operation {
             Operation::None => return Ok(()),
             Operation::Truncate => {
                 if !is_ordered {
@@ -113,29 +122,30 @@ impl TableWriter {
         Ok(())
     }
 
+    fn evolves(&self) -> bool {
+        let settings = &self.table.catalog.settings;
+        settings.config.evolves == Some(true) || settings.declared.is_some()
+    }
+
     /// Changes the schema for the records of another shape.
     async fn follow(&mut self, shape: &Shape, record: &Record) -> Result<()> {
+        if !self.evolves() {
+            return Ok(());
+        }
+
         let kept = self.without_retyped_columns(record)?;
         let config = &self.table.catalog.settings.config;
         let (name, follows_migrations) = (&self.table.name, config.follows_migrations);
         let rules = Rules {
-            ignores_case: config.ignores_case,
+            ignores_case: false,
             drops_columns: follows_migrations,
             partition_sources: &self.table.metadata().partition_sources(),
         };
 
         let mut last_column_id = self.last_column_id;
-        let wanted = self.mapper.with_declared_types(shape, &kept)?;
+        let wanted = self.mapper.wanted_columns(shape, &kept)?;
         let evolved = evolve(&kept, &wanted, rules, &mut last_column_id);
         if evolved == self.schema {
-            return Ok(());
-        }
-        if !(config.evolves || self.table.catalog.settings.declared.is_some()) {
-            let new = evolved.fields.iter().filter(|field| {
-                let alone = Schema { fields: vec![(*field).clone()], ..Schema::default() };
-                alone.last_id() > self.last_column_id
-            });
-            new.for_each(|field| self.mapper.warn_of_missing_column(&field.name));
             return Ok(());
         }
 

@@ -7,6 +7,7 @@ use headwater_connector_api::provisioning::Column;
 use headwater_iceberg::datum::Row;
 use headwater_iceberg::schema::Schema;
 
+use super::events::is_json_envelope;
 use super::json_row::JsonColumns;
 use super::values::{Input, Member, member};
 use super::{Mapper, not_a_row};
@@ -37,7 +38,7 @@ impl Mapper {
             Value::String(text) => Some(Input::Json(text).members().ok_or_else(not_a_row)?),
             other => Some(Input::Value(other, None).members().ok_or_else(not_a_row)?),
         };
-        if value.as_ref().is_some_and(|members| is_json_envelope(members, columns)) {
+        if value.as_ref().is_some_and(|members| is_wrapped(members, columns)) {
             return Err(ConnectError::data(
                 "The record has Connect's JSON envelope. Create the sink from a query's result.",
             ));
@@ -53,22 +54,25 @@ impl Mapper {
                     column.name, self.table
                 ))
             };
-            self.set(input, schema, row, position.ok_or_else(dropped)?)?;
+            let at = position.ok_or_else(dropped)?;
+            row[at] = self.convert(input, &schema.fields[at])?;
         }
 
         if let (Value::Struct(fields), Some(members)) = (&record.value.value, &value) {
             for (index, name) in self.added_fields.get(fields.schema()).into_iter().flatten() {
                 let lacks =
                     || ConnectError::data(format!("{} lacks the column {name}.", self.table));
-                let position = self.position(schema, name).ok_or_else(lacks)?;
-                self.set(members[*index].1, schema, row, position)?;
+                let at = self.position(schema, name).ok_or_else(lacks)?;
+                row[at] = self.convert(members[*index].1, &schema.fields[at])?;
             }
         }
         Ok(value.is_some())
     }
 
     fn fill_from_json(&self, text: &str, schema: &Schema, row: &mut Row) -> bool {
-        self.json_columns.as_ref().is_some_and(|columns| columns.fill(text, schema, row))
+        self.json_columns
+            .as_ref()
+            .is_some_and(|columns| columns.fill(text, schema, &self.conversion, row))
     }
 }
 
@@ -100,8 +104,6 @@ fn key_members<'a>(
 }
 
 /// Every column would be NULL, because the fields are inside the payload.
-fn is_json_envelope(members: &[Member<'_>], columns: &[Column]) -> bool {
-    members.len() == 2
-        && ["schema", "payload"].iter().all(|name| member(members, name).is_some())
-        && !columns.iter().any(|column| column.field.eq_ignore_ascii_case("schema"))
+fn is_wrapped(members: &[Member<'_>], columns: &[Column]) -> bool {
+    is_json_envelope(members) && !columns.iter().any(|it| it.field.eq_ignore_ascii_case("schema"))
 }

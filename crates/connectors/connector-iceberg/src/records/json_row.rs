@@ -2,7 +2,6 @@
 //!
 //! It accepts only plain records. `declared.rs` reads the others, and explains what is wrong.
 
-use headwater_connect_data::Defaults;
 use headwater_connector_api::provisioning::Column;
 use headwater_iceberg::datum::Datum;
 use headwater_iceberg::schema::Schema;
@@ -10,7 +9,7 @@ use serde::Deserializer as _;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use super::values::{Input, Name};
+use super::values::{Conversion, Input, Name};
 
 /// The members that were read are noted in the bits of one number.
 const MAX_COLUMNS: usize = u128::BITS as usize;
@@ -32,9 +31,15 @@ impl JsonColumns {
     }
 
     /// Sets the columns of an empty row. Returns false, and leaves it empty, if it cannot.
-    pub(super) fn fill(&self, text: &str, schema: &Schema, row: &mut [Datum]) -> bool {
+    pub(super) fn fill(
+        &self,
+        text: &str,
+        schema: &Schema,
+        conversion: &Conversion,
+        row: &mut [Datum],
+    ) -> bool {
         let mut parser = serde_json::Deserializer::from_str(text);
-        let read = parser.deserialize_map(RowVisitor { fields: &self.0, schema, row });
+        let read = parser.deserialize_map(RowVisitor { fields: &self.0, schema, conversion, row });
         let is_filled = read.and_then(|()| parser.end()).is_ok();
         if !is_filled {
             row.fill(Datum::Null);
@@ -46,6 +51,7 @@ impl JsonColumns {
 struct RowVisitor<'a> {
     fields: &'a [(String, usize)],
     schema: &'a Schema,
+    conversion: &'a Conversion,
     row: &'a mut [Datum],
 }
 
@@ -57,7 +63,7 @@ impl<'de> Visitor<'de> for RowVisitor<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        let Self { fields, schema, row } = self;
+        let Self { fields, schema, conversion, row } = self;
         let unusual = || A::Error::custom("not a plain record");
 
         let (mut next, mut seen) = (0, 0_u128);
@@ -79,7 +85,7 @@ impl<'de> Visitor<'de> for RowVisitor<'_> {
 
             let at = fields[index].1;
             row[at] = Input::Json(value.get())
-                .convert(&schema.fields[at], Defaults::Never)
+                .convert(&schema.fields[at], conversion)
                 .ok_or_else(unusual)?;
             next = index + 1;
         }

@@ -7,6 +7,7 @@ use headwater_connect_data::{Logical, Schema, SchemaType};
 use headwater_iceberg::schema::Type;
 
 use super::types::{VARIABLE_DECIMAL, debezium_name, type_of};
+use super::values::Conversion;
 
 /// Where the records come from, which decides how they can spell a column's type.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -20,9 +21,9 @@ pub(super) enum Origin {
 }
 
 /// Whether the values of `schema` may be stored in a column of this type, as far as they fit.
-pub(super) fn accepts(column: &Type, schema: &Schema, origin: Origin) -> bool {
+pub(super) fn accepts(column: &Type, schema: &Schema, conversion: &Conversion) -> bool {
     let inner = |column: &Type, schema: Option<&Schema>| {
-        schema.is_none_or(|schema| accepts(column, schema, origin))
+        schema.is_none_or(|schema| accepts(column, schema, conversion))
     };
     let is_decimal = matches!(schema.logical(), Some(Logical::Decimal { .. }))
         || debezium_name(schema) == VARIABLE_DECIMAL;
@@ -34,12 +35,10 @@ pub(super) fn accepts(column: &Type, schema: &Schema, origin: Origin) -> bool {
             inner(&entry[0].ty, schema.key_schema()) && inner(&entry[1].ty, schema.value_schema())
         }
         (Type::Struct(columns), SchemaType::Struct) => columns.iter().all(|column| {
-            let fields = schema.fields();
-            let exact = fields.iter().find(|it| *it.name == *column.name);
-            let similar = || fields.iter().rfind(|it| it.name.eq_ignore_ascii_case(&column.name));
-            inner(&column.ty, exact.or_else(similar).map(|it| &it.schema))
+            let field = conversion.names.field(column, schema.fields(), |it| &it.name);
+            inner(&column.ty, field.map(|it| &it.schema))
         }),
-        _ => accepts_primitive(column, &type_of(schema), origin),
+        _ => accepts_primitive(column, &type_of(schema), conversion.origin),
     }
 }
 

@@ -1,36 +1,54 @@
-//! Turns a record into an operation on a table's rows. Fields match columns by name.
+//! Turns a record into an operation on a table's rows.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `routing.rs` | a record's tables |
+//! | `events.rs`, `keys.rs` | whether it writes or deletes a row, and which one |
+//! | `names.rs` | the column of each field |
+//! | `values.rs`, `kinds.rs`, `misfit.rs` | the conversion of each value, and its refusal |
+//! | `shapes.rs`, `types.rs`, `inference.rs` | new columns, with and without a schema |
+//! | `declared.rs`, `json_row.rs`, `growth.rs` | the columns that CREATE SINK has declared |
 
 mod declared;
+mod events;
 mod growth;
+mod inference;
 mod json_row;
+mod keys;
 mod kinds;
 mod misfit;
+mod names;
 mod routing;
+mod shapes;
 mod types;
 mod values;
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use headwater_change_events::{UnavailableValue, column_names};
+use headwater_change_events::UnavailableValue;
 use headwater_connect_data::{
-    self as connect, ConnectError, Record, Result, SchemaCache, Struct, Value, change_event,
+    self as connect, ConnectError, Record, Result, SchemaCache, Struct, Value,
 };
 use headwater_connector_api::SinkRecord;
 use headwater_iceberg::datum::{Datum, Row};
-use headwater_iceberg::evolution::{Rules, holds};
+use headwater_iceberg::metadata::Metadata;
 use headwater_iceberg::schema::{Field, Schema, Type};
 
 use crate::catalog::Catalog;
-use crate::settings::Config;
+use crate::settings::{Config, ID_COLUMNS};
+use events::Event;
 use growth::AddedFields;
+use inference::{has_data, has_unknown_member};
 use json_row::JsonColumns;
 use kinds::{Origin, accepts};
+use names::{Names, two_fields};
 pub(crate) use routing::{Route, route};
+pub(crate) use shapes::Shape;
 pub(crate) use types::{RECORD_COLUMNS, decimal_refusal, declared_fields};
-use values::{Input, member};
+use values::{Conversion, Input};
 
-const UNAVAILABLE: &str = "__debezium_unavailable_value";
+pub(crate) const UNAVAILABLE: &str = "__debezium_unavailable_value";
 const UNAVAILABLE_IN_BASE64: &str = "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ==";
 
 pub(crate) enum Operation {
@@ -42,29 +60,19 @@ pub(crate) enum Operation {
     Truncate,
 }
 
-/// The columns that the records of one schema need.
-pub(crate) struct Shape {
-    fields: Vec<Field>,
-    /// The names of the key's columns.
-    pub key: Vec<String>,
-}
-
-enum Event<'a> {
-    None,
-    Write(&'a Value),
-    /// It has the row before the change, if the record is a change event.
-    Delete(Option<&'a Value>),
-    Truncate,
-}
-
 pub(crate) struct Mapper {
     catalog: Arc<Catalog>,
     table: String,
     id_columns: Vec<String>,
     /// The sorted indexes of the key's columns in the last record.
     pub key: Vec<usize>,
+    /// The fields of the last record that have values without a column.
+    pub omitted: Vec<String>,
+    /// Whether a field of the last record has a column.
+    has_stored_field: bool,
     /// The column of each field that a source has renamed for Avro.
-    names: HashMap<String, String>,
+    source_names: HashMap<String, String>,
+    conversion: Conversion,
     /// For a record's schema, the index of each field's column.
     positions: SchemaCache<Arc<[Option<usize>]>>,
     /// The same for the declared columns, for those of a JSON value, and for the record columns.
@@ -72,18 +80,35 @@ pub(crate) struct Mapper {
     json_columns: Option<JsonColumns>,
     record_positions: Option<[Option<usize>; 4]>,
     added_fields: SchemaCache<AddedFields>,
+    /// The schemas whose shape the table has followed.
+    written_schemas: SchemaCache<()>,
     unavailable: UnavailableValue,
 }
 
 impl Mapper {
+    /// For a table that does not exist yet.
     pub(crate) fn new(catalog: &Arc<Catalog>, table: &str) -> Self {
+        let config = &catalog.settings.config;
+        let origin = match (config.follows_migrations, &catalog.settings.declared) {
+            (true, _) => Origin::CapturedTable,
+            (false, Some(_)) => Origin::Declaration,
+            (false, None) => Origin::Topic,
+        };
+        let names = Names::new(config.ignores_case.unwrap_or(origin == Origin::Topic));
+
         let declared = catalog.settings.declared.iter().flatten();
         Self {
             catalog: Arc::clone(catalog),
             table: table.to_owned(),
             id_columns: catalog.settings.id_columns(table),
             key: Vec::new(),
-            names: declared.map(|column| (column.field.clone(), column.name.clone())).collect(),
+            omitted: Vec::new(),
+            has_stored_field: false,
+            conversion: Conversion { origin, defaults: config.defaults, names },
+            written_schemas: SchemaCache::default(),
+            source_names: declared
+                .map(|column| (column.field.clone(), column.name.clone()))
+                .collect(),
             positions: SchemaCache::default(),
             declared_positions: Vec::new(),
             json_columns: None,
@@ -93,18 +118,32 @@ impl Mapper {
         }
     }
 
+    pub(crate) fn of_table(catalog: &Arc<Catalog>, name: &str, table: &Metadata) -> Result<Self> {
+        let mut mapper = Self::new(catalog, name);
+        if mapper.is_plain() {
+            mapper.conversion.names.read_mapping(table)?;
+        }
+        Ok(mapper)
+    }
+
     fn config(&self) -> &Config {
         &self.catalog.settings.config
     }
 
     /// Whether CREATE SINK has fixed the columns, so that the records' schemas do not matter.
     fn is_declared(&self) -> bool {
-        self.catalog.settings.declared.is_some() && !self.config().follows_migrations
+        self.conversion.origin == Origin::Declaration
+    }
+
+    /// Whether the connector is not a sink of SQL.
+    fn is_plain(&self) -> bool {
+        self.conversion.origin == Origin::Topic
     }
 
     /// Call it when the table's columns have changed.
     pub(crate) fn forget_columns(&mut self) {
         self.positions = SchemaCache::default();
+        self.written_schemas = SchemaCache::default();
         self.declared_positions.clear();
         self.record_positions = None;
     }
@@ -115,18 +154,9 @@ impl Mapper {
         self.added_fields = SchemaCache::default();
     }
 
-    fn origin(&self) -> Origin {
-        match (self.config().follows_migrations, &self.catalog.settings.declared) {
-            (true, _) => Origin::CapturedTable,
-            (false, Some(_)) => Origin::Declaration,
-            (false, None) => Origin::Topic,
-        }
-    }
-
     /// Whether a migration lies between a field of a captured table and its column.
     fn is_retyped(&self, field: &connect::Field, column: &Field) -> bool {
-        self.config().follows_migrations
-            && !accepts(&column.ty, &field.schema, Origin::CapturedTable)
+        self.config().follows_migrations && !accepts(&column.ty, &field.schema, &self.conversion)
     }
 
     /// The columns of a captured table to whose fields the record gives another kind of type, each
@@ -136,8 +166,12 @@ impl Mapper {
         record: &'a Record,
         schema: &Schema,
     ) -> Vec<(usize, &'a Value)> {
-        let row = match self.event(record) {
-            Ok(Event::Write(Value::Struct(row))) if self.config().follows_migrations => row,
+        let row = match self.event(record, schema) {
+            Ok(Event::Write(Input::Value(Value::Struct(row), _)))
+                if self.config().follows_migrations =>
+            {
+                row
+            }
             _ => return Vec::new(),
         };
         let retyped = row.iter().filter_map(|(field, value)| {
@@ -153,131 +187,38 @@ impl Mapper {
         key.is_some_and(|key| self.positions_of(key, schema).contains(&None))
     }
 
-    fn event<'a>(&self, record: &'a Record) -> Result<Event<'a>> {
-        let upserts = self.config().upserts;
-        let Some(envelope) = upserts.then(|| change_event::envelope(record)).flatten() else {
-            return Ok(match &record.value.value {
-                Value::Null if upserts => Event::Delete(None),
-                Value::Null => Event::None,
-                value => Event::Write(value),
-            });
-        };
-
-        let image = |name| envelope.get(name).filter(|row| !row.is_null());
-        match (envelope.get("op").and_then(Value::as_str), image("after")) {
-            (Some("d"), _) => Ok(Event::Delete(image("before"))),
-            (Some("t"), _) => Ok(Event::Truncate),
-            (_, Some(row)) => Ok(Event::Write(row)),
-            _ => Err(ConnectError::data("The change event has no row in its field after.")),
-        }
-    }
-
     fn column_name<'a>(&'a self, field: &'a str) -> &'a str {
-        self.names.get(field).map_or(field, String::as_str)
+        self.source_names.get(field).map_or(field, String::as_str)
     }
 
     fn position(&self, schema: &Schema, name: &str) -> Option<usize> {
-        Rules { ignores_case: self.config().ignores_case, ..Rules::default() }
-            .position(&schema.fields, name)
+        self.conversion.names.column(&schema.fields, name)
     }
 
-    /// The columns that a record needs, unless an earlier record had the same schema.
-    pub(crate) fn new_shape(&mut self, record: &Record) -> Result<Option<Shape>> {
-        let Event::Write(Value::Struct(row)) = self.event(record)? else { return Ok(None) };
-        let schema = row.schema();
-        if self.is_declared() {
-            return Ok(if self.config().appends { self.grown_shape(schema) } else { None });
-        }
-        if self.positions.get(schema).is_some() {
-            return Ok(None);
-        }
-
-        if self.config().follows_migrations {
-            let names = schema.fields().iter().filter_map(|field| {
-                Some((field.name.to_string(), column_names::of_field(schema, field)?.to_owned()))
-            });
-            self.names.extend(names);
-        }
-
-        let field = |it: &connect::Field| types::field(self.column_name(&it.name), &it.schema);
-        let mut fields = Vec::from_iter(schema.fields().iter().map(field));
-        let uses_record_key = self.config().upserts && self.id_columns.is_empty();
-        let key = record.key.value.as_struct().filter(|_| uses_record_key);
-        let key = Vec::from_iter(key.into_iter().flat_map(|it| it.schema().fields()).map(field));
-
-        let names = key.iter().map(|field| field.name.clone()).collect();
-        for field in key {
-            if !fields.iter().any(|known| known.name.eq_ignore_ascii_case(&field.name)) {
-                fields.push(field);
-            }
-        }
-        Ok(Some(Shape {
-            fields: types::complete(fields, self.config().has_record_columns)?,
-            key: names,
-        }))
-    }
-
-    /// A topic's first records can have earlier types than the table had at CREATE SINK. So a
-    /// column that they have dropped returns with its declared type, if that holds their values.
-    pub(crate) fn with_declared_types(&self, shape: &Shape, schema: &Schema) -> Result<Vec<Field>> {
-        let Some(columns) = &self.catalog.settings.declared else {
-            return Ok(shape.fields.clone());
-        };
-        let declared = declared_fields(columns, false)?;
-
-        let fields = shape.fields.iter().map(|field| {
-            let is_wider = |it: &&Field| holds(&it.ty, &field.ty);
-            let found = declared.iter().find(|it| it.name == field.name).filter(is_wider);
-            found.filter(|_| self.position(schema, &field.name).is_none()).unwrap_or(field)
-        });
-        Ok(fields.cloned().collect())
-    }
-
-    /// `None` if the record has no row.
-    pub(crate) fn columns_of_new_table(&mut self, record: &Record) -> Result<Option<Vec<Field>>> {
-        match (self.new_shape(record)?, self.event(record)?) {
-            (Some(shape), _) => Ok(Some(shape.fields)),
-            (None, Event::Write(_)) => Err(ConnectError::data(format!(
-                "The table {} cannot be created from a record without a schema. Create it first, \
-                 use a converter with schemas, or declare a stream and use CREATE SINK.",
-                self.table
-            ))),
-            (None, _) => Ok(None),
-        }
-    }
-
-    pub(crate) fn warn_of_missing_column(&self, name: &str) {
-        self.catalog.context.warn(format!(
-            "The table {} lacks the field {name:.100}, or a part of it, so those values are not \
-             stored. Add the column, or set iceberg.tables.evolve-schema-enabled for records with \
-             schemas.",
-            self.table
-        ));
-    }
-
-    /// Reads a record, and sets [`Self::key`].
+    /// Reads a record, and sets [`Self::key`] and [`Self::omitted`].
     pub(crate) fn read(&mut self, record: &SinkRecord, schema: &Schema) -> Result<Operation> {
         let mut row = vec![Datum::Null; schema.fields.len()];
         let mut unchanged = Vec::new();
-        let is_delete = match self.event(&record.record)? {
+        self.omitted.clear();
+        let upserts = self.config().upserts;
+        let is_delete = match self.event(&record.record, schema)? {
             Event::None => return Ok(Operation::None),
             Event::Truncate => return Ok(Operation::Truncate),
             _ if self.is_declared() => !self.fill_declared(&record.record, schema, &mut row)?,
-            Event::Write(value) => {
-                self.fill_key(&record.record, None, schema, &mut row)?;
-                let is_change = self.config().follows_migrations
-                    || change_event::is_change_event(&record.record);
-                let markers = (is_change && self.config().upserts).then_some(&mut unchanged);
-                self.fill(value, schema, &mut row, markers)?;
+            Event::Write(value) if upserts => {
+                self.choose_key(&record.record, schema);
+                self.fill_keyed(record, value, schema, (&mut row, &mut unchanged))?;
                 false
             }
+            Event::Write(value) => self.fill(value, schema, &mut row, None).map(|()| false)?,
             Event::Delete(before) => {
-                self.fill_key(&record.record, Some(before), schema, &mut row)?;
+                self.choose_key(&record.record, schema);
+                self.fill_deleted_key(&record.record, before, schema, &mut row)?;
                 true
             }
         };
 
-        if self.config().upserts && self.key.iter().all(|index| row[*index].is_null()) {
+        if upserts && self.key.iter().all(|index| row[*index].is_null()) {
             // No row has a value for a key whose columns a migration has dropped, has just added,
             // or has given another kind of type.
             if is_delete && self.config().follows_migrations && self.key.is_empty() {
@@ -285,16 +226,12 @@ impl Mapper {
             }
             return Err(ConnectError::data(format!(
                 "The record has no key that the columns of {} can hold. Upsert mode needs a struct \
-                 as the key, or iceberg.tables.default-id-columns.",
+                 as the key, or {ID_COLUMNS}.",
                 self.table
             )));
         }
         if is_delete {
-            return Ok(if self.config().upserts {
-                Operation::Delete(row)
-            } else {
-                Operation::None
-            });
+            return Ok(if upserts { Operation::Delete(row) } else { Operation::None });
         }
 
         self.fill_record_columns(record, schema, &mut row)?;
@@ -304,45 +241,6 @@ impl Mapper {
         {
             Some((_, (field, _))) => Err(self.misfit(field)),
             None => Ok(Operation::Write(row, unchanged)),
-        }
-    }
-
-    /// `deleted` is `Some` for a delete, with the earlier row if the record has it.
-    fn fill_key(
-        &mut self,
-        record: &Record,
-        deleted: Option<Option<&Value>>,
-        schema: &Schema,
-        row: &mut Row,
-    ) -> Result<()> {
-        if !self.config().upserts {
-            return Ok(());
-        }
-
-        let key = &record.key.value;
-        let positions: Option<Vec<usize>> = match (&self.id_columns[..], key) {
-            ([], Value::Struct(key)) => self.positions_of(key, schema).iter().copied().collect(),
-            ([], Value::Map(entries)) => {
-                entries.iter().map(|(name, _)| self.position(schema, name.as_str()?)).collect()
-            }
-            (names, _) => names.iter().map(|name| self.position(schema, name)).collect(),
-        };
-        self.key = positions.unwrap_or_default();
-        self.key.sort_unstable();
-
-        match (deleted, key, &self.key[..]) {
-            (_, _, []) => Ok(()),
-            (None, ..) if !self.id_columns.is_empty() => Ok(()),
-            (Some(Some(before)), ..) if !self.id_columns.is_empty() => {
-                self.fill(before, schema, row, None)
-            }
-            (_, Value::Struct(_) | Value::Map(_), _) => self.fill(key, schema, row, None),
-            (_, _, &[only]) => {
-                // StringConverter gives this schema to every key, so it says nothing of the type.
-                let key_schema = record.key.schema.as_ref().filter(|_| key.as_str().is_none());
-                self.set(Input::Value(key, key_schema), schema, row, only)
-            }
-            _ => Ok(()),
         }
     }
 
@@ -363,40 +261,75 @@ impl Mapper {
     /// Sets the columns of a struct, a map or a JSON text. `markers` collects unavailable values.
     fn fill(
         &mut self,
-        value: &Value,
+        value: Input<'_>,
         schema: &Schema,
-        row: &mut Row,
+        row: &mut [Datum],
         mut markers: Option<&mut Vec<usize>>,
     ) -> Result<()> {
-        if let Value::Struct(fields) = value {
+        self.has_stored_field = false;
+        if let Input::Value(Value::Struct(fields), _) = value {
             let positions = self.positions_of(fields, schema);
-            for ((field, value), position) in fields.iter().zip(&*positions) {
-                match (*position, &mut markers) {
-                    (None, _) => {}
-                    (Some(at), Some(markers)) if self.unavailable.matches(value) => {
-                        markers.push(at)
-                    }
-                    (Some(at), _) => {
-                        self.set(Input::Value(value, Some(&field.schema)), schema, row, at)?
-                    }
+            if self.written_schemas.get(fields.schema()).is_none() {
+                let is_repeated = |(index, at): (usize, &Option<usize>)| {
+                    at.filter(|_| positions[..index].contains(at))
+                };
+                if let Some(at) = positions.iter().enumerate().find_map(is_repeated) {
+                    return Err(two_fields(&schema.fields[at].name));
                 }
+                self.written_schemas.insert(fields.schema(), ());
+            }
+
+            for ((field, value), position) in fields.iter().zip(&*positions) {
+                let input = Input::Value(value, Some(&field.schema));
+                self.store((&field.name, input), *position, schema, (row, &mut markers))?;
             }
             return Ok(());
         }
 
-        let input = value.as_str().map_or(Input::Value(value, None), Input::Json);
-        for (name, input) in input.members().ok_or_else(not_a_row)? {
-            match (self.position(schema, &name), &mut markers) {
-                (Some(at), Some(markers)) if self.is_marker(input) => markers.push(at),
-                (Some(at), _) => {
-                    self.set(input, schema, row, at)?;
-                    if has_unknown_member(input, &schema.fields[at].ty) {
-                        self.warn_of_missing_column(&name);
-                    }
-                }
-                (None, _) if input.is_null() => {}
-                (None, _) => self.warn_of_missing_column(&name),
+        // JSON may repeat a name, of which the last value counts.
+        let members = value.members().ok_or_else(not_a_row)?;
+        let mut sources = vec![None; row.len()];
+        for (name, input) in &members {
+            let position = self.position(schema, name);
+            if let Some(at) = position
+                && sources[at].replace(name).is_some_and(|earlier| earlier != name)
+            {
+                return Err(two_fields(&schema.fields[at].name));
             }
+            self.store((name, *input), position, schema, (row, &mut markers))?;
+        }
+        Ok(())
+    }
+
+    /// Sets the column of one field, or notes that it has none.
+    fn store(
+        &mut self,
+        (name, input): (&str, Input<'_>),
+        position: Option<usize>,
+        schema: &Schema,
+        (row, markers): (&mut [Datum], &mut Option<&mut Vec<usize>>),
+    ) -> Result<()> {
+        self.has_stored_field |= position.is_some();
+        let is_omitted = match (position, markers) {
+            (None, _) => has_data(input, 0),
+            (Some(at), Some(markers)) if self.is_marker(input) => {
+                markers.push(at);
+                false
+            }
+            (Some(at), _) => {
+                let column = &schema.fields[at];
+                row[at] = self.convert(input, column)?;
+                self.is_plain() && has_unknown_member(input, &column.ty, &self.conversion.names)
+            }
+        };
+
+        // The field with the record's operation has had its effect without a column.
+        let is_operation = |path: &String| path.split('.').next() == Some(name);
+        if is_omitted
+            && self.is_plain()
+            && !self.config().cdc_field.as_ref().is_some_and(is_operation)
+        {
+            self.omitted.push(name.to_owned());
         }
         Ok(())
     }
@@ -405,24 +338,21 @@ impl Mapper {
     fn is_marker(&self, input: Input<'_>) -> bool {
         let text = match input {
             Input::Value(value, _) if self.unavailable.matches(value) => return true,
-            Input::Value(value, _) => value.as_str(),
+            Input::Value(_, Some(_)) => None,
+            Input::Value(value, None) => value.as_str(),
             Input::Json(json) => Some(json.trim_matches(['[', '"', ']'])),
         };
         matches!(text, Some(UNAVAILABLE | UNAVAILABLE_IN_BASE64))
     }
 
-    fn set(&self, input: Input<'_>, schema: &Schema, row: &mut Row, index: usize) -> Result<()> {
-        let field = &schema.fields[index];
+    fn convert(&self, input: Input<'_>, column: &Field) -> Result<Datum> {
         if let Input::Value(value, Some(of_value)) = input
             && !value.is_null()
-            && !accepts(&field.ty, of_value, self.origin())
+            && !accepts(&column.ty, of_value, &self.conversion)
         {
-            return Err(self.other_kind(field, &types::type_of(of_value)));
+            return Err(self.other_kind(column, &types::type_of(of_value)));
         }
-
-        row[index] =
-            input.convert(field, self.config().defaults).ok_or_else(|| self.misfit(field))?;
-        Ok(())
+        input.convert(column, &self.conversion).ok_or_else(|| self.misfit(column))
     }
 
     fn fill_record_columns(
@@ -450,10 +380,11 @@ impl Mapper {
 
         for (index, (datum, position)) in values.into_iter().zip(positions).enumerate() {
             let Some(at) = position else { continue };
-            match datum {
-                Some(datum) if schema.fields[at].ty == COLUMNS[index].1 => row[at] = datum,
-                _ => self.set(Input::Value(&record_value(record, index), None), schema, row, at)?,
-            }
+            let column = &schema.fields[at];
+            row[at] = match datum {
+                Some(datum) if column.ty == COLUMNS[index].1 => datum,
+                _ => self.convert(Input::Value(&record_value(record, index), None), column)?,
+            };
         }
         Ok(())
     }
@@ -466,24 +397,6 @@ fn record_value(record: &SinkRecord, index: usize) -> Value {
         1 => Value::Int32(record.partition.index),
         2 => Value::Int64(record.offset),
         _ => record.record.timestamp_ms.map_or(Value::Null, Value::Timestamp),
-    }
-}
-
-/// Whether a value without a schema has a nested field that its column lacks.
-fn has_unknown_member(input: Input<'_>, ty: &Type) -> bool {
-    let members = || input.members().unwrap_or_default();
-    match ty {
-        Type::List(item) => {
-            input.items().into_iter().flatten().any(|it| has_unknown_member(it, &item.ty))
-        }
-        Type::Map(entry) => members().iter().any(|(_, it)| has_unknown_member(*it, &entry[1].ty)),
-        Type::Struct(fields) => members().chunks(1).any(|one| {
-            match fields.iter().find(|field| member(one, &field.name).is_some()) {
-                Some(field) => has_unknown_member(one[0].1, &field.ty),
-                None => !one[0].1.is_null(),
-            }
-        }),
-        _ => false,
     }
 }
 

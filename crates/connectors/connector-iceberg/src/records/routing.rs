@@ -3,7 +3,8 @@
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use regex::Regex;
 
-use crate::settings::Settings;
+use super::events::refused_tombstone;
+use crate::settings::{OnNull, Settings};
 
 pub(crate) enum Route {
     /// Every table of `iceberg.tables`.
@@ -27,7 +28,8 @@ impl Route {
 pub(crate) fn route(settings: &Settings, record: &Record) -> Result<Route> {
     let Some(field) = &settings.config.route_field else { return Ok(Route::All) };
     if record.is_tombstone() {
-        return Ok(Route::None);
+        let is_refused = settings.config.on_null == Some(OnNull::Fail);
+        return if is_refused { Err(refused_tombstone()) } else { Ok(Route::None) };
     }
 
     // Apache's sink skips a record without a route. Here errors.tolerance decides.

@@ -15,7 +15,8 @@ use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer as _};
 use serde_json::value::RawValue;
 
-use super::kinds::is_number;
+use super::kinds::{Origin, is_number};
+use super::names::Names;
 use super::types::debezium_name;
 
 const MICROSECOND: i128 = 1000;
@@ -24,10 +25,18 @@ const DAY: i128 = 86_400_000 * MILLISECOND;
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// A longer text is not parsed as a number, which would take quadratic time.
 const MAX_NUMBER_BYTES: usize = 20_000;
+const FOUR_DIGIT_YEARS_MS: std::ops::Range<i64> = -62_167_219_200_000..253_402_300_800_000;
 const USUAL_MEMBERS: usize = 16;
 /// The days and the milliseconds that Debezium writes for `infinity` and `-infinity`.
 const INFINITE_DAYS: [i128; 2] = [2_146_033_979, -2_147_472_691];
 const INFINITE_MILLISECONDS: [i128; 2] = [9_223_372_036_825_200_000, -9_223_372_036_832_400_000];
+
+/// How one sink converts its values.
+pub(super) struct Conversion {
+    pub origin: Origin,
+    pub defaults: Defaults,
+    pub names: Names,
+}
 
 /// A part of a record. JSON stays text until its type is known, so that no number is rounded.
 #[derive(Clone, Copy)]
@@ -61,14 +70,49 @@ impl<'a> Visitor<'a> for JsonObject {
     }
 }
 
+/// Finds the last member with exactly this name.
+pub(super) fn exact_member<'a>(members: &[Member<'a>], wanted: &str) -> Option<Input<'a>> {
+    members.iter().rfind(|(name, _)| name == wanted).map(|(_, input)| *input)
+}
+
 /// Finds the last member with exactly this name, or else ignoring case.
 pub(super) fn member<'a>(members: &[Member<'a>], wanted: &str) -> Option<Input<'a>> {
-    let exact = members.iter().rfind(|(name, _)| name == wanted);
     let similar = || members.iter().rfind(|(name, _)| name.eq_ignore_ascii_case(wanted));
-    exact.or_else(similar).map(|(_, input)| *input)
+    exact_member(members, wanted).or_else(|| Some(similar()?.1))
 }
 
 impl<'a> Input<'a> {
+    /// A record's key or value, which is JSON if it is a text.
+    pub(super) fn row(value: &'a Value) -> Self {
+        value.as_str().map_or(Self::Value(value, None), Self::Json)
+    }
+
+    /// The same for a row within a change event, which is JSON in those of MongoDB.
+    pub(super) fn into_row(self) -> Self {
+        if let Self::Value(value, _) = self { Self::row(value) } else { self }
+    }
+
+    /// One member. It is looked for in every record, so JSON without that name is not parsed.
+    pub(super) fn get(self, name: &str) -> Option<Self> {
+        match self {
+            Self::Value(value, _) => Some(Self::Value(value.get(name)?, None)),
+            Self::Json(text) => {
+                let is_quoted = |(at, _): (usize, &str)| {
+                    text[..at].ends_with('"') && text[at + name.len()..].starts_with('"')
+                };
+                let may_have = text.match_indices(name).any(is_quoted) || text.contains('\\');
+                exact_member(&may_have.then(|| self.members())??, name)
+            }
+        }
+    }
+
+    pub(super) fn text(self) -> Option<Cow<'a, str>> {
+        match self {
+            Self::Value(value, _) => value.as_str().map(Cow::from),
+            Self::Json(json) => serde_json::from_str(json).ok().map(|Name(text)| text),
+        }
+    }
+
     /// The fields of a struct, or the entries of a map or of a JSON object.
     pub(super) fn members(self) -> Option<Vec<Member<'a>>> {
         match self {
@@ -116,10 +160,10 @@ impl<'a> Input<'a> {
     }
 
     /// The same value in the type of `field`; `None` if that cannot hold it.
-    pub(super) fn convert(self, field: &Field, defaults: Defaults) -> Option<Datum> {
+    pub(super) fn convert(self, field: &Field, conversion: &Conversion) -> Option<Datum> {
         let input = match self {
             Self::Value(value, Some(schema)) => {
-                Self::Value(defaults.resolve(value, schema), Some(schema))
+                Self::Value(conversion.defaults.resolve(value, schema), Some(schema))
             }
             other => other,
         };
@@ -129,26 +173,30 @@ impl<'a> Input<'a> {
                 return (!field.is_required).then_some(Datum::Null);
             }
             (_, Type::List(element)) => {
-                input.items()?.into_iter().map(|it| it.convert(element, defaults)).collect()
+                input.items()?.into_iter().map(|it| it.convert(element, conversion)).collect()
             }
             (Self::Value(Value::Map(entries), schema), Type::Map(entry)) => {
                 let schemas =
                     [schema.and_then(Schema::key_schema), schema.and_then(Schema::value_schema)];
                 let parts = entries.iter().flat_map(|(key, value)| [(key, 0), (value, 1)]);
                 parts
-                    .map(|(it, at)| Self::Value(it, schemas[at]).convert(&entry[at], defaults))
+                    .map(|(it, at)| Self::Value(it, schemas[at]).convert(&entry[at], conversion))
                     .collect()
             }
             (_, Type::Map(entry)) => {
                 let parts = input.members()?.into_iter().flat_map(|(key, value)| {
-                    [scalar(&(*key).into(), None, &entry[0].ty), value.convert(&entry[1], defaults)]
+                    [
+                        scalar(&(*key).into(), None, &entry[0].ty),
+                        value.convert(&entry[1], conversion),
+                    ]
                 });
                 parts.collect()
             }
             (_, Type::Struct(fields)) => {
                 let members = input.members()?;
                 let value = |it: &Field| {
-                    member(&members, &it.name).unwrap_or(Self::Json("null")).convert(it, defaults)
+                    let found = conversion.names.field(it, &members, |(name, _)| name);
+                    found.map_or(Self::Json("null"), |(_, input)| *input).convert(it, conversion)
                 };
                 fields.iter().map(value).collect()
             }
@@ -158,10 +206,26 @@ impl<'a> Input<'a> {
                     None => from_text(&serde_json::from_str::<String>(text).ok()?, ty),
                 };
             }
+            (_, Type::Timestamp | Type::TimestampTz)
+                if conversion.origin == Origin::Topic && input.has_other_unit() =>
+            {
+                return None;
+            }
             (Self::Json(text), ty) => return parse(text, ty),
             (Self::Value(value, schema), ty) => return scalar(value, schema, ty),
         };
         nested.map(Datum::Nested)
+    }
+
+    /// Whether an integer without a schema is too large for milliseconds, as Debezium's
+    /// microseconds and nanoseconds are.
+    fn has_other_unit(self) -> bool {
+        let count = match self {
+            Self::Json(text) => text.parse().ok(),
+            Self::Value(value, schema) => value.as_i64().filter(|_| schema.is_none()),
+        };
+        let is_finite = |it: &i64| !INFINITE_MILLISECONDS.contains(&i128::from(*it));
+        count.filter(is_finite).is_some_and(|it| !FOUR_DIGIT_YEARS_MS.contains(&it))
     }
 }
 

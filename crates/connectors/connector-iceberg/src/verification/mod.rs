@@ -3,11 +3,13 @@
 //! An appended row is identified by its record columns. Rows whose records have expired are not
 //! compared.
 
-use std::collections::{BTreeMap, HashMap};
+mod cross_check;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result, Value};
-use headwater_connector_api::tables::{Effect, SinkTables, TableRow, unavailable_value};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Value};
+use headwater_connector_api::tables::{Coverage, Effect, SinkTables, TableRow, unavailable_value};
 use headwater_connector_api::{SinkRecord, async_trait};
 use headwater_iceberg::change::Change;
 use headwater_iceberg::datum::Datum;
@@ -15,9 +17,13 @@ use headwater_iceberg::schema::Type;
 use tokio::sync::mpsc::Sender;
 
 use crate::catalog::Catalog;
-use crate::records::{Mapper, Operation, RECORD_COLUMNS, Route, route};
+use crate::records::{Mapper, Operation, RECORD_COLUMNS, Route, UNAVAILABLE, route};
 use crate::settings;
 use crate::table::{Deletes, LiveRows, Table};
+use cross_check::contradicted_columns;
+
+/// The most fields without a column that a verification names for one table.
+const MAX_OMISSIONS: usize = 100;
 
 /// The catalogs of this process's verifications. A verification runs beside its connector's task.
 static RUNNING: Mutex<Vec<Weak<Catalog>>> = Mutex::new(Vec::new());
@@ -48,6 +54,11 @@ struct Target {
     newest_key: Vec<usize>,
     /// For appended rows, the first offset that each topic and partition still has.
     first_offsets: HashMap<(Arc<str>, i64), i64>,
+    /// A sentence for each field or column that cannot be compared.
+    omissions: BTreeSet<String>,
+    /// Whether the first row was JSON without a schema for a plain connector. An empty array or
+    /// object of such a record has added no column, so it is compared as equal to NULL.
+    is_inferred: Option<bool>,
 }
 
 impl Tables {
@@ -118,24 +129,32 @@ impl Target {
         Ok(Self {
             name: table.name.as_str().into(),
             column_names: fields.iter().map(|field| field.name.as_str().into()).collect(),
-            mapper: Mapper::new(&table.catalog, &table.name),
+            mapper: Mapper::of_table(&table.catalog, &table.name, table.metadata())?,
             newest_key: key.clone(),
             key,
             first_offsets: HashMap::new(),
+            omissions: BTreeSet::new(),
+            is_inferred: None,
             table,
         })
     }
 
     fn effect(&mut self, record: &SinkRecord) -> Result<Effect> {
-        self.mapper.new_shape(&record.record)?;
+        self.mapper.new_shape(&record.record, self.table.metadata().schema())?;
         // The sink has emptied the table since, and the source writes each row under its new key.
         if self.mapper.has_former_key(&record.record, self.table.metadata().schema()) {
             return Ok(Effect::None);
         }
 
         let operation = self.mapper.read(record, self.table.metadata().schema())?;
-        let upserts = self.table.catalog.settings.config.upserts;
-        if !upserts {
+        let config = &self.table.catalog.settings.config;
+        if config.evolves != Some(false) && self.omissions.len() < MAX_OMISSIONS {
+            self.omissions.extend(self.mapper.omitted.iter().map(|field| {
+                format!("{} lacks the field {field:.100}, or a part of it.", self.name)
+            }));
+        }
+
+        if !config.upserts {
             let partition = (Arc::clone(&record.partition.topic), record.partition.index.into());
             self.first_offsets.entry(partition).or_insert(record.offset);
         } else if matches!(operation, Operation::Write(..) | Operation::Delete(_)) {
@@ -149,15 +168,10 @@ impl Target {
             Operation::None => Effect::None,
             Operation::Truncate => Effect::Truncate(Arc::clone(&self.name)),
             Operation::Write(row, unchanged) => {
-                // A value from before a migration differs from every value of the new column.
-                let mut row = self.table_row(&row, &unchanged);
-                let schema = self.table.metadata().schema();
-                for (at, value) in self.mapper.retyped_columns(&record.record, schema) {
-                    if !value.is_null() {
-                        row.columns[at].1 = "a value of another type".into();
-                    }
-                }
-                Effect::Write(row)
+                let is_plain = self.table.catalog.settings.declared.is_none();
+                self.is_inferred
+                    .get_or_insert(is_plain && record.record.value.value.as_struct().is_none());
+                Effect::Write(self.expected_row(&record.record, &row, &unchanged))
             }
             Operation::Delete(row) if self.key == self.mapper.key => {
                 Effect::Delete(self.table_row(&row, &[]))
@@ -165,6 +179,38 @@ impl Target {
             // The delete has a former key, which does not say which row it means.
             Operation::Delete(_) => Effect::Invalid,
         })
+    }
+
+    /// The row that a record should have left. A column that cannot have the record's value gets a
+    /// text, which differs from every stored value.
+    fn expected_row(&self, record: &Record, row: &[Datum], unchanged: &[usize]) -> TableRow {
+        let mut expected = self.table_row(row, unchanged);
+        let (schema, settings) = (self.table.metadata().schema(), &self.table.catalog.settings);
+        for (at, value) in self.mapper.retyped_columns(record, schema) {
+            if !value.is_null() {
+                expected.columns[at].1 = "a value of another type".into();
+            }
+        }
+
+        if settings.declared.is_none() {
+            let found =
+                contradicted_columns(record, (&schema.fields, row), settings.config.defaults);
+            for at in found.into_iter().filter(|at| !unchanged.contains(at)) {
+                expected.columns[at].1 = "a value that the sink does not store".into();
+            }
+        }
+        expected
+    }
+
+    /// Notes the columns in which a row has the marker of an unavailable value. The record that has
+    /// the real value may be compacted away, so that no difference would show it.
+    fn note_markers(&mut self, row: &[Datum]) {
+        for (datum, column) in row.iter().zip(&self.column_names) {
+            if matches!(datum, Datum::Text(text) if **text == *UNAVAILABLE) {
+                let table = &self.name;
+                self.omissions.insert(format!("A row of {table} has {UNAVAILABLE} in {column}."));
+            }
+        }
     }
 
     fn table_row(&self, row: &[Datum], unchanged: &[usize]) -> TableRow {
@@ -179,12 +225,8 @@ impl Target {
 
         let value = |(index, datum): (usize, &Datum)| match datum {
             _ if unchanged.contains(&index) => unavailable_value(),
-            Datum::Null => Value::Null,
-            datum => {
-                let mut bytes = Vec::new();
-                datum.write_identity(&mut bytes);
-                Value::Bytes(bytes)
-            }
+            Datum::Nested(_) if self.is_inferred == Some(true) => identity(&without_empty(datum)),
+            datum => identity(datum),
         };
         TableRow {
             table: Arc::clone(&self.name),
@@ -232,6 +274,9 @@ impl Target {
                 let [_, deleted] = deletes.positions(&table, &live.file).await?;
                 let mut rows = LiveRows::open(&table, &live.file, fields, deleted).await?;
                 while let Some(batch) = rows.next().await? {
+                    if table.catalog.settings.config.upserts {
+                        batch.iter().for_each(|row| self.note_markers(row));
+                    }
                     let compared = batch.iter().filter(|row| self.is_compared(row));
                     let batch = compared.map(|row| self.table_row(row, &[])).collect();
                     if sender.send(batch).await.is_err() {
@@ -242,6 +287,19 @@ impl Target {
         }
         Ok(())
     }
+}
+
+fn identity(datum: &Datum) -> Value {
+    let mut bytes = Vec::new();
+    datum.write_identity(&mut bytes);
+    if datum.is_null() { Value::Null } else { Value::Bytes(bytes) }
+}
+
+/// The value with NULL in place of each part that has nothing but nulls.
+fn without_empty(datum: &Datum) -> Datum {
+    let Datum::Nested(parts) = datum else { return datum.clone() };
+    let parts: Box<[Datum]> = parts.iter().map(without_empty).collect();
+    if parts.iter().all(Datum::is_null) { Datum::Null } else { Datum::Nested(parts) }
 }
 
 /// A key's value as JSON. Different values give different texts.
@@ -285,6 +343,12 @@ impl SinkTables for Tables {
             target.scan(&rows).await?;
         }
         Ok(())
+    }
+
+    fn coverage(&self) -> Coverage {
+        let mut coverage = Coverage::default();
+        coverage.omissions.extend(self.targets.values().flat_map(|it| &it.omissions).cloned());
+        coverage
     }
 
     fn adopt_newest_keys(&mut self) -> bool {

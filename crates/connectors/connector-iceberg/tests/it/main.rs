@@ -5,6 +5,7 @@ mod declared;
 mod inputs;
 mod records;
 mod rest;
+mod shapes;
 mod types;
 mod upserts;
 

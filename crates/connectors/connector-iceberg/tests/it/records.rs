@@ -156,7 +156,7 @@ async fn an_integer_or_a_decimal_is_not_rounded_to_a_double() {
 
 #[tokio::test]
 async fn a_nested_field_without_a_column_causes_a_warning() {
-    let lake = Lake::new(&[RECORD_COLUMNS]);
+    let lake = Lake::new(&[RECORD_COLUMNS, ("iceberg.tables.evolve-schema-enabled", "false")]);
     let place = row(&[text("city", "a")]).schema.expect("a struct");
     let places = ("places", SchemaBuilder::array(place).build(), Vec::<Value>::new().into());
     let mut task = lake.start().await.expect("a task");

@@ -1,0 +1,123 @@
+//! Finds the column of a field: by its name, by the table's name mapping, or ignoring case.
+
+use std::collections::BTreeMap;
+
+use headwater_connect_data::{ConnectError, Result};
+use headwater_iceberg::metadata::Metadata;
+use headwater_iceberg::schema::Field;
+use serde::Deserialize;
+
+use crate::settings::IGNORES_CASE;
+
+const NAME_MAPPING: &str = "schema.name-mapping.default";
+
+#[derive(Deserialize)]
+struct MappedField {
+    #[serde(rename = "field-id")]
+    id: Option<i32>,
+    #[serde(default)]
+    names: Vec<String>,
+    #[serde(default)]
+    fields: Vec<MappedField>,
+}
+
+#[derive(Default)]
+pub(super) struct Names {
+    /// Whether case is ignored in the table's own columns. In nested ones it always is.
+    ignores_case: bool,
+    /// The names that the table's mapping has for each field id.
+    mapped: BTreeMap<i32, Vec<String>>,
+}
+
+pub(super) fn differ_only_in_case(left: &str, right: &str) -> bool {
+    left.chars().flat_map(char::to_lowercase).eq(right.chars().flat_map(char::to_lowercase))
+}
+
+pub(super) fn two_fields(column: &str) -> ConnectError {
+    ConnectError::data(format!(
+        "The record has two fields for the column {column:.100}. Rename one of them."
+    ))
+}
+
+impl Names {
+    pub(super) fn new(ignores_case: bool) -> Self {
+        Self { ignores_case, mapped: BTreeMap::new() }
+    }
+
+    pub(super) fn read_mapping(&mut self, table: &Metadata) -> Result<()> {
+        let Some(json) = table.properties.get(NAME_MAPPING) else { return Ok(()) };
+        let mut pending: Vec<MappedField> = serde_json::from_str(json).map_err(|error| {
+            ConnectError::fatal(format!("The table's property {NAME_MAPPING} is invalid: {error}"))
+        })?;
+        while let Some(MappedField { id, names, fields }) = pending.pop() {
+            self.mapped.extend(id.map(|id| (id, names)));
+            pending.extend(fields);
+        }
+        Ok(())
+    }
+
+    fn is_mapped(&self, column: &Field, name: &str) -> bool {
+        self.mapped.get(&column.id).is_some_and(|names| names.iter().any(|it| it == name))
+    }
+
+    fn position(&self, columns: &[Field], name: &str, ignores_case: bool) -> Option<usize> {
+        let find = |matches: &dyn Fn(&Field) -> bool| columns.iter().position(matches);
+        (columns.iter().position(|it| it.name == name))
+            .or_else(|| find(&|it| self.is_mapped(it, name)))
+            .or_else(|| find(&|it| ignores_case && differ_only_in_case(&it.name, name)))
+    }
+
+    /// The index of a field's column among those of the table.
+    pub(super) fn column(&self, columns: &[Field], name: &str) -> Option<usize> {
+        self.position(columns, name, self.ignores_case)
+    }
+
+    /// The index of a nested field's column among those of its struct.
+    pub(super) fn nested(&self, columns: &[Field], name: &str) -> Option<usize> {
+        self.position(columns, name, true)
+    }
+
+    /// The last of these fields that a nested column reads.
+    pub(super) fn field<'a, T>(
+        &self,
+        column: &Field,
+        fields: &'a [T],
+        name: impl Fn(&T) -> &str,
+    ) -> Option<&'a T> {
+        let find = |matches: &dyn Fn(&str) -> bool| fields.iter().rfind(|it| matches(name(it)));
+        (fields.iter().rfind(|it| name(it) == column.name))
+            .or_else(|| find(&|it| self.is_mapped(column, it)))
+            .or_else(|| find(&|it| differ_only_in_case(it, &column.name)))
+    }
+
+    /// Refuses a field that would need a second column with the same name apart from its case.
+    /// Several readers cannot open such a table.
+    pub(super) fn require_same_case(&self, columns: &[Field], name: &str) -> Result<()> {
+        if self.column(columns, name).is_some() || self.nested(columns, name).is_none() {
+            return Ok(());
+        }
+        Err(ConnectError::config(format!(
+            "The field {name:.100} differs from a column of the table only in case. Set \
+             {IGNORES_CASE}=true, or rename the field."
+        )))
+    }
+
+    /// Gives the fields of a record the names of their columns, so that none is added beside those.
+    pub(super) fn rename(&self, fields: &mut [Field], columns: &[Field]) -> Result<()> {
+        fields.iter().try_for_each(|field| self.require_same_case(columns, &field.name))?;
+        self.rename_nested(fields, columns)
+    }
+
+    fn rename_nested(&self, fields: &mut [Field], columns: &[Field]) -> Result<()> {
+        let mut is_taken = vec![false; columns.len()];
+        for field in fields {
+            let Some(at) = self.nested(columns, &field.name) else { continue };
+            if std::mem::replace(&mut is_taken[at], true) {
+                return Err(two_fields(&columns[at].name));
+            }
+            field.name.clone_from(&columns[at].name);
+            self.rename_nested(field.ty.children_mut(), columns[at].ty.children())?;
+        }
+        Ok(())
+    }
+}
