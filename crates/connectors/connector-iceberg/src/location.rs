@@ -18,6 +18,16 @@ pub(crate) fn local_path(url: &str, context: &Context) -> Result<PathBuf> {
     context.allowed_path(path)
 }
 
+/// Fails unless the sink can write the files of a table at the location that its catalog has chosen.
+pub(crate) fn require_storage(table: &str, location: &str, context: &Context) -> Result<()> {
+    match split_s3(location) {
+        Some(_) => Ok(()),
+        None => local_path(location, context).map(drop).map_err(|error| {
+            error.context(format_args!("The catalog puts the table {table} at {location:.200}"))
+        }),
+    }
+}
+
 /// Checks the location of a warehouse, and returns it as an absolute URL.
 pub(crate) fn check_location(location: &str, context: &Context) -> Result<String> {
     let url = match split_s3(location) {

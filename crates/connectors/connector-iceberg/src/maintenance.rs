@@ -1,7 +1,8 @@
 //! Merges small files, expires snapshots, and deletes the sink's files that no snapshot reaches.
 //!
 //! The task takes one step between two batches, so maintenance never races with its own commits. A
-//! step that meets another writer's commit is given up, and tried again later.
+//! step that meets another writer's commit is given up, and tried again later. Each of the three jobs
+//! fails alone, and the table is still written if all of them do.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{Duration, Instant};
@@ -25,22 +26,41 @@ const MAX_EXPIRED_SNAPSHOTS: usize = 1000;
 /// The most paths that one step keeps in memory.
 const MAX_PATHS: usize = 100_000;
 
+#[derive(Clone, Copy)]
+enum Job {
+    Compaction,
+    Expiry,
+    Sweep,
+}
+
+impl Job {
+    fn description(self) -> &'static str {
+        match self {
+            Self::Compaction => "merges the files",
+            Self::Expiry => "expires the snapshots",
+            Self::Sweep => "deletes the orphan files",
+        }
+    }
+}
+
 pub(crate) struct Maintenance {
-    /// Whether the sink compacts the table and expires its snapshots.
-    is_enabled: bool,
+    /// The jobs that can be done for this table, each with the earliest time of its next run.
+    jobs: Vec<(Job, Instant)>,
     next_check: Instant,
-    next_sweep: Instant,
 }
 
 impl Maintenance {
     pub(crate) fn new(table: &Table) -> Self {
-        let config = &table.catalog.settings.config;
-        let is_enabled = match config.maintained {
+        let settings = &table.catalog.settings;
+        let is_enabled = match settings.maintained() {
             Maintained::Owned => table.is_owned(),
             other => other == Maintained::All,
         };
-        let first = Instant::now() + IDLE_INTERVAL.min(config.orphan_age / 3);
-        Self { is_enabled, next_check: first, next_sweep: first }
+
+        let now = Instant::now();
+        let first = now + IDLE_INTERVAL.min(settings.config.orphan_age / 3);
+        let jobs = [(Job::Compaction, now), (Job::Expiry, now), (Job::Sweep, first)];
+        Self { jobs: if is_enabled { jobs.to_vec() } else { Vec::new() }, next_check: first }
     }
 
     pub(crate) fn note_commit(&mut self) {
@@ -48,34 +68,48 @@ impl Maintenance {
     }
 
     pub(crate) fn is_due(&self) -> bool {
-        self.is_enabled && Instant::now() >= self.next_check
+        !self.jobs.is_empty() && Instant::now() >= self.next_check
     }
 
-    /// A table that cannot be maintained, such as one with ORC files, is still written.
     pub(crate) async fn step(&mut self, table: &mut Table) -> Result<()> {
-        table.refresh().await?;
-        match self.try_step(table).await {
-            Err(error) if !error.is_retriable() => {
-                self.is_enabled = false;
-                let name = &table.name;
-                table.catalog.context.warn(format!("The sink no longer maintains {name}. {error}"));
-                Ok(())
-            }
-            outcome => outcome,
-        }
-    }
-
-    async fn try_step(&mut self, table: &mut Table) -> Result<()> {
         let interval = table.catalog.settings.config.orphan_age / 3;
-        let has_compacted = compact(table, interval).await?;
-        let has_expired = expire(table).await?;
-        if Instant::now() >= self.next_sweep {
-            delete_orphans(table).await?;
-            self.next_sweep = Instant::now() + interval;
+        let pause = IDLE_INTERVAL.min(interval);
+        let (mut remaining, mut has_committed) = (Vec::new(), false);
+
+        table.refresh().await?;
+        for &(job, next_run) in &self.jobs {
+            let outcome = match job {
+                _ if Instant::now() < next_run => {
+                    remaining.push((job, next_run));
+                    continue;
+                }
+                Job::Compaction => compact(table, interval).await.map(|it| (it, Duration::ZERO)),
+                Job::Expiry => expire(table).await.map(|it| (it, Duration::ZERO)),
+                Job::Sweep => delete_orphans(table).await.map(|()| (false, interval)),
+            };
+
+            let error = match outcome {
+                Ok((is_committed, wait)) => {
+                    has_committed |= is_committed;
+                    remaining.push((job, Instant::now() + wait));
+                    continue;
+                }
+                Err(error) => error,
+            };
+            let what = format!("{} of {}", job.description(), table.name);
+            if error.is_retriable() {
+                tracing::warn!("The sink {what} later. {error}");
+                remaining.push((job, Instant::now() + pause));
+            } else {
+                table.catalog.context.warn(format!("The sink no longer {what}. {error}"));
+            }
+            // The failed job may have committed.
+            table.refresh().await?;
         }
 
-        if !has_compacted && !has_expired {
-            self.next_check = Instant::now() + IDLE_INTERVAL.min(interval);
+        self.jobs = remaining;
+        if !has_committed {
+            self.next_check = Instant::now() + pause;
         }
         Ok(())
     }

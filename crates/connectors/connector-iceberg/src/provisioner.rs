@@ -180,7 +180,17 @@ impl Provisioner for TableProvisioner {
 
         match (&catalog.kind, Table::open(&catalog, &name).await?) {
             (_, None) => {}
-            (Kind::Rest(rest), Some(_)) => rest.remove(&name).await?,
+            (Kind::Rest(rest), Some(table)) => {
+                // The files go last, because the catalog may also refuse to drop the table.
+                if !rest.remove(&name).await? && table.require_storage().is_ok() {
+                    delete_files(&table).await.map_err(|error| {
+                        let location = &table.metadata().location;
+                        ConnectError::fatal(format!(
+                            "The table {name} is dropped, but files remain at {location}. {error}"
+                        ))
+                    })?;
+                }
+            }
             (Kind::Own(own), Some(table)) => {
                 delete_files(&table).await?;
                 own.remove(&name, &table.loaded).await?;
@@ -192,7 +202,7 @@ impl Provisioner for TableProvisioner {
 
 /// Checks the table of this sink, or of a dropped one to which it returns.
 fn check_existing(table: &Table, fields: &[Field], found: &mut Inspection) -> Result<()> {
-    if let Err(error) = table.require_access() {
+    if let Err(error) = table.require_access().and_then(|()| table.require_storage()) {
         found.refusals.push(error.message().to_owned());
         return Ok(());
     }

@@ -24,6 +24,7 @@ pub(crate) const UPSERTS: &str = "iceberg.tables.upsert-mode-enabled";
 pub(crate) const ID_COLUMNS: &str = "iceberg.tables.default-id-columns";
 pub(crate) const CDC_FIELD: &str = "iceberg.tables.cdc-field";
 pub(crate) const ON_NULL: &str = "behavior.on.null.values";
+pub(crate) const LOCATION: &str = "iceberg.tables.auto-create-location";
 const OMITTED_FIELDS: &str = "headwater.table.omitted.fields";
 const TYPE: &str = "iceberg.catalog.type";
 const URI: &str = "iceberg.catalog.uri";
@@ -133,6 +134,9 @@ settings! {
         is_dynamic: bool = boolean("iceberg.tables.dynamic-enabled").default(false);
         /// Whether a missing table is created from its first records.
         creates_tables: bool = boolean("iceberg.tables.auto-create-enabled").default(false);
+        /// The directory or s3:// URL below which a REST catalog creates NAMESPACE/NAME. By default
+        /// the catalog chooses, or else the table is below the location of its namespace.
+        location: Option<String> = string(LOCATION).low();
         /// A property of new tables.
         table_properties: Properties = string("iceberg.tables.auto-create-props.*").low();
         /// The partitioning of new tables, such as day(created), bucket(id, 16).
@@ -175,8 +179,8 @@ settings! {
         /// The memory for the keys of data files in upsert mode. A row takes 16 bytes.
         key_cache_bytes: usize = long("iceberg.key-cache-bytes").default(256 << 20).at_least(0).low();
         /// The tables whose files the sink merges and whose snapshots it expires. It owns those that
-        /// it has created.
-        maintained: Maintained = string("iceberg.maintenance").default("owned");
+        /// it has created. By default owned, and none in S3 Tables, which maintains its tables.
+        maintained: Option<Maintained> = string("iceberg.maintenance");
         /// The age at which the sink deletes a file of its own that no snapshot reaches. It commits
         /// no file after a third of this time.
         orphan_age: Duration =
@@ -241,6 +245,9 @@ impl Settings {
             omitted_fields.map_err(|_| refusal(OMITTED_FIELDS, "must be a JSON array of texts"))?;
         check_catalog(&config.catalog, context)?;
         check_routing(&config)?;
+        if config.location.is_some() && config.catalog.kind == CatalogType::Headwater {
+            return Err(refusal(LOCATION, "is only for a REST catalog"));
+        }
 
         let route = |table: &String| {
             let setting = format!("{table}.route-regex");
@@ -282,6 +289,15 @@ impl Settings {
             _ => return Ok(()),
         };
         Err(Problem::error(TABLES, format!("{table:.255} cannot be the name of a table: {rule}.")))
+    }
+
+    pub(crate) fn maintained(&self) -> Maintained {
+        // The warehouse is the ARN of a table bucket, or that bucket's catalog in Glue.
+        let warehouse = self.config.catalog.warehouse.as_deref().unwrap_or_default();
+        let is_table_bucket =
+            [":s3tables:", ":s3tablescatalog/"].iter().any(|it| warehouse.contains(it));
+        let default = if is_table_bucket { Maintained::None } else { Maintained::Owned };
+        self.config.maintained.unwrap_or(default)
     }
 
     pub(crate) fn partition_by(&self, table: &str) -> &str {

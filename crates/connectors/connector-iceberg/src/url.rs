@@ -9,7 +9,8 @@ pub(crate) const URL: &str = "iceberg.url";
 pub(crate) const PASSWORD: &str = "iceberg.password";
 
 /// The parameters that are not those of the catalog, with their settings.
-const PARAMETERS: [(&str, &str); 7] = [
+const PARAMETERS: [(&str, &str); 8] = [
+    ("location", "iceberg.tables.auto-create-location"),
     ("partition-by", "iceberg.tables.default-partition-by"),
     ("write-mode", "iceberg.tables.write-mode"),
     ("commit-interval-ms", "iceberg.control.commit.interval-ms"),

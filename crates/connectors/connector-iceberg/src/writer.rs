@@ -45,6 +45,7 @@ pub(crate) struct TableWriter {
 
 impl TableWriter {
     pub(crate) async fn open(table: Table) -> Result<Self> {
+        table.require_storage()?;
         let settings = &table.catalog.settings;
         let batch =
             Batch::begin(table.metadata(), table.writer()).map_err(|it| table.explain(it))?;

@@ -81,7 +81,7 @@ impl Catalog {
         tracing::info!(table = name, "creating an Iceberg table");
         match &self.kind {
             Kind::Own(own) => own.create(name, draft, topic, &self.settings.writer).await,
-            Kind::Rest(rest) => rest.create(name, &draft).await,
+            Kind::Rest(rest) => rest.create(name, &draft, (&self.settings, &self.context)).await,
         }
     }
 

@@ -1,9 +1,12 @@
 //! The client of a REST catalog.
+//!
+//! It sends what Apache's Java client sends. Where services contradict each other, it repeats a
+//! refused request in the other form, so that none of them needs a setting.
 
 use std::time::Duration;
 
 use headwater_aws::{Aws, AwsConfig, Service};
-use headwater_connect_data::{ConnectError, Properties, Result, Secret};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result, Secret};
 use headwater_connector_api::Context;
 use headwater_http_client::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 use headwater_http_client::{
@@ -18,7 +21,8 @@ use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
 use crate::fatal;
-use crate::settings::{Settings, SigningName};
+use crate::location::check_location;
+use crate::settings::{LOCATION, Settings, SigningName};
 use crate::storage::SERVICE;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -26,6 +30,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_RESPONSE_BYTES: usize = 256 << 20;
 /// The statuses with which a catalog reports an expired token.
 const EXPIRED_STATUSES: [u16; 2] = [401, 419];
+const ACCESS_DELEGATION: &str = "x-iceberg-access-delegation";
 
 pub(crate) struct RestCatalog {
     client: Client,
@@ -58,6 +63,12 @@ struct TableResponse {
     metadata: Box<RawValue>,
     config: Option<Properties>,
     storage_credentials: Option<Vec<StorageCredential>>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct NamespaceResponse {
+    properties: Option<Properties>,
 }
 
 #[derive(Deserialize)]
@@ -110,29 +121,44 @@ impl RestCatalog {
     }
 
     async fn send(&self, method: Method, path: &str, body: Option<&Value>) -> Result<Response> {
-        let response = self.send_once(method.clone(), path, body).await?;
-        if self.oauth.is_none() || !EXPIRED_STATUSES.contains(&response.status.as_u16()) {
-            return Ok(response);
+        self.send_with(method, path, &self.headers, body).await
+    }
+
+    /// A 404 in the result is the catalog's own statement that something does not exist.
+    async fn send_with(
+        &self,
+        method: Method,
+        path: &str,
+        headers: &HeaderMap,
+        body: Option<&Value>,
+    ) -> Result<Response> {
+        let mut response = self.send_once(method.clone(), path, headers, body).await?;
+        if self.oauth.is_some() && EXPIRED_STATUSES.contains(&response.status.as_u16()) {
+            *self.token.lock().await = None;
+            response = self.send_once(method, path, headers, body).await?;
         }
 
-        *self.token.lock().await = None;
-        self.send_once(method, path, body).await
+        if response.status == 404 && !reports_absence(&response) {
+            let error = response.error().with_kind(ErrorKind::Retriable);
+            return Err(error.context("The Iceberg catalog is unavailable, or has another URL"));
+        }
+        Ok(response)
     }
 
     async fn send_once(
         &self,
         method: Method,
         path: &str,
+        headers: &HeaderMap,
         body: Option<&Value>,
     ) -> Result<Response> {
         let url = format!("{}{path}", self.base);
         let body = body.map(Value::to_string).unwrap_or_default().into_bytes();
         if let Some(signer) = &self.signer {
-            return signer.send(method, &url, self.headers.clone(), body).await;
+            return signer.send(method, &url, headers.clone(), body).await;
         }
 
-        let mut request =
-            self.client.request(method, parse_url(&url)?).headers(self.headers.clone());
+        let mut request = self.client.request(method, parse_url(&url)?).headers(headers.clone());
         if let Some(token) = self.current_token().await? {
             request = request.bearer_auth(token);
         }
@@ -158,7 +184,13 @@ impl RestCatalog {
     /// The table's metadata, and the settings for its storage. Those can have credentials that
     /// expire, so the table is loaded again before each batch is written.
     pub(super) async fn load(&self, name: &str) -> Result<Option<(Metadata, Properties)>> {
-        let response = self.send(Method::GET, &table_path(name), None).await?;
+        let mut headers = self.headers.clone();
+        headers.entry(ACCESS_DELEGATION).or_insert(HeaderValue::from_static("vended-credentials"));
+        let mut response = self.send_with(Method::GET, &table_path(name), &headers, None).await?;
+        // Polaris refuses the request if its storage has no token service.
+        if is_refused_for(&response, "credential vending") {
+            response = self.send(Method::GET, &table_path(name), None).await?;
+        }
         if response.status == 404 {
             return Ok(None);
         }
@@ -175,25 +207,66 @@ impl RestCatalog {
         Ok(Some((metadata, vended)))
     }
 
-    pub(super) async fn create(&self, name: &str, draft: &Metadata) -> Result<()> {
+    /// The catalog chooses the table's location, unless the settings have one, or it demands one.
+    pub(super) async fn create(
+        &self,
+        name: &str,
+        draft: &Metadata,
+        (settings, context): (&Settings, &Context),
+    ) -> Result<()> {
         let (namespace, table) = name.rsplit_once('.').unwrap_or_default();
-        let levels = Vec::from_iter(namespace.split('.'));
         let path = format!("{}/tables", namespace_path(namespace));
-        let body = json!({
+        // The specification lets a client omit stage-create, but S3 Tables and Nessie do not.
+        let mut body = json!({
             "name": table,
             "schema": draft.schema(),
             "partition-spec": draft.spec(draft.default_spec_id).map_err(fatal)?,
             "properties": draft.properties,
+            "stage-create": false,
         });
-
-        // Some catalogs accept a table in a missing namespace, and then do not list it.
-        if self.send(Method::GET, &namespace_path(namespace), None).await?.status == 404 {
-            for depth in 1..=levels.len() {
-                let body = json!({"namespace": levels[..depth], "properties": {}});
-                unless_conflict(self.send(Method::POST, "/namespaces", Some(&body)).await?)?;
-            }
+        let below = |directory: &str, path: &str| {
+            check_location(&format!("{}/{path}", directory.trim_end_matches('/')), context)
+        };
+        if let Some(directory) = &settings.config.location {
+            body["location"] = below(directory, &format!("{namespace}/{table}"))?.into();
         }
-        unless_conflict(self.send(Method::POST, &path, Some(&body)).await?).map(drop)
+
+        let namespace_location = self.require_namespace(namespace).await?;
+        let mut response = self.send(Method::POST, &path, Some(&body)).await?;
+        // Glue chooses no location. Others, such as S3 Tables, accept only their own choice.
+        if settings.config.location.is_none() && is_refused_for(&response, "location") {
+            let Some(directory) = namespace_location else {
+                return Err(response.error().with_kind(ErrorKind::Config).context(format_args!(
+                    "The catalog needs a location for the table {name}. Give the namespace \
+                     {namespace} one, or set {LOCATION}, which in a URL is the parameter location"
+                )));
+            };
+            body["location"] = below(&directory, table)?.into();
+            response = self.send(Method::POST, &path, Some(&body)).await?;
+        }
+        unless_conflict(response).map(drop)
+    }
+
+    /// Creates a missing namespace, because some catalogs accept a table in it, and then do not
+    /// list that table. Returns the location of an existing one.
+    async fn require_namespace(&self, namespace: &str) -> Result<Option<String>> {
+        let response = self.send(Method::GET, &namespace_path(namespace), None).await?;
+        if response.status.is_server_error() {
+            return Err(response.error());
+        } else if response.status != 404 {
+            // A user who may create tables need not be allowed to read their namespace.
+            let NamespaceResponse { properties } = parse(response).unwrap_or_default();
+            return Ok(properties
+                .and_then(|mut it| it.remove("location"))
+                .filter(|it| !it.is_empty()));
+        }
+
+        let levels = Vec::from_iter(namespace.split('.'));
+        for depth in 1..=levels.len() {
+            let body = json!({"namespace": levels[..depth], "properties": {}});
+            unless_conflict(self.send(Method::POST, "/namespaces", Some(&body)).await?)?;
+        }
+        Ok(None)
     }
 
     /// The table's new metadata; `None` after a conflict. After an error the outcome is unknown.
@@ -205,9 +278,7 @@ impl RestCatalog {
 
         let response = self.send(Method::POST, &table_path(name), Some(&body)).await?;
         // A commit to another branch takes the sequence number, which no requirement can assert.
-        let is_overtaken = response.status == 400
-            && String::from_utf8_lossy(&response.body).contains("sequence number");
-        if is_overtaken || response.status == 404 {
+        if is_refused_for(&response, "sequence number") || response.status == 404 {
             return Ok(None);
         }
 
@@ -216,12 +287,34 @@ impl RestCatalog {
         Metadata::parse(metadata.get().as_bytes()).map(Some).map_err(fatal)
     }
 
-    /// Drops a table. The catalog deletes its files.
-    pub(crate) async fn remove(&self, name: &str) -> Result<()> {
-        let path = format!("{}?purgeRequested=true", table_path(name));
-        let response = self.send(Method::DELETE, &path, None).await?;
-        if response.status == 404 { Ok(()) } else { succeeded(response).map(drop) }
+    /// Drops a table. Returns whether the catalog deletes its files, as S3 Tables insists on doing,
+    /// and as Glue and Polaris refuse to.
+    pub(crate) async fn remove(&self, name: &str) -> Result<bool> {
+        let path = |purges: bool| format!("{}?purgeRequested={purges}", table_path(name));
+        let mut response = self.send(Method::DELETE, &path(true), None).await?;
+        let purges =
+            !(matches!(response.status.as_u16(), 400 | 403) && mentions(&response, "purge"));
+        if !purges {
+            response = self.send(Method::DELETE, &path(false), None).await?;
+        }
+        if response.status == 404 { Ok(purges) } else { succeeded(response).map(|_| purges) }
     }
+}
+
+/// Whether a 404 has the catalog's error model, which that of a gateway lacks. Its type varies among
+/// catalogs, but `NotFoundException` stands for a missing route or a missing metadata file.
+fn reports_absence(response: &Response) -> bool {
+    let body: Value = serde_json::from_slice(response.content()).unwrap_or_default();
+    body["error"].is_object() && body["error"]["type"] != "NotFoundException"
+}
+
+fn mentions(response: &Response, words: &str) -> bool {
+    String::from_utf8_lossy(&response.body).to_lowercase().contains(words)
+}
+
+/// The protocol has no error codes for these causes.
+fn is_refused_for(response: &Response, words: &str) -> bool {
+    response.status == 400 && mentions(response, words)
 }
 
 fn signer(settings: &Settings, context: &Context) -> Result<Aws> {
@@ -247,7 +340,6 @@ fn signer(settings: &Settings, context: &Context) -> Result<Aws> {
 fn headers(own: &Properties) -> Result<HeaderMap> {
     let mut headers = HeaderMap::new();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    headers.insert("x-iceberg-access-delegation", HeaderValue::from_static("vended-credentials"));
     for (name, value) in own {
         let header = HeaderName::try_from(name).ok().zip(HeaderValue::try_from(value.trim()).ok());
         let invalid = || ConnectError::config(format!("The header {name} is not valid."));

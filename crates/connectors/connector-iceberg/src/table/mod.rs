@@ -20,14 +20,16 @@ use headwater_iceberg::schema::Field;
 
 use crate::catalog::{Catalog, Kind, Loaded};
 use crate::input::{self, SinkInput};
+use crate::location::require_storage;
+use crate::settings::Maintained;
 use crate::{fatal, gaps, random};
 pub(crate) use deletes::{Deletes, LiveRows};
 pub(crate) use output::Output;
 
-/// The properties of a new table. Each commit rewrites the list of all snapshots, so that is kept
-/// shorter than Iceberg's five days.
-const DEFAULT_PROPERTIES: [(&str, &str); 4] = [
-    (MAX_SNAPSHOT_AGE, "21600000"),
+/// Each commit rewrites the list of all snapshots, so that is kept shorter than Iceberg's five days.
+const SNAPSHOT_AGE_MS: &str = "21600000";
+/// The properties of a new table.
+const DEFAULT_PROPERTIES: [(&str, &str); 3] = [
     ("write.parquet.compression-codec", "zstd"),
     ("write.metadata.delete-after-commit.enabled", "true"),
     ("write.metadata.previous-versions-max", "20"),
@@ -83,6 +85,10 @@ impl Table {
         let claim = Claim::default().renewed(catalog.claimant(), random());
         let properties = &mut draft.properties;
         properties.extend(DEFAULT_PROPERTIES.map(|(name, value)| (name.into(), value.into())));
+        // S3 Tables expires no snapshot of a table with this property.
+        if settings.maintained() != Maintained::None {
+            properties.insert(MAX_SNAPSHOT_AGE.to_owned(), SNAPSHOT_AGE_MS.to_owned());
+        }
         properties.extend(settings.config.table_properties.clone());
         if let Some(input) = SinkInput::of_sink(settings) {
             properties.insert(input::PROPERTY.to_owned(), input.to_json());
@@ -101,7 +107,19 @@ impl Table {
         catalog.create(name, Self::draft(catalog, name, fields)?, topic).await?;
 
         // A REST catalog assigns the field ids.
-        Self::open(catalog, name).await?.ok_or_else(|| changed_meanwhile(name))
+        let table = Self::open(catalog, name).await?.ok_or_else(|| changed_meanwhile(name))?;
+        let is_new = table.is_owned() && table.metadata().snapshots.is_empty();
+        if let (Err(error), Kind::Rest(rest), true) =
+            (table.require_storage(), &catalog.kind, is_new)
+        {
+            rest.remove(name).await?;
+            return Err(error);
+        }
+        Ok(table)
+    }
+
+    pub(crate) fn require_storage(&self) -> Result<()> {
+        require_storage(&self.name, &self.metadata().location, &self.catalog.context)
     }
 
     pub(crate) fn metadata(&self) -> &Metadata {

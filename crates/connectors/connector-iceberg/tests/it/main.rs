@@ -2,6 +2,7 @@
 //! with other engines as readers.
 
 mod declared;
+mod hosted;
 mod inputs;
 mod records;
 mod rest;

@@ -48,7 +48,7 @@ fn serve(state: &mut State, request: Request) -> Reply {
             state.table = Some(next);
             status = state.false_statuses.pop().unwrap_or(200);
         }
-        _ => return Reply::new(404, "{}"),
+        _ => return Reply::new(404, json!({"error": {"type": "NoSuchTableException"}})),
     }
     Reply::new(status, json!({"metadata": state.table}))
 }
