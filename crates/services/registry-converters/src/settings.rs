@@ -128,6 +128,9 @@ settings! {
         /// the console show Debezium's dates and times as text. Changing it for keys changes their
         /// bytes.
         marks_rows: bool = boolean("headwater.mark.source.rows").default(false).low();
+        /// Whether a long that is read keeps a logical type that Connect lacks, such as
+        /// timestamp-micros, in the parameter headwater.logical.type. The Iceberg sink sets this.
+        keeps_logical_types: bool = boolean("headwater.keep.logical.types").default(false).low();
         .define(only("flatten.singleton.unions", true));
         .define(only("discard.type.doc.default", false));
     }
@@ -214,6 +217,7 @@ pub(crate) struct Options {
     pub uses_full_names: bool,
     pub has_connect_metadata: bool,
     pub marks_rows: bool,
+    pub keeps_logical_types: bool,
     /// Whether a Protobuf field has the name of its Debezium time type. A key's field does not,
     /// because another schema id would change the key's bytes, and so its partition.
     pub names_time_types: bool,
@@ -264,6 +268,7 @@ impl Options {
                 || protobuf.full_names_alias,
             has_connect_metadata: avro.has_connect_metadata,
             marks_rows: avro.marks_rows,
+            keeps_logical_types: avro.keeps_logical_types,
             names_time_types: format == SchemaType::Protobuf && !is_key,
             labels_optional: protobuf.labels_optional,
             wraps_optional: protobuf.wraps_optional,

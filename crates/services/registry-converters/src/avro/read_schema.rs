@@ -15,6 +15,7 @@ use crate::names::last_part;
 use crate::settings::Options;
 
 const UNION: &str = "io.confluent.connect.avro.Union";
+const LOGICAL_TYPE: &str = "headwater.logical.type";
 const ENUM: &str = "io.confluent.connect.avro.Enum";
 
 pub(super) struct Node {
@@ -110,6 +111,10 @@ impl<'a> Mapper<'a> {
             (AvroShape::Long, Some("timestamp-millis")) => {
                 (SchemaBuilder::timestamp(), Layout::Scalar)
             }
+            (AvroShape::Long, Some(logical)) if self.options.keeps_logical_types => (
+                SchemaBuilder::new(SchemaType::Int64).parameter(LOGICAL_TYPE, logical),
+                Layout::Scalar,
+            ),
             (AvroShape::Long, _) => scalar(SchemaType::Int64),
             (AvroShape::Float, _) => scalar(SchemaType::Float32),
             (AvroShape::Double, _) => scalar(SchemaType::Float64),
