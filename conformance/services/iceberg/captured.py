@@ -15,15 +15,15 @@ from shop import WAIT_S, Node, Shop
 TABLE = """
 CREATE TABLE items (id INT PRIMARY KEY, region TEXT, flag BOOLEAN, small SMALLINT, big BIGINT, single REAL, wide DOUBLE PRECISION,
   price NUMERIC(7, 2), amount NUMERIC(18, 4), huge NUMERIC(38, 10), born DATE, seen TIMESTAMP, sent TIMESTAMPTZ, token UUID, blob BYTEA,
-  tags TEXT[], "Odd name" TEXT, body TEXT, qty INT);
+  tags TEXT[], "Odd name" TEXT, body TEXT, qty INT, loose NUMERIC);
 ALTER TABLE items ALTER body SET STORAGE EXTERNAL;
 CREATE FUNCTION fill(first INT, last INT) RETURNS void LANGUAGE sql AS $$
-  INSERT INTO items (id, region, flag, small, big, single, wide, price, amount, huge, born, seen, sent, token, blob, tags, "Odd name", body, qty)
+  INSERT INTO items (id, region, flag, small, big, single, wide, price, amount, huge, born, seen, sent, token, blob, tags, "Odd name", body, qty, loose)
   SELECT i, (ARRAY['north', 'süd/öst', NULL])[i % 3 + 1], i % 2 = 0, i - 50, i * -100000000000, i / 4.0, CASE WHEN i % 50 > 0 THEN i / -3.0 END,
     i * 1.25 - 60, i * -1234567.8912, i * 1234567890123456789012345.0123456789, DATE '1969-12-01' + i,
     TIMESTAMP '1969-12-31 23:59:59.999999' + (i % 2) * INTERVAL '1 day', TIMESTAMPTZ '2030-01-01 00:00:00.000001+05' + i * INTERVAL '1 hour',
     md5(i::text)::uuid, decode(md5(i::text), 'hex'), CASE WHEN i % 4 > 0 THEN ARRAY['a', NULL, i::text] END, 'x' || i,
-    repeat('a long common prefix ', 1 + (i % 10 = 0)::int * 300) || i, i
+    repeat('a long common prefix ', 1 + (i % 10 = 0)::int * 300) || i, i, i / -3.0
   FROM generate_series(first, last) i $$;
 SELECT fill(1, 120);
 """

@@ -155,6 +155,25 @@ def an_avro_stream_of_sql_has_the_kinds_of_its_columns(node: Node, readers: Read
     readers.await_rows("db.typed", lambda _: [row])
 
 
+def what_a_select_reads_is_written_and_the_rest_is_set_aside(node: Node, readers: Readers) -> None:
+    node.headwater("topics", "create", "ticks", "--partitions", "1")
+    produce_avro(node, "ticks", {"seen": {"type": "long", "logicalType": "timestamp-micros"}}, b"\6")
+    node.sql("CREATE STREAM ticks WITH (KAFKA_TOPIC='ticks', VALUE_FORMAT='AVRO');" + sink("ticks"))
+    readers.await_rows("db.ticks", lambda _: [{"seen": "1970-01-01T00:00:00.000003"}])
+
+    node.sql(STREAM.format("sales", "amt DECIMAL(8, 2), seen TIMESTAMP", "sales", "JSON") + sink("sales"))
+    for value in b'{"amt": 19.990000000000002, "seen": "2027-01-04T09:15:00.123456789Z"}', b"no JSON", b'{"amt": 1.239}':
+        produce(node, "sales", value)
+    node.problem("DESCRIBE SINK sales_lake;", "dead-letter-topic=NAME")
+    node.sql(f"ALTER SINK sales_lake SET URL 'iceberg:lake?{FAST}&dead-letter-topic=unsold&round-decimals=true'; ALTER SINK sales_lake RESUME;")
+    readers.await_rows("db.sales", lambda _: [{"amt": Decimal("19.99"), "seen": "2027-01-04T09:15:00.123456"}, {"amt": Decimal("1.24")}])
+    letters = node.headwater("consume", "unsold")
+    must("no JSON" in letters and "amt" not in letters, f"the dead letters are {letters}")
+
+    node.sql("CREATE TABLE stock (id INT PRIMARY KEY, n INT) WITH (KAFKA_TOPIC='stock', PARTITIONS=1, VALUE_FORMAT='JSON');")
+    node.refuses(sink("stock", "&dead-letter-topic=unsold"), "Only the sink of a stream")
+
+
 def of_tables(checks: Checks, work: Path) -> None:
     with Shop() as shop, Node(work) as node:
         lake = Lake(node, shop, Readers(f"{node.url}/iceberg"), "iceberg:lake?")
@@ -167,5 +186,5 @@ def of_streams(checks: Checks, work: Path) -> None:
     with Node(work) as node:
         readers = Readers(f"{node.url}/iceberg")
         for step in (the_remedy_of_a_stream_keeps_its_table, an_avro_stream_gets_its_new_fields, an_avro_stream_with_another_kind_of_type_stops,
-                     an_avro_stream_of_sql_has_the_kinds_of_its_columns):
+                     an_avro_stream_of_sql_has_the_kinds_of_its_columns, what_a_select_reads_is_written_and_the_rest_is_set_aside):
             checks.check(f"growth: {step.__name__.replace('_', ' ')}", step, node, readers)

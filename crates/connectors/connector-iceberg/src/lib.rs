@@ -21,7 +21,8 @@
 //! - No file is deleted after a failure, because the failed commit may still succeed.
 //! - Only a file with one of the sink's marks is deleted, and only when no snapshot reaches it.
 //! - A gap is stored before the commit that passes its records.
-//! - A value is stored exactly, or its record is refused. Only a setting lets it be left out.
+//! - A value is stored exactly, or its record is refused. Only a setting lets it be left out,
+//!   and `records/rounding.rs` says when it is rounded.
 //! - A value with a schema is never converted to another kind of type.
 
 mod append;
@@ -53,7 +54,7 @@ use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTa
 use tokio::runtime::{Handle, RuntimeFlavor};
 
 use catalog::Catalog;
-use settings::{Config, ISOLATION_LEVEL, Settings, TABLES};
+use settings::{Config, Settings, TABLES};
 
 pub struct IcebergSink;
 
@@ -71,8 +72,8 @@ impl Connector for IcebergSink {
         Config::declaration().config_def()
     }
 
-    fn implied_settings(&self, _: &Properties) -> Properties {
-        [(ISOLATION_LEVEL.to_owned(), "read_committed".to_owned())].into()
+    fn implied_settings(&self, properties: &Properties) -> Properties {
+        settings::implied(properties)
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {

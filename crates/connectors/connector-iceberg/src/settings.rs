@@ -6,17 +6,17 @@ use std::time::Duration;
 use headwater_connect_data::{Defaults, Properties, Secret, choices, java, settings};
 use headwater_connector_api::catalog::ADOPTION;
 use headwater_connector_api::provisioning::{
-    APPENDS, Column, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, TABLE_COLUMNS,
+    self, APPENDS, Column, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, TABLE_COLUMNS,
 };
 use headwater_connector_api::{Context, Problem};
 use headwater_http_client::{Tls, TlsConfig, check_url};
 use regex::Regex;
 
 use crate::location::check_location;
-use crate::url::{self, CATALOG_PREFIX, PASSWORD, URL};
+use crate::url::{self, CATALOG_PREFIX, DEAD_LETTER_TOPIC, PASSWORD, URL};
 
 pub(crate) const TABLES: &str = "iceberg.tables";
-pub(crate) const ISOLATION_LEVEL: &str = "consumer.override.isolation.level";
+const ISOLATION_LEVEL: &str = "consumer.override.isolation.level";
 pub(crate) const RECORD_COLUMNS: &str = "iceberg.tables.record-columns-enabled";
 pub(crate) const EVOLVES: &str = "iceberg.tables.evolve-schema-enabled";
 pub(crate) const IGNORES_CASE: &str = "iceberg.tables.schema-case-insensitive";
@@ -25,6 +25,7 @@ pub(crate) const ID_COLUMNS: &str = "iceberg.tables.default-id-columns";
 pub(crate) const CDC_FIELD: &str = "iceberg.tables.cdc-field";
 pub(crate) const ON_NULL: &str = "behavior.on.null.values";
 pub(crate) const LOCATION: &str = "iceberg.tables.auto-create-location";
+pub(crate) const ROUNDS_DECIMALS: &str = "iceberg.tables.round-decimals";
 const OMITTED_FIELDS: &str = "headwater.table.omitted.fields";
 const TYPE: &str = "iceberg.catalog.type";
 const URI: &str = "iceberg.catalog.uri";
@@ -150,6 +151,9 @@ settings! {
         /// Whether a null is replaced with the default value of its field. If it is not set, that
         /// happens only in a required field.
         defaults: Defaults = boolean("iceberg.tables.replace-null-with-default").low();
+        /// Whether a number with more digits after the point than its decimal column is rounded half
+        /// up, instead of being a bad record.
+        rounds_decimals: bool = boolean(ROUNDS_DECIMALS).default(false).low();
         /// Whether the sink adds the columns _topic, _partition, _offset and _timestamp.
         has_record_columns: bool = boolean(RECORD_COLUMNS).default(false);
         /// Whether a record replaces the row with its key, and a tombstone deletes that row.
@@ -240,6 +244,13 @@ impl Settings {
             config.upserts = !config.appends;
             config.has_record_columns = config.appends;
         }
+        if declared.is_some() && config.upserts && properties.contains_key(DEAD_LETTER_TOPIC) {
+            return Err(Problem::error(
+                URL,
+                "Only the sink of a stream can have a dead-letter topic. That of a table or a view \
+                 would keep the former row of a skipped record.",
+            ));
+        }
         let omitted_fields = config.omitted_fields.as_deref().map(serde_json::from_str).transpose();
         let omitted_fields =
             omitted_fields.map_err(|_| refusal(OMITTED_FIELDS, "must be a JSON array of texts"))?;
@@ -311,6 +322,28 @@ impl Settings {
             None => self.config.id_columns.clone(),
         }
     }
+}
+
+/// The worker's settings that the sink relies on, or that its URL stands for.
+pub(crate) fn implied(properties: &Properties) -> Properties {
+    let mut implied = Properties::from([(ISOLATION_LEVEL.to_owned(), "read_committed".to_owned())]);
+    for converter in ["key.converter", "value.converter"] {
+        let class = properties.get(converter).map_or("", |it| it.trim());
+        if class.trim_start_matches("io.confluent.connect.avro.") == "AvroConverter" {
+            implied.insert(format!("{converter}.headwater.keep.logical.types"), "true".to_owned());
+        }
+    }
+
+    let url = Properties::from_iter(properties.get(URL).map(|url| (URL.to_owned(), url.clone())));
+    let of_url = url::expand(&url, &CatalogConfig::declaration().config_def()).unwrap_or_default();
+    if let Some(topic) = of_url.get(DEAD_LETTER_TOPIC).filter(|it| !it.trim().is_empty()) {
+        implied.extend(provisioning::properties([
+            (DEAD_LETTER_TOPIC, topic.as_str()),
+            ("errors.tolerance", "all"),
+            ("errors.deadletterqueue.context.headers.enable", "true"),
+        ]));
+    }
+    implied
 }
 
 fn refusal(setting: &str, rule: impl std::fmt::Display) -> Problem {

@@ -7,9 +7,12 @@ use percent_encoding::percent_decode_str;
 pub(crate) const CATALOG_PREFIX: &str = "iceberg.catalog.";
 pub(crate) const URL: &str = "iceberg.url";
 pub(crate) const PASSWORD: &str = "iceberg.password";
+pub(crate) const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 /// The parameters that are not those of the catalog, with their settings.
-const PARAMETERS: [(&str, &str); 8] = [
+const PARAMETERS: [(&str, &str); 10] = [
+    ("dead-letter-topic", DEAD_LETTER_TOPIC),
+    ("round-decimals", "iceberg.tables.round-decimals"),
     ("location", "iceberg.tables.auto-create-location"),
     ("partition-by", "iceberg.tables.default-partition-by"),
     ("write-mode", "iceberg.tables.write-mode"),

@@ -7,10 +7,10 @@ use headwater_connector_api::provisioning::Column;
 use headwater_iceberg::datum::Row;
 use headwater_iceberg::schema::Schema;
 
+use super::Mapper;
 use super::events::is_json_envelope;
 use super::json_row::JsonColumns;
 use super::values::{Input, Member, member};
-use super::{Mapper, not_a_row};
 
 impl Mapper {
     /// Returns false for a tombstone, of which only the key is read.
@@ -35,8 +35,10 @@ impl Mapper {
             Value::Null => None,
             Value::String(text) if self.fill_from_json(text, schema, row) => Some(Vec::new()),
             Value::String(text) if text.trim() == "null" => None,
-            Value::String(text) => Some(Input::Json(text).members().ok_or_else(not_a_row)?),
-            other => Some(Input::Value(other, None).members().ok_or_else(not_a_row)?),
+            Value::String(text) => {
+                Some(Input::Json(text).members().ok_or_else(|| self.not_a_row())?)
+            }
+            other => Some(Input::Value(other, None).members().ok_or_else(|| self.not_a_row())?),
         };
         if value.as_ref().is_some_and(|members| is_wrapped(members, columns)) {
             return Err(ConnectError::data(

@@ -6,7 +6,7 @@
 use headwater_connect_data::{Logical, Schema, SchemaType};
 use headwater_iceberg::schema::Type;
 
-use super::types::{VARIABLE_DECIMAL, debezium_name, type_of};
+use super::types::{VARIABLE_DECIMAL, avro_type, debezium_name, type_of};
 use super::values::Conversion;
 
 /// Where the records come from, which decides how they can spell a column's type.
@@ -30,6 +30,11 @@ pub(super) fn accepts(column: &Type, schema: &Schema, conversion: &Conversion) -
 
     match (column, schema.schema_type()) {
         _ if is_decimal => is_number(column),
+        // Avro's logical types are also read as the numbers that they annotate.
+        (_, SchemaType::Int64) if is_number(column) && !avro_type(schema).is_empty() => true,
+        (Type::Timestamp | Type::TimestampTz, _) if avro_type(schema).contains("timestamp-") => {
+            true
+        }
         (Type::List(item), SchemaType::Array) => inner(&item.ty, schema.value_schema()),
         (Type::Map(entry), SchemaType::Map) => {
             inner(&entry[0].ty, schema.key_schema()) && inner(&entry[1].ty, schema.value_schema())

@@ -5,19 +5,37 @@ use headwater_connect_data::ConnectError;
 use headwater_iceberg::schema::{Field, Type};
 
 use super::Mapper;
+use crate::settings::ROUNDS_DECIMALS;
 
 const OF_CONNECTOR: &str =
     "Change the column or the value's type, or set errors.tolerance to skip the record.";
 const OF_TABLE: &str = "Drop the sink with DELETE TABLE, and create it again from a view that casts \
                         the column to a type that holds the value, such as TEXT.";
+const DEAD_LETTERS: &str =
+    "To set such records aside, add dead-letter-topic=NAME to the sink's URL.";
 
 impl Mapper {
+    pub(super) fn not_a_row(&self) -> ConnectError {
+        const CAUSE: &str = "The record's value must be a struct, a map or a JSON object.";
+        match self.config().appends {
+            true => ConnectError::data(format!("{CAUSE} {DEAD_LETTERS}")),
+            false => ConnectError::data(CAUSE),
+        }
+    }
+
     pub(super) fn misfit(&self, Field { name, ty, is_required, .. }: &Field) -> ConnectError {
         let required = if *is_required { "required " } else { "" };
         let remedy = self.remedy("a type that holds the value, and create a sink from it");
+        let rounding = match (ty, self.config().rounds_decimals, self.is_plain()) {
+            (Type::Decimal { .. }, false, true) => format!(" Or set {ROUNDS_DECIMALS}=true."),
+            (Type::Decimal { .. }, false, false) => {
+                " Or add round-decimals=true to the URL.".into()
+            }
+            _ => String::new(),
+        };
         ConnectError::data(format!(
             "A value does not fit the column {name} of {}, which has the {required}type {ty}, and the \
-             sink does not round it. {remedy}",
+             sink does not round it. {remedy}{rounding}",
             self.table
         ))
     }
@@ -42,7 +60,7 @@ impl Mapper {
             (Some(_), true) => format!(
                 "Declare another stream on the topic {} in which the column has {steps_for_stream} \
                  into a new table. That gets every record that the topic still has. Then run DROP \
-                 SINK {}, which keeps this table with the earlier rows.",
+                 SINK {}, which keeps this table with the earlier rows. {DEAD_LETTERS}",
                 self.config().topics.join(","),
                 self.catalog.context.connector_name()
             ),

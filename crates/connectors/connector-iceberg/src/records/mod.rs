@@ -5,7 +5,7 @@
 //! | `routing.rs` | a record's tables |
 //! | `events.rs`, `keys.rs` | whether it writes or deletes a row, and which one |
 //! | `names.rs` | the column of each field |
-//! | `values.rs`, `kinds.rs`, `misfit.rs` | the conversion of each value, and its refusal |
+//! | `values.rs`, `kinds.rs`, `rounding.rs`, `misfit.rs` | the conversion of each value, and its refusal |
 //! | `shapes.rs`, `types.rs`, `inference.rs` | new columns, with and without a schema |
 //! | `declared.rs`, `json_row.rs`, `growth.rs` | the columns that CREATE SINK has declared |
 
@@ -18,6 +18,7 @@ mod keys;
 mod kinds;
 mod misfit;
 mod names;
+mod rounding;
 mod routing;
 mod shapes;
 mod types;
@@ -104,7 +105,12 @@ impl Mapper {
             key: Vec::new(),
             omitted: Vec::new(),
             has_stored_field: false,
-            conversion: Conversion { origin, defaults: config.defaults, names },
+            conversion: Conversion {
+                origin,
+                defaults: config.defaults,
+                names,
+                rounds_decimals: config.rounds_decimals,
+            },
             written_schemas: SchemaCache::default(),
             source_names: declared
                 .map(|column| (column.field.clone(), column.name.clone()))
@@ -287,7 +293,7 @@ impl Mapper {
         }
 
         // JSON may repeat a name, of which the last value counts.
-        let members = value.members().ok_or_else(not_a_row)?;
+        let members = value.members().ok_or_else(|| self.not_a_row())?;
         let mut sources = vec![None; row.len()];
         for (name, input) in &members {
             let position = self.position(schema, name);
@@ -398,8 +404,4 @@ fn record_value(record: &SinkRecord, index: usize) -> Value {
         2 => Value::Int64(record.offset),
         _ => record.record.timestamp_ms.map_or(Value::Null, Value::Timestamp),
     }
-}
-
-fn not_a_row() -> ConnectError {
-    ConnectError::data("The record's value must be a struct, a map or a JSON object.")
 }

@@ -10,7 +10,7 @@ use super::events::Event;
 use super::inference::{self, MAX_DEPTH, MAX_FIELDS};
 use super::keys::key_members;
 use super::values::Input;
-use super::{Mapper, declared_fields, not_a_row, types};
+use super::{Mapper, declared_fields, types};
 use crate::settings::EVOLVES;
 
 /// The most records without a schema from which the types of a new table are chosen.
@@ -79,7 +79,7 @@ impl Mapper {
     pub(crate) fn inferred_shape(&self, record: &Record, table: &Schema) -> Result<Shape> {
         let mut fields = table.fields.clone();
         if let Event::Write(row) = self.event(record, table)? {
-            let members = row.members().ok_or_else(not_a_row)?;
+            let members = row.members().ok_or_else(|| self.not_a_row())?;
             let names = &self.conversion.names;
             for (name, _) in &members {
                 names.require_same_case(&table.fields, name)?;
@@ -120,7 +120,7 @@ impl Mapper {
             return Ok(Some(shape.fields));
         }
         let Event::Write(row) = self.event(first, table)? else { return Ok(None) };
-        row.members().ok_or_else(not_a_row)?;
+        row.members().ok_or_else(|| self.not_a_row())?;
 
         let mut fields = Vec::new();
         for SinkRecord { record, .. } in records.iter().take(MAX_SAMPLES) {

@@ -22,6 +22,11 @@ pub(super) fn debezium_name(schema: &Schema) -> &str {
     schema.name().and_then(|name| name.strip_prefix("io.debezium.")).unwrap_or_default()
 }
 
+/// The logical type of an Avro long that Connect has no type for, such as `timestamp-micros`.
+pub(super) fn avro_type(schema: &Schema) -> &str {
+    schema.parameter("headwater.logical.type").unwrap_or_default()
+}
+
 /// The digits of a decimal schema before and after the point. Those before are unknown if the
 /// schema has no precision, and a decimal with a variable scale has any number after it.
 fn decimal_digits(schema: &Schema) -> Option<(Option<u32>, u32)> {
@@ -65,7 +70,13 @@ pub(super) fn type_of(schema: &Schema) -> Type {
         (_, "data.Uuid", _) => Type::Uuid,
         (.., SchemaType::Boolean) => Type::Boolean,
         (.., SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32) => Type::Int,
-        (.., SchemaType::Int64) => Type::Long,
+        // Nanoseconds stay a long, which holds them all.
+        (.., SchemaType::Int64) => match avro_type(schema) {
+            "time-micros" => Type::Time,
+            "timestamp-micros" => Type::TimestampTz,
+            "local-timestamp-millis" | "local-timestamp-micros" => Type::Timestamp,
+            _ => Type::Long,
+        },
         (.., SchemaType::Float32) => Type::Float,
         (.., SchemaType::Float64) => Type::Double,
         (.., SchemaType::String) => Type::String,
@@ -124,10 +135,11 @@ pub(crate) fn declared_fields(columns: &[Column], has_record_columns: bool) -> R
 }
 
 /// Why CREATE SINK refuses a column, if it has a decimal that neither fits 38 digits nor leaves 18
-/// of them before the point.
+/// of them before the point. A decimal without a scale is refused only at a value that does not fit.
 pub(crate) fn decimal_refusal(Column { name, schema, .. }: &Column) -> Option<String> {
     fn is_too_wide(schema: &Schema) -> bool {
         match decimal_digits(schema) {
+            Some(_) if debezium_name(schema) == VARIABLE_DECIMAL => false,
             Some(digits) => exact_decimal(digits).is_none() && digits.1 > MAX_SCALE,
             None => {
                 let inner = schema.fields().iter().map(|field| &field.schema);

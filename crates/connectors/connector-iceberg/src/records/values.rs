@@ -1,4 +1,5 @@
 //! Converts a record's values to the types of their columns, exactly or not at all.
+//! `rounding.rs` has the exceptions.
 
 use std::borrow::Cow;
 
@@ -17,14 +18,15 @@ use serde_json::value::RawValue;
 
 use super::kinds::{Origin, is_number};
 use super::names::Names;
-use super::types::debezium_name;
+use super::rounding::rounded;
+use super::types::{avro_type, debezium_name};
 
-const MICROSECOND: i128 = 1000;
+pub(super) const MICROSECOND: i128 = 1000;
 const MILLISECOND: i128 = 1_000_000;
 const DAY: i128 = 86_400_000 * MILLISECOND;
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// A longer text is not parsed as a number, which would take quadratic time.
-const MAX_NUMBER_BYTES: usize = 20_000;
+pub(super) const MAX_NUMBER_BYTES: usize = 20_000;
 const FOUR_DIGIT_YEARS_MS: std::ops::Range<i64> = -62_167_219_200_000..253_402_300_800_000;
 const USUAL_MEMBERS: usize = 16;
 /// The days and the milliseconds that Debezium writes for `infinity` and `-infinity`.
@@ -36,6 +38,7 @@ pub(super) struct Conversion {
     pub origin: Origin,
     pub defaults: Defaults,
     pub names: Names,
+    pub rounds_decimals: bool,
 }
 
 /// A part of a record. JSON stays text until its type is known, so that no number is rounded.
@@ -200,21 +203,27 @@ impl<'a> Input<'a> {
                 };
                 fields.iter().map(value).collect()
             }
-            (Self::Json(text), ty) if text.starts_with('"') => {
-                return match text[1..].strip_suffix('"').filter(|it| !it.contains('\\')) {
-                    Some(unescaped) => from_text(unescaped, ty),
-                    None => from_text(&serde_json::from_str::<String>(text).ok()?, ty),
-                };
-            }
             (_, Type::Timestamp | Type::TimestampTz)
                 if conversion.origin == Origin::Topic && input.has_other_unit() =>
             {
                 return None;
             }
-            (Self::Json(text), ty) => return parse(text, ty),
-            (Self::Value(value, schema), ty) => return scalar(value, schema, ty),
+            (_, ty) => return input.exact(ty).or_else(|| rounded(input, ty, conversion)),
         };
         nested.map(Datum::Nested)
+    }
+
+    fn exact(self, ty: &Type) -> Option<Datum> {
+        match self {
+            Self::Json(text) if text.starts_with('"') => {
+                match text[1..].strip_suffix('"').filter(|it| !it.contains('\\')) {
+                    Some(unescaped) => from_text(unescaped, ty),
+                    None => from_text(&serde_json::from_str::<String>(text).ok()?, ty),
+                }
+            }
+            Self::Json(text) => parse(text, ty),
+            Self::Value(value, schema) => scalar(value, schema, ty),
+        }
     }
 
     /// Whether an integer without a schema is too large for milliseconds, as Debezium's
@@ -271,7 +280,7 @@ fn exact_real(text: &str, ty: &Type) -> Option<Datum> {
 }
 
 /// A value as a number or as JSON, for a column of another type.
-fn text(value: &Value, schema: Option<&Schema>) -> Option<String> {
+pub(super) fn text(value: &Value, schema: Option<&Schema>) -> Option<String> {
     let is_variable_decimal =
         schema.is_some_and(|it| debezium_name(it) == "data.VariableScaleDecimal");
     Some(match (value, value.get("value"), value.get("scale")) {
@@ -378,7 +387,7 @@ fn sized(bytes: &[u8], ty: &Type) -> Option<Datum> {
     (bytes.len() == length).then(|| Datum::Bytes(bytes.into()))
 }
 
-fn decimal(number: &BigDecimal, ty: &Type) -> Option<Datum> {
+pub(super) fn decimal(number: &BigDecimal, ty: &Type) -> Option<Datum> {
     let Type::Decimal { precision, scale } = *ty else { return None };
     unscaled(number, precision, scale).map(Datum::decimal)
 }
@@ -395,14 +404,18 @@ fn unscaled(number: &BigDecimal, precision: u32, scale: u32) -> Option<i128> {
 }
 
 /// The nanoseconds that one unit of an integer stands for.
-fn unit(schema: Option<&Schema>, ty: &Type) -> i128 {
+pub(super) fn unit(schema: Option<&Schema>, ty: &Type) -> i128 {
     match schema.map_or("", debezium_name) {
         "time.Date" => DAY,
         "time.Time" | "time.Timestamp" => MILLISECOND,
         "time.MicroTime" | "time.MicroTimestamp" => MICROSECOND,
         "time.NanoTime" | "time.NanoTimestamp" => 1,
         _ if *ty == Type::Date => DAY,
-        _ => MILLISECOND,
+        _ => match schema.map_or("", avro_type).rsplit('-').next() {
+            Some("micros") => MICROSECOND,
+            Some("nanos") => 1,
+            _ => MILLISECOND,
+        },
     }
 }
 
@@ -428,7 +441,7 @@ fn is_infinite(nanos: i128, ty: &Type) -> bool {
     }
 }
 
-fn time(nanos: i128, ty: &Type) -> Option<Datum> {
+pub(super) fn time(nanos: i128, ty: &Type) -> Option<Datum> {
     // Nearly all timestamps need only the much faster division of 64 bits.
     if let (Type::Timestamp | Type::TimestampTz, Ok(nanos)) = (ty, i64::try_from(nanos))
         && nanos % 1000 == 0
@@ -449,7 +462,7 @@ fn time(nanos: i128, ty: &Type) -> Option<Datum> {
 }
 
 /// Parses ISO 8601. A timestamp without an offset is in UTC.
-fn parse_time(text: &str, ty: &Type) -> Option<i128> {
+pub(super) fn parse_time(text: &str, ty: &Type) -> Option<i128> {
     if *ty == Type::Time {
         let local = text.strip_suffix('Z').unwrap_or(text);
         let time: Time = local.parse().ok().filter(|_| !local.contains(['+', '-']))?;

@@ -37,16 +37,11 @@ pub(super) fn contradicted_columns(
             (Some((_, value, _)), stored) => !agrees(value, stored, ty),
             (None, stored) => {
                 stored.is_null()
-                    && similar()
-                        .is_some_and(|(name, it, _)| !it.is_null() && !has_exact(columns, name))
+                    && similar().is_some_and(|(name, it, _)| !it.is_null() && !has_column(name))
             }
         }
     };
     (0..columns.len()).filter(is_contradicted).collect()
-}
-
-fn has_exact(columns: &[Field], name: &str) -> bool {
-    columns.iter().any(|column| column.name == name)
 }
 
 /// The name and the value of each field, and whether a null is one of its values.

@@ -197,3 +197,53 @@ async fn each_spelling_of_an_infinity_is_stored_alike_and_the_end_of_a_day_is_re
         assert_eq!(stored(&lake, &record).await, expected, "{value:?}");
     }
 }
+
+fn identity(datum: &Datum) -> Value {
+    let mut bytes = Vec::new();
+    datum.write_identity(&mut bytes);
+    Value::Bytes(bytes)
+}
+
+#[tokio::test]
+async fn a_sink_of_sql_rounds_only_what_is_no_data_unless_a_setting_says_so() {
+    let price = SchemaBuilder::decimal(2).parameter("connect.decimal.precision", "8").build();
+    let at = debezium("time.MicroTimestamp", SchemaType::Int64);
+    let cents = |cents| Some(Datum::decimal(cents));
+    for (column, json, rounds, expected) in [
+        (&price, "19.990000000000002", "false", cents(1999)),
+        (&price, "-0.30000000000000004", "false", cents(-30)),
+        (&price, "4.3499999999999996", "false", cents(435)),
+        (&price, "19.991", "false", None),
+        (&price, "19.9900000000000000001", "false", None),
+        (&price, "1e-17", "false", None),
+        (&price, "19.995", "true", cents(2000)),
+        (&price, "999999.999", "true", None),
+        (&price, "1e-999999999", "true", None),
+        (&at, r#""1970-01-01T00:00:00.123456789Z""#, "false", Some(Datum::Integer(123_456))),
+        (&at, r#""1969-12-31T23:59:59.999999999Z""#, "false", Some(Datum::Integer(-1))),
+    ] {
+        let settings = [STREAM, ("iceberg.tables.round-decimals", rounds)];
+        let lake = Lake::declared(&[("x", column.clone())], &settings).await;
+        let record = record(0, 0, SchemaAndValue::string(format!(r#"{{"x": {json}}}"#)));
+        assert_eq!(stored(&lake, &record).await, expected.as_ref().map(identity), "{json}");
+    }
+}
+
+#[tokio::test]
+async fn a_logical_type_of_avro_has_its_unit_in_a_timestamp_and_stays_a_number_in_a_long() {
+    let at = debezium("time.MicroTimestamp", SchemaType::Int64);
+    for (column, logical, expected) in [
+        (&at, "timestamp-micros", Some(5001)),
+        (&at, "local-timestamp-millis", Some(5_001_000)),
+        (&at, "timestamp-nanos", Some(5)),
+        (&at, "time-micros", None),
+        (&Schema::optional(SchemaType::Int64), "timestamp-micros", Some(5001)),
+    ] {
+        let lake = Lake::declared(&[("x", column.clone())], &[STREAM]).await;
+        let schema =
+            SchemaBuilder::new(SchemaType::Int64).parameter("headwater.logical.type", logical);
+        let record = change(0, &("", schema.build(), Value::Int64(5001)), false);
+        let expected = expected.map(|it| identity(&Datum::Integer(it)));
+        assert_eq!(stored(&lake, &record).await, expected, "{logical}");
+    }
+}
