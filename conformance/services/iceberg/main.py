@@ -8,6 +8,7 @@ import captured
 import cluster
 import foreign
 import guide
+import plain
 import schemas
 import signed
 import streams
@@ -19,6 +20,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "s3": captured.in_s3,
     "partitions": captured.with_partitions,
     "streams": streams.run,
+    "plain": plain.run,
     "migrations": schemas.of_tables,
     "growth": schemas.of_streams,
     "restore": streams.restore,

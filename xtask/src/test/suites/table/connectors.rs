@@ -295,6 +295,7 @@ pub(super) const ROWS: &[Suite] = &[
                     "s3",
                     "partitions",
                     "streams",
+                    "plain",
                     "migrations",
                     "growth",
                     "restore",
