@@ -1,5 +1,5 @@
 //! Reads YAML into a tree in which every node has its line, and every scalar is text. `no` and
-//! `010` therefore stay what their author wrote.
+//! `010` therefore stay what their author wrote. Only two spellings of large integers are rewritten.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -70,10 +70,14 @@ impl Builder {
         match event {
             Event::Scalar { value, style, anchor_id, tag, .. } => {
                 check_tag(tag.as_deref(), line)?;
-                let is_null = tag.is_none()
-                    && matches!(style, ScalarStyle::Plain { .. })
-                    && ["", "~", "null", "Null", "NULL"].contains(&&*value);
-                let value = if is_null { Value::Null } else { Value::Text(value.into_owned()) };
+                let is_plain = tag.is_none() && matches!(style, ScalarStyle::Plain { .. });
+                let value = match &*value {
+                    "" | "~" | "null" | "Null" | "NULL" if is_plain => Value::Null,
+                    text if is_plain && let Some(digits) = large_integer(text) => {
+                        Value::Text(digits)
+                    }
+                    _ => Value::Text(value.into_owned()),
+                };
                 self.complete(node(value), anchor_id)
             }
             Event::SequenceStart { anchor_id, tag, .. } => {
@@ -140,6 +144,30 @@ impl Builder {
         }
         Ok(())
     }
+}
+
+/// The digits of an integer as Helm renders it, `6.048e+08`, or with its thousands apart,
+/// `604_800_000`. Kubernetes passes both on as integers.
+fn large_integer(text: &str) -> Option<String> {
+    /// A longer number has lost digits as Helm's 64-bit float.
+    const MAX_EXPONENT: usize = 14;
+    let is_digits = |it: &str| it.bytes().all(|byte| byte.is_ascii_digit());
+    if !text.starts_with(|it| matches!(it, '1'..='9')) {
+        return None;
+    }
+
+    if let Some((mantissa, exponent)) = text.split_once("e+") {
+        let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+        let width =
+            exponent.parse().ok().filter(|it| (fraction.len()..=MAX_EXPONENT).contains(it))?;
+        let is_helms = whole.len() == 1 && exponent.len() == 2 && is_digits(fraction);
+        return is_helms.then(|| format!("{whole}{fraction:0<width$}"));
+    }
+
+    let (first, rest) = text.split_once('_')?;
+    let has_thousands =
+        first.len() <= 3 && rest.split('_').all(|it| it.len() == 3 && is_digits(it));
+    (has_thousands && is_digits(first)).then(|| text.replace('_', ""))
 }
 
 /// Refuses the tags of other tools, such as `!include` or `!vault`, whose meaning would be lost.

@@ -21,6 +21,25 @@ fn scalars_stay_as_they_are_written() {
 }
 
 #[test]
+fn large_integers_are_read_as_kubernetes_reads_them() {
+    for (written, value) in [
+        ("6.048e+08", "604800000"),
+        ("1e+06", "1000000"),
+        ("1.073741824e+09", "1073741824"),
+        ("604_800_000", "604800000"),
+        ("'6.048e+08'", "6.048e+08"),
+        ("!!str 1_000", "1_000"),
+        ("1.2345e+02", "1.2345e+02"),
+        ("9.223372036854776e+18", "9.223372036854776e+18"),
+        ("2024_01", "2024_01"),
+    ] {
+        let spec = format!("{{config: {{retention.ms: {written}}}}}");
+        let definition = read(&resource("KafkaTopic", "a", &spec));
+        assert_eq!(definition.topics["a"].settings["retention.ms"].value, value);
+    }
+}
+
+#[test]
 fn anchors_and_merge_keys_are_resolved() {
     let text = "
 apiVersion: v1
