@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::Read as _;
+use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
 use headwater_definition::{
@@ -93,6 +94,11 @@ fn collect(path: &Path, seen: &mut BTreeSet<PathBuf>, files: &mut Vec<PathBuf>) 
 }
 
 pub(crate) fn read_text(file: &Path) -> Result<String> {
+    // Opening a pipe waits for a writer without end, and some files are read twice.
+    if fs::metadata(file).is_ok_and(|it| it.file_type().is_fifo()) {
+        return Err(place_of(file).problem("This is a pipe. Save its content as a file.").into());
+    }
+
     let mut bytes = Vec::new();
     let read = File::open(file).and_then(|it| it.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
     if read.map_err(Error::of_file(file))? as u64 > MAX_FILE_BYTES {

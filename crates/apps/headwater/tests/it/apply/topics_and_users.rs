@@ -65,6 +65,10 @@ fn files_are_read_as_editors_and_kubernetes_store_them() {
     site.expect("apply p", 0, &["create topic wide: partitions=2", "p/b.yaml.txt: note: Skipped"]);
     site.write("empty/README.md", "");
     site.expect("apply empty", 1, &["Nothing is declared"]);
+
+    let pipe = std::process::Command::new("mkfifo").arg(site.0.path("p/c.yaml")).status();
+    assert!(pipe.unwrap().success());
+    site.expect("apply p", 1, &["p/c.yaml: This is a pipe"]);
 }
 
 #[test]
