@@ -38,6 +38,10 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String>
         return Ok(value.to_owned());
     }
     let texts = provider_settings(worker);
+    // The Java worker can have further providers.
+    if worker.mode == Mode::Service && !crate::java::is_enabled(worker) {
+        require_providers(&texts, value)?;
+    }
     let value = if worker.is_restricted() {
         check_variables(worker, &texts, value)?
     } else {
@@ -53,6 +57,25 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String>
         }
         _ => Ok(resolved),
     }
+}
+
+/// Refuses a variable such as Strimzi's `${secrets:NAME:KEY}` whose provider does not exist, which
+/// the connector would take for a password. Templates such as `${topic}` have no path and key.
+fn require_providers(providers: &Properties, value: &str) -> Result<()> {
+    let names = &providers[PROVIDERS];
+    let variables = value.split("${").skip(1).filter_map(|it| Some(it.split_once('}')?.0));
+    for variable in variables {
+        let [name, _, _] = variable.splitn(3, ':').collect::<Vec<_>>()[..] else { continue };
+        let is_name =
+            name.starts_with(char::is_alphabetic) && name.chars().all(char::is_alphanumeric);
+        if is_name && names.split(',').all(|known| known.trim() != name) {
+            return Err(ConnectError::config(format!(
+                "The config provider {name:.40} does not exist. The providers are {names}. To read \
+                 a Kubernetes Secret, mount it, and write ${{directory:PATH:KEY}}."
+            )));
+        }
+    }
+    Ok(())
 }
 
 pub(crate) fn provider_settings(worker: &WorkerConfig) -> Properties {

@@ -40,6 +40,7 @@ fn files_and_variables_must_be_allowed_and_are_not_shown() {
         ("topic", "${directory:.:link}", &directory),
         ("topic", "${env:PATH}", "allowed.variables"),
         ("topic", "${file:inside:missing}", "names nothing"),
+        ("topic", "${secrets:kafka/db:username}", "provider secrets does not exist"),
         ("producer.override.ssl.truststore.location", &outside, &directory),
         ("value.converter.schema.registry.ssl.keystore.location", "link", &directory),
         ("producer.override.config.providers", "file", "worker file"),
