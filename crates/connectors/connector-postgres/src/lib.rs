@@ -27,6 +27,7 @@ mod connector;
 mod coverage;
 mod end_position;
 mod events;
+mod hosting;
 mod incremental;
 mod inspection;
 mod listed_columns;

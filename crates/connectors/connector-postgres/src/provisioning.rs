@@ -13,6 +13,7 @@ use headwater_connector_api::{Context, SourceOffsets, async_trait};
 use crate::address;
 use crate::catalog::{Catalog, TableEntry};
 use crate::connector::PostgresConnector;
+use crate::hosting::Hosting;
 use crate::listed_columns;
 use crate::publication::{OPERATIONS, Publication, published_part};
 use crate::settings::{PublicationMode, Settings};
@@ -227,11 +228,10 @@ impl Inspector {
     }
 
     async fn check_server(&mut self) -> Result<()> {
+        let hosting = Hosting::of(&mut self.catalog.connection).await?;
         if !self.is_true("current_setting('wal_level') = 'logical'").await? {
-            self.found.require(
-                "The server needs wal_level=logical, and a restart after that change.",
-                "ALTER SYSTEM SET wal_level = logical",
-            );
+            let refusal = "The server needs wal_level=logical, and a restart after that change.";
+            hosting.require_setting(&mut self.found, refusal, "wal_level", "logical");
         }
 
         let sql = format!(
@@ -242,11 +242,10 @@ impl Inspector {
         let slots = self.catalog.connection.query_one(&sql).await?;
         let used: u32 = slots.parse(0)?;
         if used >= slots.parse(1)? {
-            self.found.require(
-                "The server has no free replication slot. Drop an unused one, or allow more and \
-                 restart the server.",
-                format!("ALTER SYSTEM SET max_replication_slots = {}", used + 10),
-            );
+            let refusal = "The server has no free replication slot. Drop an unused one, or allow \
+                           more and restart the server.";
+            let slots = (used + 10).to_string();
+            hosting.require_setting(&mut self.found, refusal, "max_replication_slots", &slots);
         }
 
         // Managed services grant replication by a role of their own, so only an attempt can tell.
@@ -258,9 +257,10 @@ impl Inspector {
             Err(error) => error,
         };
         let refusal = format!("Cannot open a replication connection: {error}");
-        match self.is_true("rolreplication OR rolsuper FROM pg_roles WHERE rolname = user").await? {
+        let (has_right, grant) = hosting.replication_right(&self.user);
+        match self.is_true(has_right).await? {
             true => self.found.refusals.push(refusal),
-            false => self.found.require(refusal, format!("ALTER ROLE {} REPLICATION", self.user)),
+            false => self.found.require(refusal, grant),
         }
         Ok(())
     }

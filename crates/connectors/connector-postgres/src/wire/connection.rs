@@ -43,6 +43,19 @@ const SESSION: [(&str, &str); 10] = [
     ("idle_in_transaction_session_timeout", "0"),
 ];
 
+/// PgBouncer refuses the settings of a session with these words, and a code that it uses for all
+/// its errors. PostgreSQL itself says "unrecognized configuration parameter".
+fn naming_pooler(error: ConnectError) -> ConnectError {
+    if !error.message().contains("unsupported startup parameter") {
+        return error;
+    }
+    ConnectError::config(format!(
+        "The address is that of a connection pooler such as PgBouncer, and change capture needs \
+         sessions of its own. Use the host and port of PostgreSQL itself, which hosted databases \
+         call the direct connection. The pooler said: {error}"
+    ))
+}
+
 /// A message from the server.
 pub struct Frame {
     pub tag: u8,
@@ -116,9 +129,11 @@ impl Connection {
         let mut connection = Self { stream, input: BytesMut::new(), major_version: 0 };
         let started =
             timeout(server.connect_timeout, connection.start_session(server, is_replication)).await;
-        started.map_err(|_| {
-            ConnectError::retriable("PostgreSQL did not complete the authentication in time.")
-        })??;
+        started
+            .map_err(|_| {
+                ConnectError::retriable("PostgreSQL did not complete the authentication in time.")
+            })?
+            .map_err(naming_pooler)?;
         if connection.major_version >= 17 {
             connection.query("SET transaction_timeout = 0").await?;
         }
