@@ -7,6 +7,7 @@ use headwater_connector_api::{Context, Problem};
 
 use crate::cascades;
 use crate::log_filter::LogFilter;
+use crate::rds::{self, KEEP_LOG, LOG_NOT_KEPT, Retention};
 use crate::server::{Connection, Server};
 use crate::settings::Settings;
 
@@ -42,6 +43,10 @@ pub async fn problems(
     if problems.iter().all(|problem| problem.is_warning) {
         problems.extend(table_warnings(connection, settings, server).await?);
         problems.extend(column_warnings(connection, settings, server).await?);
+    }
+    if settings.streams() && rds::retention(connection, server).await? == Retention::NotSet {
+        let message = format!("{LOG_NOT_KEPT} Run: {KEEP_LOG};");
+        problems.push(Problem::warning("database.hostname", message));
     }
     Ok(problems)
 }

@@ -39,6 +39,7 @@ mod locks;
 mod log_filter;
 mod offset;
 mod provisioning;
+mod rds;
 mod reader;
 mod representation;
 mod schema;

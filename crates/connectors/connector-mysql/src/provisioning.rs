@@ -18,6 +18,7 @@ use crate::ddl::cascades;
 use crate::inspection::{log_problems, wrong_variables};
 use crate::listed_columns;
 use crate::locks::is_denied;
+use crate::rds::{self, KEEP_LOG, LOG_NOT_KEPT, Retention, is_rds};
 use crate::schema::{TableId, quoted};
 use crate::server::{Connection, Server};
 use crate::settings::Settings;
@@ -92,6 +93,7 @@ impl Provisioner for BinlogConnector {
             Inspector { connection, server, account, grants, has_column_lists, found };
 
         inspector.check_server();
+        inspector.check_retention().await?;
         let tables = inspector.find(wanted, columns, &settings).await?;
         for (id, request) in &tables {
             inspector.check_table(id, request, &mut settings.common).await?;
@@ -139,12 +141,31 @@ struct Inspector {
 }
 
 impl Inspector {
+    async fn check_retention(&mut self) -> Result<()> {
+        match rds::retention(&mut self.connection, &self.server).await? {
+            Retention::Sufficient => {}
+            Retention::NotSet => self.found.require(LOG_NOT_KEPT, KEEP_LOG),
+            Retention::Unknown => self.found.notes.push(format!(
+                "Amazon RDS keeps no binary log by default, and the user may not read \
+                 mysql.rds_configuration to check that. Unless it is done, run: {KEEP_LOG};"
+            )),
+        }
+        Ok(())
+    }
+
     fn check_server(&mut self) {
         let scope = if self.server.is_mariadb { "GLOBAL" } else { "PERSIST" };
         for (name, expected) in wrong_variables(&self.server) {
             let refusal = format!("The server needs {name}='{expected}' in its configuration.");
             match name {
+                "log_bin" if is_rds(&self.server) => self.found.refusals.push(
+                    refusal
+                        + " Turn on the automated backups of RDS, or set Aurora's binlog_format.",
+                ),
                 "log_bin" => self.found.refusals.push(refusal + " Then restart it."),
+                _ if is_rds(&self.server) => {
+                    self.found.refusals.push(refusal + " Set it in the parameter group of RDS.")
+                }
                 _ => self.found.require(refusal, format!("SET {scope} {name} = '{expected}'")),
             }
         }

@@ -25,7 +25,7 @@ const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version'
                          'character_set_server', 'collation_server', 'server_uuid', \
                          'log_slave_updates', 'log_replica_updates', 'wsrep_on', \
                          'binlog_row_metadata', 'explicit_defaults_for_timestamp', \
-                         'innodb_native_foreign_keys')";
+                         'innodb_native_foreign_keys', 'basedir')";
 
 pub fn driver_error(error: mysql_async::Error) -> ConnectError {
     headwater_database::Error::from(error).into()
