@@ -41,6 +41,25 @@ pub struct Report {
     pub gap_warnings: usize,
 }
 
+/// Orders the runs of one task across workers, so that a run can end the sessions that its
+/// predecessors have left in the external system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TaskEpoch {
+    /// A hash that distinguishes the task from those of all other connectors and clusters.
+    pub task: u64,
+    /// It is higher after each restart of the task, and after each move to another worker.
+    pub number: u64,
+}
+
+impl TaskEpoch {
+    /// The epoch of the task that these `names` identify. All releases compute the same hash.
+    #[must_use]
+    pub fn new(names: &[&str], number: u64) -> Self {
+        let task = u64::from_str_radix(&gaps::digest(names), 16).expect("a digest has 48 bits");
+        Self { task, number }
+    }
+}
+
 /// A connector's or task's access to the worker; cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Context {
@@ -55,6 +74,7 @@ pub struct Context {
     gaps: GapLedger,
     expects_added_tables: Arc<AtomicBool>,
     catalog: Option<Arc<dyn Catalog>>,
+    epoch: Option<TaskEpoch>,
 }
 
 impl Context {
@@ -73,6 +93,7 @@ impl Context {
             gaps: GapLedger::default(),
             expects_added_tables: Arc::default(),
             catalog: None,
+            epoch: None,
         }
     }
 
@@ -86,6 +107,18 @@ impl Context {
     #[must_use]
     pub fn catalog(&self) -> Option<Arc<dyn Catalog>> {
         self.catalog.clone()
+    }
+
+    /// Attaches the epoch of the run that is about to start; for the worker and for tests.
+    #[must_use]
+    pub fn with_epoch(self, epoch: TaskEpoch) -> Self {
+        Self { epoch: Some(epoch), ..self }
+    }
+
+    /// The epoch of this run of the task; `None` outside a task.
+    #[must_use]
+    pub fn epoch(&self) -> Option<TaskEpoch> {
+        self.epoch
     }
 
     /// The connector's name.

@@ -129,6 +129,13 @@ pub trait SourceTask: Send {
         Ok(false)
     }
 
+    /// The latest time, by [`now_ms`](crate::now_ms), for which the task has proof that polls have
+    /// returned everything that the source had committed by then. It must also advance while nothing
+    /// changes, because the worker derives the task's `lag_ms` from it.
+    fn complete_at_ms(&self) -> Option<i64> {
+        None
+    }
+
     /// Whether the task has finished its initial snapshot, and reads the change log.
     fn is_streaming(&self) -> bool {
         false
