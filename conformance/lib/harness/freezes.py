@@ -24,7 +24,7 @@ class Backend:
 @contextlib.contextmanager
 def stopped_backend(postgres: PostgreSQL, application_name: str) -> Iterator[Backend]:
     """Stops the server process of the application's oldest session during the block."""
-    [pid, port], *_ = postgres.sql(f"SELECT pid, client_port FROM pg_stat_activity WHERE application_name = '{application_name}' ORDER BY backend_start")
+    [pid, port], *_ = postgres.sql(f"SELECT pid, client_port FROM pg_stat_activity WHERE application_name LIKE '{application_name} #%' ORDER BY backend_start")
     os.kill(int(pid), signal.SIGSTOP)
     try:
         yield Backend(int(pid), postgres.port, int(port))

@@ -46,7 +46,7 @@ class Takeover:
         must(found == [[str(version), str(ROWS)]], f"the versions and their counts are {found}")
 
     def session(self, column: str) -> str:
-        return self.postgres.sql(f"SELECT {column} FROM pg_stat_activity WHERE application_name = '{self.name}'")[0][0]
+        return self.postgres.sql(f"SELECT {column} FROM pg_stat_activity WHERE application_name LIKE '{self.name} #%'")[0][0]
 
     @contextlib.contextmanager
     def running(self) -> Iterator[Worker]:

@@ -200,6 +200,7 @@ pub(super) const ROWS: &[Row] = &[
             "tokio",
             "tokio-postgres",
             "tokio-rustls",
+            "tracing",
         ],
     },
     Row {

@@ -9,7 +9,7 @@
 //! that have no events, and [`fingerprints`] detect them across restarts. A [`SnapshotGuard`] ends a
 //! snapshot that is in the way of other sessions. For a source of SQL, [`captured_columns`] has the
 //! column lists, and [`isolation`] lets one table fail alone. [`changed_values`] stops a table at a
-//! value that its event cannot hold.
+//! value that its event cannot hold. [`LogMarks`] prove how current a stream is.
 //!
 //! Invariants
 //! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance
@@ -31,6 +31,7 @@ pub mod fingerprints;
 pub mod gaps;
 pub mod isolation;
 pub mod kafka_signals;
+mod log_marks;
 mod mappers;
 mod patterns;
 pub mod provisioning;
@@ -51,6 +52,7 @@ pub use envelope::{
     envelope_schema, partition, source_schema, times, transaction_block, transaction_block_schema,
 };
 pub use headwater_connect_data::transforms::Adjustment;
+pub use log_marks::LogMarks;
 pub use mappers::{ColumnDescription, Mapper, Mappers};
 pub use patterns::{Filter, Patterns, topic_name};
 pub use settings::{CommonSettings, Truncation};

@@ -4,7 +4,6 @@ use headwater_change_events::verification::needs_long_lock;
 use headwater_change_events::{CHUNK_TIMEOUT, ChunkBackoff};
 use headwater_connect_data::{ConnectError, Result};
 use mysql_async::Row;
-use mysql_async::prelude::Queryable as _;
 
 use crate::key_range::KeyRange;
 use crate::offset::Position;
@@ -86,7 +85,7 @@ impl ChunkQuery<'_> {
     /// Reads the chunk, however long that takes. It uses a prepared statement, because the text
     /// protocol rounds FLOAT and would allow a second SQL statement in the condition.
     pub async fn read(&self, connection: &mut Connection) -> Result<Vec<Row>> {
-        connection.0.exec(self.sql("LOCK IN SHARE MODE"), ()).await.map_err(driver_error)
+        connection.try_prepared(self.sql("LOCK IN SHARE MODE")).await?.map_err(driver_error)
     }
 
     /// Reads the chunk for a repair. Returns `None` if it meets a lock or is too slow. It never waits
@@ -103,7 +102,7 @@ impl ChunkQuery<'_> {
             return Err(needs_long_lock(id, reason, &session.context));
         }
 
-        let error = match connection.0.exec(self.sql("FOR SHARE NOWAIT"), ()).await {
+        let error = match connection.try_prepared(self.sql("FOR SHARE NOWAIT")).await? {
             Ok(rows) => {
                 backoff.note_success();
                 return Ok(Some(rows));

@@ -5,7 +5,6 @@ use std::time::Duration;
 use headwater_change_events::{LOCK_BACKOFF, SnapshotGuard, SnapshotSession};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::async_trait;
-use mysql_async::prelude::Queryable as _;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -96,7 +95,7 @@ async fn take_briefly(
     locks: &str,
     other: &mut Connection,
 ) -> Result<()> {
-    let id = connection.0.id();
+    let id = connection.id();
     if let Ok(outcome) = timeout(ATTEMPT_LIMIT, connection.run(locks)).await {
         return outcome;
     }
@@ -150,7 +149,7 @@ impl SnapshotSession for Reader {
             let queries =
                 tables.iter().map(|id| format!("(SELECT 1 FROM {} LIMIT 0)", id.quoted()));
             let probe = Vec::from_iter(queries).join(" UNION ALL ");
-            let outcome = self.connection.0.query_drop(probe).await;
+            let outcome = self.connection.try_run(&probe).await?;
 
             let is_released = !self.locked.borrow().starts_with(&locked);
             match outcome {

@@ -5,9 +5,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_database::{Cell, Dialect};
+use headwater_database::{Cell, Dialect, mysql};
 use mysql_async::prelude::Queryable as _;
-use mysql_async::{Conn, Value};
+use mysql_async::{Row, Value};
 
 use crate::ddl::{Session, Statement};
 use crate::gtid::GtidSet;
@@ -35,11 +35,11 @@ pub fn literal(text: &str) -> String {
     Dialect::MySql.literal(&Cell::Text(text.to_owned()))
 }
 
-pub struct Connection(pub Conn);
+pub struct Connection(pub mysql::Session);
 
 impl Connection {
     pub async fn open(settings: &Settings) -> Result<Self> {
-        let mut connection = Self(headwater_database::mysql::connect(&settings.server).await?);
+        let mut connection = Self(mysql::connect(&settings.server).await?);
         connection.run(SETUP).await?;
         if let Some(statements) = settings.config.connection.initial_statements.as_deref() {
             let outcome = connection.run(&statements.replace(";;", ";")).await;
@@ -49,12 +49,27 @@ impl Connection {
     }
 
     pub async fn run(&mut self, sql: &str) -> Result<()> {
-        self.0.query_drop(sql).await.map_err(driver_error)
+        self.try_run(sql).await?.map_err(driver_error)
+    }
+
+    /// Like [`Self::run`], for a caller that examines the server's error.
+    pub async fn try_run(&mut self, sql: &str) -> Result<mysql_async::Result<()>> {
+        self.0.watch.answer_to(sql.len(), self.0.driver.query_drop(sql)).await
+    }
+
+    /// The rows of a prepared statement, or the server's error.
+    pub async fn try_prepared(&mut self, sql: String) -> Result<mysql_async::Result<Vec<Row>>> {
+        self.0.watch.answer_to(sql.len(), self.0.driver.exec(sql, ())).await
+    }
+
+    pub fn id(&self) -> u32 {
+        self.0.driver.id()
     }
 
     /// The first `N` columns of each row. NULL and a missing column are empty.
     pub async fn rows<const N: usize>(&mut self, sql: &str) -> Result<Vec<[String; N]>> {
-        let rows: Vec<mysql_async::Row> = self.0.query(sql).await.map_err(driver_error)?;
+        let rows = self.0.watch.answer_to(sql.len(), self.0.driver.query(sql)).await?;
+        let rows: Vec<Row> = rows.map_err(driver_error)?;
         let text = |value: Option<&Value>| match value {
             Some(Value::Bytes(bytes)) => String::from_utf8_lossy(bytes).into_owned(),
             _ => String::new(),
@@ -136,6 +151,13 @@ impl Connection {
     pub async fn position(&mut self, server: &Server) -> Result<Position> {
         let [file, offset, _, _, gtids] = self.log_status(server).await?;
         position(file, &offset, Some(&gtids).filter(|_| server.has_gtids && !server.is_mariadb))
+    }
+
+    /// Whether this is a connection to `server`. A load balancer can lead to another one.
+    pub async fn is_to(&mut self, server: &Server) -> Result<bool> {
+        let variable = if server.is_mariadb { "server_id" } else { "server_uuid" };
+        let [identity] = self.row(&format!("SELECT @@GLOBAL.{variable}")).await?;
+        Ok(identity == server.identity())
     }
 
     /// The binlog position of the current WITH CONSISTENT SNAPSHOT transaction, as MariaDB reports

@@ -108,7 +108,7 @@ impl Snapshot {
         if cursor.is_none() {
             batch.records = catalog.records(&session, &source);
         }
-        let ((sender, chunks), connection_id) = (mpsc::channel(1), connection.0.id());
+        let ((sender, chunks), connection_id) = (mpsc::channel(1), connection.id());
         let (locked, locked_table) = watch::channel(Vec::new());
         let guard = locks::guard(connection_id, locked_table, &session).await?;
 
@@ -280,9 +280,8 @@ impl Reader {
         let id = &scan.table.id;
         // This query takes a metadata lock on the table, which outlasts the query.
         connection
-            .0
-            .query_drop(format!("SELECT 1 FROM {} LIMIT 0", id.quoted()))
-            .await
+            .try_run(&format!("SELECT 1 FROM {} LIMIT 0", id.quoted()))
+            .await?
             .map_err(|error| scan.error(error))?;
         self.locked.send_modify(|locked| locked.push(id.clone()));
 
@@ -300,11 +299,9 @@ impl Reader {
 
     /// Reads a table with a prepared statement, because the text protocol rounds FLOAT.
     async fn read(&mut self, connection: &mut Connection, scan: &Arc<Scan>) -> Result<()> {
-        let mut result = connection
-            .0
-            .exec_iter(scan.sql.as_str(), ())
-            .await
-            .map_err(|error| scan.error(error))?;
+        let headwater_database::mysql::Session { driver, watch } = &mut connection.0;
+        let result = watch.answer(driver.exec_iter(scan.sql.as_str(), ())).await?;
+        let mut result = result.map_err(|error| scan.error(error))?;
 
         let found = result.columns_ref();
         let find = |name: &str| found.iter().position(|it| is_same_name(&it.name_str(), name));
@@ -313,7 +310,7 @@ impl Reader {
             places.map(|place| place.map(|index| (index, found[index].column_type()))).collect();
 
         self.rows = 0;
-        while let Some(row) = result.next().await.map_err(|error| scan.error(error))? {
+        while let Some(row) = watch.answer(result.next()).await?.map_err(|it| scan.error(it))? {
             let cells: Vec<_> = places
                 .iter()
                 .map(|place| place.map_or(Cell::Null, |(index, kind)| cell(&row[index], kind)))

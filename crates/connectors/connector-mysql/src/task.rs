@@ -10,6 +10,7 @@ use headwater_connector_api::{
     Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
     async_trait,
 };
+use headwater_database::Dialect;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::events::Events;
@@ -54,7 +55,7 @@ pub struct Task {
 
 impl Task {
     pub async fn start(
-        settings: Settings,
+        mut settings: Settings,
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Self> {
@@ -66,6 +67,7 @@ impl Task {
             stored.as_ref().and_then(|it| it.schema_version),
         )?;
 
+        settings.server.take_over(Dialect::MySql, &context).await?;
         let mut connection = Connection::open(&settings).await?;
         let server = Server::inspect(&mut connection).await?;
         let problems = inspection::problems(&mut connection, &settings, &server).await?;
@@ -273,6 +275,11 @@ impl SourceTask for Task {
     async fn has_reached(&mut self, position: &Fields) -> Result<bool> {
         let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
         Ok(self.ready.is_empty() && stream.has_reached(&Offset::parse(position)?.position).await?)
+    }
+
+    fn complete_at_ms(&self) -> Option<i64> {
+        let Phase::Stream(stream) = &self.phase else { return None };
+        stream.complete_at_ms().filter(|_| self.ready.is_empty())
     }
 
     fn is_streaming(&self) -> bool {

@@ -51,10 +51,11 @@ pub(crate) struct Relay {
 
 impl Relay {
     pub(crate) async fn start(
-        settings: Settings,
+        mut settings: Settings,
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Self> {
+        settings.database.take_over(&context).await?;
         let mut connection = Connection::open(&settings.database).await?;
         configure_session(&mut connection, &settings).await?;
         let outbox = Outbox::describe(&mut connection, &settings).await?;

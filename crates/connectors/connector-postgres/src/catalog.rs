@@ -386,6 +386,18 @@ impl Catalog {
         self.connection.query_one(&format!("SELECT {END_OF_LOG}")).await?.parse(0)
     }
 
+    /// The end of the log, which the WAL sender `pid` will reach; `None` if it has already sent all
+    /// that it can. The server flushes whole pages, so the log can end within a record for a long time.
+    pub async fn end_of_stream(&mut self, pid: u32) -> Result<Option<Lsn>> {
+        let sql = format!(
+            "SELECT lsn FROM (SELECT {END_OF_LOG} AS lsn) log WHERE CASE
+               WHEN (lsn - '0/0') % current_setting('wal_block_size')::int <> 0 THEN true
+               ELSE NOT EXISTS (SELECT FROM pg_stat_activity
+                 WHERE pid = {pid} AND wait_event ILIKE 'WalSenderWaitForWal') END"
+        );
+        self.connection.query(&sql).await?.first().map(|row| row.parse(0)).transpose()
+    }
+
     /// The position before which every visible commit is. Unlike [`Self::end_of_log`], it includes
     /// asynchronous commits that are not flushed yet.
     pub async fn end_of_inserts(&mut self) -> Result<Lsn> {

@@ -128,8 +128,8 @@ fn check_usable(settings: &Settings, slot: &Slot) -> Result<()> {
              \"{database}\". Choose another slot.name."
         )));
     }
-    // An active slot is a retriable error, because the server may not have noticed yet that this
-    // connector's previous task is gone.
+    // An active slot is a retriable error, because its session may be about to end. Those of this
+    // task's earlier runs have been ended, unless an earlier release has left them unmarked.
     if slot.is_active {
         return Err(ConnectError::retriable(format!(
             "The replication slot {name} is in use. Each connector needs its own slot.name."

@@ -13,6 +13,7 @@ use headwater_connector_api::{
     Boundary, Context, Fields, Progress, Signal, SignalTopic, SourceBatch, SourceOffsets,
     SourceTask, async_trait,
 };
+use headwater_database::Dialect;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::info;
 
@@ -65,10 +66,11 @@ pub struct Task {
 
 impl Task {
     pub async fn start(
-        settings: Settings,
+        mut settings: Settings,
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Self> {
+        settings.server.take_over(Dialect::Postgres, &context).await?;
         let partition = partition(&settings.common.prefix);
         let settings = Arc::new(settings);
         let stored = offsets.get(&partition);
@@ -407,6 +409,11 @@ impl SourceTask for Task {
         let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
         let outcome = stream.has_reached(position, &mut self.session).await;
         self.note(outcome)
+    }
+
+    fn complete_at_ms(&self) -> Option<i64> {
+        let Phase::Stream(stream) = &self.phase else { return None };
+        stream.complete_at_ms()
     }
 
     fn is_streaming(&self) -> bool {

@@ -26,6 +26,15 @@ pub enum Cell {
 }
 
 impl Cell {
+    /// About how many bytes the value takes in a request.
+    pub(crate) fn request_bytes(&self) -> usize {
+        match self {
+            Self::Text(text) => text.len(),
+            Self::Bytes(bytes) => 2 * bytes.len(),
+            _ => size_of::<i64>(),
+        }
+    }
+
     /// The value as an integer, if it is one.
     #[must_use]
     pub fn to_integer(&self) -> Option<i64> {

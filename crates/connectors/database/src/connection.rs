@@ -132,7 +132,7 @@ impl Connection {
 pub struct Cursor<'a>(Rows<'a>);
 
 enum Rows<'a> {
-    Postgres(postgres::Rows),
+    Postgres(postgres::Rows<'a>),
     MySql(mysql::Rows<'a>),
     Sqlite(sqlite::Rows),
 }

@@ -106,11 +106,23 @@ impl Error {
         Self(self.0.context(operation))
     }
 
+    /// Whether the error is a response of the server, which is then reachable.
+    pub(crate) fn is_response(&self) -> bool {
+        self.0.find_source().and_then(tokio_postgres::Error::as_db_error).is_some()
+            || matches!(self.0.find_source(), Some(mysql_async::Error::Server(_)))
+    }
+
     pub(crate) fn with_source(
         self,
         source: impl std::error::Error + Send + Sync + 'static,
     ) -> Self {
         Self(self.0.with_source(source))
+    }
+}
+
+impl From<ConnectError> for Error {
+    fn from(error: ConnectError) -> Self {
+        Self(error)
     }
 }
 

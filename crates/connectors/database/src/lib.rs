@@ -11,6 +11,8 @@
 //!   another file, and a MySQL server cannot request one (`LOCAL INFILE`).
 //! - A session uses UTC and rejects values that do not fit. PostgreSQL and SQLite sync a commit
 //!   before they report it.
+//! - No call waits for ever on a silent connection, and none is ended while the server works on it.
+//! - A task ends only the sessions of its own earlier runs ([`ServerSettings::take_over`]).
 //!
 //! Out of scope for this crate: Connect records, schemas and connector settings.
 
@@ -19,8 +21,10 @@ mod cell;
 mod connection;
 mod dialect;
 mod error;
+mod fence;
 pub mod mysql;
 pub mod postgres;
+mod probe;
 mod settings;
 mod sqlite;
 pub mod testing;

@@ -10,12 +10,13 @@ use mysql_async::{
 };
 
 use headwater_connector_api::network::resolve;
+use headwater_connector_api::silence::SilenceWatch;
 use headwater_macros::boxed;
 
 use crate::settings::{KEEPALIVE, read_tls_file};
 use crate::{
-    Address, Cell, Column, ColumnType, Error, Password, Result, Row, ServerSettings, TlsMode,
-    TlsSettings,
+    Address, Cell, Column, ColumnType, Dialect, Error, ErrorKind, Password, Result, Row,
+    ServerSettings, TlsMode, TlsSettings, fence, probe,
 };
 
 /// MySQL's id for the `binary` character set, which it reports for binary string, numeric and
@@ -34,25 +35,52 @@ const SETUP: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, ne
 const TLS_REMEDIES: &str = "Name the CA's file in the URL's ssl-ca, or accept the risk with \
     sslMode=PREFERRED. Debezium's settings are database.ssl.truststore and database.ssl.mode";
 
-pub(crate) struct Session(Conn);
+/// The name of the session's user, as the process list has it.
+pub(crate) const OWN_USER: &str =
+    "LEFT(USER(), CHAR_LENGTH(USER()) - CHAR_LENGTH(SUBSTRING_INDEX(USER(), '@', -1)) - 1)";
+
+/// The driver's connection. Each wait for it must pass the watch.
+pub struct Session {
+    pub driver: Conn,
+    pub watch: SilenceWatch,
+}
 
 impl Session {
     pub(crate) async fn open(settings: &ServerSettings) -> Result<Self> {
-        settings.try_addresses(|address| connect_to(address, settings, None)).await.map(Self)
+        settings.try_addresses(|address| Self::open_at(address, settings, None)).await
+    }
+
+    async fn open_at(
+        address: &Address,
+        settings: &ServerSettings,
+        max_packet: Option<usize>,
+    ) -> Result<Self> {
+        let mut driver = connect_to(address, settings, max_packet).await?;
+        if let Some(epoch) = settings.epoch {
+            match driver.query_drop(fence::mysql_mark(epoch)).await.map_err(Error::from) {
+                // Some Galera clusters have no user-level locks, so their sessions stay unmarked.
+                Err(error) if error.kind() != ErrorKind::Outage => {}
+                outcome => outcome?,
+            }
+        }
+
+        let watch = probe::watch(Dialect::MySql, (settings, address), driver.id());
+        Ok(Self { driver, watch })
     }
 
     pub(crate) async fn run(&mut self, sql: &str) -> Result<()> {
-        Ok(self.0.query_drop(sql).await?)
+        Ok(self.watch.answer_to(sql.len(), self.driver.query_drop(sql)).await??)
     }
 
     pub(crate) async fn execute(&mut self, sql: &str, parameters: &[&Cell]) -> Result<u64> {
         let values: Vec<Value> = parameters.iter().copied().map(value).collect();
-        self.0.exec_drop(sql, values).await?;
-        Ok(self.0.affected_rows())
+        let bytes = sql.len() + parameters.iter().map(|cell| cell.request_bytes()).sum::<usize>();
+        self.watch.answer_to(bytes, self.driver.exec_drop(sql, values)).await??;
+        Ok(self.driver.affected_rows())
     }
 
     pub(crate) async fn describe(&mut self, sql: &str) -> Result<Vec<Column>> {
-        let statement = self.0.prep(sql).await?;
+        let statement = self.watch.answer(self.driver.prep(sql)).await??;
         let columns = statement
             .columns()
             .iter()
@@ -60,14 +88,15 @@ impl Session {
             .collect();
         // Close the statement, because a cached one would return stale columns after the table
         // changes.
-        self.0.close(statement).await?;
+        self.watch.answer(self.driver.close(statement)).await??;
         Ok(columns)
     }
 
     pub(crate) async fn rows(&mut self, sql: &str) -> Result<Rows<'_>> {
-        let result = self.0.query_iter(sql.to_owned()).await?;
+        let result =
+            self.watch.answer_to(sql.len(), self.driver.query_iter(sql.to_owned())).await??;
         let is_binary = result.columns_ref().iter().map(is_binary).collect();
-        Ok(Rows { result, is_binary })
+        Ok(Rows { result, watch: &mut self.watch, is_binary })
     }
 }
 
@@ -75,12 +104,14 @@ impl Session {
 /// accepts packets of any size that the protocol allows, because a binlog event can exceed the
 /// server's `max_allowed_packet`.
 #[boxed(Send)]
-pub async fn connect(settings: &ServerSettings) -> Result<Conn> {
+pub async fn connect(settings: &ServerSettings) -> Result<Session> {
     const MAX_PACKET_BYTES: usize = 1 << 30;
-    settings.try_addresses(|address| connect_to(address, settings, Some(MAX_PACKET_BYTES))).await
+    settings
+        .try_addresses(|address| Session::open_at(address, settings, Some(MAX_PACKET_BYTES)))
+        .await
 }
 
-async fn connect_to(
+pub(crate) async fn connect_to(
     address: &Address,
     settings: &ServerSettings,
     max_packet: Option<usize>,
@@ -215,12 +246,13 @@ fn column_type(column: &mysql_async::Column) -> ColumnType {
 
 pub(crate) struct Rows<'a> {
     result: QueryResult<'a, 'static, TextProtocol>,
+    watch: &'a mut SilenceWatch,
     is_binary: Vec<bool>,
 }
 
 impl Rows<'_> {
     pub(crate) async fn next(&mut self) -> Result<Option<Row>> {
-        let Some(row) = self.result.next().await? else { return Ok(None) };
+        let Some(row) = self.watch.answer(self.result.next()).await?? else { return Ok(None) };
         let cell = |(value, is_binary): (Option<Value>, &bool)| match value {
             Some(Value::Bytes(bytes)) if *is_binary => Cell::Bytes(bytes),
             Some(Value::Bytes(bytes)) => String::from_utf8(bytes)

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
+use headwater_connector_api::TaskEpoch;
 use headwater_connector_api::network::{PUBLIC_ADDRESS, is_public};
+use headwater_connector_api::silence::SILENCE_LIMIT;
 use headwater_tls::MAX_STORE_BYTES;
 
 use crate::{Dialect, Error, ErrorKind, Result};
@@ -81,7 +83,11 @@ pub struct ServerSettings {
     pub tls: TlsSettings,
     /// The limit for connecting to one address, with TLS and authentication.
     pub connect_timeout: Duration,
-    /// PostgreSQL's `application_name`.
+    /// How long a connection may be silent while the server is not working for it.
+    pub silence_limit: Duration,
+    /// The task and the epoch with which each session is marked. [`Self::take_over`] sets it.
+    pub epoch: Option<TaskEpoch>,
+    /// PostgreSQL's `application_name`, to which [`Self::session_name`] adds the epoch.
     pub application_name: String,
     /// PostgreSQL's `search_path`.
     pub search_path: Option<String>,
@@ -101,6 +107,8 @@ impl Default for ServerSettings {
             password: None,
             tls: TlsSettings::default(),
             connect_timeout: Duration::from_secs(30),
+            silence_limit: SILENCE_LIMIT,
+            epoch: None,
             application_name: "headwater".to_owned(),
             search_path: None,
             options: None,

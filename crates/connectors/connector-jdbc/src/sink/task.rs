@@ -74,7 +74,8 @@ pub(super) struct Task {
 }
 
 impl Task {
-    pub(super) async fn start(settings: Settings, context: Context) -> Result<Self> {
+    pub(super) async fn start(mut settings: Settings, context: Context) -> Result<Self> {
+        settings.database.take_over(&context).await?;
         let mut connection = match settings.creates_tables {
             true => Connection::open_or_create(&settings.database).await?,
             false => Connection::open(&settings.database).await?,

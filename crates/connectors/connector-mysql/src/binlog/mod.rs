@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 
 use futures_util::StreamExt as _;
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::silence::SilenceWatch;
 use mysql_async::binlog::events::Event;
 use mysql_async::{BinlogStream, BinlogStreamRequest};
 
@@ -70,7 +71,10 @@ impl From<Error> for ConnectError {
     }
 }
 
-pub struct Binlog(BinlogStream);
+pub struct Binlog {
+    events: BinlogStream,
+    watch: SilenceWatch,
+}
 
 impl Binlog {
     /// Opens a binlog stream at `position`. With server id 0, the stream ends at the current end of
@@ -102,12 +106,15 @@ impl Binlog {
             }
             None => request.with_filename(position.file.as_bytes()).with_pos(position.offset),
         };
-        Ok(Self(connection.0.get_binlog_stream(request).await.map_err(driver_error)?))
+        let headwater_database::mysql::Session { driver, mut watch } = connection.0;
+        let events =
+            watch.answer(driver.get_binlog_stream(request)).await?.map_err(driver_error)?;
+        Ok(Self { events, watch })
     }
 
     /// Reads the next binlog event. It is cancel-safe: dropping the future loses no event.
     pub async fn next(&mut self) -> Result<Option<Event>, Error> {
-        Ok(self.0.next().await.transpose()?)
+        Ok(self.watch.answer(self.events.next()).await.map_err(Error::Other)?.transpose()?)
     }
 }
 

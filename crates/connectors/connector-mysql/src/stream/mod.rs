@@ -13,9 +13,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use headwater_change_events::{Batch, Timer, kafka_signals};
+use headwater_change_events::{Batch, LogMarks, Timer, kafka_signals};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{Signal, SignalTopic, now_us};
+use headwater_connector_api::{Signal, SignalTopic};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};
@@ -45,6 +45,9 @@ pub struct Stream {
     /// The time spent waiting for the binlog since the last event, used to detect a dead
     /// connection. Time during which the task is paused does not count.
     silence: Duration,
+    marks: LogMarks<Position>,
+    /// The connection on which the end of the log is read for the marks.
+    observer: Option<Connection>,
     idle_offsets: Timer,
     inspections: Timer,
     /// How far the current file has been read, including events between transactions. None before
@@ -78,6 +81,8 @@ impl Stream {
             .await?,
             changes: Changes::new(session.clone(), offset, follows_snapshot),
             silence: Duration::ZERO,
+            marks: LogMarks::default(),
+            observer: None,
             idle_offsets: Timer::new(IDLE_OFFSETS),
             heartbeats: heartbeats.map(Timer::new),
             session,
@@ -105,7 +110,13 @@ impl Stream {
         let Session { settings, context, .. } = &*self.session;
         self.changes.incremental.queue.accept_repairs(&settings.common, context);
 
-        let mut lag_ms = None;
+        if let Some(asked_at_ms) = self.marks.due()
+            && let Some(end) = self.end_of_log().await?
+        {
+            self.marks.add(asked_at_ms, end);
+        }
+
+        let mut has_event = false;
         let mut may_read_chunk = true;
         while !batch.is_full() && !batch.is_late() {
             if let Some(offset) = self.read_offset.filter(|_| !self.is_in_transaction()) {
@@ -139,7 +150,7 @@ impl Stream {
             let event = next?.ok_or_else(|| {
                 ConnectError::retriable("The server has ended the binary log stream.")
             })?;
-            self.silence = Duration::ZERO;
+            (self.silence, has_event) = (Duration::ZERO, true);
 
             let message = Message::parse(&event).ok_or_else(|| malformed(&event))?;
             self.read_offset = match message {
@@ -148,18 +159,15 @@ impl Stream {
             };
 
             match message {
-                Message::Heartbeat => lag_ms = Some(0),
-                message @ Message::Rows(..) => {
-                    self.changes.apply(&event, message, schemas, batch).await?;
-                    lag_ms = Some((now_us() - self.changes.source.time_us) / 1000);
-                }
+                Message::Heartbeat => {}
                 message => self.changes.apply(&event, message, schemas, batch).await?,
             }
         }
 
-        lag_ms
-            .into_iter()
-            .for_each(|lag_ms| self.session.context.set_gauge("lag_ms", lag_ms.max(0)));
+        // The stream of an idle database is always at its end, so it must also show that it is alive.
+        if let Some(offset) = self.read_offset.filter(|_| has_event) {
+            self.marks.pass(|end| end.is_reached_at(&self.changes.source.file, offset));
+        }
         if self.silence > MIN_SILENCE.max(self.session.settings.config.max_silence) {
             return Err(ConnectError::retriable("The server has stopped sending heartbeats."));
         }
@@ -171,6 +179,29 @@ impl Stream {
         Ok(self.changes.incremental.queue.take_is_modified()
             || has_rollback
             || self.idle_offsets.fires())
+    }
+
+    pub fn complete_at_ms(&self) -> Option<i64> {
+        self.marks.complete_at_ms()
+    }
+
+    /// Returns `None` if the next call must connect again. The server closes a connection that was
+    /// idle during a long pause, and that is no outage.
+    async fn end_of_log(&mut self) -> Result<Option<Position>> {
+        let Session { settings, server, .. } = &*self.session;
+        let Some(observer) = &mut self.observer else {
+            let mut connection = Connection::open(settings).await?;
+            if !connection.is_to(server).await? {
+                return Ok(None);
+            }
+            return self.observer.insert(connection).position(server).await.map(Some);
+        };
+
+        let end = observer.position(server).await.ok();
+        if end.is_none() {
+            self.observer = None;
+        }
+        Ok(end)
     }
 
     pub async fn has_reached(&mut self, position: &Position) -> Result<bool> {

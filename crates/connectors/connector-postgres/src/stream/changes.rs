@@ -126,11 +126,6 @@ impl Changes {
         }
     }
 
-    /// The time since the commit of the last transaction that was read.
-    pub fn lag_ms(&self) -> i64 {
-        self.source.xid.map_or(0, |_| (now_us() - self.source.time_us).max(0) / 1000)
-    }
-
     pub async fn read_chunk(&mut self, session: &mut Session) -> Result<()> {
         self.incremental.read_chunk(session, self.recent_xids.make_contiguous()).await
     }

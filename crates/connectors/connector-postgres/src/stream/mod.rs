@@ -6,7 +6,7 @@ mod rows;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use headwater_change_events::{Batch, SnapshotRequest, Timer, kafka_signals};
+use headwater_change_events::{Batch, LogMarks, SnapshotRequest, Timer, kafka_signals};
 use headwater_connect_data::Result;
 use headwater_connector_api::{Fields, Signal, SignalTopic, now_us};
 
@@ -30,6 +30,8 @@ pub struct Stream {
     /// Whether PostgreSQL has requested a standby status update. It does so before the replication
     /// connection times out, and before shutting down, when it waits for the confirmation.
     wants_reply: bool,
+    /// The ends of the log, as [`crate::catalog::Catalog::end_of_stream`] returns them.
+    marks: LogMarks<Option<Lsn>>,
     status: Timer,
     idle_offsets: Timer,
     heartbeats: Option<Timer>,
@@ -67,6 +69,7 @@ impl Stream {
             confirmed: Lsn(0),
             reported: None,
             wants_reply: false,
+            marks: LogMarks::default(),
             status: Timer::new(if server_timeout.is_zero() {
                 interval
             } else {
@@ -92,9 +95,14 @@ impl Stream {
     ) -> Result<Option<Fields>> {
         self.changes.incremental.queue.accept_repairs(&session.settings.common, &session.context);
         self.changes.read_chunk(session).await?;
+        if let Some(asked_at_ms) = self.marks.due() {
+            let end = session.catalog.end_of_stream(self.replication.pid()).await?;
+            self.marks.add(asked_at_ms, end);
+            self.send_status(true).await?;
+        }
 
         let was_in_transaction = self.is_in_transaction();
-        let mut has_changes = was_in_transaction;
+        let (mut has_message, mut has_keepalive) = (false, false);
         while !batch.is_full() {
             if !self.is_in_transaction() {
                 self.changes.send_chunk(session, batch)?;
@@ -107,11 +115,12 @@ impl Stream {
 
             match self.replication.buffered()? {
                 Some(ReplicationMessage::Data { lsn, payload }) => {
-                    has_changes = true;
+                    has_message = true;
                     batch.bytes += payload.len();
                     self.changes.apply(lsn, pgoutput::parse(&payload)?, session, batch).await?;
                 }
                 Some(ReplicationMessage::Keepalive { lsn, wants_reply }) => {
+                    (has_message, has_keepalive) = (true, true);
                     (self.received, self.wants_reply) =
                         (self.received.max(lsn), self.wants_reply || wants_reply);
                     if !self.is_in_transaction() {
@@ -123,9 +132,12 @@ impl Stream {
             }
         }
 
-        session.context.set_gauge("lag_ms", if has_changes { self.changes.lag_ms() } else { 0 });
         self.heartbeat(session, batch).await?;
         let Position { complete, .. } = self.changes.position;
+        // The stream of an idle database is always at its end, so it must also show that it is alive.
+        if has_message {
+            self.marks.pass(|end| end.map_or(has_keepalive, |end| end <= complete));
+        }
 
         // Report the source offset periodically even if no captured table changes, so that the
         // replication slot advances past changes to other tables and databases.
@@ -140,6 +152,10 @@ impl Stream {
         }
         self.reported = Some(complete);
         Ok(Some(self.offset()))
+    }
+
+    pub fn complete_at_ms(&self) -> Option<i64> {
+        self.marks.complete_at_ms()
     }
 
     pub fn offset(&self) -> Fields {
@@ -204,16 +220,18 @@ impl Stream {
             return Ok(());
         }
         self.confirmed = stored;
-        self.send_status().await
+        self.send_status(false).await
     }
 
     pub async fn keep_alive(&mut self) -> Result<()> {
-        if self.status.fires() || self.wants_reply { self.send_status().await } else { Ok(()) }
+        if self.status.fires() || self.wants_reply { self.send_status(false).await } else { Ok(()) }
     }
 
-    async fn send_status(&mut self) -> Result<()> {
+    async fn send_status(&mut self, asks_for_reply: bool) -> Result<()> {
         self.wants_reply = false;
-        self.replication.send_status(self.received.max(self.confirmed), self.confirmed).await
+        self.replication
+            .send_status(self.received.max(self.confirmed), self.confirmed, asks_for_reply)
+            .await
     }
 
     pub async fn close(&mut self) {

@@ -6,11 +6,13 @@
 
 use std::io;
 use std::str::FromStr;
+use std::time::Duration;
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use futures_util::FutureExt as _;
 use headwater_connect_data::{ConnectError, Result};
-use headwater_database::postgres::{Stream, open_stream};
+use headwater_connector_api::silence::SilenceWatch;
+use headwater_database::postgres::{Stream, open_stream, silence_watch};
 use headwater_database::{Error, Password, ServerSettings};
 use postgres_protocol::authentication::md5_hash;
 use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
@@ -25,6 +27,8 @@ const READ_BYTES: usize = 256 << 10;
 /// The maximum size of a protocol message, which is PostgreSQL's own limit.
 const MAX_MESSAGE_BYTES: usize = 1 << 30;
 const OLDEST_VERSION: u32 = 12;
+/// After [`Connection::receive`] has waited this long in all, it ignores its deadline.
+const MAX_QUIET: Duration = Duration::from_secs(3);
 
 /// The session settings of each connection, which override the role's and the database's defaults.
 /// The value parsers depend on these output formats.
@@ -69,6 +73,7 @@ impl Frame {
     const ERROR_RESPONSE: u8 = b'E';
     const AUTHENTICATION: u8 = b'R';
     const PARAMETER_STATUS: u8 = b'S';
+    const BACKEND_KEY_DATA: u8 = b'K';
 
     /// Turns an ErrorResponse into an error.
     pub fn checked(self) -> Result<Self> {
@@ -119,14 +124,25 @@ pub struct Connection {
     stream: Stream,
     input: BytesMut,
     major_version: u32,
+    pid: u32,
+    watch: SilenceWatch,
+    /// How long [`Self::receive`] has waited since the last bytes.
+    quiet: Duration,
 }
 
 impl Connection {
     /// Connects and authenticates. With `is_replication`, the connection accepts replication
     /// commands as well as SQL.
     pub async fn open(server: &ServerSettings, is_replication: bool) -> Result<Self> {
-        let stream = open_stream(server).await?;
-        let mut connection = Self { stream, input: BytesMut::new(), major_version: 0 };
+        let (stream, address) = open_stream(server).await?;
+        let mut connection = Self {
+            stream,
+            input: BytesMut::new(),
+            major_version: 0,
+            pid: 0,
+            watch: silence_watch(server, &address, 0),
+            quiet: Duration::ZERO,
+        };
         let started =
             timeout(server.connect_timeout, connection.start_session(server, is_replication)).await;
         started
@@ -134,6 +150,8 @@ impl Connection {
                 ConnectError::retriable("PostgreSQL did not complete the authentication in time.")
             })?
             .map_err(naming_pooler)?;
+        connection.watch = silence_watch(server, &address, connection.pid);
+
         if connection.major_version >= 17 {
             connection.query("SET transaction_timeout = 0").await?;
         }
@@ -150,9 +168,15 @@ impl Connection {
         self.major_version
     }
 
+    /// The process id of the session.
+    pub fn pid(&self) -> u32 {
+        self.pid
+    }
+
     async fn start_session(&mut self, server: &ServerSettings, is_replication: bool) -> Result<()> {
         let mut parameters = vec![("user", server.user.as_str()), ("database", &server.database)];
-        parameters.push(("application_name", &server.application_name));
+        let name = server.session_name();
+        parameters.push(("application_name", &name));
         parameters.extend(SESSION);
         parameters.extend(is_replication.then_some(("replication", "database")));
         self.send(|output| frontend::startup_message(parameters, output)).await?;
@@ -162,6 +186,7 @@ impl Connection {
             let mut reader = Reader::new(&frame.body);
             match frame.tag {
                 Frame::READY_FOR_QUERY => return Ok(()),
+                Frame::BACKEND_KEY_DATA => self.pid = reader.u32()?,
                 Frame::PARAMETER_STATUS if reader.c_string()? == "server_version" => {
                     let major = reader.c_string()?.split(|c: char| !c.is_ascii_digit()).next();
                     self.major_version =
@@ -232,8 +257,11 @@ impl Connection {
         write(&mut output).map_err(|error| {
             ConnectError::fatal(format!("Cannot send a request: {error}")).with_source(error)
         })?;
-        self.stream.write_all(&output).await.map_err(lost)?;
-        self.stream.flush().await.map_err(lost)
+        let sending = async {
+            self.stream.write_all(&output).await?;
+            self.stream.flush().await
+        };
+        self.watch.answer_to(output.len(), sending).await?.map_err(lost)
     }
 
     /// Sends statements, whose result the caller reads.
@@ -297,10 +325,15 @@ impl Connection {
     }
 
     /// Receives more bytes, and returns whether there were any. Without a deadline it takes only
-    /// those that have arrived.
+    /// those that have arrived. The server must owe an answer, because a series of calls without
+    /// one ends in a wait for it.
     pub async fn receive(&mut self, deadline: Option<Instant>) -> Result<bool> {
         let outcome = match deadline {
-            Some(deadline) => timeout_at(deadline, self.read()).await.ok(),
+            Some(_) if self.quiet > MAX_QUIET => Some(self.read().await),
+            Some(deadline) => {
+                self.quiet += deadline.saturating_duration_since(Instant::now());
+                timeout_at(deadline, self.read()).await.ok()
+            }
             None => self.read().now_or_never(),
         };
         Ok(outcome.transpose()?.is_some())
@@ -310,7 +343,9 @@ impl Connection {
         if self.input.capacity() - self.input.len() < READ_BYTES / 4 {
             self.input.reserve(READ_BYTES);
         }
-        match self.stream.read_buf(&mut self.input).await.map_err(lost)? {
+        let count = self.watch.answer(self.stream.read_buf(&mut self.input)).await?;
+        self.quiet = Duration::ZERO;
+        match count.map_err(lost)? {
             0 => Err(ConnectError::retriable("PostgreSQL closed the connection.")),
             _ => Ok(()),
         }

@@ -45,6 +45,11 @@ impl Replication {
         Ok(Self(connection))
     }
 
+    /// The process id of the WAL sender.
+    pub fn pid(&self) -> u32 {
+        self.0.pid()
+    }
+
     /// The next message, if all of it has been received.
     pub fn buffered(&mut self) -> Result<Option<ReplicationMessage>> {
         while let Some(frame) = self.0.buffered()? {
@@ -69,7 +74,13 @@ impl Replication {
     }
 
     /// Reports how far the log was received, and lets the server discard it before `confirmed`.
-    pub async fn send_status(&mut self, received: Lsn, confirmed: Lsn) -> Result<()> {
+    /// With `wants_reply`, the server answers with a keepalive.
+    pub async fn send_status(
+        &mut self,
+        received: Lsn,
+        confirmed: Lsn,
+        wants_reply: bool,
+    ) -> Result<()> {
         const LENGTH: u32 = 38;
         let write = |output: &mut BytesMut| {
             output.put_u8(COPY_DATA);
@@ -79,7 +90,7 @@ impl Replication {
             // its flushed and applied LSNs.
             [received, confirmed, confirmed].iter().for_each(|lsn| output.put_u64(lsn.0));
             output.put_i64(now_us() - EPOCH_US);
-            output.put_u8(0);
+            output.put_u8(wants_reply.into());
             Ok(())
         };
         self.0.send(write).await

@@ -9,10 +9,11 @@ use tokio::net::TcpStream;
 use tokio_postgres::config::SslMode;
 use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage};
 
+use headwater_connector_api::silence::SilenceWatch;
 use headwater_macros::boxed;
 
 use crate::settings::KEEPALIVE;
-use crate::{Address, Dialect, Error, Result, ServerSettings};
+use crate::{Address, Dialect, Error, Result, ServerSettings, probe};
 
 pub(crate) use session::{Rows, Session};
 
@@ -29,13 +30,28 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send + Sync> Transport for T {}
 pub type Stream = Box<dyn Transport>;
 
 /// Connects and negotiates TLS as the settings require, for a caller that speaks the protocol
-/// itself.
+/// itself. It also returns the address that has answered.
 ///
 /// # Errors
 /// No address is reachable, or TLS fails.
 #[boxed(Send)]
-pub async fn open_stream(settings: &ServerSettings) -> Result<Stream> {
-    settings.try_addresses(|address| stream_to(address, settings)).await
+pub async fn open_stream(settings: &ServerSettings) -> Result<(Stream, Address)> {
+    let open = async |address: &Address| Ok((stream_to(address, settings).await?, address.clone()));
+    settings.try_addresses(|address| open(address)).await
+}
+
+/// The watch for the session that has this process id at `address`.
+#[must_use]
+pub fn silence_watch(settings: &ServerSettings, address: &Address, pid: u32) -> SilenceWatch {
+    probe::watch(Dialect::Postgres, (settings, address), pid)
+}
+
+/// The first value that the statements return.
+pub(crate) async fn number(client: &Client, sql: &str) -> Result<Option<u32>> {
+    Ok(client.simple_query(sql).await?.iter().find_map(|message| match message {
+        SimpleQueryMessage::Row(row) => row.get(0)?.parse().ok(),
+        _ => None,
+    }))
 }
 
 /// Connects and authenticates. A spawned task drives the connection until the client is dropped.
@@ -58,7 +74,7 @@ async fn stream_to(address: &Address, settings: &ServerSettings) -> Result<Strea
     stream.map_err(|error| tls.explain(error, TLS_REMEDIES))
 }
 
-async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Client> {
+pub(crate) async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Client> {
     if settings.user.is_empty() {
         return Err(Error::fatal("no database user is configured"));
     }
@@ -68,7 +84,7 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
     config
         .ssl_mode(SslMode::Disable)
         .user(&settings.user)
-        .application_name(&settings.application_name);
+        .application_name(settings.session_name());
     if !settings.database.is_empty() {
         config.dbname(&settings.database);
     }

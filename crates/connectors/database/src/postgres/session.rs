@@ -8,10 +8,11 @@ use std::pin::Pin;
 use bytes::BytesMut;
 use data_encoding::HEXLOWER;
 use futures_util::StreamExt as _;
+use headwater_connector_api::silence::SilenceWatch;
 use tokio_postgres::types::{Format, IsNull, Kind, ToSql, Type, to_sql_checked};
 use tokio_postgres::{Client, SimpleQueryMessage, SimpleQueryStream, Statement};
 
-use crate::{Cell, Column, ColumnType, Result, Row, ServerSettings};
+use crate::{Address, Cell, Column, ColumnType, Result, Row, ServerSettings};
 
 /// Prepared statements kept per session.
 const MAX_STATEMENTS: usize = 64;
@@ -22,18 +23,24 @@ const SETUP: &str = "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET bytea_outp
 
 pub(crate) struct Session {
     client: Client,
+    watch: SilenceWatch,
     statements: HashMap<String, Statement>,
 }
 
 impl Session {
     pub(crate) async fn open(settings: &ServerSettings) -> Result<Self> {
-        let client = super::connect(settings).await?;
-        client.batch_execute(SETUP).await?;
-        Ok(Self { client, statements: HashMap::new() })
+        settings.try_addresses(|address| Self::open_at(address, settings)).await
     }
 
-    pub(crate) async fn run(&self, sql: &str) -> Result<()> {
-        Ok(self.client.batch_execute(sql).await?)
+    async fn open_at(address: &Address, settings: &ServerSettings) -> Result<Self> {
+        let client = super::client_of(address, settings).await?;
+        let pid = super::number(&client, &format!("SELECT pg_backend_pid(); {SETUP}")).await?;
+        let watch = super::silence_watch(settings, address, pid.unwrap_or_default());
+        Ok(Self { client, watch, statements: HashMap::new() })
+    }
+
+    pub(crate) async fn run(&mut self, sql: &str) -> Result<()> {
+        Ok(self.watch.answer_to(sql.len(), self.client.batch_execute(sql)).await??)
     }
 
     pub(crate) async fn execute(&mut self, sql: &str, parameters: &[&Cell]) -> Result<u64> {
@@ -43,13 +50,15 @@ impl Session {
                 if self.statements.len() >= MAX_STATEMENTS {
                     self.statements.clear();
                 }
-                let statement = self.client.prepare(sql).await?;
+                let statement = self.watch.answer_to(sql.len(), self.client.prepare(sql)).await??;
                 self.statements.insert(sql.to_owned(), statement.clone());
                 statement
             }
         };
+        let bytes = parameters.iter().map(|cell| cell.request_bytes()).sum();
         let parameters: Vec<TextFormat<'_>> = parameters.iter().copied().map(TextFormat).collect();
-        let result = self.client.execute_raw(&statement, parameters).await;
+        let execution = self.client.execute_raw(&statement, parameters);
+        let result = self.watch.answer_to(bytes, execution).await?;
         if result.is_err() {
             // Drop the prepared statements after an error: their parameter types are fixed, and a
             // column's type may have changed.
@@ -58,16 +67,17 @@ impl Session {
         Ok(result?)
     }
 
-    pub(crate) async fn describe(&self, sql: &str) -> Result<Vec<Column>> {
-        let statement = self.client.prepare(sql).await?;
+    pub(crate) async fn describe(&mut self, sql: &str) -> Result<Vec<Column>> {
+        let statement = self.watch.answer(self.client.prepare(sql)).await??;
         let columns = statement.columns().iter();
         Ok(columns
             .map(|it| Column::new(it.name(), column_type(it.type_(), it.type_modifier())))
             .collect())
     }
 
-    pub(crate) async fn rows(&self, sql: &str) -> Result<Rows> {
-        Ok(Rows(Box::pin(self.client.simple_query_raw(sql).await?)))
+    pub(crate) async fn rows(&mut self, sql: &str) -> Result<Rows<'_>> {
+        let messages = Box::pin(self.client.simple_query_raw(sql).await?);
+        Ok(Rows { messages, watch: &mut self.watch, unsent_bytes: sql.len() })
     }
 }
 
@@ -127,11 +137,21 @@ impl ToSql for TextFormat<'_> {
     to_sql_checked!();
 }
 
-pub(crate) struct Rows(Pin<Box<SimpleQueryStream>>);
+pub(crate) struct Rows<'a> {
+    messages: Pin<Box<SimpleQueryStream>>,
+    watch: &'a mut SilenceWatch,
+    /// The size of the query until its first answer.
+    unsent_bytes: usize,
+}
 
-impl Rows {
+impl Rows<'_> {
+    async fn message(&mut self) -> Result<Option<SimpleQueryMessage>> {
+        let bytes = std::mem::take(&mut self.unsent_bytes);
+        Ok(self.watch.answer_to(bytes, self.messages.next()).await?.transpose()?)
+    }
+
     pub(crate) async fn next(&mut self) -> Result<Option<Row>> {
-        while let Some(message) = self.0.next().await.transpose()? {
+        while let Some(message) = self.message().await? {
             if let SimpleQueryMessage::Row(row) = message {
                 let mut cells = Vec::with_capacity(row.len());
                 for index in 0..row.len() {
