@@ -149,13 +149,18 @@ impl Herder {
     ) {
         tracing::info!(task = %id, "starting a task");
         let context = self.worker.config.context(&id.connector, id.task);
-        let status = self.worker.local.insert(Subject::Task(id.clone()), context, state);
+        let subject = Subject::Task(id.clone());
+        // What an earlier run has proved remains true, so a restart makes no view BEHIND.
+        let complete_at_ms = self.worker.status(&subject).details.complete_at_ms;
+        let status = self.worker.local.insert(subject, context, state);
+        status.note_complete_at(complete_at_ms);
         status.tasks_version.get_or_init(|| connector.tasks_version);
         let command = watch::Sender::new(command);
         let task = Task {
             worker: Arc::clone(&self.worker),
             id: id.clone(),
             version: connector.tasks_version,
+            generation: self.worker.assignment.borrow().generation,
             connector_config: Arc::clone(&connector.applied_config),
             task_config: connector.tasks[id.task as usize].clone(),
             command: command.subscribe(),

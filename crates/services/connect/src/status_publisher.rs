@@ -13,7 +13,7 @@ use headwater_host::platform::connect::RunDetails;
 use jiff::Timestamp;
 use tokio::time::{Instant, timeout};
 
-use crate::status::LiveStatus;
+use crate::status::{LiveStatus, has_caught_up};
 use crate::store::TaskId;
 use crate::store::statuses::{RunState, Status, Subject, status_entry, topic_entry};
 use crate::worker::Worker;
@@ -72,7 +72,8 @@ impl<'a> Publisher<'a> {
         };
         let is_due = self.worker.statuses.read(|stored| match stored.statuses.get(subject) {
             Some(stored) if main_fields(stored) == main_fields(&status) => {
-                stored.details != status.details && written.elapsed() >= DETAILS_INTERVAL
+                has_caught_up(stored.details.complete_at_ms, status.details.complete_at_ms)
+                    || stored.details != status.details && written.elapsed() >= DETAILS_INTERVAL
             }
             _ => true,
         });
@@ -89,10 +90,11 @@ impl<'a> Publisher<'a> {
         let unassigned = |subject: &Subject| {
             let stored =
                 self.worker.statuses.read(|stored| stored.statuses.get(subject).cloned())?;
+            let complete_at_ms = stored.details.complete_at_ms;
             let status = Status {
                 state: RunState::Unassigned,
                 trace: None,
-                details: RunDetails::default(),
+                details: RunDetails { complete_at_ms, ..RunDetails::default() },
                 ..stored
             };
             let entry = if self.worker.exists(subject) {

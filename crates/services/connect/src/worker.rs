@@ -11,7 +11,7 @@ use headwater_connector_api::gaps::GapLedger;
 use headwater_host::DefaultSessionTimeout;
 use headwater_host::platform::provisioning::OWNER_CLUSTER;
 use headwater_host::platform::releases::Release;
-use tokio::sync::watch;
+use tokio::sync::{OnceCell, watch};
 use tokio::time::{Instant, sleep};
 
 use crate::clients::{ClientSettings, connect_error};
@@ -86,6 +86,7 @@ pub(crate) struct Worker {
     pub is_rebalancing: AtomicBool,
     /// `session.timeout.ms`, or else what determines its default.
     session_timeout: SessionTimeout,
+    cluster_id: OnceCell<String>,
 }
 
 enum SessionTimeout {
@@ -163,9 +164,15 @@ impl Worker {
             settled_epoch: watch::Sender::new(0),
             is_rebalancing: AtomicBool::new(false),
             session_timeout,
+            cluster_id: OnceCell::new(),
             base,
             config,
         };
+
+        // A task that is taken over needs the id while a broker may be frozen.
+        if worker.config.is_distributed() {
+            worker.cluster_id().await?;
+        }
 
         // Discard the restart and log level requests that were written before this worker started.
         worker.take_requests();
@@ -293,7 +300,8 @@ impl Worker {
     }
 
     pub(crate) async fn cluster_id(&self) -> Result<String> {
-        Ok(self.admin.describe_cluster().await.map_err(connect_error)?.id)
+        let describe = async || Ok(self.admin.describe_cluster().await.map_err(connect_error)?.id);
+        self.cluster_id.get_or_try_init(describe).await.cloned()
     }
 
     /// Whether a connector was restored or mirrored from the cluster that owns its slot or table.

@@ -15,6 +15,8 @@ pub const SKIPPED_RECORDS: &str = "skipped_records";
 /// The gauges of the rows and the files that a source has skipped before they became records.
 pub const SKIPPED_ROWS: &str = "skipped_rows";
 pub const SKIPPED_FILES: &str = "skipped_files";
+/// The gauge of the age of the state that a source's topics are proved to have.
+pub const LAG_MS: &str = "lag_ms";
 /// The gauge of the log that a source's database keeps for it.
 pub const RETAINED_BYTES: &str = "retained_bytes";
 /// The gauge that a sink has from a commit within a transaction of its topic until it has caught up.
@@ -70,6 +72,11 @@ impl ConnectorStatus {
     pub fn retained_bytes(&self) -> Option<i64> {
         let mut runs = std::iter::once(&self.connector).chain(&self.tasks);
         runs.find_map(|run| run.details.gauges.get(RETAINED_BYTES).copied())
+    }
+
+    /// The delay of a source's topics behind its database; `None` if it has never been proved.
+    pub fn lag_ms(&self) -> Option<i64> {
+        self.runs().filter_map(|run| run.details.gauges.get(LAG_MS).copied()).max()
     }
 
     pub fn first_in(&self, state: RunState) -> Option<&RunStatus> {
@@ -144,6 +151,11 @@ pub struct RunDetails {
     /// How many of the first warnings are the texts of open gaps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gap_warnings: Option<usize>,
+    /// The topics of a source task have all that its database had committed at this time, by the
+    /// clock of the task's worker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(skip))]
+    pub complete_at_ms: Option<i64>,
     /// The record at which a sink task has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failed_record: Option<RecordLocation>,

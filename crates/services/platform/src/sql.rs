@@ -165,6 +165,10 @@ pub struct Freshness {
     pub state: FreshnessState,
     /// Why the view is not current, or which of its sources is not checked.
     pub cause: Option<String>,
+    /// The view has everything that its databases had committed this long ago. It is absent if that
+    /// is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub age_ms: Option<i64>,
 }
 
 impl std::fmt::Display for Freshness {

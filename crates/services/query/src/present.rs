@@ -98,7 +98,8 @@ fn sources(output: &mut Output, sources: &[SourceSummary]) {
 }
 
 fn views(output: &mut Output, views: &[SourceSummary]) {
-    let titles = ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED", "STATE", "CAUSE"];
+    let titles =
+        ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED", "STATE", "CAUSE", "AGE_MS"];
     list(output, views, titles, |view| {
         let freshness = view.freshness.as_ref();
         [
@@ -109,6 +110,7 @@ fn views(output: &mut Output, views: &[SourceSummary]) {
             cell(&view.is_windowed),
             cell(&freshness.map(|freshness| freshness.state.name())),
             cell(&freshness.and_then(|freshness| freshness.cause.clone())),
+            cell(&freshness.and_then(|freshness| freshness.age_ms)),
         ]
     });
 }

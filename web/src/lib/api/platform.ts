@@ -319,7 +319,12 @@ export type Freshness = { state: FreshnessState,
 /**
  * Why the view is not current, or which of its sources is not checked.
  */
-cause: string | null, };
+cause: string | null,
+/**
+ * The view has everything that its databases had committed this long ago. It is absent if that
+ * is unknown.
+ */
+age_ms?: number | null, };
 
 /**
  * The states are ordered from the best to the worst.

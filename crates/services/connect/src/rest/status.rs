@@ -9,8 +9,9 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use headwater_connector_api::now_ms;
 use headwater_host::HttpError;
-use headwater_host::platform::connect::{ActiveTopics, ConnectorStatus, RunStatus};
+use headwater_host::platform::connect::{ActiveTopics, ConnectorStatus, LAG_MS, RunStatus};
 use tokio::time::timeout;
 
 use super::{Parameters, Result, State, connectors, find, gaps, not_found};
@@ -83,10 +84,15 @@ fn of_subject(
     task: Option<u32>,
     restart: Option<Restart>,
 ) -> RunStatus {
-    let status = worker.status(&task.map_or_else(
+    let mut status = worker.status(&task.map_or_else(
         || Subject::Connector(name.to_owned()),
         |task| Subject::Task(TaskId::new(name, task)),
     ));
+    // The delay is computed now, so that it also grows while the task's worker is frozen.
+    if let Some(time_ms) = status.details.complete_at_ms {
+        status.details.gauges.insert(LAG_MS.to_owned(), now_ms().saturating_sub(time_ms).max(0));
+    }
+
     let is_restarting =
         restart.is_some_and(|restart| restart.applies(task, status.state == RunState::Failed));
     RunStatus {

@@ -23,6 +23,14 @@ use verification::VerificationSlot;
 const AWAITS_CONFIG: &str = "The task is paused until the connector has produced task \
     configurations from its changed settings. If this lasts, the connector's status has the cause.";
 
+/// A source whose `complete_at_ms` advances by more than this in one step has ended a delay.
+const CATCH_UP_STEP_MS: i64 = 5_000;
+
+/// Whether other workers should learn of the later time at once, because their views may be BEHIND.
+pub(crate) fn has_caught_up(earlier_ms: Option<i64>, later_ms: Option<i64>) -> bool {
+    later_ms > earlier_ms.map(|it| it.saturating_add(CATCH_UP_STEP_MS))
+}
+
 #[derive(Default)]
 struct LiveState {
     state: RunState,
@@ -36,6 +44,7 @@ struct LiveState {
     /// The topics that the task has used since the status publisher last collected them.
     topics: BTreeSet<Arc<str>>,
     awaits_config: bool,
+    complete_at_ms: Option<i64>,
 }
 
 /// The number of records that a task could not process, and how many of them it skipped.
@@ -95,6 +104,15 @@ impl LiveStatus {
 
     pub(crate) fn set_awaits_config(&self, awaits_config: bool) {
         if std::mem::replace(&mut self.lock().awaits_config, awaits_config) != awaits_config {
+            self.changed.notify_one();
+        }
+    }
+
+    /// See [`RunDetails::complete_at_ms`]. The last proof counts even if its time is earlier, because
+    /// the clock can be set back, or be that of another worker.
+    pub(crate) fn note_complete_at(&self, time_ms: Option<i64>) {
+        let Some(time_ms) = time_ms else { return };
+        if has_caught_up(self.lock().complete_at_ms.replace(time_ms), Some(time_ms)) {
             self.changed.notify_one();
         }
     }
@@ -178,6 +196,7 @@ impl LiveStatus {
             gap_warnings: Some(report.gap_warnings).filter(|count| *count > 0),
             failed_record: live.failed_record.clone().filter(|_| live.state == RunState::Failed),
             skipped_record: live.skipped_record.clone(),
+            complete_at_ms: live.complete_at_ms,
             ..RunDetails::default()
         };
 

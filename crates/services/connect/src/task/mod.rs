@@ -6,6 +6,7 @@
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
 //! | `cuts.rs` | the offsets at which a source's topics hold whole transactions, for views |
+//! | `epoch.rs` | the number by which a run ends the database sessions of earlier ones |
 //! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
 //! | `recreated_topics.rs` | reports a gap if a topic of the task gets a new id |
 //! | `table_topics.rs` | the gaps that the topics of captured tables cause by their earlier records or their compaction |
@@ -20,6 +21,7 @@
 mod bulk;
 mod cuts;
 mod deleted_rows;
+mod epoch;
 mod foreign_records;
 mod gaps;
 mod ownership;
@@ -42,7 +44,7 @@ use std::time::Duration;
 use headwater_client::shared::SharedAdmin;
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConnectError, ErrorTolerance, Properties, Result};
-use headwater_connector_api::Plugin;
+use headwater_connector_api::{Context, Plugin};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::Instrument as _;
@@ -78,6 +80,8 @@ pub(crate) struct Task {
     /// The version (`tasks_version`) of the connector's task configurations that this task runs
     /// with.
     pub version: u64,
+    /// The generation of the workers' group in which the task was started.
+    pub generation: i32,
     pub connector_config: Arc<Properties>,
     pub task_config: Properties,
     pub command: watch::Receiver<Command>,
@@ -185,6 +189,11 @@ impl Task {
             .table
             .read(|it| Some(it.connectors.get(&self.id.connector)?.tasks_version));
         version != Some(self.version)
+    }
+
+    /// The context for a new run of the connector's task.
+    async fn next_context(&self) -> Result<Context> {
+        Ok(self.status.context.clone().with_epoch(epoch::next(self).await?))
     }
 
     fn command(&self) -> Command {

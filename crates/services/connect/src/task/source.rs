@@ -9,6 +9,7 @@ use headwater_connect_data::change_event::truncated_table;
 use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::{
     Boundary, Fields, RecordFailure, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
+    now_ms,
 };
 use tokio::time::{Instant, sleep, timeout};
 
@@ -87,7 +88,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         };
 
         let source =
-            connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
+            connector.start(&attempt.properties, &stored, task.next_context().await?).await?;
         if let Some(check) = check.filter(|_| !source.has_started_at_end_of_log()) {
             worker.offsets.finish_check(&task.id.connector, &check, None).await?;
         }
@@ -212,8 +213,8 @@ struct Running<'a, 'b> {
     record_bytes: usize,
     signals: Option<Signals>,
     /// For each [`BarrierKind`], a pending request to pause the task, with the source position that
-    /// the task must reach first.
-    barriers: [Option<(BarrierRequest, Fields)>; 2],
+    /// the task must reach first, and the time in milliseconds at which that was asked for.
+    barriers: [Option<(BarrierRequest, Fields, i64)>; 2],
     cut_watch: Option<CutWatch>,
     end_listing: Option<EndListing>,
     foreign_records: ForeignRecords,
@@ -294,12 +295,12 @@ impl Running<'_, '_> {
         if pending.is_none()
             && let Some(request) = task.status.verification.take_barrier_request(kind)
         {
-            let position = self.source.task.end_position().await;
-            *pending = self.source.note(position)?.map(|position| (request, position));
+            let (asked_at_ms, position) = (now_ms(), self.source.task.end_position().await);
+            *pending = self.source.note(position)?.map(|position| (request, position, asked_at_ms));
         }
 
-        let Some((request, position)) =
-            pending.take().filter(|(request, _)| !request.is_cancelled())
+        let Some((request, position, asked_at_ms)) =
+            pending.take().filter(|(request, ..)| !request.is_cancelled())
         else {
             return Ok(());
         };
@@ -308,13 +309,14 @@ impl Running<'_, '_> {
             BarrierKind::Streamed => self.source.task.has_streamed(&position).await,
         };
         if !self.source.note(is_reached)? {
-            *pending = Some((request, position));
+            *pending = Some((request, position, asked_at_ms));
             return Ok(());
         }
 
         // A task that has not polled yet has not stored the gaps that it found at its start.
         self.source.wait(self.attempt.store_gaps()).await??;
-        self.write(confirmed(EncodedRecords::default())).await?;
+        let complete_at_ms = self.source.task.is_streaming().then_some(asked_at_ms);
+        self.write(Batch { complete_at_ms, ..confirmed(EncodedRecords::default()) }).await?;
         if let Some((repairs, outcome)) =
             self.source.wait(task.unless_stopped(request.grant(position))).await?.flatten()
         {
@@ -416,6 +418,7 @@ impl Running<'_, '_> {
             let repairs = repairs.clone();
             let mut batch =
                 Batch { encoded, offsets, repairs, is_boundary, confirm, ..Batch::default() };
+            batch.complete_at_ms = self.source.task.complete_at_ms();
             batch.listed_ends = match (&mut self.end_listing, &mut self.cut_watch) {
                 (Some(listing), Some(watch)) => {
                     self.source.wait(watch.list(listing, is_idle)).await?

@@ -18,7 +18,7 @@ use headwater_client::{
 };
 use headwater_connect_data::ConnectError;
 use headwater_connector_api::gaps::FinishedRepair;
-use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, WrittenRun};
+use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, WrittenRun, now_ms};
 use tokio::sync::{mpsc, oneshot};
 
 use super::cuts::NextCut;
@@ -29,6 +29,7 @@ use crate::clients::{ClientSettings, connect_error, is_fault_of_record};
 use crate::config::common::TransactionBoundary;
 use crate::encoded::{Contents, EncodedRecord, EncodedRecords};
 use crate::settings::sets_partitioner;
+use crate::status::LiveStatus;
 use crate::store::offsets::ConnectorOffsets;
 
 /// The maximum number of record batches queued for the producer. The source task is not polled
@@ -65,6 +66,8 @@ pub(super) struct Batch {
     pub is_whole: bool,
     /// The end offsets of the topics, if they were listed just before this batch.
     pub listed_ends: Option<TopicEnds>,
+    /// With this batch, the topics have all that the source had committed at this time.
+    pub complete_at_ms: Option<i64>,
 }
 
 pub(super) enum Event {
@@ -150,6 +153,8 @@ impl Writer {
             offsets,
             observer: None,
             cut,
+            status: Arc::clone(&attempt.task.status),
+            complete_at_ms: None,
             own_offsets: OwnOffsets::of(deleted_rows::table_topics(attempt.connector.properties())),
         };
 
@@ -456,6 +461,10 @@ struct ProducerLoop {
     observer: Option<Box<dyn WriteObserver>>,
     cut: Option<NextCut>,
     own_offsets: Option<OwnOffsets>,
+    status: Arc<LiveStatus>,
+    /// The latest of the batches, unless the clock was set back since. The status gets it once all
+    /// records before it are committed.
+    complete_at_ms: Option<i64>,
 }
 
 impl ProducerLoop {
@@ -492,6 +501,8 @@ impl ProducerLoop {
                 self.write_confirmed(&mut producer, batch).await?;
             } else if batch.is_boundary.is_some() || !batch.repairs.is_empty() || is_cut_due {
                 carried = self.write_batches(runtime, producer.begin().await?, batch).await?;
+            } else {
+                self.status.note_complete_at(self.complete_at_ms);
             }
         }
     }
@@ -504,6 +515,8 @@ impl ProducerLoop {
     }
 
     fn note_batch(&mut self, batch: &mut Batch) {
+        self.complete_at_ms =
+            self.complete_at_ms.filter(|it| *it <= now_ms()).max(batch.complete_at_ms);
         let listed = batch.listed_ends.take().unwrap_or_default();
         if let Some(own_offsets) = &mut self.own_offsets {
             own_offsets.note_listed(&listed);
@@ -670,6 +683,7 @@ impl ProducerLoop {
             }
         }
 
+        self.status.note_complete_at(self.complete_at_ms);
         let _ = self.events.send(Event::Committed { offsets, repairs, is_confirmation });
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Instant;
 
 use headwater_host::platform::connect::{ConnectorStatus, Listing};
 use headwater_host::platform::{JobState, RecordLocation};
@@ -32,6 +33,8 @@ impl From<Unknown> for Failure {
 #[derive(Default)]
 pub(super) struct Facts {
     pub connect: Option<Fact<Arc<Connect>>>,
+    /// How long ago Connect gave that answer.
+    pub connect_age_ms: i64,
     /// The sources and sinks whose last statement began too long ago to be still running.
     pub settled: BTreeSet<String>,
     /// By query id.
@@ -47,6 +50,7 @@ pub(super) struct Facts {
 
 pub(super) struct Connect {
     pub listing: Listing,
+    pub received_at: Instant,
     /// The id of this cluster, which a copied source or sink does not have.
     pub cluster_id: String,
 }

@@ -116,6 +116,10 @@ codes! {
         "DESCRIBE {object} shows its gap, with the cause and the remedy.";
     Snapshot = "snapshot": Building, None, "has not finished its snapshot", "";
     Retrying = "retrying": Behind, None, "is retrying after an outage", "";
+    SourceBehind = "source-behind": Behind, None,
+        "has not confirmed for 15 seconds that it has all changes of its database", "";
+    SourceStarting = "source-starting": Behind, None,
+        "has not yet confirmed that it has all changes of its database", "";
     OpenGap = "open-gap": Behind, None, "has an open gap", "DESCRIBE {object} shows the remedy.";
     RepairingGap = "repairing-gap": Behind, None, "is repairing a gap", "";
     ConnectUnreachable = "connect-unreachable": Behind, None,

@@ -166,7 +166,7 @@ fn status(
         tables: tables.collect(),
         state: rules::connector_state(connector, status),
         snapshot: runs().find_map(|run| run.details.progress.clone()),
-        delay_ms: runs().filter_map(|run| run.details.gauges.get("lag_ms").copied()).max(),
+        delay_ms: status.and_then(ConnectorStatus::lag_ms),
         retained_bytes: status.and_then(ConnectorStatus::retained_bytes),
         lag: connect.listing.get(&connector.connector_name()).and_then(|it| it.lag.flatten()),
         gaps: status.map(|it| it.gaps.clone()).unwrap_or_default(),

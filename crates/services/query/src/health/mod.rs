@@ -11,6 +11,7 @@
 //! | `collect/` | asks Connect, the brokers and the registry, and caches their answers |
 //! | `facts.rs` | those answers |
 //! | `rules.rs` | the pure function from facts to findings |
+//! | `age.rs` | how old the rows of a source or view are |
 //! | `finding.rs` | a finding, and the table of its codes with their words, severities and remedies |
 //! | `audience.rs` | puts a finding into words, with only the names that the caller may see |
 //! | `readers.rs` | the entrance of SELECT and REFRESH: their waits and warnings |
@@ -25,6 +26,7 @@
 //!
 //! A new check is a field of the facts, its collector, a row of the codes and a rule.
 
+mod age;
 mod audience;
 mod collect;
 mod facts;
@@ -68,12 +70,14 @@ impl<'a> Health<'a> {
         let mut facts = Box::pin(collector.facts()).await;
         let mut findings = rules::derive(&scope, &facts);
 
-        // A backlog is found by waiting, which is useless where something else explains it.
-        let is_current = |target: &&Target| {
-            !findings.iter().any(|it| it.severity >= Severity::Behind && it.affects(target))
-        };
-        let current = Vec::from_iter(scope.targets.iter().filter(is_current));
-        if Box::pin(collector.add_backlogs(&current, &mut facts)).await {
+        // A backlog is found by waiting, which is useless where something else explains it. Behind
+        // a delayed source it is still looked for, because the view's age depends on it.
+        let is_explained =
+            |it: &Finding| it.severity >= Severity::Behind && !age::is_in_source_delay(it);
+        let is_open =
+            |target: &&Target| !findings.iter().any(|it| is_explained(it) && it.affects(target));
+        let open = Vec::from_iter(scope.targets.iter().filter(is_open));
+        if Box::pin(collector.add_backlogs(&open, &mut facts)).await {
             findings = rules::derive(&scope, &facts);
         }
         Health { scope, facts, findings }
@@ -102,6 +106,7 @@ impl<'a> Health<'a> {
             cause: (damage.map(|it| audience.details(it)))
                 .or_else(|| worst.map(summary))
                 .or_else(unchecked),
+            age_ms: age::of_view(view, self.delays(view), &self.facts),
         })
     }
 }

@@ -185,6 +185,9 @@ pub(crate) async fn refresh(
     // The cached facts may be from before a source was resumed or a gap was repaired.
     collect::forget(server);
     let state = current_state(call).await?;
-    warn_of(call, &check(call, &state, view, Depth::REFRESH).await, name, host).await;
+    let mut health = check(call, &state, view, Depth::REFRESH).await;
+    // The sources have just proved more than their statuses on other workers may say yet.
+    health.findings.retain(|it| !matches!(it.code, Code::SourceBehind | Code::SourceStarting));
+    warn_of(call, &health, name, host).await;
     Ok(())
 }

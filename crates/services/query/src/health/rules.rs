@@ -12,6 +12,7 @@ use headwater_host::platform::gaps::{ConnectorGap, GapState};
 use headwater_sql::ast::ConnectorKind;
 use headwater_sql::{Collection, ConnectorPhase, PersistentQuery, SourceOrSink};
 
+use super::age::{MAX_SOURCE_DELAY_MS, source_delay_ms};
 use super::facts::{Facts, QueryFacts, Unknown};
 use super::finding::{Code, Evidence, Finding, Reach, Severity, Subject};
 use super::scope::{Scope, Target};
@@ -109,7 +110,10 @@ impl<'a> Rules<'a, '_> {
                 match connect.status(connector) {
                     // The task of a copy does not start, and can only say why.
                     Some(_) if is_copy => {}
-                    Some(status) => self.tasks(connector, status),
+                    Some(status) => {
+                        self.tasks(connector, status);
+                        self.delay(connector, status);
+                    }
                     None if is_transient(connector) => {}
                     None => self.found.push(subject.finding(Code::Missing)),
                 }
@@ -167,6 +171,25 @@ impl<'a> Rules<'a, '_> {
             let effect = "Its table can have part of a transaction until it has.".to_owned();
             self.found.push(finding(Code::PartialTransaction).with(Evidence::Text(effect)));
         }
+    }
+
+    /// The absence of an error does not make a source current, because its database can be silent.
+    fn delay(&mut self, source: &'a SourceOrSink, status: &ConnectorStatus) {
+        let is_built = |table: &&Collection| !self.state.builds.contains_key(&table.name);
+        // Each other state has a finding of its own.
+        if source.kind != ConnectorKind::Source
+            || !matches!(run_state(Some(status)), ManagedState::Running | ManagedState::Starting)
+            || !self.state.catalog.tables_of(source).iter().any(is_built)
+        {
+            return;
+        }
+
+        let code = match source_delay_ms(self.facts, source) {
+            None => Code::SourceStarting,
+            Some(delay_ms) if delay_ms > MAX_SOURCE_DELAY_MS => Code::SourceBehind,
+            Some(_) => return,
+        };
+        self.found.push(Subject::Connector(source).finding(code));
     }
 
     fn captured_table(&mut self, table: &'a Collection, source: &'a SourceOrSink) {

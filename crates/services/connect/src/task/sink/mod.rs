@@ -76,7 +76,7 @@ pub(super) async fn run(
 
         // The sink starts before the consumer, so the task stays out of the group while the
         // destination is down.
-        let sink = connector.start(&attempt.properties, task.status.context.clone()).await?;
+        let sink = connector.start(&attempt.properties, task.next_context().await?).await?;
         Ok::<_, ConnectError>((sink, Outputs::open(attempt).await?, subscribe(attempt).await?))
     };
 

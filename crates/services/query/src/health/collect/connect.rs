@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, LazyLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use axum::http::{HeaderValue, Method, StatusCode};
 
@@ -45,9 +45,10 @@ async fn fetch(
     path: &str,
 ) -> Result<Arc<Connect>> {
     let body = server.ask_connect(authorization, Method::GET, path, None).await?;
+    let received_at = Instant::now();
     let listing = serde_json::from_value(body).map_err(Failure::of_connect_response)?;
 
     let describe = async || Ok(server.context.clients().admin()?.describe_cluster().await?.id);
     let cluster_id: Result<_> = Memory::of(server).cluster_id.get_or_try_init(describe).await;
-    Ok(Arc::new(Connect { listing, cluster_id: cluster_id?.clone() }))
+    Ok(Arc::new(Connect { listing, received_at, cluster_id: cluster_id?.clone() }))
 }

@@ -112,7 +112,9 @@ impl<'a> Collector<'a> {
             .iter()
             .filter_map(|connector| scope.state.connector_changes.get_key_value(&connector.name));
         let settled = changes.filter(|(_, changed_at)| changed_at.elapsed() > STATEMENT_TIME);
+        let connect_age = connect.iter().flatten().next().map(|it| it.received_at.elapsed());
         Facts {
+            connect_age_ms: connect_age.unwrap_or_default().as_millis() as i64,
             connect,
             settled: settled.map(|(name, _)| name.clone()).collect(),
             queries,

@@ -2,8 +2,9 @@
 //! ORDERS.
 
 use std::sync::Arc;
+use std::time::Instant;
 
-use headwater_host::platform::connect::{ExpandedConnector, RunStatus};
+use headwater_host::platform::connect::{ExpandedConnector, LAG_MS, RunStatus};
 use headwater_sql::WarningCode;
 
 use super::*;
@@ -30,7 +31,11 @@ fn connect(status: Option<ConnectorStatus>, cluster_id: &str) -> Facts {
     let connector = ExpandedConnector { status, ..ExpandedConnector::default() };
     let listing = [("shop".to_owned(), connector)].into();
     Facts {
-        connect: Some(Ok(Arc::new(Connect { listing, cluster_id: cluster_id.to_owned() }))),
+        connect: Some(Ok(Arc::new(Connect {
+            listing,
+            received_at: Instant::now(),
+            cluster_id: cluster_id.to_owned(),
+        }))),
         queries: [(QUERY.to_owned(), QueryFacts::default())].into(),
         ..Facts::default()
     }
@@ -41,6 +46,7 @@ fn source(change: impl FnOnce(&mut ConnectorStatus)) -> Facts {
     let run = RunStatus { state: RunState::Running, ..RunStatus::default() };
     let mut status =
         ConnectorStatus { connector: run.clone(), tasks: vec![run], ..Default::default() };
+    status.tasks[0].details.gauges.insert(LAG_MS.to_owned(), 700);
     change(&mut status);
     connect(Some(status), "MY-0XYv-T062_vOc0waFCA")
 }
@@ -83,6 +89,31 @@ fn a_healthy_pipeline_has_no_finding() {
     let seen = QueryFacts { is_running: true, keeps_up: Some(Ok(true)), ..QueryFacts::default() };
     assert_eq!(codes(&state(), query(seen)), []);
     assert_eq!(freshness(&state(), source(|_| {})), (Current, String::new()));
+}
+
+#[test]
+fn a_view_is_current_only_with_a_recent_proof_of_its_source_and_is_as_old_as_that() {
+    let state = state();
+    let delayed = |ms| source(|it| _ = it.tasks[0].details.gauges.insert(LAG_MS.to_owned(), ms));
+    let unproved = source(|status| status.tasks[0].details.gauges.clear());
+    let paused = source(|status| status.tasks[0].state = RunState::Paused);
+    let backlog = query(QueryFacts { keeps_up: Some(Ok(false)), ..QueryFacts::default() });
+
+    for (facts, expected) in [
+        (delayed(15_000), (Current, Some(15_000))),
+        (delayed(15_001), (Behind, Some(15_001))),
+        (Facts { connect_age_ms: 900, ..delayed(14_500) }, (Behind, Some(15_400))),
+        (unproved, (Behind, None)),
+        (paused, (Stopped, Some(700))),
+        (backlog, (Behind, None)),
+        (gap("table", "public.orders", "lost-log"), (Behind, None)),
+    ] {
+        let freshness = health(&state, facts).freshness(QUERY, &Audience::default()).unwrap();
+        assert_eq!((freshness.state, freshness.age_ms), expected);
+    }
+
+    let limit = format!(" {} seconds ", MAX_SOURCE_DELAY_MS / 1000);
+    assert!(freshness(&state, delayed(60_000)).1.contains(&limit));
 }
 
 #[test]
