@@ -161,7 +161,7 @@ impl Deployment {
         let connected = async {
             let mut options = ClientOptions::parse(uri).await?;
             options.server_api = self.server_api.clone();
-            options.app_name.get_or_insert_with(|| "Headwater".to_owned());
+            options.app_name.get_or_insert_with(|| APP_NAME.to_owned());
             let files = match &mut options.tls {
                 Some(Tls::Enabled(tls)) => self.stores.apply(tls)?,
                 _ => Vec::new(),
@@ -200,6 +200,7 @@ impl Deployment {
 }
 
 const COMMAND_NOT_FOUND: i32 = 59;
+pub const APP_NAME: &str = "Headwater";
 
 /// A MongoDB client that has successfully connected, with the server's capabilities.
 pub struct Connection {

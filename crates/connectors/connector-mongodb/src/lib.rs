@@ -18,6 +18,7 @@
 
 mod connection;
 mod extended_json;
+mod probe;
 #[cfg(test)]
 mod server_tests;
 mod sink;

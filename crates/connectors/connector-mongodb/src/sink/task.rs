@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
+use headwater_connector_api::silence::SilenceWatch;
 use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
 use mongodb::Client;
 use mongodb::bson::{
@@ -17,6 +18,7 @@ use super::key_forms::KeyForms;
 use super::settings::{Settings, TopicSettings};
 use super::write::{Command, Write};
 use crate::connection::{Namespace, classify, code, invalid_bson, is_transient};
+use crate::probe::silence_watch;
 
 /// The maximum size of the statements in one write command: half of MongoDB's 16 MiB limit.
 const MAX_COMMAND_BYTES: usize = 8 * 1024 * 1024;
@@ -63,6 +65,7 @@ pub struct Task {
 
 struct Writer {
     client: Client,
+    watch: SilenceWatch,
     write_concern: RawDocumentBuf,
     created_series: HashSet<Namespace>,
     command_count: u64,
@@ -72,7 +75,8 @@ struct Writer {
 
 impl Task {
     pub async fn start(settings: Settings, context: Context) -> Result<Self> {
-        let client = settings.deployment.connect().await?.client;
+        let mut watch = silence_watch(&settings.deployment);
+        let client = watch.answer(settings.deployment.connect()).await??.client;
         // Default to a journaled majority write concern: Kafka offsets are committed after the
         // response, so a write must survive a failover and a crash.
         let mut concern: WriteConcern = client.write_concern().cloned().unwrap_or_default();
@@ -84,6 +88,7 @@ impl Task {
         Ok(Self {
             writer: Writer {
                 client,
+                watch,
                 write_concern,
                 created_series: HashSet::new(),
                 command_count: 0,
@@ -236,7 +241,7 @@ impl Writer {
         Ok(ControlFlow::Continue(()))
     }
 
-    async fn send(&self, writes: &[PlannedWrite<'_>]) -> Result<Outcome> {
+    async fn send(&mut self, writes: &[PlannedWrite<'_>]) -> Result<Outcome> {
         let namespace = &writes[0].namespace;
         let concern = self.write_concern.clone();
         let collection = namespace.collection.as_str();
@@ -252,7 +257,9 @@ impl Writer {
                 rawdoc! { "delete": collection, "deletes": statements, "writeConcern": concern }
             }
         };
-        match self.client.database(&namespace.database).run_raw_command(command).await {
+        let (database, bytes) =
+            (self.client.database(&namespace.database), command.as_bytes().len());
+        match self.watch.answer_to(bytes, database.run_raw_command(command).into_future()).await? {
             Ok(response) => {
                 self.report_partial_inserts(writes, &response);
                 outcome(&response)
@@ -289,7 +296,8 @@ impl Writer {
             tracing::info!(%namespace, "creating a time series collection unless it exists");
             let mut command = doc! { "create": &namespace.collection };
             command.extend(options.clone());
-            match self.client.database(&namespace.database).run_command(command).await {
+            let database = self.client.database(&namespace.database);
+            match self.watch.answer(database.run_command(command).into_future()).await? {
                 Err(error) if code(&error) != Some(NAMESPACE_EXISTS) => {
                     return Err(classify(&error));
                 }

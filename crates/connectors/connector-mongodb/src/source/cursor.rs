@@ -16,6 +16,9 @@ pub const BATCH_SIZE: u32 = 2000;
 const AWAIT_TIME: Duration = Duration::from_millis(400);
 /// How long a poll waits for the server.
 pub const POLL_TIME: Duration = Duration::from_millis(500);
+/// After this many polls without a response, the next one waits for it, so that the task's watch
+/// for silence sees the wait.
+const MAX_QUIET_POLLS: u32 = 6;
 /// The number of BSON bytes after which a poll stops reading from the MongoDB cursor.
 pub const POLL_BYTES: usize = 512 * 1024;
 
@@ -26,6 +29,8 @@ pub struct Cursor {
     /// A change stream's position after the last batch.
     pub post_batch_token: Option<RawDocumentBuf>,
     pub is_exhausted: bool,
+    /// The polls in a row that have ended without a response.
+    quiet_polls: u32,
 }
 
 impl Cursor {
@@ -47,6 +52,7 @@ impl Cursor {
             documents: VecDeque::new(),
             post_batch_token: None,
             is_exhausted: false,
+            quiet_polls: 0,
         };
         cursor.fill().await?;
         Ok(cursor)
@@ -59,9 +65,13 @@ impl Cursor {
         if !self.documents.is_empty() {
             return Ok(());
         }
-        let Ok(next) = tokio::time::timeout(POLL_TIME, self.batches.next()).await else {
+        let limit = if self.quiet_polls < MAX_QUIET_POLLS { POLL_TIME } else { Duration::MAX };
+        let Ok(next) = tokio::time::timeout(limit, self.batches.next()).await else {
+            self.quiet_polls += 1;
             return Ok(());
         };
+        self.quiet_polls = 0;
+
         let Some(batch) = next.transpose()? else {
             self.is_exhausted = true;
             return Ok(());

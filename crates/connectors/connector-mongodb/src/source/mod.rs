@@ -137,7 +137,9 @@ macro_rules! source_connector {
                 context: Context,
             ) -> Result<Box<dyn SourceTask>> {
                 let source = $flavor::parse(properties, &context)?;
-                Ok(Box::new(Task::start(source, offsets, context).await?))
+                let mut watch = crate::probe::silence_watch(&source.deployment);
+                let task = watch.answer(Task::start(source, offsets, context)).await??;
+                Ok(Box::new(task::WatchedTask(task, watch)))
             }
 
             fn supports_exactly_once(&self, properties: &Properties) -> bool {

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use headwater_connect_data::{Record, Result};
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
+use headwater_connector_api::silence::SilenceWatch;
 use headwater_connector_api::{Context, SourceBatch, SourceOffsets, SourceTask, async_trait};
 
 use super::cursor::POLL_TIME;
@@ -147,8 +148,17 @@ async fn current_position(connection: &Connection, source: &Source) -> Result<Po
     })
 }
 
+/// A task whose polls fail when its connection is silent.
+pub struct WatchedTask(pub Task, pub SilenceWatch);
+
 #[async_trait]
-impl SourceTask for Task {
+impl SourceTask for WatchedTask {
+    async fn poll(&mut self) -> Result<SourceBatch> {
+        self.1.answer(self.0.poll()).await?
+    }
+}
+
+impl Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let mut batch = SourceBatch::default();
         let mode = self.source.snapshot_mode;
