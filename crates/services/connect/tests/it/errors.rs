@@ -56,6 +56,23 @@ fn bad_records_go_to_the_dead_letter_queue_and_an_outage_is_retried() {
 }
 
 #[test]
+fn a_sink_commits_what_it_has_buffered_before_a_record_that_cannot_be_converted() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    produce(&broker, "t", &[r#""a""#, r#""b""#, "{", r#""c""#]);
+    let json = json!({"value.converter": "JsonConverter", "value.converter.schemas.enable": false});
+    worker.put_sink("buffering", "t", json);
+
+    for starts in 1..=2 {
+        eventually(|| with("buffering", |system| system.starts), starts);
+        worker.await_states("buffering", &["FAILED"]);
+        assert_eq!(worker.first_offset("buffering"), json!({"kafka_offset": 2}));
+        assert_eq!(with("buffering", |system| system.stored.clone()), ["a", "b"]);
+        worker.ask("POST /connectors/buffering/restart?includeTasks=true&onlyFailed=true");
+    }
+}
+
+#[test]
 fn a_failed_task_reports_its_cause_and_restarts_without_affecting_others() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));

@@ -99,6 +99,7 @@ pub(super) async fn run(
         is_member: false,
         is_revoking: false,
         has_written: false,
+        has_sink_failed: false,
         backlogs: VecDeque::new(),
         progress: Progress::default(),
         lease: Lease::default(),
@@ -106,6 +107,9 @@ pub(super) async fn run(
         discontinued: Vec::new(),
     };
     let mut outcome = running.consume_until_stopped().await;
+    if outcome.is_err() {
+        running.flush_after_failure().await;
+    }
     running.throttle.buffered_at_failure =
         running.throttle.buffered_at_failure.max(running.progress.buffered());
 
@@ -215,6 +219,8 @@ struct Running<'a, 'b> {
     is_revoking: bool,
     /// Whether any record has become durable.
     has_written: bool,
+    /// Whether a call of the sink has failed, after which it may only be stopped.
+    has_sink_failed: bool,
     backlogs: VecDeque<Backlog>,
     progress: Progress,
     lease: Lease,
@@ -426,11 +432,9 @@ impl Running<'_, '_> {
         if !self.progress.is_all_durable() {
             // After a failed flush, stop counting newly buffered records as progress, so that
             // buffering alone does not make the sink appear to have recovered.
-            let durable = self
-                .sink
-                .flush(flush)
-                .await
-                .inspect_err(|_| self.throttle.buffered_at_failure = i64::MAX)?;
+            let durable = self.sink.flush(flush).await.inspect_err(|_| {
+                (self.has_sink_failed, self.throttle.buffered_at_failure) = (true, i64::MAX);
+            })?;
             self.note_durable(durable);
         }
         if self.is_settled() && !self.is_revoking {
@@ -442,6 +446,19 @@ impl Running<'_, '_> {
             self.tombstones.observe_positions(&self.consumer).await?;
         }
         Ok(())
+    }
+
+    /// Makes the records durable that the sink got before a failure outside it, such as a record
+    /// that cannot be converted. Otherwise each restart would write them again.
+    async fn flush_after_failure(&mut self) {
+        if self.has_sink_failed || self.progress.is_all_durable() {
+            return;
+        }
+        match self.sink.flush(Flush::Final).await {
+            Ok(durable) => self.has_written |= self.progress.apply(durable),
+            // The first failure is the one to report.
+            Err(error) => tracing::info!(kind = ?error.kind(), "cannot flush the failed task"),
+        }
     }
 
     fn note_durable(&mut self, durable: Durable) {

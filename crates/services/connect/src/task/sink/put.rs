@@ -10,9 +10,7 @@ use headwater_client::shared::SharedConsumer;
 use headwater_client::{ConsumedRecord, PartitionIndex, TopicPartition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::reporter::ReporterRecord;
-use headwater_connector_api::{
-    Durable, Flush, Partition, PutContext, PutHost, SinkRecord, async_trait,
-};
+use headwater_connector_api::{Durable, Partition, PutContext, PutHost, SinkRecord, async_trait};
 use headwater_host::platform::RecordLocation;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -110,12 +108,7 @@ impl Running<'_, '_> {
 
         let writable = match backlog.first_choice(&*self.sink) {
             None => backlog.records().len(),
-            Some((0, choice)) => {
-                let error = choice.error(&backlog.records()[0]);
-                // Without a backlog, the flush would advance the offsets past this record.
-                self.backlogs.push_front(backlog);
-                return self.flush(Flush::Final).await.and(Err(error));
-            }
+            Some((0, choice)) => return Err(choice.error(&backlog.records()[0])),
             Some((index, _)) => index,
         };
 
@@ -192,6 +185,7 @@ impl Running<'_, '_> {
             }
         };
         drop(writing);
+        self.has_sink_failed |= outcome.is_err();
 
         self.throttle.next_put = put.retry_at().unwrap_or(started);
         if outcome.is_ok() && !put.is_deferred() && put.acknowledged() == 0 {
