@@ -62,7 +62,7 @@ def only_the_owning_cluster_removes_the_slot_and_the_publication(it: Provisioner
     it.must_show(it.name, "lag_ms")
 
     it.node.request("DELETE", f"/provisioning/connectors/{it.name}?owner=another0wner")
-    it.node.request("PATCH", f"/connectors/{it.name}/config", {"headwater.owner.cluster": "another"})
+    it.node.request("PATCH", f"/connectors/{it.name}/config?force=true", {"headwater.owner.cluster": "another"})
     it.must_become(lambda: [[part["state"]] for status in it.statuses() for part in (status["connector"], *status["tasks"])], [["PAUSED"]] * 2)
     it.remove(it.name)
     must(created(it) == [f"headwater_{it.name}_{OWNER}"] * 2, f"only {created(it)} remain")

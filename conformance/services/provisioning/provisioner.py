@@ -78,7 +78,7 @@ class Provisioner:
 
         # The interval only shortens the wait for the next check of the catalog.
         faster = {"status.update.interval.ms": "500"} if self.is_postgresql and plan["tables"] else {"consumer.override.metadata.max.age.ms": "500"}
-        self.node.request("PUT" if request["url"] else "PATCH", f"/connectors/{request['connector']}/config", plan["config"] | faster)
+        self.node.request("PUT" if request["url"] else "PATCH", f"/connectors/{request['connector']}/config?force=true", plan["config"] | faster)
         self.topics |= {table["name"]: table["topic"] for table in plan["tables"]}
         return dict(plan)
 

@@ -52,7 +52,7 @@ def a_copy_stays_as_it_is(node: Node, shop: Shop) -> None:
         del table["capture"]["rules"]
 
     store(node, source | {"cluster_id": "another"}, tables)
-    node.request("PATCH", "/connect/connectors/shop/config", {"headwater.cut.topic": None})
+    node.request("PATCH", "/connect/connectors/shop/config?force=true", {"headwater.cut.topic": None})
     must_stay_unconverted(node)
 
     shop.sql("INSERT INTO orders VALUES (1, 1, 5)")

@@ -66,7 +66,7 @@ def commands_are_refused(node: Node) -> None:
 
 
 def set_source(node: Node, settings: dict[str, str | None]) -> None:
-    node.request("PATCH", "/connect/connectors/shop/config", settings)
+    node.request("PATCH", "/connect/connectors/shop/config?force=true", settings)
 
 
 def create_source_without_cuts(node: Node, shop: Shop) -> None:

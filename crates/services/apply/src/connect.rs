@@ -50,7 +50,7 @@ impl Worker<'_> {
         call::<Value>(self.0, "POST", &["connectors"], "", Some(request)).await.map(drop)
     }
 
-    pub async fn update(&self, name: &str, config: &Value) -> Result<()> {
+    async fn update(&self, name: &str, config: &Value) -> Result<()> {
         call::<Value>(self.0, "PUT", &["connectors", name, "config"], "", Some(config))
             .await
             .map(drop)

@@ -77,7 +77,7 @@ async fn set_denied(server: &Server, sink: &SourceOrSink, is_denied: bool) -> Re
         Failure::unavailable("The services have no user name and password to ask Connect with.")
     })?;
     let name = path_segment(&sink.connector_name());
-    let path = format!("/connectors/{name}/config?redact=true");
+    let path = format!("/connectors/{name}/config?redact=true&force=true");
     let send = |method, body| server.ask_connect(Some(&authorization), method, &path, body);
 
     let settings = send(Method::GET, None).await?;

@@ -4,6 +4,7 @@
 //! so that a source's topics suit SQL and the sink: flat rows in Avro, with tombstones as deletes.
 
 mod columns;
+pub(crate) mod fixed_settings;
 pub(crate) mod remedies;
 mod url;
 

@@ -17,7 +17,8 @@ use headwater_host::platform::connect::{
     ConnectorInfo, CreateConnector, ExpandedConnector, Listing, TaskInfo, TaskName,
 };
 use headwater_host::platform::json::from_object;
-use serde_json::Value;
+use headwater_host::platform::provisioning::explain_owner;
+use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::{
@@ -27,6 +28,7 @@ use super::{
 use crate::config::secrets;
 use crate::connector_file::{NewConnector, texts};
 use crate::instance::Instance;
+use crate::provisioning::fixed_settings;
 use crate::settings::{Mode, WorkerConfig};
 use crate::store::configs::{
     Configs, StoredConnector, TargetState, deletion_entries, target_entry, task_entries,
@@ -175,7 +177,12 @@ async fn store(
     worker.configs.table.refresh().await?;
     let previous = worker.configs.table.read(|configs| configs.connectors.get(name).cloned());
     let decide = |configs: &Configs| {
-        precondition(configs.connectors.get(name)).map(|()| connector.entries())
+        let existing = configs.connectors.get(name);
+        precondition(existing)?;
+        if let Some(existing) = existing.filter(|_| parameters.flag("force") != Some(true)) {
+            require_tuning(&instance.config, &existing.config, connector)?;
+        }
+        Ok::<_, HttpError>(connector.entries())
     };
     worker.configs.update(decide).await?;
 
@@ -198,6 +205,18 @@ async fn store(
             (Extension(changed_names(&previous.config, &connector.config)), body).into_response()
         }
     })
+}
+
+/// Refuses to change what a connector of a source or sink of SQL reads or writes.
+fn require_tuning(worker: &WorkerConfig, stored: &Properties, new: &NewConnector) -> Result<()> {
+    let changed = fixed_settings::changed(plugin(worker, stored), stored, &new.config);
+    if changed.is_empty() {
+        return Ok(());
+    }
+
+    let info = json!({"name": new.name, "type": kind(worker, stored), "config": stored});
+    let owner = explain_owner(&info).unwrap_or_default();
+    Err(bad_request(format!("{owner} Only its statements may change {}.", changed.join(", "))))
 }
 
 fn changed_names(old: &Properties, new: &Properties) -> ChangedSettings {

@@ -314,7 +314,8 @@ impl Worker {
         } else if self.get(&["connectors", name, "config"], "")? == *config {
             ("unchanged", format!("Connector {name} is unchanged.\n"))
         } else {
-            block_on(worker.update(name, config))?;
+            let query = if force.force { "?force=true" } else { "" };
+            self.call("PUT", &["connectors", name, "config"], query, Some(config))?;
             ("updated", format!("Updated connector {name}.\n"))
         };
 

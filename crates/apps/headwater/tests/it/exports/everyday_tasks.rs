@@ -403,7 +403,7 @@ fn sql_warns_of_the_nested_values_that_it_leaves_out() {
 }
 
 #[test]
-fn the_connector_of_a_source_is_only_deleted_by_force() {
+fn the_connector_of_a_source_is_only_redefined_or_deleted_by_force() {
     let cluster = Cluster::start();
     let config =
         json!({"connector.class": "DatagenConnector", "kafka.topic": "t", "quickstart": "users"});
@@ -419,6 +419,14 @@ fn the_connector_of_a_source_is_only_deleted_by_force() {
     cluster.0.refused(&format!("connectors apply {}", file.display()), "DROP SOURCE shop");
     let (is_ok, response) = cluster.http("DELETE", "/api/connect/connectors/shop", "");
     assert!(!is_ok && response.contains("DROP SOURCE shop"), "{response}");
+
+    let patch = |query: &str, settings: &str| {
+        cluster.http("PATCH", &format!("/connect/connectors/shop/config{query}"), settings)
+    };
+    let (is_ok, response) = patch("", r#"{"topics": "other", "headwater.owner": null}"#);
+    assert!(!is_ok && response.contains("may change headwater.owner, topics."), "{response}");
+    assert!(patch("", r#"{"errors.retry.timeout": "1000"}"#).0);
+    assert!(patch("?force=true", r#"{"topics": "other"}"#).0);
     cluster.0.ok("connectors delete shop --force");
 }
 

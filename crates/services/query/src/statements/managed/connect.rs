@@ -31,6 +31,9 @@ const TASK_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a statement waits to learn the releases of workers whose group is rebalancing.
 const REBALANCE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Without the parameter, Connect refuses to change what a source or sink reads or writes.
+const OWN_CONFIG: &str = "/config?force=true";
+
 pub(super) type Settings = BTreeMap<String, String>;
 
 /// An item of `GET /connectors/NAME/tasks`.
@@ -166,11 +169,11 @@ impl Connector<'_> {
     }
 
     pub async fn put(&self, settings: &Settings) -> Result<()> {
-        self.send(Method::PUT, "/config", Some(to_sorted(settings))).await.map(drop)
+        self.send(Method::PUT, OWN_CONFIG, Some(to_sorted(settings))).await.map(drop)
     }
 
     pub async fn patch(&self, settings: &Settings) -> Result<()> {
-        self.send(Method::PATCH, "/config", Some(to_sorted(settings))).await.map(drop)
+        self.send(Method::PATCH, OWN_CONFIG, Some(to_sorted(settings))).await.map(drop)
     }
 
     /// Changes a sink's settings, and returns only when no task consumes with the earlier ones.
