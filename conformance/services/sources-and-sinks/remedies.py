@@ -37,6 +37,27 @@ def a_sink_returns_with_a_view_that_was_created_again(it: Pipeline) -> None:
     it.node.refuses(f"CREATE SINK picked FROM items INTO {it.url('writer')} TABLE picked;", "has another key")
 
 
+def a_sink_returns_only_when_its_view_is_built(it: Pipeline) -> None:
+    """The paused view `held` holds up the build of the one that reads it."""
+    rows = partial(it.sql, f"SELECT id, note FROM {it.copies}.noted")
+    create = f"CREATE SINK noted FROM noted INTO {it.url('writer')};"
+    it.capture("notes", "id INT PRIMARY KEY, n INT", "(1, 0), (2, 0)")
+    it.node.sql(f"CREATE MATERIALIZED VIEW noted AS SELECT id, 'kept' AS note FROM notes; {create}")
+    must_become_equal(rows, [["1", "kept"], ["2", "kept"]])
+
+    it.node.sql("DROP SINK noted; DROP MATERIALIZED VIEW noted DELETE TOPIC; CREATE MATERIALIZED VIEW held AS SELECT id FROM notes WHERE n = 1;"
+                "REFRESH MATERIALIZED VIEW held; PAUSE ALL;")
+    it.sql("UPDATE notes SET n = 1")
+    it.must_equal("notes")
+    it.node.sql("CREATE MATERIALIZED VIEW noted AS SELECT id FROM held;")
+    it.node.refuses(create, "is still being built")
+
+    it.node.sql(f"RESUME ALL; {create}")
+    it.sql("INSERT INTO notes VALUES (3, 1)")
+    must_become_equal(partial(it.sql, f"SELECT id, COALESCE(note, 'none') FROM {it.copies}.noted"), [["1", "kept"], ["2", "kept"], ["3", "none"]])
+    it.node.sql("DROP SINK noted; DROP MATERIALIZED VIEW noted; DROP MATERIALIZED VIEW held;")
+
+
 def a_sinks_table_is_dropped(it: Pipeline) -> None:
     it.capture("lost", "id INT PRIMARY KEY", "(1), (2)")
     it.sql(f"DROP TABLE {it.copies}.lost; INSERT INTO lost VALUES (3)")
@@ -117,7 +138,8 @@ def a_date_is_zero(it: Pipeline) -> None:
     it.node.must_become_healthy()
 
 
-SHARED: list[Step] = [a_sink_returns_to_its_table_and_removes_stale_rows, a_sink_returns_with_a_view_that_was_created_again, a_sinks_table_is_dropped,
+SHARED: list[Step] = [a_sink_returns_to_its_table_and_removes_stale_rows, a_sink_returns_with_a_view_that_was_created_again,
+                      a_sink_returns_only_when_its_view_is_built, a_sinks_table_is_dropped,
                       a_sinks_topic_is_ahead_of_its_table, a_captured_table_is_dropped, a_view_of_a_new_column_waits_for_the_backlog]
 OF_POSTGRESQL: list[Step] = [a_generated_column_is_added, most_rows_are_gone, a_value_does_not_fit_the_destination]
 

@@ -5,6 +5,7 @@ use headwater_host::platform::gaps::{ConnectorGap, GapList, GapState};
 use headwater_sql::ast::ConnectorKind;
 use headwater_sql::{Host as _, SourceOrSink};
 
+use super::built_input::require_built;
 use super::require_ready;
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
@@ -45,6 +46,7 @@ impl Execution<'_> {
     async fn rewrite_table(&self, state: &State, sink: &SourceOrSink) -> Result<Entity> {
         // The rewrite would take the rows whose records have expired for stale ones.
         let input = state.catalog.require(&sink.tables[0].sql_name)?;
+        require_built(state, input)?;
         let ranges = ranges(&self.call.server.context.clients().admin()?, &input.topic).await?;
         if let Some(expired) = expired_rows(&self.call.server, input, &ranges).await? {
             return Err(Failure::statement(format!(

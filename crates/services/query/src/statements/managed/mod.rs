@@ -4,6 +4,7 @@
 //! stores that it has completed. Each step can be repeated. Connect does all work in the database.
 
 mod backlog;
+mod built_input;
 mod columns;
 mod compare;
 mod connect;
@@ -85,9 +86,11 @@ fn require_same_definition(state: &State, new: &SourceOrSink) -> Result<()> {
 }
 
 impl Execution<'_> {
-    pub(super) async fn manage(&self, Manage { kind, name, action }: &Manage) -> Result<Entity> {
+    pub(super) async fn manage(&self, statement: &Manage) -> Result<Entity> {
+        let Manage { kind, name, action } = statement;
         self.call.require_writable()?;
         self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
+        self.await_input(statement).await?;
 
         let _turn = self.call.server.connector_turn.lock().await;
         let state = &*self.call.server.catalog().await?.complete().await?;

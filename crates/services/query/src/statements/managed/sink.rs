@@ -6,6 +6,7 @@ use headwater_host::platform::provisioning::{Plan, Rows};
 use headwater_sql::ast::{DatabaseUrl, TableMapping};
 use headwater_sql::{Collection, Consistency, Format, Host as _, PersistentQuery, SourceOrSink};
 
+use super::built_input::require_built;
 use super::{columns, omitted_fields, require_ready, require_same_definition};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
@@ -53,7 +54,11 @@ impl Execution<'_> {
         }
 
         sink.tables = vec![TableMapping { sql_name: input.name.clone(), ..table.clone() }];
+        let new_token = sink.token.clone();
         let mut plan = self.plan_new_sink(state, &mut sink, url, (&input.topic, rows)).await?;
+        if sink.token != new_token {
+            require_built(state, input)?;
+        }
         if !input.keeps_rows() && input.value_format.format == Format::Avro {
             let paths = self.omitted_fields(input, ranges.iter().any(|it| it.end > 0))?;
             let setting =
