@@ -68,6 +68,9 @@ def create_view(node: Node, shop: Shop, link: SlowLink) -> None:
 
 
 def refresh_ends_although_the_source_always_lags(node: Node, shop: Shop, link: SlowLink) -> None:
+    # In one step, the connection would be silent for so long that the source gives it up.
+    link.delay_s = LAG_S // 2
+    time.sleep(link.delay_s + 1)
     link.delay_s = LAG_S
     shop.sql("INSERT INTO orders VALUES (1)")
     writes = "UPDATE customers SET name = now() WHERE id = 1; SELECT pg_sleep(0.5);\n" * (2 * WAIT_S)
@@ -76,11 +79,13 @@ def refresh_ends_although_the_source_always_lags(node: Node, shop: Shop, link: S
             assert writer.stdin
             writer.stdin.write(writes)
             writer.stdin.flush()
-            must_give(node, COUNT, "1")
+            output = node.headwater("sql", "--format", "csv", "-e", COUNT)
+            must("1" in output.splitlines() and "has not confirmed for 15 seconds" in output, output)
             must(writer.poll() is None, "REFRESH has ended only after the writes")
         finally:
             link.delay_s = 0
             writer.kill()
+    node.shows("SHOW VIEWS;", "CURRENT")
 
 
 def refresh_does_not_wait_for_another_table(node: Node, shop: Shop, _: SlowLink) -> None:

@@ -387,7 +387,8 @@ impl Catalog {
     }
 
     /// The end of the log, which the WAL sender `pid` will reach; `None` if it has already sent all
-    /// that it can. The server flushes whole pages, so the log can end within a record for a long time.
+    /// that it can. The server flushes whole pages, so the log can end within a record for a long
+    /// time.
     pub async fn end_of_stream(&mut self, pid: u32) -> Result<Option<Lsn>> {
         let sql = format!(
             "SELECT lsn FROM (SELECT {END_OF_LOG} AS lsn) log WHERE CASE

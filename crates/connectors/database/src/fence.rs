@@ -1,6 +1,6 @@
-//! Lets a task end the sessions that its predecessors have left in the database, and with them their
-//! replication slot, their open transactions and their locks. The server itself would keep those of
-//! a frozen or unreachable worker for minutes or hours.
+//! Lets a task end the sessions that its predecessors have left in the database, and with them
+//! their replication slot, their open transactions and their locks. The server itself would keep
+//! those of a frozen or unreachable worker for minutes or hours.
 //!
 //! Each session of a task carries its [`TaskEpoch`]. In PostgreSQL that is the end of
 //! `application_name`, which a pooler passes on. MySQL has no such label without the performance
@@ -21,8 +21,8 @@ const END_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a task waits for the sessions that it has ended, which may have much to roll back.
 const END_TIMEOUT: Duration = Duration::from_secs(5);
 const SUCCESSOR_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a task that finds a higher epoch waits for its worker to stop it. If that does not happen,
-/// the epochs have begun anew, as they do after the workers' group was deleted.
+/// How long a task that finds a higher epoch waits for its worker to stop it. If that does not
+/// happen, the epochs have begun anew, as they do after the workers' group was deleted.
 const SUCCESSOR_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Database {
@@ -40,8 +40,8 @@ impl Database {
 }
 
 impl ServerSettings {
-    /// Ends the sessions of the task's earlier runs, and marks all that these settings open from now
-    /// on with the epoch of this run. A task calls it before it connects.
+    /// Ends the sessions of the task's earlier runs, and marks all that these settings open from
+    /// now on with the epoch of this run. A task calls it before it connects.
     ///
     /// # Errors
     /// The server cannot be reached.

@@ -12,7 +12,8 @@ use mysql_async::prelude::Queryable as _;
 
 use crate::{Address, Dialect, Result, ServerSettings, mysql, postgres};
 
-/// How much earlier than the wait a statement seems to have begun, because the probe connects first.
+/// How much earlier than the wait a statement seems to have begun, because the probe connects
+/// first.
 const CLOCK_MARGIN: Duration = Duration::from_secs(2);
 
 struct SessionProbe {

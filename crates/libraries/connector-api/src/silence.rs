@@ -1,9 +1,9 @@
 //! The deadline for the answer of a server on a long-lived connection.
 //!
-//! TCP does not notice a proxy that acknowledges packets and forwards none, and needs a quarter of an
-//! hour for a host that has lost its power. A plain timeout would end each long statement and each
-//! wait for a lock. So a [`SilenceWatch`] asks the server on a second connection what the session
-//! is doing, and gives up only if it is not working.
+//! TCP does not notice a proxy that acknowledges packets and forwards none, and needs a quarter of
+//! an hour for a host that has lost its power. A plain timeout would end each long statement and
+//! each wait for a lock. So a [`SilenceWatch`] asks the server on a second connection what the
+//! session is doing, and gives up only if it is not working.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -16,8 +16,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 /// How long a connection may be silent while the server is not working for it.
 pub const SILENCE_LIMIT: Duration = Duration::from_secs(20);
-/// A probe runs after each half of the limit. One that finds the session idle is not enough, because
-/// the answer can be on its way, and because this process may have been frozen.
+/// A probe runs after each half of the limit. One that finds the session idle is not enough,
+/// because the answer can be on its way, and because this process may have been frozen.
 const IDLE_PROBES: u32 = 2;
 /// The probes after which a session is given up that none of them has found working.
 const UNKNOWN_PROBES: u32 = 30;

@@ -130,8 +130,8 @@ pub trait SourceTask: Send {
     }
 
     /// The latest time, by [`now_ms`](crate::now_ms), for which the task has proof that polls have
-    /// returned everything that the source had committed by then. It must also advance while nothing
-    /// changes, because the worker derives the task's `lag_ms` from it.
+    /// returned everything that the source had committed by then. It must also advance while
+    /// nothing changes, because the worker derives the task's `lag_ms` from it.
     fn complete_at_ms(&self) -> Option<i64> {
         None
     }

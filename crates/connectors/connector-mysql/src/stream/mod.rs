@@ -164,7 +164,8 @@ impl Stream {
             }
         }
 
-        // The stream of an idle database is always at its end, so it must also show that it is alive.
+        // The stream of an idle database is always at its end, so it must also show that it is
+        // alive.
         if let Some(offset) = self.read_offset.filter(|_| has_event) {
             self.marks.pass(|end| end.is_reached_at(&self.changes.source.file, offset));
         }
@@ -186,7 +187,7 @@ impl Stream {
     }
 
     /// Returns `None` if the next call must connect again. The server closes a connection that was
-    /// idle during a long pause, and that is no outage.
+    /// idle during a long pause, and unlike silence that is no outage.
     async fn end_of_log(&mut self) -> Result<Option<Position>> {
         let Session { settings, server, .. } = &*self.session;
         let Some(observer) = &mut self.observer else {
@@ -197,11 +198,14 @@ impl Stream {
             return self.observer.insert(connection).position(server).await.map(Some);
         };
 
-        let end = observer.position(server).await.ok();
-        if end.is_none() {
-            self.observer = None;
+        let asked_at = Instant::now();
+        match observer.position(server).await {
+            Err(_) if asked_at.elapsed() < settings.server.silence_limit => {
+                self.observer = None;
+                Ok(None)
+            }
+            end => end.map(Some),
         }
-        Ok(end)
     }
 
     pub async fn has_reached(&mut self, position: &Position) -> Result<bool> {

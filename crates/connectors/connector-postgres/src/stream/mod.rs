@@ -134,7 +134,8 @@ impl Stream {
 
         self.heartbeat(session, batch).await?;
         let Position { complete, .. } = self.changes.position;
-        // The stream of an idle database is always at its end, so it must also show that it is alive.
+        // The stream of an idle database is always at its end, so it must also show that it is
+        // alive.
         if has_message {
             self.marks.pass(|end| end.map_or(has_keepalive, |end| end <= complete));
         }

@@ -3,6 +3,7 @@
 mod session;
 mod tls;
 
+use futures_util::TryFutureExt as _;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -36,8 +37,9 @@ pub type Stream = Box<dyn Transport>;
 /// No address is reachable, or TLS fails.
 #[boxed(Send)]
 pub async fn open_stream(settings: &ServerSettings) -> Result<(Stream, Address)> {
-    let open = async |address: &Address| Ok((stream_to(address, settings).await?, address.clone()));
-    settings.try_addresses(|address| open(address)).await
+    settings
+        .try_addresses(|it| stream_to(it, settings).map_ok(move |stream| (stream, it.clone())))
+        .await
 }
 
 /// The watch for the session that has this process id at `address`.

@@ -108,8 +108,8 @@ impl LiveStatus {
         }
     }
 
-    /// See [`RunDetails::complete_at_ms`]. The last proof counts even if its time is earlier, because
-    /// the clock can be set back, or be that of another worker.
+    /// See [`RunDetails::complete_at_ms`]. The last proof counts even if its time is earlier,
+    /// because the clock can be set back, or be that of another worker.
     pub(crate) fn note_complete_at(&self, time_ms: Option<i64>) {
         let Some(time_ms) = time_ms else { return };
         if has_caught_up(self.lock().complete_at_ms.replace(time_ms), Some(time_ms)) {

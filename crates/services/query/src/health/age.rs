@@ -1,8 +1,8 @@
 //! How old the rows of a view are.
 //!
 //! A source proves once a second that its topics have all that its database had committed, and
-//! Connect reports the age of that proof as `lag_ms`. A view that commits its present input within a
-//! second is about as old as its oldest source.
+//! Connect reports the age of that proof as `lag_ms`. A view that commits its present input within
+//! a second is about as old as its oldest source.
 
 use headwater_sql::SourceOrSink;
 

@@ -62,7 +62,8 @@ fn a_select_waits_for_a_chain_of_new_views_and_refresh_for_later_records() {
             let (count, total) = (500 + round, 1_000 + round);
             assert_eq!(rows, format!("[{count},{total},{count}] [{total}]"));
         }
-        eventually(|| freshness(&fixture, "SUMS"), json!({"state": "CURRENT", "cause": null}));
+        let current = json!({"state": "CURRENT", "cause": null, "age_ms": 0});
+        eventually(|| freshness(&fixture, "SUMS"), current);
     }
 }
 

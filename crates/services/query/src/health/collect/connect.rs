@@ -22,9 +22,10 @@ impl Collector<'_> {
             return fetch(self.server, self.authorization, path).await.map_err(Unknown::Failed);
         }
 
-        // One caller's refusal must not be the answer for another.
+        // One caller's refusal must not be the answer for another. And a status from before the end
+        // of a build can lack the proof with which its source has ended that build.
         let authorization = self.server.connect_authorization(self.authorization);
-        let key = HASHER.hash_one(&authorization).to_string();
+        let key = HASHER.hash_one((&authorization, &self.scope.state.builds)).to_string();
         let request = || {
             let server = Arc::clone(self.server);
             async move {
