@@ -11,6 +11,7 @@ import collations
 import column_lists
 import column_types
 import converted
+import counters
 import damaged_topics
 import domains
 import entrances
@@ -56,6 +57,8 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "secured": waits.run_secured,
     **{f"transfers-{kind}": partial(transfers.run, kind, 1) for kind in SERVERS},
     **{f"failovers-{kind}": partial(transfers.run, kind, 3) for kind in SERVERS},
+    **{f"silence-{kind}": partial(counters.run, kind, 1) for kind in SERVERS},
+    **{f"freezes-{kind}": partial(counters.run, kind, 3) for kind in SERVERS},
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
     **{f"stopped-{kind}": partial(stopped_tables.run, kind) for kind in SERVERS},
     **{f"columns-{kind}": partial(column_lists.run, kind) for kind in SERVERS},

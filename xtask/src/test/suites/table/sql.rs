@@ -146,6 +146,23 @@ pub(super) const ROWS: &[Suite] = &[
         run: "RATE=200 conformance/services/sources-and-sinks/run transfers-postgresql",
         ..DEFAULTS
     },
+    // It waits for the product's own deadlines, and checks that a healthy view is never late.
+    Suite {
+        name: "currency",
+        load: Load::Heavy,
+        run: "conformance/services/sources-and-sinks/run silence-postgresql",
+        full: &[Area {
+            name: "currency",
+            what: "a counter through a view into a sink on three nodes, with an idle database, a \
+                   silent proxy and frozen nodes",
+            build: &[RELEASE],
+            parts: Parts::Named {
+                names: &["postgresql", "mysql", "mariadb"],
+                run: "IDLE_SECONDS=600 conformance/services/sources-and-sinks/run freezes-$part",
+            },
+        }],
+        ..DEFAULTS
+    },
     Suite {
         name: "pipeline",
         load: Load::Heavy,
