@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use headwater_connect_data::{ConnectError, Result};
-use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// How long a connection may be silent while the server is not working for it.
 pub const SILENCE_LIMIT: Duration = Duration::from_secs(20);
@@ -88,12 +88,38 @@ impl SilenceWatch {
             }
         }
 
+        Err(self.give_up())
+    }
+
+    /// For a task that awaits an answer in short steps, so that it can be paused meanwhile: adds a
+    /// step without an answer to the `wait`, and probes if that is due.
+    ///
+    /// # Errors
+    /// As for [`Self::answer`].
+    pub async fn extend(&mut self, wait: &mut Wait, step: Duration) -> Result<()> {
+        let interval = self.limit / 2;
+        wait.total += step;
+        if wait.total < wait.probed_at + interval {
+            return Ok(());
+        }
+
+        let (began, probed_at) = (Instant::now(), wait.total);
+        let activity = self.activity(wait.total).await;
+        (wait.total, wait.probed_at) = (probed_at + began.elapsed(), probed_at);
+        if wait.evidence.is_conclusive_with(activity) { Err(self.give_up()) } else { Ok(()) }
+    }
+
+    async fn activity(&self, waited: Duration) -> Activity {
+        timeout(self.limit / 2, self.probe.activity(waited)).await.unwrap_or(Activity::Idle)
+    }
+
+    fn give_up(&mut self) -> ConnectError {
         self.is_lost = true;
-        Err(ConnectError::retriable(format!(
+        ConnectError::retriable(format!(
             "The server has not answered for {} s, and a second connection did not find it \
              working on the request.",
             self.limit.as_secs_f32()
-        )))
+        ))
     }
 
     fn until_silent(&self, request_bytes: usize) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
@@ -105,14 +131,22 @@ impl SilenceWatch {
 
             loop {
                 let next_probe = Instant::now() + interval;
-                let probe = timeout_at(next_probe, self.probe.activity(began.elapsed()));
-                if evidence.is_conclusive_with(probe.await.unwrap_or(Activity::Idle)) {
+                if evidence.is_conclusive_with(self.activity(began.elapsed()).await) {
                     return;
                 }
                 sleep_until(next_probe).await;
             }
         })
     }
+}
+
+/// A wait in steps, for [`SilenceWatch::extend`]. Each answer begins a new one.
+#[derive(Default)]
+pub struct Wait {
+    total: Duration,
+    /// The total at the start of the last probe.
+    probed_at: Duration,
+    evidence: Evidence,
 }
 
 /// The numbers of probes in a row that have found a session idle, and not working.
@@ -145,6 +179,21 @@ mod tests {
         async fn activity(&self, _: Duration) -> Activity {
             let Some(activity) = self.0 else { return pending().await };
             activity
+        }
+    }
+
+    #[tokio::test]
+    async fn a_wait_in_steps_has_the_same_limit() {
+        for (activity, expected) in [(Idle, Some(SILENCE_LIMIT.as_secs())), (Working, None)] {
+            let mut watch = SilenceWatch::new(Fixed(Some(activity)), SILENCE_LIMIT);
+            let (mut wait, mut given_up_at) = (Wait::default(), None);
+            for second in 1..=1000 {
+                if watch.extend(&mut wait, Duration::from_secs(1)).await.is_err() {
+                    given_up_at = Some(second);
+                    break;
+                }
+            }
+            assert_eq!(given_up_at, expected);
         }
     }
 

@@ -6,12 +6,11 @@
 
 use std::io;
 use std::str::FromStr;
-use std::time::Duration;
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use futures_util::FutureExt as _;
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::silence::SilenceWatch;
+use headwater_connector_api::silence::{SilenceWatch, Wait};
 use headwater_database::postgres::{Stream, open_stream, silence_watch};
 use headwater_database::{Error, Password, ServerSettings};
 use postgres_protocol::authentication::md5_hash;
@@ -27,8 +26,6 @@ const READ_BYTES: usize = 256 << 10;
 /// The maximum size of a protocol message, which is PostgreSQL's own limit.
 const MAX_MESSAGE_BYTES: usize = 1 << 30;
 const OLDEST_VERSION: u32 = 12;
-/// After [`Connection::receive`] has waited this long in all, it ignores its deadline.
-const MAX_QUIET: Duration = Duration::from_secs(3);
 
 /// The session settings of each connection, which override the role's and the database's defaults.
 /// The value parsers depend on these output formats.
@@ -126,8 +123,8 @@ pub struct Connection {
     major_version: u32,
     pid: u32,
     watch: SilenceWatch,
-    /// How long [`Self::receive`] has waited since the last bytes.
-    quiet: Duration,
+    /// The calls of [`Self::receive`] since the last bytes.
+    wait: Wait,
 }
 
 impl Connection {
@@ -141,7 +138,7 @@ impl Connection {
             major_version: 0,
             pid: 0,
             watch: silence_watch(server, &address, 0),
-            quiet: Duration::ZERO,
+            wait: Wait::default(),
         };
         let started =
             timeout(server.connect_timeout, connection.start_session(server, is_replication)).await;
@@ -325,17 +322,18 @@ impl Connection {
     }
 
     /// Receives more bytes, and returns whether there were any. Without a deadline it takes only
-    /// those that have arrived. The server must owe an answer, because a series of calls without
-    /// one ends in a wait for it.
+    /// those that have arrived. The server must owe an answer, because a long series of calls
+    /// without one is silence.
     pub async fn receive(&mut self, deadline: Option<Instant>) -> Result<bool> {
+        let step = deadline.map(|it| it.saturating_duration_since(Instant::now()));
         let outcome = match deadline {
-            Some(_) if self.quiet > MAX_QUIET => Some(self.read().await),
-            Some(deadline) => {
-                self.quiet += deadline.saturating_duration_since(Instant::now());
-                timeout_at(deadline, self.read()).await.ok()
-            }
+            Some(deadline) => timeout_at(deadline, self.read()).await.ok(),
             None => self.read().now_or_never(),
         };
+
+        if let (None, Some(step)) = (&outcome, step) {
+            self.watch.extend(&mut self.wait, step).await?;
+        }
         Ok(outcome.transpose()?.is_some())
     }
 
@@ -344,7 +342,7 @@ impl Connection {
             self.input.reserve(READ_BYTES);
         }
         let count = self.watch.answer(self.stream.read_buf(&mut self.input)).await?;
-        self.quiet = Duration::ZERO;
+        self.wait = Wait::default();
         match count.map_err(lost)? {
             0 => Err(ConnectError::retriable("PostgreSQL closed the connection.")),
             _ => Ok(()),
