@@ -48,8 +48,8 @@ def read(table: str) -> list[dict[str, int | str | None]]:
 
 
 def is_same(ours: str, theirs: str) -> bool:
-    """Averages are doubles here and decimals there."""
-    return ours == theirs or "." in ours and "." in theirs and math.isclose(float(ours), float(theirs), rel_tol=1e-12)
+    """An average has no trailing zeros here."""
+    return ours == theirs or "." in theirs and math.isclose(float(ours), float(theirs), rel_tol=1e-12)
 
 
 def compare(url: str, database: PostgreSQL, query: str) -> None:

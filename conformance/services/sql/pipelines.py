@@ -31,16 +31,15 @@ def definition(chance: Random, left: str, right: str) -> tuple[str, str]:
     """A query that reads `left`, and perhaps `right`, in Headwater's dialect and in DuckDB's. For tables they are the same."""
     bound = chance.randrange(1, 4)
     kind = chance.choice(["INNER", "LEFT"])
-    total = "CASE WHEN COUNT(x) > 0 THEN SUM(x) END"
     groups = "WHERE f IS NOT NULL GROUP BY f HAVING COUNT(*) > 0"
     numbered = f"SELECT id, f, x, ROW_NUMBER() OVER (PARTITION BY f ORDER BY id DESC) AS n FROM {left} WHERE f IS NOT NULL"
     query = chance.choice([
         f"SELECT id, f, x FROM {left} WHERE f >= {bound}",
         f"SELECT l.id AS id, r.f AS f, l.x AS x FROM {left} l {kind} JOIN {right} r ON l.id = r.id",
         f"SELECT l.id AS id, l.f AS f, r.x AS x FROM {left} l {kind} JOIN {right} r ON l.f = r.id",
-        f"SELECT f AS id, CAST(COUNT(*) AS INT) AS f, {total} AS x FROM {left} {groups}",
+        f"SELECT f AS id, CAST(COUNT(*) AS INT) AS f, SUM(x) AS x FROM {left} {groups}",
         f"SELECT f AS id, MIN(id) AS f, MAX(x) AS x FROM {left} {groups}",
-        f"SELECT f AS id, MAX(id) AS f, {total} AS x FROM ({numbered}) t WHERE n <= {bound} GROUP BY f HAVING COUNT(*) > 0",
+        f"SELECT f AS id, MAX(id) AS f, SUM(x) AS x FROM ({numbered}) t WHERE n <= {bound} GROUP BY f HAVING COUNT(*) > 0",
     ])
     return query, query
 

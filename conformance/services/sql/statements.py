@@ -6,16 +6,14 @@ AGGREGATES = ["COUNT(*)", "COUNT(n)", "SUM(n)", "MIN(n)", "MAX(page)", "COUNT(DI
 HOUR_MS = 3_600_000
 
 
-def condition(chance: Random, depth: int = 2) -> tuple[str, str]:
-    """A comparison with NULL is false, not NULL."""
+def condition(chance: Random, depth: int = 2) -> str:
+    """A condition for both engines."""
     if depth == 0 or chance.random() < 0.4:
         number = chance.randrange(20)
-        text = chance.choice([f"n < {number}", f"n <> {number}", f"n BETWEEN {number} AND 25", f"n % 3 = {number % 3}", "n IS NULL",
+        return chance.choice([f"n < {number}", f"n <> {number}", f"n BETWEEN {number} AND 25", f"n % 3 = {number % 3}", "n IS NULL",
                               f"page IN ('p{number % 5}', 'p1')", f"price > {number}"])
-        return text, f"COALESCE({text}, FALSE)"
     form = chance.choice(["({} AND {})", "({} OR {})", "(NOT ({}) OR {})"])
-    ours, theirs = zip(condition(chance, depth - 1), condition(chance, depth - 1), strict=True)
-    return form.format(*ours), form.format(*theirs)
+    return form.format(condition(chance, depth - 1), condition(chance, depth - 1))
 
 
 @dataclass(frozen=True)
@@ -25,7 +23,7 @@ class Aggregation:
     aggregates: list[str]
     join: str
     window_hours: int
-    where: tuple[str, str]
+    where: str
 
     @staticmethod
     def random(chance: Random, number: int) -> "Aggregation":
@@ -38,17 +36,16 @@ class Aggregation:
     def ours(self) -> str:
         window = f"WINDOW TUMBLING (SIZE {self.window_hours} HOURS, GRACE PERIOD 10 MINUTES)" if self.window_hours else ""
         columns = f"{self.key} AS k, {'WINDOWSTART' if window else 0} AS w, {self.aggregates[0]} AS a, {self.aggregates[1]} AS b"
-        return f"SELECT {columns} FROM events {self.join} {window} WHERE {self.where[0]} GROUP BY {self.key}"
+        return f"SELECT {columns} FROM events {self.join} {window} WHERE {self.where} GROUP BY {self.key}"
 
     def theirs(self, is_continuous: bool) -> str:
-        """A continuous query has no NULL group, sums nothing to 0, and drops a record that is late in its partition."""
+        """A continuous query has no NULL group, and drops a record that is late in its partition."""
         size = self.window_hours * HOUR_MS
-        aggregates = [f"COALESCE({it}, 0)" if is_continuous and it.startswith("SUM") else it for it in self.aggregates]
-        where = [self.where[1]]
+        where = [self.where]
         if is_continuous:
             where += [f"{self.key} IS NOT NULL", f"t - t % {size} + {size} + 600000 > partition_time" if size else "TRUE"]
         start = f"t - t % {size}" if size else "0"
-        return f"SELECT {self.key}, {start}, {', '.join(aggregates)} FROM events {self.join} WHERE {' AND '.join(where)} GROUP BY 1, 2"
+        return f"SELECT {self.key}, {start}, {', '.join(self.aggregates)} FROM events {self.join} WHERE {' AND '.join(where)} GROUP BY 1, 2"
 
 
 # `{raw}` is the topic without a declaration, in which only the older records have fractions, `sparse` and `retired`.
@@ -71,6 +68,6 @@ QUESTIONS = [
 def question(chance: Random, number: int, topic: str) -> tuple[str, str]:
     """A history query."""
     template = QUESTIONS[number % len(QUESTIONS)]
-    ours, theirs = condition(chance)
+    where = condition(chance)
     values = {"number": chance.randrange(20), "unit": chance.choice(["year", "quarter", "month", "week", "day", "hour"])}
-    return template.format(raw=topic, where=ours, **values), template.format(raw="events", where=theirs, **values)
+    return template.format(raw=topic, where=where, **values), template.format(raw="events", where=where, **values)

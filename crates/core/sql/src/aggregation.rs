@@ -9,7 +9,9 @@ use std::sync::Arc;
 use headwater_topology::{Cause, Window};
 
 use crate::ast::{Comparison, Literal};
-use crate::builtins::aggregate::{with_positions, without_limit, without_rounding};
+use crate::builtins::aggregate::{
+    keeping_all_values, with_positions, without_limit, without_rounding,
+};
 use crate::builtins::{self, Aggregator, Body, Call};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::eval::{self, Program, eval_all};
@@ -23,13 +25,15 @@ use crate::warning::WarningCode;
 use direct::DirectUpdate;
 
 /// The largest input row, in bytes, for which the size check of the aggregate state is skipped.
-/// Aggregate functions limit how many values they keep, so such small rows cannot make the state
-/// too large for a record.
+/// A limited number of such rows cannot make the state too large for a record.
 const MAX_UNMEASURED_ROW_BYTES: usize = 256;
+/// A state without a limit on its values is measured whenever it has gained this many.
+const MAX_UNMEASURED_VALUES: usize = 64;
 
 pub(crate) struct Aggregation {
     calls: Vec<Compiled>,
     max_state_bytes: usize,
+    keeps_all_values: bool,
     empty_results: Option<EmptyResults>,
 }
 
@@ -168,12 +172,18 @@ struct Compiled {
 }
 
 impl Compiled {
-    fn new(call: &Expr, host: &Arc<dyn Host>, in_memory: bool) -> Result<Compiled> {
+    fn new(
+        call: &Expr,
+        host: &Arc<dyn Host>,
+        in_memory: bool,
+        keeps_all_values: bool,
+    ) -> Result<Compiled> {
         let function = if let Op::Call(name) = &call.op { builtins::find(name) } else { None };
         let aggregator = match function.map(|function| (function.name, function.body)) {
             Some((name, _)) if in_memory && let Some(aggregator) = without_limit(name) => {
                 aggregator
             }
+            Some((name, _)) if keeps_all_values && let Some(all) = keeping_all_values(name) => all,
             Some((_, Body::Aggregate(prepare))) => {
                 let types: Vec<_> = call.args.iter().map(|arg| arg.ty.clone()).collect();
                 let constants: Vec<_> =
@@ -247,9 +257,14 @@ impl Aggregation {
     /// Compiles an aggregation whose state stays in memory, and so need not fit into a changelog
     /// record.
     pub fn in_memory(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Aggregation> {
-        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, true));
+        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, true, true));
         let calls = calls.collect::<Result<_>>()?;
-        Ok(Aggregation { calls, max_state_bytes: usize::MAX, empty_results: None })
+        Ok(Aggregation {
+            calls,
+            max_state_bytes: usize::MAX,
+            keeps_all_values: true,
+            empty_results: None,
+        })
     }
 
     pub fn continuous(
@@ -257,10 +272,13 @@ impl Aggregation {
         host: &Arc<dyn Host>,
         max_state_bytes: usize,
     ) -> Result<Aggregation> {
-        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, false));
+        let keeps_all_values = aggregate.has_standard_values;
+        let calls =
+            aggregate.calls.iter().map(|call| Compiled::new(call, host, false, keeps_all_values));
         let calls: Vec<_> = calls.collect::<Result<_>>()?;
-        let empty_results = Some(EmptyResults::new(aggregate, &calls, host));
-        Ok(Aggregation { calls, max_state_bytes, empty_results })
+        let empty_results =
+            (!aggregate.has_standard_values).then(|| EmptyResults::new(aggregate, &calls, host));
+        Ok(Aggregation { calls, max_state_bytes, keeps_all_values, empty_results })
     }
 
     /// Turns off the warning for each SUM and AVG whose 0 the `later_steps` do not let through.
@@ -284,7 +302,8 @@ impl Aggregation {
     /// [`Aggregation::add_at`] gets. Their states then have another layout.
     pub fn keep_positions_in_lists(&mut self, aggregate: &Aggregate, host: &Arc<dyn Host>) {
         for (compiled, call) in self.calls.iter_mut().zip(&aggregate.calls) {
-            if let Some(ordered) = with_positions(function_name(call), host) {
+            if let Some(ordered) = with_positions(function_name(call), self.keeps_all_values, host)
+            {
                 compiled.aggregator = ordered;
             }
         }
@@ -327,8 +346,7 @@ impl Aggregation {
         sequence: i64,
         position: Option<&Value>,
     ) -> Result<usize, AggregationError> {
-        let is_measured =
-            self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
+        let is_measured = self.max_state_bytes < usize::MAX && self.may_outgrow(states, row);
         let before = is_measured.then(|| states.to_vec());
         self.add_to_sums(states, row, sequence)?;
 
@@ -358,12 +376,23 @@ impl Aggregation {
         {
             states.clone_from_slice(&before);
             let reason = format!(
-                "The aggregates of its group would have more than {} bytes.",
+                "The aggregates of its group would have more than {} bytes. Use smaller groups or \
+                 windows, a materialized view, or APPROX_COUNT_DISTINCT.",
                 self.max_state_bytes
             );
             return Err(AggregationError { cause: Cause::Unwritable, reason });
         }
         Ok(grown)
+    }
+
+    /// Whether the size of the states must be checked after this row. A refused row leaves their
+    /// lengths as they are, so the next one is checked too.
+    fn may_outgrow(&self, states: &[Value], row: &[Value]) -> bool {
+        // A list with positions grows by two.
+        let is_due =
+            |state: &Value| length(state) % MAX_UNMEASURED_VALUES >= MAX_UNMEASURED_VALUES - 2;
+        max_size(row) > MAX_UNMEASURED_ROW_BYTES
+            || self.keeps_all_values && states.iter().any(is_due)
     }
 
     /// Adds a row to the aggregates that can overflow, such as sums. They are updated first

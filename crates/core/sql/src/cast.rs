@@ -29,9 +29,19 @@ pub(crate) fn is_castable(from: &Type, to: &Type) -> bool {
     }
 }
 
-/// Converts a value as CAST does. Integers wrap around, decimals round half up, and structs match
+/// Converts a value as ksqlDB's CAST does. Integers wrap around, decimals round half up, and structs match
 /// their fields by name.
 pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
+    cast_with(value, from, to, cast)
+}
+
+/// Like [`cast`], with the conversion for the parts of an array, a map or a struct.
+pub(crate) fn cast_with(
+    value: &Value,
+    from: &Type,
+    to: &Type,
+    cast: impl Fn(&Value, &Type, &Type) -> Outcome,
+) -> Outcome {
     let unsupported = || ValueError::mismatch(format!("{from} cannot be cast to {to}."));
 
     Ok(match (value, from, to) {

@@ -105,7 +105,11 @@ pub enum Change {
 
 impl From<Change> for Command {
     fn from(change: Change) -> Command {
-        Command { version: PLAN_VERSION, change }
+        let mut command = Command { version: 4, change };
+        if command.query().is_some_and(|query| query.plan.has_values_of_format_5()) {
+            command.version = 5;
+        }
+        command
     }
 }
 

@@ -113,6 +113,10 @@ impl Error {
         Error { cause: Some(Arc::new(cause)), ..self }
     }
 
+    pub(crate) fn is_undefined_function(&self) -> bool {
+        self.cause.as_ref().and_then(|it| it.downcast_ref()) == Some(&Condition::UndefinedFunction)
+    }
+
     /// Sets the error's position in the statement, unless it has one.
     pub(crate) fn or_at(self, position: Position) -> Error {
         Error { position: self.position.or(Some(position).filter(|it| it.line > 0)), ..self }

@@ -7,11 +7,13 @@ use std::sync::Arc;
 
 use crate::aggregation::Aggregation;
 pub use crate::builtins::{Aggregator, Binder, Body, Bound, Call, Function, all, families, find};
+use crate::dialect::Dialect;
 use crate::error::Result;
-use crate::expr::Expr;
 use crate::expr::analyze::Analyzer;
 use crate::expr::eval::Program;
 use crate::expr::scope::{Entry, Origin, Scope};
+use crate::expr::standard::as_result;
+use crate::expr::{Expr, Op};
 use crate::host::Host;
 use crate::parser::parse_expression;
 use crate::plan::Aggregate;
@@ -40,29 +42,34 @@ pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> 
         expr: Expr::column(0, "X", Type::Integer),
     };
     let scope = Scope { entries: vec![x], ..Scope::default() };
-    let call = Analyzer::new(&scope, host).expr(&parse_expression(function.example.0)?)?;
+    let mut analyzer = Analyzer::new(&scope, Dialect::Postgres, host);
+    let example = analyzer.expr(&parse_expression(function.example.0)?)?;
 
     let ty = if matches!(function.body, Body::Table(_)) {
-        Type::array(call.ty.clone())
+        Type::array(example.ty.clone())
     } else {
-        call.ty.clone()
+        example.ty.clone()
     };
     let value = if matches!(function.body, Body::Aggregate(_)) {
+        let is_aggregate = |it: &Expr| matches!(&it.op, Op::Call(name) if find(name).is_some_and(|it| matches!(it.body, Body::Aggregate(_))));
+        let call = example.find(&is_aggregate).expect("the example calls the function").clone();
         let aggregate = Aggregate {
             keys: Vec::new(),
             calls: vec![call],
             window: None,
             emit_final: false,
             of_table: false,
+            has_standard_values: true,
         };
         let aggregation = Aggregation::in_memory(&aggregate, host)?;
         let mut states = aggregation.initial();
         for (x, sequence) in [Some(3), Some(1), Some(3), None].into_iter().zip(0..) {
             aggregation.add(&mut states, &[x.into()], sequence)?;
         }
-        aggregation.row(&[], None, &states).swap_remove(0)
+        let result = as_result(Expr::column(0, "", ty.clone()));
+        Program::new(&result, host)?.try_eval(&aggregation.row(&[], None, &states))?
     } else {
-        Program::new(&call, host)?.try_eval(&[Value::Null])?
+        Program::new(&as_result(example), host)?.try_eval(&[Value::Null])?
     };
 
     Ok(value.display(&ty).to_string())

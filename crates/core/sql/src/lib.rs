@@ -1,6 +1,6 @@
 //! SQL on streams: parsers, types, functions, planners and row formats. Streams and tables have
-//! ksqlDB's dialect, and materialized views have PostgreSQL's. `parser/choice.rs` chooses for a
-//! SELECT.
+//! ksqlDB's grammar, and materialized views have PostgreSQL's. Both compute PostgreSQL's values,
+//! unless a session asks for ksqlDB's [`Dialect`].
 //!
 //! [`parse`] turns SQL text into a [`Statement`](ast::Statement), from which a [`Planner`] builds
 //! either a catalog command or an in-memory query:
@@ -27,6 +27,7 @@ mod cautions;
 mod chain;
 mod collation;
 mod collection;
+mod dialect;
 mod error;
 mod expr;
 mod format;
@@ -61,6 +62,7 @@ pub use collection::{
     Capture, Collection, CollectionKind, Column, ColumnRole, DatabaseRules, KeyWindow,
     TimestampColumn,
 };
+pub use dialect::Dialect;
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{
     Format, FormatSpec, JsonStyle, ProtobufNulls, TypeSurvey, WriterSchema, read_json, write_json,
@@ -72,8 +74,7 @@ pub use identifier::{
     PUBLIC_SCHEMA, RelationName, SEARCH_PATH, SearchPath, Spellings, TOPICS_SCHEMA, presented_name,
 };
 pub use parser::{
-    Dialect, KEYWORDS, is_complete, may_have_password, parse, parse_in, split, substitute,
-    without_password,
+    KEYWORDS, is_complete, may_have_password, parse, parse_in, split, substitute, without_password,
 };
 pub use plan::index::{IndexScan, KeyRange};
 pub use plan::{Plan, PlanFormat, Tuning};
@@ -94,10 +95,14 @@ pub use value::{JavaDouble, Row, Value};
 pub use warning::{Severity, Warning, WarningCode};
 
 /// The value and the type of an expression without columns.
-pub fn evaluate(expression: &str, host: &Arc<dyn Host>) -> Result<(Value, Type), Error> {
+pub fn evaluate(
+    expression: &str,
+    dialect: Dialect,
+    host: &Arc<dyn Host>,
+) -> Result<(Value, Type), Error> {
     let parsed = parser::parse_expression(expression)?;
     let typed = planner::check_scalar(
-        expr::analyze::Analyzer::new(&Default::default(), host).expr(&parsed)?,
+        expr::analyze::Analyzer::new(&Default::default(), dialect, host).expr(&parsed)?,
         "an expression",
     )?;
     Ok((expr::eval::Program::new(&typed, host)?.try_eval(&[])?, typed.ty))

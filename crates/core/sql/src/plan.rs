@@ -7,6 +7,7 @@
 
 pub(crate) mod clock;
 mod compared;
+mod differences;
 mod format;
 pub(crate) mod index;
 mod rank;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ast::{JoinKind, Window, Within};
 use crate::collection::{Collection, CollectionKind, ColumnRole, KeyWindow};
+use crate::dialect::Dialect;
 use crate::expr::{Expr, Op, joined};
 use crate::format::FormatSpec;
 use crate::temporal::DAY_MS;
@@ -75,6 +77,9 @@ pub(crate) struct Options {
     /// partner arrives. The query then counts the rows that have no group at present.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub counts_ungrouped_rows: bool,
+    /// Whether the steps have PostgreSQL's dialect. Formats 1 to 4 had only ksqlDB's.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_standard_values: bool,
 }
 
 /// The choices that can differ between two starts of a query, because its topics and stores do not
@@ -178,6 +183,9 @@ pub(crate) struct Aggregate {
     /// Whether the aggregation's input is a table. Each update must then also subtract the old row
     /// from its group.
     pub of_table: bool,
+    /// Whether it has PostgreSQL's dialect, in which no function leaves out or estimates values.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_standard_values: bool,
 }
 
 impl Step {
@@ -223,6 +231,19 @@ impl Aggregate {
 impl Plan {
     pub fn format(&self) -> PlanFormat {
         self.options.format
+    }
+
+    pub fn dialect(&self) -> Dialect {
+        let is_standard = self.options.has_standard_values || self.is_view();
+        if is_standard { Dialect::Postgres } else { Dialect::Ksqldb }
+    }
+
+    /// Whether a release that knows only format 4 would compute other values, or lacks a function.
+    pub(crate) fn has_values_of_format_5(&self) -> bool {
+        let is_new = |it: &Expr| matches!(it.op, Op::Postgres(function) if function.format() == 5);
+        let operators = self.pipeline.view().into_iter().flat_map(|view| &view.operators);
+        self.options.has_standard_values
+            || operators.flat_map(|it| it.exprs()).any(|expr| expr.find(&is_new).is_some())
     }
 
     /// The retention of the window store from which table scans read; `None` if the statement sets

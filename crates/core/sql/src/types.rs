@@ -68,6 +68,9 @@ impl Field {
 }
 
 impl Type {
+    /// The target of `CAST(x AS NUMERIC)` in a syntax tree. The analyzer chooses its digits.
+    pub(crate) const ANY_NUMERIC: Type = Type::Decimal { precision: 0, scale: 0 };
+
     pub fn array(item: Type) -> Type {
         Type::Array(Box::new(item))
     }

@@ -20,7 +20,7 @@ pub struct Release {
 
 impl Release {
     pub const CURRENT: Release =
-        Release { name: env!("CARGO_PKG_VERSION"), format_level: 4, common_level: 4 };
+        Release { name: env!("CARGO_PKG_VERSION"), format_level: 5, common_level: 4 };
 
     /// The client id with which a process joins its group. Unlike a member's metadata, the brokers
     /// also report that during a rebalance.

@@ -16,7 +16,6 @@ pub(crate) type Properties = BTreeMap<String, String>;
 
 pub(crate) const STREAMS: &str = "ksql.streams.";
 pub(crate) const ERROR_POLICY: &str = "ksql.errors.policy";
-const DIALECT: &str = "ksql.dialect";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
 pub(crate) const TOMBSTONES: &str = "ksql.query.push.tombstones";
 /// ksqlDB's flags for features that are always enabled here. They are accepted because existing
@@ -131,10 +130,10 @@ pub(crate) fn all(
     })
 }
 
-/// The dialect that the session or the server has chosen for SELECTs.
+/// The dialect that the session or the server has named.
 pub(crate) fn dialect(settings: &Settings, session: &Properties) -> Option<Dialect> {
-    let chosen = session.get(DIALECT).cloned();
-    Dialect::named(chosen.unwrap_or_else(|| settings.value("dialect").to_string()).trim())
+    let chosen = session.get(Dialect::PROPERTY).cloned();
+    Dialect::named(&chosen.unwrap_or_else(|| settings.value("dialect").to_string()))
 }
 
 /// The search path of the session, or else that of the server.
@@ -150,7 +149,10 @@ pub(crate) fn search_path(settings: &Settings, session: &Properties) -> SearchPa
 pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     let mut properties = effective(settings, session);
     let follows_server = |name: &str| name.starts_with(STREAMS) || name == ERROR_POLICY;
-    properties.remove(DIALECT);
+    if !session.contains_key(Dialect::PROPERTY) {
+        let of_server = properties.remove(Dialect::PROPERTY);
+        properties.extend(of_server.map(|name| (Dialect::DEFAULT_PROPERTY.to_owned(), name)));
+    }
     properties.remove(TOMBSTONES);
     properties.retain(|name, _| !follows_server(name) || session.contains_key(name));
     properties

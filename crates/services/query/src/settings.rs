@@ -36,7 +36,7 @@ pub(crate) const ROWS: &[Definition] = &[
     long("streams.watermark.max.ahead.ms", is("0")).at_least(0.0).doc("How far ahead of the clock a timestamp can close the windows of a persistent query."),
     int("streams.producer.max.request.size", is("8388608")).between(65536.0, 16777216.0).doc("The largest record of a persistent query, if its topic allows that."),
     text("streams.producer.compression.type", NULL).check(Check::OneOfAnyCase(&["none", "gzip", "snappy", "lz4", "zstd"])).doc("The compression of what a persistent query writes."),
-    text("dialect", NULL).check(Check::OneOfAnyCase(&["auto", "postgresql", "ksqldb"])).doc("The dialect of a SELECT without EMIT. By default its inputs and its syntax decide."),
+    text("dialect", NULL).check(Check::OneOfAnyCase(&["auto", "postgresql", "ksqldb"])).doc("With `ksqldb`, new statements compute ksqlDB's values instead of PostgreSQL's."),
     text("search.path", NULL).doc("The schemas in which a name without one is looked up, as in PostgreSQL's search_path. By default public."),
     text("errors.policy", is("default")).check(Check::OneOfAnyCase(&["default", "fail", "skip"])).doc("What an unusable record does. By default an overflow fails the query, and the others are skipped."),
     text("errors.dead.letter.topic", NULL).doc("The topic for the records that a new persistent query skips."),

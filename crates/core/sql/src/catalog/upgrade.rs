@@ -21,7 +21,7 @@ use serde_json::{Map, Value, json};
 use super::{Change, Command};
 
 /// The format of the commands that this build writes, and the highest that it reads.
-pub const PLAN_VERSION: u32 = 4;
+pub const PLAN_VERSION: u32 = 5;
 
 type Object = Map<String, Value>;
 type Step = fn(&mut Value);

@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use super::coerce::unify;
 use super::scope::{ROWTIME, Scope, WINDOWEND, WINDOWSTART};
-use super::{Expr, Op, differences};
+use super::{Expr, Op, differences, standard};
 use crate::ast::{self, Arithmetic, Comparison, ExprKind, Literal};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result, suggestion};
 use crate::host::Host;
 use crate::limits::MAX_OPERATORS;
+use crate::planner::to_decimal;
 use crate::types::{Field, Type};
 use crate::{cast, temporal};
 
@@ -17,8 +19,9 @@ pub(crate) use super::coerce::assign;
 pub(crate) struct Analyzer<'a> {
     pub scope: &'a Scope,
     pub host: &'a Arc<dyn Host>,
-    /// Whether SUM returns a wider type that does not overflow. In ksqlDB, SUM returns the type of
-    /// its argument.
+    pub(super) dialect: Dialect,
+    /// Whether SUM returns a wider type with ksqlDB's dialect too, in which it otherwise returns the
+    /// type of its argument.
     pub widens_sums: bool,
     /// The SELECT aliases, which resolve names in HAVING and ORDER BY that are not source columns.
     pub aliases: Vec<(String, Expr)>,
@@ -29,10 +32,11 @@ pub(crate) struct Analyzer<'a> {
 }
 
 impl<'a> Analyzer<'a> {
-    pub fn new(scope: &'a Scope, host: &'a Arc<dyn Host>) -> Analyzer<'a> {
+    pub fn new(scope: &'a Scope, dialect: Dialect, host: &'a Arc<dyn Host>) -> Analyzer<'a> {
         Analyzer {
             scope,
             host,
+            dialect,
             widens_sums: false,
             aliases: Vec::new(),
             copied_nodes: 0,
@@ -44,7 +48,7 @@ impl<'a> Analyzer<'a> {
         let typed = match &expr.kind {
             ExprKind::Column { source, name } => self.column(source.as_deref(), name),
             ExprKind::Call(name) if name == "MOD" && expr.args.len() == 2 => {
-                self.all(&expr.args).and_then(|args| arithmetic(Arithmetic::Remainder, args))
+                self.operator(&ExprKind::Arithmetic(Arithmetic::Remainder), &expr.args)
             }
             ExprKind::Call(name) => self.call(name, &expr.args),
             ExprKind::Arithmetic(operator)
@@ -55,17 +59,47 @@ impl<'a> Analyzer<'a> {
             kind @ (ExprKind::Compare(_) | ExprKind::Between)
                 if expr.args.iter().any(|arg| matches!(arg.kind, ExprKind::Interval { .. })) =>
             {
-                self.with_intervals(&expr.args).and_then(|args| operator(kind, args))
+                self.with_intervals(&expr.args).and_then(|args| self.apply(kind, args))
             }
-            kind => self.all(&expr.args).and_then(|args| {
-                if self.scope.has_inferred_columns {
-                    inferred_operator(kind, args)
-                } else {
-                    operator(kind, args)
-                }
-            }),
+            ExprKind::Cast(ty) => self.expr(&expr.args[0]).and_then(|value| self.cast(value, ty)),
+            // PostgreSQL has no literal of a double.
+            ExprKind::Literal(Literal::Double(number)) if self.dialect == Dialect::Postgres => {
+                literal(&Literal::Decimal(number.to_string()))
+            }
+            kind => self.operator(kind, &expr.args),
         };
         typed.map_err(|error| error.or_at(expr.position))
+    }
+
+    fn operator(&mut self, kind: &ExprKind, operands: &[ast::Expr]) -> Result<Expr> {
+        let args = self.all(operands)?;
+        self.apply(kind, args)
+    }
+
+    fn apply(&self, kind: &ExprKind, args: Vec<Expr>) -> Result<Expr> {
+        let typed = match self.scope.has_inferred_columns {
+            true => inferred_operator(kind, args)?,
+            false => operator(kind, args)?,
+        };
+        if self.dialect == Dialect::Postgres { standard::operator(typed) } else { Ok(typed) }
+    }
+
+    fn cast(&self, value: Expr, to: &Type) -> Result<Expr> {
+        /// The type of `CAST(x AS NUMERIC)` with ksqlDB's dialect, as in BigQuery.
+        const NUMERIC: Type = Type::Decimal { precision: 38, scale: 9 };
+
+        let is_any_numeric = *to == Type::ANY_NUMERIC;
+        let to = if is_any_numeric { &NUMERIC } else { to };
+        match (self.dialect, &value.ty, to) {
+            (Dialect::Postgres, Type::Boolean, Type::Integer)
+            | (Dialect::Postgres, Type::Integer, Type::Boolean) => standard::cast(value, to),
+            (_, from, _) if !cast::is_castable(from, to) => {
+                Err(Error::new(format!("{from} cannot be cast to {to}.")))
+            }
+            (Dialect::Postgres, ..) if is_any_numeric => to_decimal(value),
+            (Dialect::Postgres, ..) => standard::cast(value, to),
+            (Dialect::Ksqldb, ..) => Ok(Expr::new(Op::Cast, to.clone(), vec![value])),
+        }
     }
 
     pub(super) fn all(&mut self, exprs: &[ast::Expr]) -> Result<Vec<Expr>> {
@@ -231,10 +265,6 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
             }
         }
         ExprKind::Case { has_operand } => case(*has_operand, args),
-        ExprKind::Cast(ty) if cast::is_castable(&args[0].ty, ty) => {
-            Ok(Expr::new(Op::Cast, ty.clone(), args))
-        }
-        ExprKind::Cast(ty) => Err(Error::new(format!("{} cannot be cast to {ty}.", args[0].ty))),
         ExprKind::Array | ExprKind::Map | ExprKind::Struct(_) => {
             constructor(kind, args).and_then(|expr| expr.ty.check_size().map(|()| expr))
         }
@@ -248,7 +278,7 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
         ExprKind::Interval { .. } => Err(Error::new(
             "An INTERVAL can only be added to a date or timestamp, or subtracted from one.",
         )),
-        ExprKind::Lambda(_) | ExprKind::Column { .. } | ExprKind::Call(_) => {
+        ExprKind::Lambda(_) | ExprKind::Column { .. } | ExprKind::Call(_) | ExprKind::Cast(_) => {
             Err(Error::new("Only FILTER, TRANSFORM and REDUCE take a lambda."))
         }
     }

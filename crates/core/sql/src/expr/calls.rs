@@ -1,11 +1,15 @@
 //! Type-checks SQL function calls, including those with lambda arguments.
 
+use std::sync::LazyLock;
+
 use super::analyze::{Analyzer, boolean};
-use super::{Expr, Op, differences, eval};
+use super::{Expr, Op, differences, eval, standard};
 use crate::ast::{self, ExprKind, Literal};
 use crate::builtins::signature::{self, Argument};
 use crate::builtins::{self, Body, Call, Function};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result, ValueError, suggestion};
+use crate::functions::{Reference, postgres_reference};
 use crate::temporal;
 use crate::types::Type;
 
@@ -41,19 +45,92 @@ fn as_timestamp(expr: Expr) -> Expr {
     }
 }
 
+/// The name in the table of built-in functions.
+fn own_name(written: &str) -> &str {
+    match written {
+        "||" => "CONCAT",
+        "EXTRACT" => "DATE_PART",
+        _ => SYNONYMS.iter().find(|it| it.0 == written).map_or(written, |it| it.1),
+    }
+}
+
+fn is_of_postgres(name: &str) -> bool {
+    static FUNCTIONS: LazyLock<Vec<Reference>> = LazyLock::new(postgres_reference);
+    FUNCTIONS.iter().any(|function| function.names.contains(&name))
+}
+
+/// Whether PostgreSQL has a function that ksqlDB lacks.
+pub(crate) fn is_only_of_views(name: &str) -> bool {
+    name != "MOD" && builtins::find(own_name(name)).is_none() && is_of_postgres(name)
+}
+
+/// Whether ksqlDB has a function that views lack.
+pub(crate) fn is_only_of_streams(name: &str) -> bool {
+    let is_shared = ["||", "COUNT_DISTINCT", "IFNULL"].contains(&name)
+        || standard::RENAMED.iter().any(|it| it.0 == name);
+    !is_shared && !is_of_postgres(name)
+}
+
 impl Analyzer<'_> {
-    pub(super) fn call(&mut self, name: &str, args: &[ast::Expr]) -> Result<Expr> {
-        let condition_for = Some(name).filter(|name| name.starts_with("BOOL_"));
-        let name =
-            SYNONYMS.iter().find(|(synonym, _)| *synonym == name).map_or(name, |(_, own)| own);
+    pub(super) fn call(&mut self, written: &str, args: &[ast::Expr]) -> Result<Expr> {
+        let is_standard = self.dialect == Dialect::Postgres;
+        let name = match own_name(written) {
+            "STDDEV_SAMP" if is_standard => "STDDEV_SAMPLE",
+            name => name,
+        };
+
         let Some(function) = builtins::find(name) else {
-            let hint = suggestion(name, builtins::all().map(|function| function.name));
-            return Err(Error::new(format!("There is no function {name}.{hint}")));
+            let further = (is_standard && is_only_of_views(name)).then(|| self.all(args));
+            let resolved = further.transpose()?.and_then(|it| standard::further_function(name, it));
+            return resolved.ok_or_else(|| {
+                let hint = match is_only_of_views(name) {
+                    true => " A materialized view has it.".to_owned(),
+                    false => suggestion(name, builtins::all().map(|function| function.name)),
+                };
+                Error::new(format!("There is no function {name}.{hint}"))
+            });
         };
         if matches!(function.body, Body::Lambda) {
             return self.lambda_call(function, args);
         }
 
+        let (typed, arguments) = self.arguments(written, function, args)?;
+        match (name, &typed[..]) {
+            ("DATE_PART", [field, time]) if self.is_difference(time) => {
+                let part = differences::extract(field, time.clone())?;
+                Ok(match (self.dialect, written, &part.ty) {
+                    (Dialect::Ksqldb, ..) => part,
+                    (_, "DATE_PART", _) => part.cast(&Type::Double),
+                    (_, _, Type::Double) => part.cast(&Type::decimal(25, 6)),
+                    _ => part.cast(&Type::decimal(19, 0)),
+                })
+            }
+            _ if !is_standard => self.resolve(function, typed, &arguments),
+            _ if written == "||" => standard::concatenation(typed),
+            ("DATE_PART", [field, time @ Expr { ty: Type::Time | Type::Timestamp, .. }]) => {
+                standard::extract(written, field.clone(), time.clone())
+            }
+            (_, [value]) if let Some(ty) = standard::exact_result(name, &value.ty) => {
+                Ok(Expr::new(Op::Call(name.to_owned()), ty, typed))
+            }
+            ("SUM", [value @ Expr { ty: Type::Integer, .. }]) => {
+                let args = vec![value.clone().cast(&Type::BigInt)];
+                Ok(Expr::new(Op::Call(name.to_owned()), Type::BigInt, args))
+            }
+            _ if let Some(shared) = standard::shared_function(name, &typed)? => Ok(shared),
+            _ => {
+                Ok(standard::null_if_undefined(written, self.resolve(function, typed, &arguments)?))
+            }
+        }
+    }
+
+    fn arguments(
+        &mut self,
+        written: &str,
+        function: &Function,
+        args: &[ast::Expr],
+    ) -> Result<(Vec<Expr>, Vec<Argument>)> {
+        let widens_sums = self.widens_sums && self.dialect == Dialect::Ksqldb;
         let (mut typed, mut arguments) = (Vec::new(), Vec::new());
         for (index, arg) in args.iter().enumerate() {
             let unit = match &arg.kind {
@@ -68,11 +145,9 @@ impl Analyzer<'_> {
                 || self.expr(arg),
                 |ms| Ok(Expr::literal(Literal::BigInt(ms), Type::BigInt)),
             )?;
-            let expr = match (name, self.widens_sums, &expr.ty) {
-                _ if let Some(name) = condition_for => boolean(expr, name)?,
-                ("DATE_PART", ..) if index == 1 && args.len() == 2 && self.is_difference(&expr) => {
-                    return differences::extract(&typed[0], expr);
-                }
+            let expr = match (function.name, widens_sums, &expr.ty) {
+                _ if written.starts_with("BOOL_") => boolean(expr, written)?,
+                ("DATE_PART", ..) if self.is_difference(&expr) => expr,
                 ("DATE_PART" | "DATE_TRUNC", ..) if index == 1 => as_timestamp(expr),
                 ("ADD_INTERVAL", ..) if index == 0 => as_timestamp(expr),
                 ("SUM", true, Type::Integer) => expr.cast(&Type::BigInt),
@@ -86,8 +161,18 @@ impl Analyzer<'_> {
             arguments.push(Argument { ty: expr.ty.clone(), is_unit: unit.is_some(), is_text });
             typed.push(expr);
         }
+        Ok((typed, arguments))
+    }
 
-        let (types, mut result) = signature::resolve(function, &arguments)?;
+    /// Chooses the overload of a built-in function, and converts its arguments.
+    fn resolve(
+        &self,
+        function: &Function,
+        typed: Vec<Expr>,
+        arguments: &[Argument],
+    ) -> Result<Expr> {
+        let name = function.name;
+        let (types, mut result) = signature::resolve(function, arguments)?;
         let typed: Vec<Expr> =
             typed.into_iter().zip(&types).map(|(arg, ty)| arg.cast(ty)).collect();
         let constants: Vec<_> = typed.iter().map(|arg| eval::constant(arg, self.host)).collect();

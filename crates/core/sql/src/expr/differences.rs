@@ -1,6 +1,7 @@
 //! The differences of dates and of timestamps. There is no type for intervals, so two dates differ
 //! by a number of days, and two timestamps by a number of milliseconds.
 
+use super::postgres::Function;
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Literal};
 use crate::error::{Error, Result};
@@ -49,13 +50,16 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Expr, right: &Expr) -> Opt
 /// `columns` are the positions of the columns that hold a difference.
 pub(crate) fn is_difference(expr: &Expr, columns: &[usize]) -> bool {
     let is_difference = |arg: &Expr| is_difference(arg, columns);
-    let is_days = |expr: &Expr| expr.op == Op::Cast && expr.ty == Type::Integer;
+    let is_days = |expr: &Expr| {
+        matches!(expr.op, Op::Cast | Op::Postgres(Function::Cast)) && expr.ty == Type::Integer
+    };
     expr.ty.is_numeric()
         && match &expr.op {
             Op::Column(index, _) => columns.contains(index),
             Op::Call(name) if name == DIFFERENCE => true,
             Op::Call(name) if name == "MAX_BY" || name == "MIN_BY" => is_difference(&expr.args[0]),
-            Op::Arithmetic(Arithmetic::Add | Arithmetic::Subtract) => {
+            Op::Arithmetic(Arithmetic::Add | Arithmetic::Subtract)
+            | Op::Postgres(Function::Add | Function::Subtract) => {
                 expr.args.iter().all(is_difference)
             }
             _ => !is_days(expr) && expr.args.iter().any(is_difference),

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::operators::{self, OverflowTest};
+use super::postgres::Function;
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::builtins::{self, Body, Bound, Call};
@@ -47,6 +48,12 @@ enum Kind {
     Negate,
     Arithmetic(Arithmetic, Type),
     Compare(Comparison),
+    /// PostgreSQL's comparison. Unlike a call, it borrows its operands.
+    Order(Comparison),
+    /// PostgreSQL's IN with a list of constants, sorted.
+    Member(Vec<Value>),
+    /// COALESCE, which does not evaluate the arguments after its result.
+    Coalesce,
     Not,
     /// A logical operator: OR if the flag is `true`, AND if it is `false`. The flag is the operand
     /// value that short-circuits the evaluation.
@@ -267,6 +274,15 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node> {
     Ok(node)
 }
 
+/// Removes the list of IN from its arguments and returns it sorted, if it has only constants.
+fn take_constant_list(args: &mut Vec<Node>) -> Option<Vec<Value>> {
+    let mut list =
+        args[1..].iter().map(|arg| arg.constant().cloned()).collect::<Option<Vec<_>>>()?;
+    list.sort();
+    args.truncate(1);
+    Some(list)
+}
+
 /// Compiles an expression's operator, and returns whether its result depends on the arguments
 /// alone.
 fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind, bool)> {
@@ -290,16 +306,10 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::And | Op::Or => Kind::Junction(expr.op == Op::Or),
         Op::IsNull => Kind::IsNull,
         Op::Between => Kind::Between,
-        Op::In => {
-            match args[1..].iter().map(|arg| arg.constant().cloned()).collect::<Option<Vec<_>>>() {
-                Some(mut set) => {
-                    set.sort();
-                    args.truncate(1);
-                    Kind::InSet(set)
-                }
-                None => Kind::In,
-            }
-        }
+        Op::In => take_constant_list(args).map_or(Kind::In, Kind::InSet),
+        Op::Postgres(Function::In) if let Some(set) = take_constant_list(args) => Kind::Member(set),
+        Op::Postgres(function) if let Some(test) = function.comparison() => Kind::Order(test),
+        Op::Call(name) if name == "COALESCE" || name == "IFNULL" => Kind::Coalesce,
         Op::Like { escape } => Kind::Like(*escape),
         Op::Case { has_operand } => Kind::Case { has_operand: *has_operand },
         Op::Cast => Kind::Cast(expr.args[0].ty.clone(), expr.ty.clone()),
@@ -470,6 +480,15 @@ impl Node {
                 let right = args[1].get(row, frame);
                 frame.compare(*operator, &left, &right).into()
             }
+            Kind::Order(operator) => {
+                let left = args[0].get(row, frame);
+                let right = args[1].get(row, frame);
+                let is_known = !left.is_null() && !right.is_null();
+                is_known.then(|| operators::accepts(*operator, (*left).cmp(&right))).into()
+            }
+            Kind::Coalesce => {
+                args.iter().map(|arg| arg.eval(row, frame)).find(|it| !it.is_null()).into()
+            }
             Kind::Cast(from, to) => {
                 let value = args[0].get(row, frame);
                 frame.has_overflowed |= operators::cast_overflows(&value, from, to);
@@ -514,6 +533,11 @@ impl Node {
                 frame.unknown()
             }
             Kind::InSet(_) => Some(false),
+            Kind::Member(set) => {
+                let is_found = set.binary_search(&first).is_ok();
+                let is_known = is_found || !set.first().is_some_and(Value::is_null);
+                (is_known && !first.is_null()).then_some(is_found)
+            }
             Kind::Like(escape) => {
                 Some(operators::like(first.as_str()?, rest[0].get(row, frame).as_str()?, *escape))
             }

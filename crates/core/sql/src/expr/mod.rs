@@ -2,13 +2,14 @@
 //! `eval` evaluates them.
 
 pub(crate) mod analyze;
-mod calls;
+pub(crate) mod calls;
 mod coerce;
 pub(crate) mod differences;
 pub(crate) mod eval;
 mod operators;
 pub(crate) mod postgres;
 pub(crate) mod scope;
+pub(crate) mod standard;
 
 use std::fmt;
 
@@ -92,6 +93,18 @@ impl Expr {
 
     pub fn cast(self, ty: &Type) -> Expr {
         if self.ty == *ty { self } else { Expr::new(Op::Cast, ty.clone(), vec![self]) }
+    }
+
+    /// The operator, with PostgreSQL's comparisons, IN and BETWEEN as those of ksqlDB. Both select
+    /// the same rows of a column, so a planner that looks for keys or ranges need not tell them apart.
+    pub fn as_test(&self) -> Option<Op> {
+        match self.op {
+            Op::Compare(_) | Op::In | Op::Between | Op::And | Op::Or => Some(self.op.clone()),
+            Op::Postgres(Function::In) => Some(Op::In),
+            Op::Postgres(Function::Between) => Some(Op::Between),
+            Op::Postgres(function) => function.comparison().map(Op::Compare),
+            _ => None,
+        }
     }
 
     /// The first expression, from the top, that satisfies `test`.
@@ -217,8 +230,10 @@ impl fmt::Display for Expr {
                 Type::Struct(fields) => write!(f, "{}->{}", args[0], fields[*index].name),
                 _ => Err(fmt::Error),
             },
-            Op::Subscript => write!(f, "{}[{}]", args[0], args[1]),
-            Op::Negate => write!(f, "-{}", args[0]),
+            Op::Subscript | Op::Postgres(Function::ArrayElement) => {
+                write!(f, "{}[{}]", args[0], args[1])
+            }
+            Op::Negate | Op::Postgres(Function::UnaryMinus) => write!(f, "-{}", args[0]),
             Op::Arithmetic(operator) => {
                 write!(
                     f,
@@ -234,8 +249,12 @@ impl fmt::Display for Expr {
             Op::And => write!(f, "({})", joined(args, " AND ")),
             Op::Or => write!(f, "({})", joined(args, " OR ")),
             Op::IsNull => write!(f, "({} IS NULL)", args[0]),
-            Op::Between => write!(f, "({} BETWEEN {})", args[0], joined(&args[1..], " AND ")),
-            Op::In => write!(f, "({} IN ({}))", args[0], joined(&args[1..], ", ")),
+            Op::Between | Op::Postgres(Function::Between) => {
+                write!(f, "({} BETWEEN {})", args[0], joined(&args[1..], " AND "))
+            }
+            Op::In | Op::Postgres(Function::In) => {
+                write!(f, "({} IN ({}))", args[0], joined(&args[1..], ", "))
+            }
             Op::Like { .. } => write!(f, "({})", joined(args, " LIKE ")),
             Op::Case { has_operand } => {
                 let (operand, branches) = args.split_at(usize::from(*has_operand));
@@ -251,11 +270,12 @@ impl fmt::Display for Expr {
                 }
                 f.write_str(" END")
             }
-            Op::Cast => write!(f, "CAST({} AS {})", args[0], self.ty),
+            Op::Cast | Op::Postgres(Function::Cast | Function::CastOfParts) => {
+                write!(f, "CAST({} AS {})", args[0], self.ty)
+            }
             Op::Array => write!(f, "ARRAY[{}]", joined(args, ", ")),
             Op::Map | Op::Struct => write!(f, "{}({})", self.ty.base_name(), joined(args, ", ")),
-            Op::Postgres(Function::AsResult) => args[0].fmt(f),
-            Op::Postgres(Function::Cast) => write!(f, "CAST({} AS {})", args[0], self.ty),
+            Op::Postgres(Function::AsResult | Function::InMicroseconds) => args[0].fmt(f),
             Op::Postgres(function) => match function.name() {
                 name if name.starts_with(char::is_alphabetic) => {
                     write!(f, "{name}({})", joined(args, ", "))

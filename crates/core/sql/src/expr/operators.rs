@@ -1,5 +1,7 @@
 //! Evaluates SQL operators, such as arithmetic, on operands that have the same type.
 
+use std::cmp::Ordering;
+
 use bigdecimal::num_bigint::BigInt;
 use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive, Zero};
 
@@ -157,6 +159,10 @@ pub(super) fn compare(operator: Comparison, left: &Value, right: &Value) -> bool
         }
         _ => left.cmp(right),
     };
+    accepts(operator, order)
+}
+
+pub(super) fn accepts(operator: Comparison, order: Ordering) -> bool {
     match operator {
         Comparison::Equal => order.is_eq(),
         Comparison::NotEqual | Comparison::Distinct => order.is_ne(),

@@ -1,66 +1,79 @@
-//! Chooses the dialect of a SELECT.
+//! Chooses the grammar, and so the planner, of a SELECT without EMIT.
 //!
-//! A SELECT without EMIT has PostgreSQL's rules if it reads only views and the tables of sources, or
-//! if only PostgreSQL's grammar accepts it. So no statement that ran before those existed changes
-//! its meaning. A session can instead choose one dialect for all of them.
+//! Both planners compute the same values, but they accept different clauses and have different
+//! types. That of views has the types, collations and time zones of a database, so it reads views
+//! and the tables of sources. That of streams has windows, structs and lambdas. Only it can compute
+//! ksqlDB's values.
 
 use sqlparser::keywords::Keyword;
 use sqlparser::tokenizer::{Token, Word};
 
 use super::cursor::{Cursor, is_above_limit};
 use super::parse_with;
-use crate::ast::{Name, Statement};
+use crate::ast::{Expr, ExprKind, Name, Query, SelectItem, Statement};
 use crate::catalog::{Catalog, Namespace};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
-
-/// The grammar, functions and rules of a statement.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Dialect {
-    Ksqldb,
-    Postgres,
-}
-
-impl Dialect {
-    /// The name in a response, and in the property with which a session chooses it.
-    pub fn name(self) -> &'static str {
-        match self {
-            Dialect::Ksqldb => "ksqlDB",
-            Dialect::Postgres => "PostgreSQL",
-        }
-    }
-
-    pub fn named(name: &str) -> Option<Dialect> {
-        [Dialect::Ksqldb, Dialect::Postgres]
-            .into_iter()
-            .find(|it| it.name().eq_ignore_ascii_case(name))
-    }
-}
+use crate::expr::calls::{is_only_of_streams, is_only_of_views};
 
 pub(super) fn statement(
     text: &str,
     catalog: &Namespace<'_>,
-    mut chosen: Option<Dialect>,
+    named: Option<Dialect>,
 ) -> Result<Statement> {
     let mut has_choice = false;
     let parsed = parse_with(text, catalog, |cursor| {
-        has_choice = cursor.is_history_query();
-        // Parentheses choose for one statement, and so override the session.
-        chosen =
-            chosen.filter(|_| *cursor.peek(usize::from(cursor.is("EXPLAIN"))) != Token::LParen);
+        has_choice = named != Some(Dialect::Ksqldb) && cursor.is_history_query();
         cursor.statement()
     });
     let as_postgres = || parse_with(text, catalog, |cursor| cursor.postgres_select(&[]));
 
     match parsed {
-        _ if has_choice && chosen == Some(Dialect::Postgres) => as_postgres(),
-        parsed if chosen.is_some() => parsed,
-        Ok(select) if has_choice && has_postgres_inputs(&select, catalog) => as_postgres(),
-        // The size of a statement must not decide its meaning.
-        Err(first) if has_choice && !is_above_limit(&first) => {
+        parsed if !has_choice => parsed,
+        Ok(select) if has_postgres_inputs(&select, catalog) => as_postgres(),
+        Ok(select) if named.is_some() || needs_views(&select) => {
+            Ok(as_postgres().unwrap_or(select))
+        }
+        // The size of a statement must not decide the names and types of its columns.
+        Err(first) if named.is_some() || !is_above_limit(&first) => {
             as_postgres().map_err(|second| further(first, second))
         }
         parsed => parsed,
     }
+}
+
+/// Whether a SELECT calls a function that only views have, and has nothing that they lack.
+fn needs_views(select: &Statement) -> bool {
+    fn calls(kind: &ExprKind, test: fn(&str) -> bool) -> bool {
+        matches!(kind, ExprKind::Call(name) if test(name))
+    }
+    let needs_streams =
+        |kind: &ExprKind| matches!(kind, ExprKind::Field(_)) || calls(kind, is_only_of_streams);
+
+    match select {
+        Statement::Explain(select) => needs_views(select),
+        Statement::Select(query) => {
+            has_expr(query, &|kind| calls(kind, is_only_of_views))
+                && !has_expr(query, &needs_streams)
+        }
+        _ => false,
+    }
+}
+
+fn has_expr(query: &Query, test: &dyn Fn(&ExprKind) -> bool) -> bool {
+    fn has(expr: &Expr, test: &dyn Fn(&ExprKind) -> bool) -> bool {
+        test(&expr.kind) || expr.args.iter().any(|arg| has(arg, test))
+    }
+
+    let nested = query.relations().into_iter().filter_map(|it| it.subquery.as_deref()).flatten();
+    nested.chain([query]).any(|query| {
+        let items = query.items.iter().filter_map(|item| match item {
+            SelectItem::Expr(expr, _) => Some(expr),
+            _ => None,
+        });
+        let clauses = query.filter.iter().chain(&query.group_by).chain(&query.having);
+        items.chain(clauses).chain(query.order_by.iter().map(|it| &it.0)).any(|it| has(it, test))
+    })
 }
 
 fn has_postgres_inputs(select: &Statement, catalog: &Catalog) -> bool {

@@ -198,7 +198,7 @@ fn operator(operator: &BinaryOperator) -> Result<ExprKind> {
         BinaryOperator::Multiply => ExprKind::Arithmetic(Arithmetic::Multiply),
         BinaryOperator::Divide => ExprKind::Arithmetic(Arithmetic::Divide),
         BinaryOperator::Modulo => ExprKind::Arithmetic(Arithmetic::Remainder),
-        BinaryOperator::StringConcat => ExprKind::Call("CONCAT".to_owned()),
+        BinaryOperator::StringConcat => ExprKind::Call("||".to_owned()),
         BinaryOperator::Eq => ExprKind::Compare(Comparison::Equal),
         BinaryOperator::NotEq => ExprKind::Compare(Comparison::NotEqual),
         BinaryOperator::Lt => ExprKind::Compare(Comparison::Less),

@@ -26,13 +26,13 @@ use sqlparser::tokenizer::{Token, TokenWithSpan, Tokenizer};
 use crate::ast::view::{CatalogQuery, Parameter};
 use crate::ast::{Expr, Statement};
 use crate::catalog::{Catalog, Namespace};
+use crate::dialect::Dialect;
 use crate::error::{Error, Position, Result};
 use crate::identifier::SearchPath;
 use crate::limits::{MAX_NESTING, MAX_OPERATORS, MAX_STATEMENT_BYTES};
 use cursor::Cursor;
 use dialect::StreamDialect;
 
-pub use choice::Dialect;
 pub(crate) use cursor::quoted;
 pub use passwords::{may_have_password, without_password};
 pub use script::{is_complete, split, substitute};
@@ -58,7 +58,7 @@ pub fn parse<'a>(text: &str, catalog: impl Into<Namespace<'a>>) -> Result<Statem
     parse_in(None, text, catalog)
 }
 
-/// Like [`parse`], for a session that may have chosen the dialect of its SELECTs.
+/// Like [`parse`], for a session that may have named a dialect.
 pub fn parse_in<'a>(
     dialect: Option<Dialect>,
     text: &str,

@@ -97,7 +97,7 @@ impl Cursor<'_, '_> {
         let field = text(self.any_name()?.text, span);
         self.expect("FROM")?;
         let args = vec![field, self.subexpr(0)?];
-        self.expect_token(&Token::RParen).map(|()| node(form::CALL, "DATE_PART", span, args))
+        self.expect_token(&Token::RParen).map(|()| node(form::CALL, "EXTRACT", span, args))
     }
 
     /// Parses the rest of a SUBSTRING call, which may be `SUBSTRING(text FROM start FOR length)`.

@@ -33,9 +33,6 @@ const SYNONYMS: [(&str, Type); 5] = [
 /// Type names whose meaning differs among databases, with their usual equivalents here.
 const FOREIGN: [(&str, &str); 2] = [("CHAR", "STRING"), ("LONG", "BIGINT")];
 
-/// The type of `CAST(x AS NUMERIC)`, as in BigQuery.
-const DEFAULT_NUMERIC: Type = Type::Decimal { precision: 38, scale: 9 };
-
 impl Cursor<'_, '_> {
     pub(super) fn data_type(&mut self) -> Result<Type> {
         self.type_at(0)
@@ -44,7 +41,7 @@ impl Cursor<'_, '_> {
     /// Parses the type of a CAST, where NUMERIC needs no precision.
     pub(super) fn cast_type(&mut self) -> Result<Type> {
         if *self.peek(1) != Token::LParen && self.take_synonym("NUMERIC") {
-            return Ok(DEFAULT_NUMERIC);
+            return Ok(Type::ANY_NUMERIC);
         }
         self.data_type()
     }

@@ -209,6 +209,19 @@ impl Operator {
     }
 
     /// The operators that this one reads.
+    pub fn exprs(&self) -> Vec<&Expr> {
+        match self {
+            Operator::Filter(_, condition) => vec![condition],
+            Operator::Project(_, columns) => columns.iter().collect(),
+            Operator::Join(_, join) => join.condition.iter().collect(),
+            Operator::Clock(_, clocked) => [&clocked.reading, &clocked.value]
+                .into_iter()
+                .chain(clocked.crossing.expr())
+                .collect(),
+            _ => Vec::new(),
+        }
+    }
+
     pub fn inputs(&self) -> &[usize] {
         match self {
             Operator::Read(_) | Operator::Empty => &[],

@@ -83,7 +83,7 @@ pub(super) fn combinations(columns: impl Iterator<Item = Option<Vec<Value>>>) ->
 /// Returns `None` if the condition does not restrict the column to a list.
 fn values(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> Option<Vec<Value>> {
     let of = |part: &Expr| values(part, column, host);
-    let mut found = match (&condition.op, &condition.args[..]) {
+    let mut found = match (condition.as_test()?, &condition.args[..]) {
         (Op::And, parts) => parts.iter().filter_map(of).min_by_key(Vec::len)?,
         (Op::Or, parts) => parts.iter().map(of).collect::<Option<Vec<_>>>()?.concat(),
         (Op::Compare(Comparison::Equal), [value, subject])
@@ -113,7 +113,8 @@ pub(super) fn range(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> Ra
     let number = |expr: &Expr| eval::constant(expr, host)?.as_i64();
     let parts = || condition.args.iter().map(|part| range(part, column, host));
 
-    let found = match (&condition.op, &condition.args[..]) {
+    let Some(test) = condition.as_test() else { return ALL };
+    let found = match (test, &condition.args[..]) {
         (Op::And, _) => parts().reduce(|a, b| *a.start().max(b.start())..=*a.end().min(b.end())),
         (Op::Or, _) => parts().reduce(|a, b| *a.start().min(b.start())..=*a.end().max(b.end())),
         (Op::Between, [subject, low, high]) if is_column(subject) => {

@@ -5,7 +5,6 @@ use super::from::Flow;
 use crate::ast::{self, Comparison, ExprKind, JoinCondition, JoinKind, Query};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
-use crate::expr::analyze::Analyzer;
 use crate::expr::scope::Scope;
 
 /// The equalities that hold in every row that satisfies `condition`.
@@ -51,7 +50,7 @@ impl Planner<'_> {
         scope: &Scope,
         left_width: usize,
     ) -> Vec<(Expr, Expr)> {
-        let mut analyzer = Analyzer::new(scope, self.host);
+        let mut analyzer = self.analyzer(scope);
         // An equality that names a later source fails here, and is tried again for its join.
         let typed = equalities.iter().filter_map(|equality| analyzer.expr(equality).ok());
         typed

@@ -87,7 +87,10 @@ impl Planner<'_> {
 
         let new = self.plan_instead_of(old, create)?;
         if stored.query.is_none() && stored.view.is_none() && is_altered(old, &stored) {
-            return Ok(*created(&new) == Collection { statement: String::new(), ..old.clone() });
+            let mut old = Collection { statement: String::new(), ..old.clone() };
+            // Only a statement that creates its topic chooses `optional` fields unasked.
+            old.value_format.protobuf_nulls = created(&new).value_format.protobuf_nulls;
+            return Ok(*created(&new) == old);
         }
 
         Ok(self.plan_instead_of(old, stored).is_ok_and(|stored| {
@@ -109,7 +112,9 @@ impl Planner<'_> {
             return self.plan_in_place_of(old, self.catalog, create, "");
         }
 
-        let planner = Planner { catalog: &self.catalog.without_collection(&old.name), ..*self };
+        let properties = &self.properties_for(self.catalog.materializer(&old.name));
+        let catalog = &self.catalog.without_collection(&old.name);
+        let planner = Planner { catalog, properties, ..*self };
         match planner.plan(&Statement::Create(create), "")? {
             Planned::Command(prepared) => Ok(*prepared),
             _ => Err(Error::new("This statement has no plan.")),
@@ -118,9 +123,6 @@ impl Planner<'_> {
 
     /// The running query that does what INSERT INTO `target` with this SELECT would do.
     pub fn find_insert(&self, target: &Name, select: &Query) -> Option<&PersistentQuery> {
-        let planned = |select: &Query| self.insert_select(target, &Vec::new(), select, "").ok();
-        let new = planned(select);
-
         let has_target = |query: &&PersistentQuery| {
             query.plan.sink.as_ref().is_some_and(|sink| sink.name == target.text)
         };
@@ -130,8 +132,10 @@ impl Planner<'_> {
             else {
                 return false;
             };
+            let planner = Planner { properties: &self.properties_for(Some(query)), ..*self };
+            let planned = |select| planner.insert_select(target, &Vec::new(), select, "").ok();
             *stored == *select
-                || new.as_ref().zip(planned(&stored)).is_some_and(|(new, stored)| {
+                || planned(select).zip(planned(&stored)).is_some_and(|(new, stored)| {
                     has_same_result(new.command.query(), stored.command.query())
                 })
         })

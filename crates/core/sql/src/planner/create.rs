@@ -13,6 +13,7 @@ use super::{NewTopic, Planner, Prepared, from};
 use crate::ast::{ColumnDefinition, Create, Name};
 use crate::catalog::{Change, PersistentQuery};
 use crate::collection::{Collection, CollectionKind, Column, ColumnRole};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result, suggestion};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::{self, Format, FormatSpec, WriterSchema};
@@ -84,6 +85,12 @@ impl Planner<'_> {
         let latest_value = self.latest_schema(&source, Part::Value)?;
         let latest_key = self.latest_schema(&source, Part::Key)?;
 
+        // Without a registry, the producers' own schema may leave out a 0, which is then no NULL.
+        let is_new = create_topic.is_some() && latest_value.is_none();
+        if source.value_format.format.uses_registry() {
+            self.keep_protobuf_nulls(&source.name, &mut source.value_format, is_new);
+        }
+
         let mut schemas = Vec::new();
         for (part, latest) in [(Part::Key, latest_key), (Part::Value, latest_value)] {
             schemas.extend(self.resolve_columns_and_format(
@@ -130,10 +137,13 @@ impl Planner<'_> {
         owner: Option<&str>,
         text: &str,
     ) -> PersistentQuery {
+        // The plan has the dialect.
+        let mut properties = self.properties.clone();
+        properties.retain(|name, _| !name.starts_with(Dialect::PROPERTY));
         PersistentQuery {
             id: format!("{prefix}_{}", self.catalog.started_queries),
             statement: text.to_owned(),
-            properties: self.properties.clone(),
+            properties,
             paused: false,
             exactly_once: false,
             topics: Default::default(),

@@ -9,7 +9,7 @@ use crate::ast::{self, Name, Properties, Query};
 use crate::catalog::Change;
 use crate::collection::{Collection, CollectionKind, ColumnRole};
 use crate::error::{Error, Result, suggestion};
-use crate::expr::analyze::{Analyzer, assign};
+use crate::expr::analyze::assign;
 use crate::expr::eval::Program;
 use crate::expr::scope::{ROWTIME, Scope};
 use crate::expr::{Expr, Op};
@@ -125,14 +125,13 @@ impl Planner<'_> {
 
     fn constant(&self, expr: &ast::Expr, column: &str, ty: &Type) -> Result<Value> {
         let value = || {
-            let typed = Analyzer::new(&Scope::default(), self.host).expr(expr).map_err(
-                |error| match expr.kind {
+            let typed =
+                self.analyzer(&Scope::default()).expr(expr).map_err(|error| match expr.kind {
                     ast::ExprKind::Column { .. } => Error::new(
                         "A value cannot name a column. Text is written in single quotes.",
                     ),
                     _ => error,
-                },
-            )?;
+                })?;
             let mismatch = Error::new(format!("{column} is {ty}, but {typed} is {}.", typed.ty));
             let typed = self.without_unknown_fields(typed, ty);
             let converted = assign(query::check_scalar(typed, "VALUES")?, ty).ok_or(mismatch)?;

@@ -6,7 +6,6 @@ use super::{Planner, nested, using};
 use crate::ast::{self, Comparison, JoinCondition, JoinKind};
 use crate::collection::{CollectionKind, KeyWindow};
 use crate::error::{Error, Result};
-use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, Scope};
 use crate::expr::{Expr, Op};
 use crate::plan::{Join, JoinMethod, KeyEncoding, Step};
@@ -31,8 +30,8 @@ impl JoinPredicates {
         };
         let mut on = JoinPredicates { pairs: Vec::new(), rest: Vec::new() };
         for part in condition.conjuncts() {
-            match (&part.op, &part.args[..]) {
-                (Op::Compare(Comparison::Equal), [a, b])
+            match (part.as_test(), &part.args[..]) {
+                (Some(Op::Compare(Comparison::Equal)), [a, b])
                     if side(a).zip(side(b)).is_some_and(|(a, b)| a != b) =>
                 {
                     on.pairs.push(if side(a) == Some(false) {
@@ -104,7 +103,7 @@ impl Planner<'_> {
         let left_width = left.width;
         let JoinPredicates { pairs, mut rest } = match &on {
             Some(on) => {
-                let condition = Analyzer::new(&left.scope, self.host).condition(on, "ON")?;
+                let condition = self.analyzer(&left.scope).condition(on, "ON")?;
                 JoinPredicates::new(&condition, left_width)
             }
             None => JoinPredicates {
@@ -166,7 +165,7 @@ impl Planner<'_> {
     /// Checks that both join keys have the same type. Different types serialize differently, so
     /// equal keys would be in different partitions.
     fn check_types(&self, scope: &Scope, on: &ast::Expr) -> Result<()> {
-        let mut analyzer = Analyzer::new(scope, self.host);
+        let mut analyzer = self.analyzer(scope);
         let (a, b) = (analyzer.expr(&on.args[0])?, analyzer.expr(&on.args[1])?);
         if a.ty != b.ty {
             return Err(Error::at(

@@ -7,7 +7,6 @@ mod comma_join;
 mod compare;
 mod create;
 mod declaration;
-mod dialect_warnings;
 mod from;
 mod insert;
 mod join;
@@ -37,9 +36,12 @@ use std::sync::Arc;
 use headwater_schema::Schema;
 
 use crate::ast::{Name, Statement};
-use crate::catalog::{Catalog, Change, Command};
+use crate::catalog::{Catalog, Change, Command, PersistentQuery};
 use crate::collection::{Collection, CollectionKind};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
+use crate::expr::analyze::Analyzer;
+use crate::expr::scope::Scope;
 use crate::host::{Host, Topics};
 use crate::value::Row;
 
@@ -52,6 +54,7 @@ pub(crate) use select::KeyPart;
 pub use select::{Input, Select};
 pub use undeclared::{PROCESSING_LOG, processing_log_collection};
 pub use view::{Description, GenericPlan};
+pub(crate) use view::{postgres_function, to_decimal, varying_scale};
 
 /// Plans the statements of one user.
 #[derive(Clone, Copy)]
@@ -160,7 +163,11 @@ impl Planner<'_> {
                     _ if let Some(view) = &create.view => {
                         self.create_view(create, view, text, None)
                     }
-                    (_, Some(query)) => self.create_or_replace_as(create, query, text),
+                    (_, Some(query)) => {
+                        let old = self.catalog.materializer(&create.name.text);
+                        let properties = &self.properties_for(old.filter(|_| create.or_replace));
+                        Planner { properties, ..*self }.create_or_replace_as(create, query, text)
+                    }
                     (_, None) => self.create(create, text),
                 }
                 .map_err(|error| error.or_at(create.name.position))
@@ -223,6 +230,23 @@ impl Planner<'_> {
         };
 
         prepared.map(|prepared| Planned::Command(Box::new(prepared)))
+    }
+
+    fn dialect(&self) -> Dialect {
+        Dialect::of(self.properties)
+    }
+
+    fn analyzer<'a>(&'a self, scope: &'a Scope) -> Analyzer<'a> {
+        Analyzer::new(scope, self.dialect(), self.host)
+    }
+
+    /// The properties for a statement that stands for `query`. It keeps that query's dialect, unless
+    /// the session names another.
+    fn properties_for(&self, query: Option<&PersistentQuery>) -> BTreeMap<String, String> {
+        let mut properties = self.properties.clone();
+        let kept = query.map(|it| it.plan.dialect().name().to_owned());
+        properties.extend(kept.map(|name| (Dialect::DEFAULT_PROPERTY.to_owned(), name)));
+        properties
     }
 
     fn prepare(&self, change: Change, message: impl Into<String>) -> Result<Prepared> {

@@ -10,6 +10,7 @@ use super::query::{Mode, QueryBody};
 use crate::ast::Query;
 use crate::catalog::PersistentQuery;
 use crate::collection::{Collection, CollectionKind};
+use crate::dialect::Dialect;
 use crate::error::{Error, ErrorKind, Result};
 use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
@@ -60,6 +61,7 @@ impl Planner<'_> {
                     unhashed_topics,
                     followed_topics: followed.iter().map(|it| it.topic.clone()).collect(),
                     delayed_topics: delayed.map(|it| it.topic.clone()).collect(),
+                    has_standard_values: self.dialect() == Dialect::Postgres,
                     backfill_until_ms: self.backfill_until_ms(),
                     counts_ungrouped_rows: pipeline
                         .all()
@@ -141,6 +143,14 @@ pub(super) fn replacement(
     mut new: PersistentQuery,
     host: &dyn Host,
 ) -> Result<PersistentQuery> {
+    if old.plan.dialect() != new.plan.dialect() && old.plan.is_stateful() {
+        return Err(Error::new(format!(
+            "The state of the query has {}'s values, so OR REPLACE cannot change its dialect. To \
+             keep that, UNSET '{}'.",
+            old.plan.dialect().name(),
+            Dialect::PROPERTY
+        )));
+    }
     check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
     if let Some(sink) = new.plan.sink.as_ref().filter(|sink| sink.kind == CollectionKind::Table)
         && old.plan.pipeline.steps != new.plan.pipeline.steps

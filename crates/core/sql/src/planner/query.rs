@@ -12,8 +12,8 @@ use crate::aggregation::Aggregation;
 use crate::ast::{self, Comparison, Direction, Emit, ExprKind, Literal, Query, WindowShape};
 use crate::builtins::{self, Body};
 use crate::collection::{CollectionKind, KeyWindow};
+use crate::dialect::Dialect;
 use crate::error::{Error, Position, Result};
-use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, Scope, WINDOWEND, WINDOWSTART};
 use crate::expr::{Expr, Op};
 use crate::plan::{Aggregate, Pipeline, Step};
@@ -182,7 +182,7 @@ impl Planner<'_> {
         let mut flow = self.from(query, mode, unhashed_topics, is_nested)?;
         let input = flow.scope.clone();
         let scalar = |expr: &ast::Expr, place: &str| {
-            let mut analyzer = Analyzer::new(&input, self.host);
+            let mut analyzer = self.analyzer(&input);
             let typed = if place == "WHERE" {
                 analyzer.condition(expr, place)
             } else {
@@ -209,7 +209,7 @@ impl Planner<'_> {
         let removes_key = matches!(&new_keys[..], [only] if only.ty == Type::Null);
         let new_keys = if removes_key { Vec::new() } else { new_keys };
 
-        let analyzer = &mut Analyzer::new(&scope, self.host);
+        let analyzer = &mut self.analyzer(&scope);
         analyzer.widens_sums = mode == Mode::History;
         let items = projection::items(
             &query.items,
@@ -256,7 +256,14 @@ impl Planner<'_> {
 
         let has_aggregate = shaped.outputs().any(|item| item.expr.find(&is_aggregate).is_some());
         if has_aggregate || having.is_some() || !groups.is_empty() || query.window.is_some() {
-            let having = if is_nested { subquery_having(having, shaped.flow.kind) } else { having };
+            // A total, which has a constant key, stays without rows.
+            let is_standard = self.dialect() == Dialect::Postgres
+                && mode != Mode::History
+                && groups.iter().any(|key| !key.expr.columns().is_empty());
+            let having = match is_nested || is_standard {
+                true => without_empty_groups(having, shaped.flow.kind),
+                false => having,
+            };
             self.aggregate(&mut shaped, query, groups, having, mode)?;
         } else {
             shaped.explode()?;
@@ -291,10 +298,11 @@ impl Planner<'_> {
             return Err(Error::at(having.position, "ROW_NUMBER() cannot be used in HAVING."));
         }
 
+        let has_standard_values = self.dialect() == Dialect::Postgres;
         let mut lifter = AggregateRewriter {
             keys: groups.into_iter().map(|key| key.expr).collect(),
             calls: Vec::new(),
-            mode,
+            has_null_results: has_standard_values || mode == Mode::History,
         };
 
         // Rewrite in two passes. The first only collects the aggregate calls, because the window
@@ -319,6 +327,7 @@ impl Planner<'_> {
             window: query.window,
             emit_final: query.emit == Some(Emit::Final),
             of_table,
+            has_standard_values,
         };
         if mode != Mode::History {
             check_continuous(
@@ -386,9 +395,9 @@ pub(super) fn separate_arguments(aggregate: &mut Aggregate) -> Step {
     Step::Project(columns)
 }
 
-/// Extends the HAVING of a subquery, so that it rejects a table's group that has lost its last row.
-/// Only the outermost query keeps such a group, as ksqlDB does.
-fn subquery_having(having: Option<Item>, input: CollectionKind) -> Option<Item> {
+/// Extends HAVING, so that it rejects a table's group that has lost its last row. With ksqlDB's
+/// dialect, the outermost query keeps such a group.
+fn without_empty_groups(having: Option<Item>, input: CollectionKind) -> Option<Item> {
     if input == CollectionKind::Stream {
         return having;
     }
@@ -452,7 +461,7 @@ fn check_continuous(aggregate: &Aggregate, compiled: &Aggregation) -> Result<()>
 struct AggregateRewriter {
     keys: Vec<Expr>,
     calls: Vec<Expr>,
-    mode: Mode,
+    has_null_results: bool,
 }
 
 impl AggregateRewriter {
@@ -471,7 +480,7 @@ impl AggregateRewriter {
             ))),
             Op::Call(name) if is_aggregate(expr) => {
                 check_arguments(expr)?;
-                Ok(Some(if self.mode == Mode::History {
+                Ok(Some(if self.has_null_results {
                     self.with_standard_null_result(name, expr)
                 } else {
                     self.result(expr.clone())
@@ -494,8 +503,8 @@ impl AggregateRewriter {
         Expr::column(self.keys.len() + index, label, ty)
     }
 
-    /// Rewrites SUM, AVG and STDDEV_SAMP to return NULL if they have too few input values. Queries
-    /// over stored data (history queries) follow standard SQL here, unlike ksqlDB.
+    /// Rewrites SUM, AVG and STDDEV_SAMP to return NULL if they have too few input values. Only a
+    /// continuous query with ksqlDB's dialect has 0 instead.
     fn with_standard_null_result(&mut self, name: &str, call: &Expr) -> Expr {
         let (name, least) = match name {
             "SUM" | "AVG" => (name, 1),

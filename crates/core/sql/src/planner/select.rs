@@ -10,9 +10,11 @@ use super::{Bounds, Planner, volatile};
 use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
 use crate::collection::{Collection, CollectionKind};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
+use crate::expr::Expr;
 use crate::expr::scope::{Origin, WINDOWSTART};
-use crate::parser::Dialect;
+use crate::expr::standard::as_result;
 use crate::plan::index::IndexScan;
 use crate::plan::view::Operator;
 use crate::plan::{JoinMethod, Pipeline, Step};
@@ -54,6 +56,7 @@ pub struct Select {
     pub(crate) has_planning_time: bool,
     /// With PostgreSQL's rules, its spelling of each column.
     pub(crate) spellings: Vec<String>,
+    pub(crate) dialect: Dialect,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -86,7 +89,7 @@ impl Input {
 
 impl Select {
     pub fn dialect(&self) -> Dialect {
-        if self.pipeline.view().is_some() { Dialect::Postgres } else { Dialect::Ksqldb }
+        self.dialect
     }
 
     /// Returns a copy of this query for use while its columns are only provisionally inferred. The
@@ -175,7 +178,7 @@ impl Planner<'_> {
         &self,
         pipeline: &Pipeline,
         subqueries: &[Option<Vec<Select>>],
-        filter: Option<&crate::expr::Expr>,
+        filter: Option<&Expr>,
     ) -> Vec<Input> {
         let joined = pipeline.steps.iter().filter_map(|step| {
             if let Step::Join(join) = step { Some((&join.right, join.left_width)) } else { None }
@@ -195,6 +198,11 @@ impl Planner<'_> {
             }
         }
         inputs
+    }
+
+    /// A column of a query's result, as it is returned or written.
+    pub(super) fn result(&self, value: Expr) -> Expr {
+        if self.dialect() == Dialect::Postgres { as_result(value) } else { value }
     }
 
     pub(super) fn select(&self, query: &Query) -> Result<Select> {
@@ -237,10 +245,9 @@ impl Planner<'_> {
 
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
         let sorted_text: Vec<_> = sort_keys.iter().filter_map(|it| text_column(&it.expr)).collect();
-        let mut pipeline = query::finish(
-            flow.pipeline,
-            items.into_iter().chain(sort_keys).map(|item| item.expr).collect(),
-        );
+        let results = items.into_iter().map(|item| self.result(item.expr));
+        let exprs = results.chain(sort_keys.into_iter().map(|key| key.expr));
+        let mut pipeline = query::finish(flow.pipeline, exprs.collect());
         if mode == Mode::Push {
             volatile::prepare_push(&mut pipeline);
         }
@@ -249,8 +256,7 @@ impl Planner<'_> {
         // After the subquery of a push query, WHERE does not read the columns of a source.
         let source_filter = filter.filter(|_| mode == Mode::History || !query.has_subquery());
         let inputs = self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref());
-        self.warn_of_dialect(&pipeline, &inputs, !sorted_text.is_empty(), mode == Mode::Push);
-        self.warn_of_divided_sums(&pipeline);
+        self.check_collations(&pipeline, &inputs, !sorted_text.is_empty())?;
         self.warn_of_mixed_offsets(&pipeline, &inputs);
         self.warn_of_text_order(sorted_text, &pipeline, inputs.iter().map(|it| &it.source));
 
@@ -275,6 +281,7 @@ impl Planner<'_> {
             is_windowed: flow.window.is_some(),
             has_planning_time: false,
             spellings: Vec::new(),
+            dialect: self.dialect(),
         })
     }
 }

@@ -14,9 +14,10 @@ use super::{NewTopic, Planner, Prepared, volatile};
 use crate::ast::{Create, Query};
 use crate::catalog::Change;
 use crate::collection::{Collection, CollectionKind};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::expr::joined;
-use crate::format::{self, Format, FormatSpec};
+use crate::format::{self, Format, FormatSpec, ProtobufNulls};
 use crate::limits::MAX_DURATION_MS;
 use crate::plan::{JoinMethod, Options, Pipeline, Plan, Step, retention_ms};
 use crate::record::holds;
@@ -119,7 +120,10 @@ impl Planner<'_> {
         if let Some(options) = old {
             return Ok((
                 self.shape(query, Mode::Persistent, &options.unhashed_topics)?,
-                options.clone(),
+                Options {
+                    has_standard_values: self.dialect() == Dialect::Postgres,
+                    ..options.clone()
+                },
             ));
         }
         let (shaped, options) = self.shape_persistent(query)?;
@@ -152,7 +156,7 @@ impl Planner<'_> {
 
         let keys = fields(&shaped.take_keys()?);
         let values = fields(&shaped.items);
-        let columns = shaped.items.into_iter().map(|item| item.expr).collect();
+        let columns = shaped.items.into_iter().map(|item| self.result(item.expr)).collect();
         let mut pipeline = query::finish(shaped.flow.pipeline, columns);
         volatile::prepare_persistent(&mut pipeline, &mut options);
 
@@ -170,8 +174,8 @@ impl Planner<'_> {
                 .text("KAFKA_TOPIC")
                 .or(replaced)
                 .unwrap_or_else(|| format!("{prefix}{name}")),
-            key_format: self.sink_format(with, Part::Key, &pipeline, &keys)?,
-            value_format: self.sink_format(with, Part::Value, &pipeline, &values)?,
+            key_format: self.sink_format(name, with, Part::Key, &pipeline, &keys)?,
+            value_format: self.sink_format(name, with, Part::Value, &pipeline, &values)?,
             columns: to_columns(keys, Part::Key).chain(to_columns(values, Part::Value)).collect(),
             window: shaped.flow.window,
             timestamp: with.timestamp()?,
@@ -207,7 +211,6 @@ impl Planner<'_> {
             query = replacement(old, query, &**self.host)
                 .map_err(|refusal| with_rebuild_steps(refusal, self.catalog, name))?;
         }
-        self.warn_of_divided_sums(&query.plan.pipeline);
         if create.kind == CollectionKind::Table && sink.window.is_none() {
             self.warn_of_stale_rows(&mut query)?;
         }
@@ -230,6 +233,7 @@ impl Planner<'_> {
     /// NULL representation are inherited from the first source that has a format.
     fn sink_format(
         &self,
+        name: &str,
         with: WithClause<'_>,
         part: Part,
         pipeline: &Pipeline,
@@ -257,12 +261,15 @@ impl Planner<'_> {
             (None, None) => self.default_format(part)?.unwrap_or(Format::Json),
         };
 
-        let base = match inherited.filter(|inherited| inherited.format == format) {
+        let mut base = match inherited.filter(|inherited| inherited.format == format) {
             Some(&FormatSpec { delimiter, protobuf_nulls, .. }) => {
                 FormatSpec { delimiter, protobuf_nulls, ..FormatSpec::new(format) }
             }
             None => FormatSpec::new(format),
         };
+        if part == Part::Value {
+            self.keep_protobuf_nulls(name, &mut base, true);
+        }
         let mut spec = with.options(part, base)?;
         self.wrap(with, part, &mut spec, columns)?;
 
@@ -270,6 +277,18 @@ impl Planner<'_> {
             Error::new(format!("{error} Set {} in WITH.", of_part(part, "FORMAT")))
         })?;
         Ok(spec)
+    }
+
+    /// Gives new Protobuf values `optional` fields, because otherwise a NULL is read as 0. A
+    /// replacement keeps what the records of its topic have.
+    pub(super) fn keep_protobuf_nulls(&self, name: &str, spec: &mut FormatSpec, is_new: bool) {
+        if spec.format.is_protobuf() && spec.protobuf_nulls == ProtobufNulls::Default {
+            spec.protobuf_nulls = match self.catalog.collection(name) {
+                Some(old) => old.value_format.protobuf_nulls,
+                None if is_new && self.dialect() == Dialect::Postgres => ProtobufNulls::Optional,
+                None => ProtobufNulls::Default,
+            };
+        }
     }
 
     /// Derives the key or value schema to register for a query's output topic. If the statement

@@ -2,14 +2,13 @@
 
 use super::{Input, Planner};
 use crate::aggregation::Aggregation;
-use crate::ast::Arithmetic;
 use crate::catalog::PersistentQuery;
 use crate::collection::CollectionKind;
+use crate::dialect::Dialect;
 use crate::error::Result;
+use crate::expr::Expr;
 use crate::expr::eval::Program;
-use crate::expr::{Expr, Op};
 use crate::plan::{Aggregate, Pipeline, Step};
-use crate::types::Type;
 use crate::value::Value;
 use crate::warning::WarningCode;
 
@@ -27,52 +26,7 @@ fn depends_on_clock(step: &Step, is_last: bool) -> bool {
     }
 }
 
-/// Whether PostgreSQL computes an integer expression over the results of `aggregate` as a decimal,
-/// because that is the type of its sum of BIGINT values.
-fn is_decimal_in_postgres(expr: &Expr, aggregate: &Aggregate) -> bool {
-    match expr.op {
-        Op::Column(index, _) => {
-            let call =
-                index.checked_sub(aggregate.keys.len()).and_then(|it| aggregate.calls.get(it));
-            call.is_some_and(|call| {
-                matches!(&call.op, Op::Call(name) if name == "SUM")
-                    && call.args.iter().all(|arg| arg.ty == Type::BigInt && arg.op != Op::Cast)
-            })
-        }
-        Op::Cast | Op::Compare(_) => false,
-        _ => expr.args.iter().any(|arg| is_decimal_in_postgres(arg, aggregate)),
-    }
-}
-
 impl Planner<'_> {
-    /// Warns of an integer division that has a fraction in PostgreSQL, such as `SUM(x) / COUNT(*)`.
-    pub(super) fn warn_of_divided_sums(&self, pipeline: &Pipeline) {
-        let mut aggregate = None;
-        for step in &pipeline.steps {
-            let (exprs, input) = match step {
-                Step::Aggregate(it) => {
-                    aggregate = Some(it);
-                    continue;
-                }
-                Step::Filter(having) => (std::slice::from_ref(having), aggregate),
-                Step::Project(columns) => (&columns[..], aggregate.take()),
-                _ => continue,
-            };
-
-            let drops_fraction = |expr: &Expr| {
-                expr.op == Op::Arithmetic(Arithmetic::Divide)
-                    && expr.ty == Type::BigInt
-                    && input.is_some_and(|it| is_decimal_in_postgres(expr, it))
-            };
-            if let Some(division) = exprs.iter().find_map(|expr| expr.find(&drops_fraction)) {
-                self.host.warn(format!(
-                    "The division {division} drops its fraction, as in ksqlDB, where PostgreSQL \
-                     would keep it. CAST the sum to DOUBLE or DECIMAL."
-                ));
-            }
-        }
-    }
-
     /// Warns of the rows of a derived table that standard SQL would not have.
     pub(super) fn warn_of_stale_rows(&self, query: &mut PersistentQuery) -> Result<()> {
         let steps = &query.plan.pipeline.steps;
@@ -87,7 +41,9 @@ impl Planner<'_> {
 
         // A replaced query has the warning of its earlier statement.
         query.warnings.retain(|it| it.code != WarningCode::EmptyGroups);
-        if let Some(message) = self.empty_groups_warning(steps)? {
+        if self.dialect() == Dialect::Ksqldb
+            && let Some(message) = self.empty_groups_warning(steps)?
+        {
             self.host.warn(message.to_owned());
             query.warnings.push(WarningCode::EmptyGroups.with(message));
         }

@@ -1,64 +1,171 @@
-//! Tests the choice of a SELECT's dialect, and the warnings where ksqlDB's rules meet a view.
+//! Tests which dialect a statement gets, and the limits that only ksqlDB's has. `dialects.txt` has
+//! the values of both.
 
 use headwater_sql::ast::Statement;
-use headwater_sql::{Dialect, parse_in};
+use headwater_sql::{Command, Dialect, Planned, Planner, WriteLimits, parse, parse_in};
+use headwater_topology::{Cause, RawRecord, TestDriver};
 
 use crate::world::World;
+
+const TOTALS: &str = "TABLE t AS SELECT s, SUM(price) AS n FROM o GROUP BY s";
 
 fn world() -> World {
     let mut world = World::new();
     for statement in [
-        "CREATE STREAM o (id INT, price DOUBLE, s TEXT, t TIMESTAMP) \
+        "CREATE STREAM o (id INT, price DOUBLE, s TEXT, r STRUCT<f TEXT>) \
          WITH (kafka_topic='o', format='JSON', partitions=1)",
-        "CREATE MATERIALIZED VIEW v AS SELECT * FROM o",
+        "CREATE MATERIALIZED VIEW v AS SELECT id FROM o",
     ] {
         world.execute(statement).expect(statement);
     }
     world
 }
 
-#[test]
-fn a_session_chooses_the_dialect_of_a_select_that_can_have_either() {
-    let catalog = world().catalog;
-    for (text, is_postgres) in [
-        ("SELECT id FROM o", [false, false, true]),
-        ("SELECT id FROM v", [true, false, true]),
-        ("(SELECT id FROM o)", [true, true, true]),
-        ("SELECT id FROM v EMIT CHANGES", [false, false, false]),
-    ] {
-        let found = [None, Dialect::named("ksqldb"), Dialect::named("POSTGRESQL")].map(|dialect| {
-            matches!(parse_in(dialect, text, &catalog).expect(text), Statement::PostgresSelect(_))
-        });
-        assert_eq!(found, is_postgres, "{text}");
-    }
-    assert!(parse_in(Some(Dialect::Ksqldb), "SELECT rank() OVER () FROM o", &catalog).is_err());
+fn command(world: &World, statement: &str) -> Command {
+    let Planned::Command(prepared) = world.plan(statement).expect(statement) else { panic!() };
+    prepared.command
+}
+
+fn set(world: &mut World, name: &str, value: &str) {
+    world.properties = [(name.to_owned(), value.to_owned())].into();
 }
 
 #[test]
-fn a_select_of_a_view_with_the_rules_of_ksqldb_warns_of_each_difference() {
-    let world = world();
-    let warnings = |text: &str| {
-        world.plan(text).expect(text);
-        let mut notices = std::mem::take(&mut *world.registry.notices.lock().unwrap());
-        notices.retain(|notice| notice.contains("reads the view V with ksqlDB's rules"));
-        notices.concat()
-    };
-
-    for (expr, difference) in [
-        ("ROUND(v.price * 100) / 100", "ROUND of a DOUBLE is an integer"),
-        ("ROUND(CAST(v.price AS DECIMAL(6, 2)), 1)", "a half upwards"),
-        ("EXTRACT(MONTH FROM v.t) / 3", "EXTRACT gives an integer"),
-        ("LOG(v.price)", "natural logarithm"),
-        ("SUBSTRING(v.s, 0, 2)", "the start 0"),
-        ("CAST(v.s AS BOOLEAN)", "takes '1' for false"),
-        (r"v.s LIKE 'a\_b'", "no default escape"),
+fn only_the_property_gives_a_select_the_dialect_of_ksqldb() {
+    let mut world = world();
+    let selects = [
+        "SELECT id FROM o",
+        "SELECT id FROM v",
+        "SELECT v.id FROM v JOIN o ON o.id = v.id",
+        "SELECT id FROM v EMIT CHANGES",
+        "SELECT LATEST_BY_OFFSET(id) FROM o WINDOW TUMBLING (SIZE 1 DAY)",
+    ];
+    for (name, expected) in [
+        ("auto", Dialect::Postgres),
+        ("ksqldb", Dialect::Ksqldb),
+        ("postgresql", Dialect::Postgres),
     ] {
-        let found = warnings(&format!("SELECT {expr} FROM v JOIN o ON o.id = v.id"));
-        assert!(found.contains(difference), "{expr}: {found}");
-        assert_eq!(warnings(&format!("SELECT {expr} FROM o v")), "");
-        assert_eq!(warnings(&format!("SELECT {expr} FROM v")), "");
+        set(&mut world, Dialect::PROPERTY, name);
+        for text in selects {
+            let Planned::Select(select) = world.plan(text).expect(text) else { panic!() };
+            assert_eq!(select.dialect(), expected, "{name}: {text}");
+        }
+    }
+    for text in ["SELECT rank() OVER () FROM o", "(SELECT id FROM o)"] {
+        assert!(parse_in(Some(Dialect::Ksqldb), text, &world.catalog).is_err(), "{text}");
+    }
+}
+
+#[test]
+fn a_select_can_call_the_functions_of_both_systems() {
+    let world = world();
+    for text in [
+        "SELECT UCASE(s), LEN(s), IFNULL(id, 0), ROUND(price, 1), rank() OVER () FROM o",
+        "SELECT VAR_POP(price), UCASE(MAX(s)) FROM o",
+        "SELECT MD5(r->f) FROM o",
+        "SELECT BTRIM(LATEST_BY_OFFSET(s), 'x') FROM o",
+        "SELECT REVERSE(s) FROM o EMIT CHANGES",
+    ] {
+        world.plan(text).expect(text);
+    }
+}
+
+#[test]
+fn a_command_has_format_5_exactly_if_it_has_new_values() {
+    let mut world = world();
+    let view = |expr| format!("CREATE MATERIALIZED VIEW w AS SELECT {expr} FROM o");
+    assert_eq!(command(&world, &format!("CREATE {TOTALS}")).version, 5);
+    assert_eq!(command(&world, &view("ROUND(price, 1)")).version, 5);
+    assert_eq!(command(&world, &view("ROUND(price)")).version, 4);
+
+    set(&mut world, Dialect::PROPERTY, "ksqldb");
+    assert_eq!(command(&world, &format!("CREATE {TOTALS}")).version, 4);
+}
+
+#[test]
+fn a_replacement_keeps_the_dialect_of_its_query_and_is_no_drift() {
+    for (own, other) in [("ksqldb", "postgresql"), ("postgresql", "ksqldb")] {
+        let mut world = world();
+        set(&mut world, Dialect::PROPERTY, own);
+        world.execute(&format!("CREATE {TOTALS}")).unwrap();
+
+        set(&mut world, Dialect::DEFAULT_PROPERTY, other);
+        let replacement = format!("CREATE OR REPLACE {TOTALS} HAVING SUM(price) > 1");
+        let replaced = command(&world, &replacement);
+        assert_eq!(Some(replaced.query().unwrap().plan.dialect()), Dialect::named(own));
+
+        let World { catalog, host, properties, .. } = &world;
+        let planner = Planner { catalog, topics: &world, host, properties };
+        for text in [TOTALS.to_owned(), TOTALS.replace("SUM(price)", "sum(o.price)")] {
+            let Ok(Statement::Create(create)) = parse(&format!("CREATE {text}"), catalog) else {
+                panic!()
+            };
+            assert!(planner.is_defined_by(catalog.collection("T").unwrap(), &create).unwrap());
+        }
+
+        set(&mut world, Dialect::PROPERTY, other);
+        let refusal = world.plan(&replacement).unwrap_err().message;
+        assert!(refusal.contains("OR REPLACE cannot change its dialect"), "{refusal}");
+    }
+}
+
+#[test]
+fn a_plan_lists_the_rules_by_which_its_results_can_differ() {
+    let mut world = world();
+    let differences = |world: &World, query: &str| {
+        let command = command(world, &format!("CREATE STREAM d AS SELECT {query}"));
+        Vec::from_iter(command.query().unwrap().plan.differences()).join("; ")
+    };
+    assert_eq!(differences(&world, "ROUND(price) AS p FROM o"), "");
+
+    set(&mut world, Dialect::PROPERTY, "ksqldb");
+    assert_eq!(differences(&world, "id + 1 AS n FROM o WHERE id > 1 OR s IN ('a')"), "");
+    assert_eq!(differences(&world, "ROUND(price) AS p FROM o"), "ROUND takes a half upwards");
+    assert_eq!(
+        differences(&world, "id FROM o WHERE id NOT IN (1)"),
+        "a comparison with NULL is false"
+    );
+}
+
+/// Aggregates the ids below `count` in one group. Returns the last result, and the number of records
+/// that were refused for the size of the state.
+fn aggregate(world: &World, call: &str, count: i32, limits: WriteLimits) -> (String, usize) {
+    let statement = format!("CREATE TABLE t AS SELECT s, {call} AS n FROM o GROUP BY s");
+    let command = command(world, &statement);
+    let built = command.query().expect("a query").plan.build("app", &world.host, limits);
+    let mut driver = TestDriver::with_cache(built.expect(call).topology, 1 << 24);
+
+    let mut refused = 0;
+    for id in 0..count {
+        let value = Some(format!(r#"{{"id":{id},"s":"a"}}"#).into_bytes());
+        let record = RawRecord { key: None, value, timestamp: 0, headers: Vec::new() };
+        driver.send_raw("o", record).expect(call);
+        refused += driver.take_unusable().iter().filter(|it| it.cause == Cause::Unwritable).count();
+    }
+    driver.commit().expect(call);
+    let last = driver.read_raw("T").pop().and_then(|record| record.value).expect(call);
+    (String::from_utf8(last).expect("JSON is UTF-8"), refused)
+}
+
+#[test]
+fn a_continuous_query_keeps_every_value_or_refuses_the_record() {
+    let mut world = world();
+    let calls = [
+        "COUNT(DISTINCT id)",
+        "ARRAY_LENGTH(COLLECT_SET(id))",
+        "ARRAY_LENGTH(COLLECT_LIST(id))",
+        "ARRAY_LENGTH(MAP_KEYS(HISTOGRAM(CAST(id AS STRING))))",
+    ];
+    let small = WriteLimits { internal_bytes: 4_096, ..WriteLimits::NONE };
+    for call in calls {
+        let all = aggregate(&world, call, 1_100, WriteLimits::NONE);
+        assert_eq!(all, (r#"{"N":1100}"#.to_owned(), 0), "{call}");
+
+        let (kept, refused) = aggregate(&world, call, 1_100, small);
+        assert!(refused > 0, "{call}");
+        assert_eq!(kept, format!(r#"{{"N":{}}}"#, 1_100 - refused), "{call}");
     }
 
-    assert!(warnings("SELECT s || 'a' FROM v EMIT CHANGES").contains("ignores NULL"));
-    assert_eq!(warnings("SELECT v.price * 2 FROM v JOIN o ON o.id = v.id WHERE v.s LIKE 'a%'"), "");
+    set(&mut world, Dialect::PROPERTY, "ksqldb");
+    assert_eq!(aggregate(&world, calls[1], 1_100, WriteLimits::NONE).0, r#"{"N":1000}"#);
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use headwater_sql::functions::Reference;
-use headwater_sql::{ErrorKind, Host, ValueError, ValueErrorKind, evaluate, functions};
+use headwater_sql::{Dialect, ErrorKind, Host, ValueError, ValueErrorKind, evaluate, functions};
 
 use crate::world::Registry;
 
@@ -25,7 +25,7 @@ fn every_example_has_its_result() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-/// Expressions and their expected values. `error` means that the statement is rejected, or that a
+/// Expressions and their values with ksqlDB's dialect. `error` means that the statement is rejected, or that a
 /// failure goes to the processing log.
 const EDGE_CASES: &[(&str, &str)] = &[
     ("ROUND(2.5E0)", "3"),
@@ -89,7 +89,8 @@ const EDGE_CASES: &[(&str, &str)] = &[
 #[test]
 fn edge_cases_have_their_results() {
     let text = |expression| {
-        evaluate(expression, &host()).map(|(value, ty)| value.display(&ty).to_string())
+        evaluate(expression, Dialect::Ksqldb, &host())
+            .map(|(value, ty)| value.display(&ty).to_string())
     };
     let results =
         EDGE_CASES.iter().map(|(expression, expected)| (expression, expected, text(expression)));
@@ -104,7 +105,8 @@ const INTRODUCTION: &str = "\
 
 The functions of [SQL](../../process/sql.md). `DESCRIBE FUNCTION name;` shows the same. This page is generated from the functions' definitions, and a
 test runs every example: `UPDATE=1 cargo test -p headwater-sql functions`.
-Materialized views and the SELECTs that read them have [PostgreSQL's functions](view-signatures.md).
+The results are [PostgreSQL's](dialects.md). The signatures show ksqlDB's types, and
+[some results have a wider one](types.md#rules-of-evaluation). Materialized views and the SELECTs that read them have [PostgreSQL's functions](view-signatures.md).
 
 - Unless its description says otherwise, a scalar function returns NULL if an argument is NULL.
 - If a function fails for a record, its column is NULL and the cause goes to the processing log.
@@ -156,7 +158,8 @@ fn a_statement_error_keeps_the_value_error_that_caused_it() {
         ("REGEXP_EXTRACT('(', 'a')", ValueErrorKind::Argument),
         ("PARSE_TIME('x', 'HH')", ValueErrorKind::Mismatch),
     ] {
-        let error = evaluate(expression, &host()).expect_err("an invalid expression");
+        let error =
+            evaluate(expression, Dialect::Ksqldb, &host()).expect_err("an invalid expression");
         assert_eq!(error.kind, ErrorKind::Statement);
         let cause = error.cause.expect("a cause");
         assert_eq!(cause.downcast_ref().map(ValueError::kind), Some(kind), "{expression}");
@@ -166,6 +169,7 @@ fn a_statement_error_keeps_the_value_error_that_caused_it() {
 #[test]
 fn each_value_that_a_full_collection_leaves_out_is_counted() {
     let mut session = crate::scripts::Session::new();
+    session.run("set ksql.dialect ksqldb");
     session.run(
         "CREATE STREAM s (k STRING KEY, v STRING) WITH (KAFKA_TOPIC='s', FORMAT='KAFKA', PARTITIONS=1);
          SELECT ARRAY_LENGTH(COLLECT_LIST(v)), ARRAY_LENGTH(COLLECT_SET(v)), HISTOGRAM(v)['0'] FROM s

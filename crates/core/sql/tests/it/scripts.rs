@@ -463,6 +463,11 @@ fn subqueries_and_row_numbers() {
 }
 
 #[test]
+fn dialects() {
+    check("dialects");
+}
+
+#[test]
 fn counted_warnings() {
     check("warnings");
 }

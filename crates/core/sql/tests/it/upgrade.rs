@@ -89,7 +89,9 @@ fn every_stored_command_keeps_its_members_and_gets_only_those_of_format_4() {
 #[test]
 fn the_functions_of_views_are_read_and_written_by_their_names_of_format_4() {
     let listed = include_str!("../../testdata/views/stored-functions.txt").lines().skip(1);
-    assert_eq!(BTreeSet::from_iter(functions::of_views()), BTreeSet::from_iter(listed.clone()));
+    let of_format_5 = include_str!("../../testdata/views/stored-functions-5.txt").lines().skip(1);
+    let all = BTreeSet::from_iter(listed.clone().chain(of_format_5));
+    assert_eq!(BTreeSet::from_iter(functions::of_views()), all);
 
     let line = include_str!("../../testdata/views/stored-clock-command.json");
     assert!(line.contains("CLOCK VALUE"));
@@ -132,9 +134,9 @@ fn a_replaced_query_is_written_with_the_plan_format_that_it_was_stored_with() {
 
 #[test]
 fn a_later_format_is_refused_by_its_number_whatever_its_change_is() {
-    let error = serde_json::from_str::<Command>(r#"{"version":5,"change":{"Rename":[]}}"#);
+    let error = serde_json::from_str::<Command>(r#"{"version":6,"change":{"Rename":[]}}"#);
     let message = error.expect_err("an unknown format").to_string();
-    assert_eq!(message, "The command has version 5; this release knows 4. Upgrade it.");
+    assert_eq!(message, "The command has version 6; this release knows 5. Upgrade it.");
 }
 
 #[test]

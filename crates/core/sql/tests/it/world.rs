@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex};
 
 use headwater_schema::{Schema, SchemaId};
 use headwater_sql::{
-    Catalog, Command, Error, Host, KeyPlacement, Planned, Planner, Prepared, ProcessingError,
-    RecordWriter, Select, SpillFile, TableStore, TopicInfo, Topics, WarningCode, WriteLimits,
-    WriterSchema, parse,
+    Catalog, Command, Dialect, Error, Host, KeyPlacement, Planned, Planner, Prepared,
+    ProcessingError, RecordWriter, Select, SpillFile, TableStore, TopicInfo, Topics, WarningCode,
+    WriteLimits, WriterSchema, parse, parse_in,
 };
 use headwater_topology::{RawRecord, TestDriver};
 
@@ -189,7 +189,8 @@ impl World {
         };
         let search_path = headwater_sql::SearchPath::of(&self.properties);
         let namespace = headwater_sql::Namespace { search_path, ..(&self.catalog).into() };
-        planner.plan(&parse(text, namespace)?, text)
+        let dialect = self.properties.get(Dialect::PROPERTY).and_then(|it| Dialect::named(it));
+        planner.plan(&parse_in(dialect, text, namespace)?, text)
     }
 
     pub fn plan_index(&self, text: &str) -> headwater_sql::Index {

@@ -7,8 +7,8 @@ use std::time::Duration;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
-    Collection, CollectionKind, Consistency, Dialect, KEYWORDS, NewTopic, PROCESSING_LOG,
-    PersistentQuery, Planned, Type, processing_log_collection, suggestion,
+    Collection, CollectionKind, Consistency, KEYWORDS, NewTopic, PROCESSING_LOG, PersistentQuery,
+    Planned, Type, processing_log_collection, suggestion,
 };
 
 use super::names::visible_statement;
@@ -168,8 +168,7 @@ fn plan_description(
     new_topic: Option<&NewTopic>,
 ) -> QueryDescription {
     let sink = query.plan.sink.as_ref();
-    let dialect = if query.plan.is_view() { Dialect::Postgres } else { Dialect::Ksqldb };
-    let mut execution_plan = format!("Dialect: {}\n{}", dialect.name(), query.plan);
+    let mut execution_plan = format!("Dialect: {}\n{}", query.plan.dialect().name(), query.plan);
     if query.plan.is_view() {
         let consistency = state.catalog.consistency(&query.plan);
         let stored = sink.and_then(|view| query.topics.get(&view.topic));

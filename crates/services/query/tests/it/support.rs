@@ -29,6 +29,9 @@ pub fn broker() -> Builder {
         .set("group.streams.heartbeat.interval.ms", "100")
 }
 
+/// The setting with which a server's new statements have ksqlDB's values.
+pub const KSQLDB: (&str, &str) = ("headwater.sql.dialect", "ksqldb");
+
 pub fn options(broker: &TestBroker) -> Options {
     let options =
         Options::new(broker.bootstrap_servers()).set("headwater.services.listener", "127.0.0.1:0");

@@ -26,7 +26,7 @@ fn records_that_the_broker_would_refuse_are_skipped_and_counted() {
     it.run(&format!(
         "{STREAM} CREATE STREAM o AS SELECT v, UCASE(v) FROM s;
          CREATE TABLE lists AS SELECT k, COUNT(*) n, COLLECT_LIST(v) vs FROM s GROUP BY k;
-         CREATE TABLE counts AS SELECT k, COUNT_DISTINCT(v) n FROM s GROUP BY k;"
+         CREATE TABLE counts AS SELECT k, APPROX_COUNT_DISTINCT(v) n FROM s GROUP BY k;"
     ));
     it.await_rows("SELECT v FROM o;", r#"[""] ["z"]"#);
     it.await_rows("SELECT n, ARRAY_LENGTH(vs) FROM lists;", "[2,2]");
@@ -56,7 +56,7 @@ fn null_keys_are_counted_and_fail_no_query() {
 
 #[test]
 fn an_overflow_fails_until_the_query_is_told_to_skip() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB]);
     it.produce([60, 60, 1].map(|p| record("s", 0, json!({"k": 1, "p": p, "big": i64::MAX}))));
     let sum = "CREATE OR REPLACE TABLE t AS SELECT k, COUNT(*) n, SUM(p) total FROM s GROUP BY k;";
     it.run(&format!(
@@ -118,7 +118,7 @@ fn a_history_query_widens_its_inferred_types() {
 
 #[test]
 fn a_history_query_reports_skipped_records_and_nonstandard_nulls() {
-    let it = Fixture::start(&[("x", 1)]);
+    let it = Fixture::with_settings(&[("x", 1)], &[KSQLDB]);
     it.produce([json!({"a": 1}), json!({"a": null})].map(|value| record("x", 0, value)));
     let response = |path, query| it.server.client().post(path, query).text();
     assert!(response("/query", "SELECT a FROM x WHERE a NOT IN (1);").contains("standard SQL"));
@@ -131,7 +131,7 @@ fn a_history_query_reports_skipped_records_and_nonstandard_nulls() {
 
 #[test]
 fn a_history_query_warns_if_an_integer_overflows() {
-    let it = Fixture::start(&[("x", 1)]);
+    let it = Fixture::with_settings(&[("x", 1)], &[KSQLDB]);
     it.produce([record("x", 0, json!({"price": 2_000_000, "count": 3_000}))]);
     it.run("CREATE STREAM s (price INT, count INT) WITH (kafka_topic='x', value_format='JSON');");
     for (query, overflows) in [

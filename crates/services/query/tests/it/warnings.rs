@@ -11,7 +11,7 @@ use crate::support::*;
 
 #[test]
 fn an_overflow_in_a_persistent_query_is_counted_and_shown() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB]);
     it.produce([1, i32::MAX, i32::MAX].map(|n| record("s", 0, json!({"n": n}))));
     it.run(
         "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');
@@ -35,7 +35,7 @@ fn an_overflow_in_a_persistent_query_is_counted_and_shown() {
 
 #[test]
 fn damage_is_a_problem_until_it_is_acknowledged_and_again_when_it_recurs() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB]);
     let overflow = || [record("s", 0, json!({"n": i32::MAX}))];
     it.produce(overflow());
     it.run(
@@ -63,7 +63,7 @@ fn damage_is_a_problem_until_it_is_acknowledged_and_again_when_it_recurs() {
 
 #[test]
 fn warnings_and_the_skipped_count_outlast_a_restart_with_restored_offsets() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB]);
     it.produce([Record::new("s", "{"), record("s", 0, json!({"n": i32::MAX}))]);
     let create = "CREATE STREAM o AS SELECT n + 1 AS n FROM s WHERE NOT (m > 2);";
     it.run("CREATE STREAM s (n INT, m INT) WITH (kafka_topic='s', value_format='JSON');");
@@ -280,7 +280,7 @@ fn a_query_that_leaves_out_existing_records_by_default_says_so() {
 
 #[test]
 fn a_persistent_query_warns_of_results_that_standard_sql_would_not_give() {
-    let it = Fixture::start(&[("t", 1)]);
+    let it = Fixture::with_settings(&[("t", 1)], &[KSQLDB]);
     it.produce([record("t", 0, json!({"g": 1})).with_key("a")]);
     it.run(
         "CREATE TABLE t (k STRING PRIMARY KEY, g INT, n INT) WITH (kafka_topic='t', value_format='JSON');
@@ -300,23 +300,22 @@ fn a_persistent_query_warns_of_results_that_standard_sql_would_not_give() {
 }
 
 #[test]
-fn a_divided_sum_warns_where_postgresql_would_keep_the_fraction() {
-    let it = Fixture::start(&[("s", 1)]);
-    it.run("CREATE STREAM s (k STRING, big BIGINT, small INT) WITH (kafka_topic='s', value_format='JSON');");
+fn only_the_dialect_decides_whether_a_divided_sum_keeps_its_fraction() {
+    const MEAN: &str = "SELECT k, SUM(n) / COUNT(*) AS mean FROM s GROUP BY k";
+    let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB]);
+    it.produce([2, 3].map(|n| record("s", 0, json!({"k": 1, "n": n}))));
+    it.run(&format!(
+        "CREATE STREAM s (k INT, n BIGINT) WITH (kafka_topic='s', value_format='JSON');
+         CREATE TABLE older AS {MEAN};
+         SET 'ksql.dialect' = 'auto'; CREATE TABLE newer AS {MEAN};"
+    ));
+    assert_eq!(it.rows(&format!("{MEAN};")), "[1,2]");
 
-    let cases = [
-        ("SUM(big) / COUNT(*)", true),
-        ("100 * SUM(small) / SUM(big)", true),
-        ("SUM(small) / COUNT(*)", false),
-        ("MAX(big) / 2", false),
-        ("CAST(SUM(big) AS DOUBLE) / COUNT(*)", false),
-    ];
-    for (index, (expression, warns)) in cases.into_iter().enumerate() {
-        let select = format!("SELECT k, {expression} AS v FROM s GROUP BY k;");
-        let created = it.run(&format!("CREATE TABLE t{index} AS {select}")).to_string();
-        let selected = it.server.client().post("/sql/query", &select).text();
-        for response in [created, selected] {
-            assert_eq!(response.contains("drops its fraction"), warns, "{response}");
-        }
+    // The server's setting does not change the dialect of a replacement.
+    it.run(&format!("CREATE OR REPLACE TABLE newer AS {MEAN} HAVING COUNT(*) > 1;"));
+    it.await_rows("SELECT mean FROM older;", "[2]");
+    it.await_rows("SELECT mean = 2.5 FROM newer;", "[true]");
+    for (sink, dialect) in [("OLDER", "Dialect: ksqlDB"), ("NEWER", "Dialect: PostgreSQL")] {
+        assert!(it.query(sink)["executionPlan"].to_string().contains(dialect), "{sink}");
     }
 }

@@ -160,8 +160,9 @@ impl Planning {
         relation: usize,
         format: PlanFormat,
     ) -> Result<(), Error> {
+        // Earlier formats had only ksqlDB's dialect, and the model's sums are BIGINTs too.
+        let mut properties = BTreeMap::from([("ksql.dialect".to_owned(), "ksqldb".to_owned())]);
         // Earlier releases trusted the partitioning of a table that is not joined.
-        let mut properties = BTreeMap::new();
         if format != PlanFormat::Current
             && case
                 .query_of(relation)

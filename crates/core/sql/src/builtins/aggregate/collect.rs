@@ -12,7 +12,7 @@ use crate::types::Type;
 use crate::value::Value;
 use crate::warning::WarningCode;
 
-/// The maximum number of values in an aggregate's state, which must fit into one changelog record.
+/// The maximum number of values in an aggregate's state with ksqlDB's dialect.
 const MAX_VALUES: usize = 1_000;
 /// The upper limit for the `k` argument of TOPK and the `count` argument of LATEST_BY_OFFSET.
 const MAX_COUNT: i64 = 10_000;
@@ -105,9 +105,15 @@ struct CollectByPosition {
 }
 
 /// The variant of a function that orders its values by position, if it has one.
-pub(crate) fn with_positions(name: &str, host: &Arc<dyn Host>) -> Option<Box<dyn Aggregator>> {
+pub(crate) fn with_positions(
+    name: &str,
+    keeps_all_values: bool,
+    host: &Arc<dyn Host>,
+) -> Option<Box<dyn Aggregator>> {
     let distinct = name == "COLLECT_SET";
-    let list = CollectByPosition { distinct, capacity: Capacity::limited(host, name) };
+    let capacity =
+        if keeps_all_values { Capacity::Unlimited } else { Capacity::limited(host, name) };
+    let list = CollectByPosition { distinct, capacity };
     if distinct || name == "COLLECT_LIST" { Some(Box::new(list)) } else { None }
 }
 

@@ -29,7 +29,8 @@ struct Exact(Option<Statistic>);
 /// The exact aggregator for a function with this result type; `None` if its usual one is exact.
 pub(crate) fn without_rounding(name: &str, result: &Type) -> Option<Box<dyn Aggregator>> {
     let statistic = match name {
-        "SUM" | "SUM_LIST" if *result == Type::Double => None,
+        _ if *result != Type::Double => return None,
+        "SUM" | "SUM_LIST" => None,
         "AVG" => Some(Statistic::Mean),
         "STDDEV_SAMP" => Some(Statistic::Variance),
         "STDDEV_SAMPLE" => Some(Statistic::Deviation),

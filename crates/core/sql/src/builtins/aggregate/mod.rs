@@ -2,6 +2,7 @@
 //! persist it. Changing an accumulator's layout requires a new query plan version.
 
 mod collect;
+mod decimal;
 mod distinct;
 pub(crate) mod exact;
 mod numeric;
@@ -16,6 +17,7 @@ use crate::error::ValueError;
 use crate::types::{Field, Type};
 use crate::value::Value;
 use collect::{Attribute, ByOffset, Capacity, Collect, Histogram, TopK};
+use decimal::{DecimalStatistic, WideSum};
 use distinct::CountDistinct;
 use numeric::{Count, Extreme, Moments, Statistic, Sum};
 use ordered::{JoinedText, ValueOfExtreme};
@@ -23,7 +25,7 @@ use unbounded::Percentile;
 
 pub(crate) use collect::with_positions;
 pub(crate) use exact::without_rounding;
-pub(crate) use unbounded::without_limit;
+pub(crate) use unbounded::{keeping_all_values, without_limit};
 
 /// The implementation of one aggregate function call in a query. NULL arguments are passed to its
 /// methods too.
@@ -99,6 +101,14 @@ const BY_OFFSET: &[&str] = &[
 
 pub(super) const ROWS: &[Function] = &[
     Function::new(
+        "APPROX_COUNT_DISTINCT",
+        &["(x ANY) BIGINT"],
+        "The number of distinct values that are not NULL, in at most 80 KiB for a group. It is exact \
+         up to 1,000, and within about 1 % above that. Not for tables.",
+        ("APPROX_COUNT_DISTINCT(x)", "2"),
+        Body::Aggregate(|_| boxed(CountDistinct::BOUNDED)),
+    ),
+    Function::new(
         "ATTR",
         &["(x T) T"],
         "The value if all rows of the group have the same one, otherwise NULL.",
@@ -109,13 +119,16 @@ pub(super) const ROWS: &[Function] = &[
         "AVG",
         NUMBER,
         "The mean of the values that are not NULL.",
-        ("AVG(x * 3)", "7.0"),
-        Body::Aggregate(|_| boxed(Moments(Statistic::Mean))),
+        ("AVG(x * 3)", "7"),
+        Body::Aggregate(|call| match call.result {
+            Type::Double => boxed(Moments(Statistic::Mean)),
+            ty => boxed(DecimalStatistic::Mean(ty.clone())),
+        }),
     ),
     Function::new(
         "COLLECT_LIST",
         &["(x T) ARRAY<T>"],
-        "The values in their order; in a continuous query the first 1,000.",
+        "The values in their order.",
         ("COLLECT_LIST(x)", "[3, 1, 3, null]"),
         Body::Aggregate(|call| {
             boxed(Collect {
@@ -127,8 +140,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "COLLECT_SET",
         &["(x T) ARRAY<T>"],
-        "The distinct values in their order; in a continuous query the first 1,000. Not for \
-         tables.",
+        "The distinct values in their order. Not for tables.",
         ("COLLECT_SET(x)", "[3, 1, null]"),
         Body::Aggregate(|call| {
             boxed(Collect { capacity: Capacity::limited(call.host, "COLLECT_SET"), distinct: true })
@@ -137,7 +149,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "CORRELATION",
         &["(x DOUBLE, y DOUBLE) DOUBLE"],
-        "Pearson's correlation coefficient of the pairs without a NULL; NaN if it is undefined.",
+        "Pearson's correlation coefficient of the pairs without a NULL; NULL if it is undefined.",
         ("CORRELATION(x, -x)", "-1.0"),
         Body::Aggregate(|_| boxed(Moments(Statistic::Correlation))),
     ),
@@ -151,9 +163,8 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "COUNT_DISTINCT",
         &["(x ANY) BIGINT"],
-        "The number of distinct values that are not NULL; also written `COUNT(DISTINCT x)`. A \
-         continuous query is exact up to 1,000 and estimates within about 1 % above that. Not for \
-         tables.",
+        "The number of distinct values that are not NULL; also written `COUNT(DISTINCT x)`. Not \
+         for tables.",
         ("COUNT_DISTINCT(x)", "2"),
         Body::Aggregate(|_| boxed(CountDistinct::BOUNDED)),
     ),
@@ -168,7 +179,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "HISTOGRAM",
         &["(x STRING) MAP<STRING, BIGINT>"],
-        "How often each value occurs; in a continuous query each of the first 1,000.",
+        "How often each value occurs.",
         ("HISTOGRAM(CAST(x AS STRING))", "{1=1, 3=2}"),
         Body::Aggregate(|call| boxed(Histogram(Capacity::limited(call.host, "HISTOGRAM")))),
     ),
@@ -232,17 +243,19 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "STDDEV_SAMP",
         NUMBER,
-        "As in ksqlDB, a continuous query gets the sample *variance*; use STDDEV_SAMPLE. A history \
-         query gets the deviation.",
-        ("STDDEV_SAMP(x * 3)", "12.0"),
+        "The same as STDDEV_SAMPLE.",
+        ("STDDEV_SAMP(x * 3)", "3.4641016151377546"),
         Body::Aggregate(|_| boxed(Moments(Statistic::Variance))),
     ),
     Function::new(
         "STDDEV_SAMPLE",
         NUMBER,
         "The sample standard deviation of the values that are not NULL.",
-        ("STDDEV_SAMPLE(x * 3)", "3.4641016151377544"),
-        Body::Aggregate(|_| boxed(Moments(Statistic::Deviation))),
+        ("STDDEV_SAMPLE(x * 3)", "3.4641016151377546"),
+        Body::Aggregate(|call| match call.result {
+            Type::Double => boxed(Moments(Statistic::Deviation)),
+            ty => boxed(DecimalStatistic::Deviation(ty.clone())),
+        }),
     ),
     Function::new(
         "STRING_AGG",
@@ -260,7 +273,10 @@ pub(super) const ROWS: &[Function] = &[
         &["(x INT) INT", "(x BIGINT) BIGINT", "(x DECIMAL) DECIMAL", "(x DOUBLE) DOUBLE"],
         "The sum of the values that are not NULL.",
         ("SUM(x)", "7"),
-        Body::Aggregate(|call| boxed(Sum(call.result.clone()))),
+        Body::Aggregate(|call| match (call.types, call.result) {
+            ([Type::BigInt], Type::Decimal { .. }) => boxed(WideSum),
+            (_, ty) => boxed(Sum(ty.clone())),
+        }),
     ),
     Function::new(
         "SUM_LIST",

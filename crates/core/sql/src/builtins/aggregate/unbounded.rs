@@ -1,19 +1,25 @@
-//! Aggregates whose state grows with their input, for history queries.
+//! Aggregates whose state grows with their input, for history queries and for PostgreSQL's dialect.
 
 use std::sync::Arc;
 
-use super::collect::{Capacity, Collect, Histogram};
+use super::collect::{Attribute, Capacity, Collect, Histogram};
 use super::{Aggregator, CountDistinct, items};
 use crate::builtins::Call;
 use crate::error::ValueError;
 use crate::value::Value;
 
+/// Like [`keeping_all_values`], for a query that numbers its rows and keeps its state in memory.
+pub(crate) fn without_limit(name: &str) -> Option<Box<dyn Aggregator>> {
+    if name == "COLLECT_SET" { Some(Box::new(OrderedSet)) } else { keeping_all_values(name) }
+}
+
 /// The variant of an aggregate function, such as COLLECT_LIST, that keeps an unlimited number of
 /// values; `None` if there is no such variant.
-pub(crate) fn without_limit(name: &str) -> Option<Box<dyn Aggregator>> {
+pub(crate) fn keeping_all_values(name: &str) -> Option<Box<dyn Aggregator>> {
     Some(match name {
+        "ATTR" => Box::new(Attribute(Capacity::Unlimited)),
         "COLLECT_LIST" => Box::new(Collect { distinct: false, capacity: Capacity::Unlimited }),
-        "COLLECT_SET" => Box::new(OrderedSet),
+        "COLLECT_SET" => Box::new(Collect { distinct: true, capacity: Capacity::Unlimited }),
         "COUNT_DISTINCT" => Box::new(CountDistinct::EXACT),
         "HISTOGRAM" => Box::new(Histogram(Capacity::Unlimited)),
         _ => return None,

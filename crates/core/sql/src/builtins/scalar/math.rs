@@ -1,4 +1,5 @@
-//! Functions of numbers.
+//! Functions of numbers. The descriptions and examples have PostgreSQL's values, and the bodies
+//! ksqlDB's. `expr/standard.rs` lists the functions that PostgreSQL's replace.
 
 use bigdecimal::{BigDecimal, RoundingMode, Signed as _};
 
@@ -37,44 +38,44 @@ macro_rules! real {
 #[rustfmt::skip]
 pub(super) const ROWS: &[Function] = &[
     Function::new("ABS", SAME_TYPE, "The absolute value.", ("ABS(-1.50)", "1.50"), Plain(abs)),
-    real!("ACOS", "The inverse cosine in radians; NaN outside -1 to 1.", "ACOS(1)" => "0.0", f64::acos),
-    real!("ASIN", "The inverse sine in radians; NaN outside -1 to 1.", "ASIN(2)" => "NaN", f64::asin),
+    real!("ACOS", "The inverse cosine in radians.", "ACOS(1)" => "0.0", f64::acos),
+    real!("ASIN", "The inverse sine in radians.", "ASIN(0)" => "0.0", f64::asin),
     real!("ATAN", "The inverse tangent in radians.", "ROUND(ATAN(1), 4)" => "0.7854", f64::atan),
     Function::new("ATAN2", &["(y DOUBLE, x DOUBLE) DOUBLE"], "The angle of the point (x, y) in radians.",
         ("ROUND(ATAN2(1, -1), 4)", "2.3562"), Plain(|args| apply(args, |y| y.atan2(double(args, 1))))),
     real!("CBRT", "The cube root.", "CBRT(-8)" => "-2.0", f64::cbrt),
-    Function::new("CEIL", SAME_TYPE, "The least whole number that is not below x.", ("CEIL(1.20)", "2.00"),
+    Function::new("CEIL", SAME_TYPE, "The least whole number that is not below x.", ("CEIL(1.20)", "2"),
         Plain(|args| Ok(whole(&args[0], RoundingMode::Ceiling, f64::ceil)))),
     real!("COS", "The cosine of an angle in radians.", "COS(PI())" => "-1.0", f64::cos),
     real!("COSH", "The hyperbolic cosine.", "ROUND(COSH(1), 4)" => "1.5431", f64::cosh),
     real!("COT", "The cotangent of an angle in radians.", "ROUND(COT(1), 4)" => "0.6421", |x| x.tan().recip()),
     real!("DEGREES", "Radians as degrees.", "DEGREES(PI())" => "180.0", f64::to_degrees),
     real!("EXP", "The number e to the power of x.", "ROUND(EXP(1), 4)" => "2.7183", f64::exp),
-    Function::new("FLOOR", SAME_TYPE, "The greatest whole number that is not above x.", ("FLOOR(-1.2)", "-2.0"),
+    Function::new("FLOOR", SAME_TYPE, "The greatest whole number that is not above x.", ("FLOOR(-1.2)", "-2"),
         Plain(|args| Ok(whole(&args[0], RoundingMode::Floor, f64::floor)))),
     Function::new("GEO_DISTANCE",
         &["(lat1 DOUBLE, lon1 DOUBLE, lat2 DOUBLE, lon2 DOUBLE) DOUBLE", "(lat1 DOUBLE, lon1 DOUBLE, lat2 DOUBLE, lon2 DOUBLE, unit STRING) DOUBLE"],
         "The great-circle distance between two points in degrees. The unit is 'KM', the default, or 'MILES'.",
-        ("ROUND(GEO_DISTANCE(40.64, -73.78, 51.47, -0.45))", "5541"), Plain(geo_distance)).taking_nulls(),
-    real!("LN", "The natural logarithm.", "LN(0)" => "-Infinity", f64::ln),
-    Function::new("LOG", &["(x DOUBLE) DOUBLE", "(base DOUBLE, x DOUBLE) DOUBLE"], "The logarithm to a base, by default e.",
-        ("LOG(2, 8)", "3.0"), Plain(log)),
+        ("ROUND(GEO_DISTANCE(40.64, -73.78, 51.47, -0.45))", "5541.0"), Plain(geo_distance)).taking_nulls(),
+    real!("LN", "The natural logarithm.", "LN(1)" => "0.0", f64::ln),
+    Function::new("LOG", &["(x DOUBLE) DOUBLE", "(base DOUBLE, x DOUBLE) DOUBLE"], "The logarithm to a base, by default 10.",
+        ("LOG(100)", "2.0"), Plain(log)),
     Function::new("PI", &["() DOUBLE"], "The number π.", ("PI()", "3.141592653589793"), Plain(|_| Ok(std::f64::consts::PI.into()))),
     Function::new("POWER", &["(base DOUBLE, exponent DOUBLE) DOUBLE"], "A base to the power of an exponent.",
         ("POWER(10, 7)", "1.0E7"), Plain(|args| apply(args, |base| base.powf(double(args, 1))))),
     real!("RADIANS", "Degrees as radians.", "RADIANS(180)" => "3.141592653589793", f64::to_radians),
     Function::new("RANDOM", &["() DOUBLE"], "A random number that is at least 0 and below 1.", ("FLOOR(RANDOM())", "0.0"), Prepared(random)),
-    Function::new("ROUND", ROUNDING, "Rounds to a number of decimal places, by default 0. A half goes up, also below zero. Negative places round to tens, hundreds and so on.",
-        ("ROUND(-2.5)", "-2"), Plain(round)).typed_by(rounded_type),
+    Function::new("ROUND", ROUNDING, "Rounds to a number of decimal places, by default 0. A half goes away from zero, or for a DOUBLE without places to the even number. Negative places round to tens, hundreds and so on.",
+        ("ROUND(-2.5)", "-3"), Plain(round)).typed_by(rounded_type),
     Function::new("SIGN", &["(x DOUBLE) INT"], "-1, 0 or 1.", ("SIGN(-0.5)", "-1"),
         Plain(|args| Ok((i32::from(double(args, 0) > 0.0) - i32::from(double(args, 0) < 0.0)).into()))),
     real!("SIN", "The sine of an angle in radians.", "SIN(PI() / 2)" => "1.0", f64::sin),
     real!("SINH", "The hyperbolic sine.", "ROUND(SINH(1), 4)" => "1.1752", f64::sinh),
-    real!("SQRT", "The square root; NaN below zero.", "SQRT(2.25)" => "1.5", f64::sqrt),
+    real!("SQRT", "The square root.", "SQRT(9)" => "3.0", f64::sqrt),
     real!("TAN", "The tangent of an angle in radians.", "ROUND(TAN(1), 4)" => "1.5574", f64::tan),
     real!("TANH", "The hyperbolic tangent.", "ROUND(TANH(1), 4)" => "0.7616", f64::tanh),
     Function::new("TRUNC", ROUNDING, "Rounds toward zero, to a number of decimal places, by default 0.",
-        ("TRUNC(-12.78, 1)", "-12.70"), Plain(|args| rounded(args, RoundingMode::Down, f64::trunc))).typed_by(rounded_type),
+        ("TRUNC(-12.78, 1)", "-12.7"), Plain(|args| rounded(args, RoundingMode::Down, f64::trunc))).typed_by(rounded_type),
 ];
 
 fn apply(args: &[Value], function: impl Fn(f64) -> f64) -> Outcome {

@@ -19,6 +19,8 @@ use crate::error::ValueError;
 use crate::limits::MAX_VALUE_BYTES;
 use crate::value::{Outcome, Value};
 
+pub(crate) use strings::instr;
+
 pub(super) const FAMILIES: &[(&str, &[Function])] = &[
     ("Numbers", math::ROWS),
     ("Strings", strings::ROWS),

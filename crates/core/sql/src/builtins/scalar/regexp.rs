@@ -22,9 +22,9 @@ pub(super) const ROWS: &[Function] = &[
         "All matches, or one group of each.",
         ("REGEXP_EXTRACT_ALL('\\d+', 'a1b22')", "[1, 22]"), Prepared(|call| Ok(Compiled::new(call, 0, compile)?.bind(extract_all)))),
     Function::new("REGEXP_REPLACE", &["(text STRING, pattern STRING, replacement STRING) STRING"],
-        "Replaces every match. In the replacement, $1 is a group and \\$ a dollar sign.",
-        ("REGEXP_REPLACE('a1b22', '(\\d+)', '$1x\\$')", "a1x$b22x$"), Prepared(|call| Ok(Compiled::new(call, 1, compile)?.bind(replace)))),
-    Function::new("REGEXP_SPLIT_TO_ARRAY", &["(text STRING, pattern STRING) ARRAY<STRING>"], "The parts between the matches.",
+        "Replaces the first match, or every match if a fourth argument is 'g'. The pattern has PostgreSQL's syntax, and \\1 in the replacement is a group.",
+        ("REGEXP_REPLACE('a1b22', '(\\d+)', '\\1x', 'g')", "a1xb22x"), Prepared(|call| Ok(Compiled::new(call, 1, compile)?.bind(replace)))),
+    Function::new("REGEXP_SPLIT_TO_ARRAY", &["(text STRING, pattern STRING) ARRAY<STRING>"], "The parts between the matches. The pattern has PostgreSQL's syntax.",
         ("REGEXP_SPLIT_TO_ARRAY('a, b;c', '[,;]\\s*')", "[a, b, c]"), Prepared(|call| Ok(Compiled::new(call, 1, compile)?.bind(split)))),
 ];
 

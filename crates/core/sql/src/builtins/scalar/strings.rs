@@ -1,5 +1,5 @@
-//! Functions of strings; some also take bytes. As in Java, positions and lengths count UTF-16
-//! units, so an emoji counts twice.
+//! Functions of strings; some also take bytes. These bodies are ksqlDB's, in which positions and
+//! lengths count UTF-16 units. `expr/standard.rs` lists the functions that PostgreSQL's replace.
 
 use super::{check_size, integer, integer_or, text};
 use crate::builtins::Body::{Plain, Prepared};
@@ -36,11 +36,11 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("INSTR",
         &["(text STRING, part STRING) INT", "(text STRING, part STRING, start INT) INT", "(text STRING, part STRING, start INT, occurrence INT) INT"],
         "The position of a part from 1, or 0. A negative start searches backward from the end.",
-        ("INSTR('banana', 'an', -1, 2)", "2"), Plain(instr)).taking_nulls(),
+        ("INSTR('banana', 'an', -1, 2)", "2"), Plain(|args| instr(args, char::len_utf16))).taking_nulls(),
     Function::new("LCASE", OF_TEXT, "The text in lower case.", ("LCASE('ÀB')", "àb"), Plain(|args| Ok(text(args, 0).to_lowercase().into()))),
     Function::new("LEFT", &["(text STRING, count INT) STRING"], "The first characters. A negative count leaves out that many last ones.",
         ("LEFT('hello', -2)", "hel"), Plain(|args| Ok(end(args, true)))),
-    Function::new("LEN", &["(text STRING) INT", "(bytes BYTES) INT"], "The number of UTF-16 units, or of bytes.", ("LEN('né😀')", "4"), Plain(len)),
+    Function::new("LEN", &["(text STRING) INT", "(bytes BYTES) INT"], "The number of characters, or of bytes.", ("LEN('né😀')", "3"), Plain(len)),
     Function::new("LPAD", PADDING, "Pads on the left up to a length. A longer value is cut at its end.", ("LPAD('7', 4, 'ab')", "aba7"), Plain(|args| pad(args, true))),
     Function::new("MASK", &["(text STRING) STRING", "(text STRING, upper STRING, lower STRING, digit STRING, other STRING) STRING"],
         "Replaces upper-case letters with X, lower-case ones with x, digits with n and all else with -, or with the given characters. NULL leaves that kind unchanged.",
@@ -70,10 +70,10 @@ pub(super) const ROWS: &[Function] = &[
         ("STARTS_WITH('hello', 'he')", "true"), Plain(|args| Ok(text(args, 0).starts_with(text(args, 1)).into()))),
     Function::new("SUBSTRING",
         &["(text STRING, start INT) STRING", "(text STRING, start INT, length INT) STRING", "(bytes BYTES, start INT) BYTES", "(bytes BYTES, start INT, length INT) BYTES"],
-        "The part from a position, which counts from 1, or from the end if it is negative.", ("SUBSTRING('hello', -4, 3)", "ell"), Plain(substring)),
-    Function::new("TRIM", OF_TEXT, "The text without spaces and control characters at its ends.", ("TRIM('  a b ')", "a b"),
+        "The part from a position, which counts from 1. RIGHT gives the last characters.", ("SUBSTRING('hello', 2, 3)", "ell"), Plain(substring)),
+    Function::new("TRIM", OF_TEXT, "The text without the spaces at its ends.", ("TRIM('  a b ')", "a b"),
         Plain(|args| Ok(text(args, 0).trim_matches(|it| it <= ' ').into()))),
-    Function::new("UCASE", OF_TEXT, "The text in upper case.", ("UCASE('straße')", "STRASSE"), Plain(|args| Ok(text(args, 0).to_uppercase().into()))),
+    Function::new("UCASE", OF_TEXT, "The text in upper case.", ("UCASE('àb')", "ÀB"), Plain(|args| Ok(text(args, 0).to_uppercase().into()))),
 ];
 
 fn units(text: &str) -> Vec<u16> {
@@ -150,7 +150,9 @@ fn initcap(args: &[Value]) -> Outcome {
     Ok(result.into())
 }
 
-fn instr(args: &[Value]) -> Outcome {
+/// `width` gives the number of positions that a character takes.
+pub(crate) fn instr(args: &[Value], width: fn(char) -> usize) -> Outcome {
+    let count = |text: &str| text.chars().map(width).sum::<usize>() as i64;
     let (Some(whole), Some(part)) = (args[0].as_str(), args[1].as_str()) else {
         return Ok(0.into());
     };
@@ -159,8 +161,7 @@ fn instr(args: &[Value]) -> Outcome {
     }
 
     let (start, occurrence) = (integer_or(args, 2, 1), integer_or(args, 3, 1));
-    let length = whole.encode_utf16().count() as i64;
-    let part_length = part.encode_utf16().count() as i64;
+    let (length, part_length) = (count(whole), count(part));
     if start == 0 || start.abs() > length || occurrence < 1 {
         return Ok(0.into());
     }
@@ -169,13 +170,12 @@ fn instr(args: &[Value]) -> Outcome {
         |text: &str| if start < 0 { text.chars().rev().collect() } else { text.to_owned() };
     let (whole, part) = (oriented(whole), oriented(part));
 
-    // Occurrences of the substring may overlap. `position` is the start of `rest`, in UTF-16 units
-    // from 0.
+    // Occurrences of the substring may overlap. `position` is the start of `rest`, from 0.
     let mut rest = whole.as_str();
     let mut position = 0;
     let mut found = 0;
     while let Some(at) = rest.find(&part) {
-        position += rest[..at].encode_utf16().count() as i64;
+        position += count(&rest[..at]);
         found += i64::from(position >= start.abs() - 1);
         if found == occurrence {
             return Ok(((if start < 0 { length - position - part_length } else { position } + 1)
@@ -183,7 +183,7 @@ fn instr(args: &[Value]) -> Outcome {
                 .into());
         }
         let Some(first) = rest[at..].chars().next() else { break };
-        (rest, position) = (&rest[at + first.len_utf8()..], position + first.len_utf16() as i64);
+        (rest, position) = (&rest[at + first.len_utf8()..], position + width(first) as i64);
     }
 
     Ok(0.into())

@@ -7,8 +7,10 @@ use super::{
     CHAR, INTERVAL, JSONB, REAL, TEXTUAL, UUID, arrays, integer, is_number, is_timestamp, json,
     numbers, out_of_range, time,
 };
-use crate::cast::{fit_decimal, invalid, parse_boolean, parse_decimal};
+use crate::builtins::Bound;
+use crate::cast::{self, fit_decimal, invalid, parse_boolean, parse_decimal};
 use crate::error::ValueError;
+use crate::expr::{Expr, standard};
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
@@ -70,6 +72,19 @@ pub(crate) fn convert(value: &Value, from: &Type, to: &Type) -> Outcome {
         (_, Type::Decimal { .. }) => from_decimal(integer(value).into(), to),
         _ => from_integer(value.as_i64(), to),
     }
+}
+
+/// The cast of an array, a map or a struct of a stream, whose times count milliseconds.
+pub(super) fn prepare_parts(call: &Expr) -> Result<Bound, ValueError> {
+    fn of_part(value: &Value, from: &Type, to: &Type) -> Outcome {
+        match standard::has_own_cast(from, to) {
+            true => convert(value, from, to),
+            false => cast::cast_with(value, from, to, of_part),
+        }
+    }
+
+    let (from, to) = (call.args[0].ty.clone(), call.ty.clone());
+    Ok(Box::new(move |args| of_part(&args[0], &from, &to)))
 }
 
 pub(super) fn to_double(value: &Value) -> Outcome {

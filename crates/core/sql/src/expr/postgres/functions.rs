@@ -10,13 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use super::powers::of_doubles;
 use super::{
-    addresses, arrays, cast, formatting, interval, is_in, json, not_null, numbers, order, powers,
-    ranges, regexp, statistics, string, text, time, uuids, zoned,
+    addresses, arrays, cast, formatting, interval, is_between, is_in, json, not_null, numbers,
+    order, powers, ranges, regexp, statistics, string, text, time, uuids, zoned,
 };
-use crate::ast::Arithmetic;
-use crate::builtins::Bound;
+use crate::ast::{Arithmetic, Comparison};
+use crate::builtins::{Bound, instr};
 use crate::error::ValueError;
-use crate::expr::Expr;
+use crate::expr::{Expr, standard};
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
@@ -77,6 +77,15 @@ impl Function {
     /// Whether the body is called when an argument is NULL. Otherwise the result is NULL.
     pub fn takes_nulls(self) -> bool {
         self.definition().takes_nulls
+    }
+
+    /// The first format of stored commands that has the function.
+    pub fn format(self) -> u32 {
+        if (self as usize) < Function::Between as usize { 4 } else { 5 }
+    }
+
+    pub fn comparison(self) -> Option<Comparison> {
+        standard::COMPARISONS.iter().find(|it| it.1 == self).map(|it| it.0)
     }
 
     pub fn bind(self, call: &Expr) -> Result<Bound, ValueError> {
@@ -205,7 +214,7 @@ functions! {
     Degrees = "DEGREES", strict(DOUBLE, |args, _| of_doubles(args, |x, _| x / (PI / 180.0)));
     Pi = "PI", strict(&[" -> double"], |_, _| Ok(PI.into()));
     Statistic = "STATISTIC", strict(&[], statistics::statistic);
-    Concatenate = "||", strict(&[], |args, _| text::join(args, ""));
+    Concatenate = "||", strict(&[], text::concatenate);
     Concat = "CONCAT", taking_nulls(|args, _| text::join(args, ""));
     ConcatWs = "CONCAT_WS", taking_nulls(text::concat_ws);
     Like = "LIKE", strict(&["text text -> boolean"], text::like);
@@ -398,6 +407,14 @@ functions! {
     LowerElements = "LOWER ELEMENTS", strict(&[], arrays::lower_case);
     RowText = "ROW TEXT", taking_nulls(text::of_row);
     PaddedArray = "PADDED ARRAY", taking_nulls(arrays::padded);
+
+    // This row and all later ones need format 5.
+    Between = "IS BETWEEN", taking_nulls(is_between);
+    CastOfParts = "CAST OF PARTS", prepared(&[], cast::prepare_parts);
+    InMicroseconds = "IN MICROSECONDS", strict(&[], time::in_microseconds);
+    Instr = "INSTR IN CHARACTERS", strict(&[], |args, _| instr(args, |_| 1));
+    RoundDouble = "ROUND DOUBLE", strict(&[], numbers::round);
+    TruncDouble = "TRUNC DOUBLE", strict(&[], numbers::trunc);
 }
 
 /// The value in the column of a clock operator, or its error.

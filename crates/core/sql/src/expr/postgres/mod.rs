@@ -7,7 +7,7 @@ mod formatting;
 mod functions;
 mod interval;
 mod json;
-mod numbers;
+pub(crate) mod numbers;
 mod order;
 mod powers;
 pub(crate) mod ranges;
@@ -61,6 +61,13 @@ fn not_null(values: &[Value]) -> impl Iterator<Item = &Value> {
 fn is_in(args: &[Value], _: &Type) -> Outcome {
     let is_found = not_null(&args[1..]).any(|item| *item == args[0]);
     Ok((is_found || !args.iter().any(Value::is_null)).then_some(is_found).into())
+}
+
+/// The arguments are the value and its two bounds.
+fn is_between(args: &[Value], _: &Type) -> Outcome {
+    let is_outside = |low: &Value, high: &Value| !low.is_null() && !high.is_null() && low > high;
+    let is_false = is_outside(&args[1], &args[0]) || is_outside(&args[0], &args[2]);
+    Ok((is_false || !args.iter().any(Value::is_null)).then_some(!is_false).into())
 }
 
 fn integer(value: &Value) -> i64 {

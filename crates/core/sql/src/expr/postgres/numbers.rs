@@ -2,16 +2,17 @@
 
 use bigdecimal::{BigDecimal, RoundingMode, Signed, Zero};
 
-use super::cast::from_decimal;
+use super::cast::{from_decimal, to_double};
 use super::{MIN_PADDED_PLACES, integer, out_of_range};
 use crate::ast::Arithmetic;
 use crate::builtins::aggregate::exact::decimal;
 use crate::error::ValueError;
 use crate::expr::operators;
+use crate::limits::MAX_PRECISION;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
-pub(super) fn arithmetic(operator: Arithmetic, args: &[Value], ty: &Type) -> Outcome {
+pub(crate) fn arithmetic(operator: Arithmetic, args: &[Value], ty: &Type) -> Outcome {
     let is_division = operator == Arithmetic::Divide;
     match (&args[0], &args[1]) {
         (a, b) if operators::overflows(operator, a, b) => Err(out_of_range(ty)),
@@ -112,11 +113,22 @@ pub(super) fn trunc(args: &[Value], ty: &Type) -> Outcome {
 }
 
 fn rounded(args: &[Value], ty: &Type, mode: RoundingMode, of_double: fn(f64) -> f64) -> Outcome {
-    match &args[0] {
-        Value::Decimal(number) => {
-            from_decimal(number.with_scale_round(args.get(1).map_or(0, integer), mode), ty)
+    // No number has digits beyond the largest precision.
+    let limit = i64::from(MAX_PRECISION) + 1;
+    let places = args.get(1).map(|places| integer(places).clamp(-limit, limit));
+
+    match (&args[0], places) {
+        (Value::Decimal(number), _) => {
+            from_decimal(number.with_scale_round(places.unwrap_or(0), mode), ty)
         }
-        number => Ok(number.as_f64().map(of_double).into()),
+        // PostgreSQL has no places for a double. Its printed digits are rounded, as in ksqlDB.
+        (Value::Double(number), Some(places)) => {
+            match format!("{number:e}").parse::<BigDecimal>() {
+                Ok(digits) => to_double(&digits.with_scale_round(places, mode).into()),
+                Err(_) => Ok(args[0].clone()),
+            }
+        }
+        (number, _) => Ok(number.as_f64().map(of_double).into()),
     }
 }
 

@@ -26,6 +26,16 @@ pub(super) fn join(values: &[Value], separator: &str) -> Outcome {
     Ok(parts.join(separator).into())
 }
 
+/// `||` of texts, or of bytes.
+pub(super) fn concatenate(args: &[Value], ty: &Type) -> Outcome {
+    if *ty != Type::Bytes {
+        return join(args, "");
+    }
+    let parts = Vec::from_iter(args.iter().filter_map(Value::as_bytes));
+    check_size(parts.iter().map(|part| part.len()).sum())?;
+    Ok(parts.concat().into())
+}
+
 pub(super) fn concat_ws(args: &[Value], _: &Type) -> Outcome {
     args[0].as_str().map_or(Ok(Value::Null), |separator| join(&args[1..], separator))
 }

@@ -38,6 +38,12 @@ pub(super) fn instant(value: &Value) -> Result<i64, ValueError> {
     }))
 }
 
+/// Converts the time or the timestamp of a stream, which counts milliseconds.
+pub(super) fn in_microseconds(args: &[Value], ty: &Type) -> Outcome {
+    let micros = checked(integer(&args[0]).checked_mul(MILLISECOND))?;
+    Ok(if *ty == Type::Time { micros.into() } else { Value::Timestamp(micros) })
+}
+
 /// Converts the dates by which a source represents `infinity` and `-infinity` to those of the texts.
 pub(super) fn with_own_infinity(value: &Value) -> Value {
     match value {

@@ -14,6 +14,7 @@ use crate::expr::postgres::{
     self, CHAR, CITEXT, ENUM, Function, INTERVAL, JSONB, LOCAL_TIMESTAMP, MIN_PADDED_PLACES,
     OPAQUE, TEXTUAL, TIMESTAMPTZ, is_number, is_timestamp,
 };
+use crate::expr::standard::{RENAMED, with_places};
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 use crate::value::Value;
@@ -41,10 +42,14 @@ const CASTS: [(&str, Type); 5] = [
     ("TEXT", Type::String),
 ];
 
-pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
+pub(crate) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
     let args = types::mysql_enums_as_text(args);
     match (name, &args[..]) {
-        ("COALESCE", [_, ..]) => types::coalesce(args),
+        ("COALESCE", [_, ..]) | ("IFNULL", [_, _]) => types::coalesce(args),
+        _ if let Some((_, own)) = RENAMED.iter().find(|it| it.0 == name) => function(own, args),
+        ("ROUND" | "TRUNC", [Expr { ty: Type::Double, .. }, Expr { ty: Type::Integer, .. }]) => {
+            Ok(with_places(name, &args))
+        }
         ("NULLIF", [first, second]) => {
             // The result has the type in which PostgreSQL's `=` takes its first operand.
             let value = match types::operand_type(&args)? {

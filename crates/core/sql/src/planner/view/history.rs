@@ -7,9 +7,9 @@ use super::output::stored_columns;
 use super::scope::ColumnName;
 use super::selection::{FirstRows, Selection};
 use super::types::{call, typed};
-use crate::ast::Comparison;
 use crate::ast::view::Query;
 use crate::collection::Collection;
+use crate::dialect::Dialect;
 use crate::error::Result;
 use crate::expr::postgres::Function;
 use crate::expr::{Expr, Op};
@@ -18,26 +18,14 @@ use crate::plan::{Pipeline, Step};
 use crate::planner::{Bounds, Input, Planner, Select};
 use crate::types::{Field, Type};
 
-const COMPARISONS: [(Function, Op); 6] = [
-    (Function::Equal, Op::Compare(Comparison::Equal)),
-    (Function::Less, Op::Compare(Comparison::Less)),
-    (Function::LessOrEqual, Op::Compare(Comparison::LessOrEqual)),
-    (Function::Greater, Op::Compare(Comparison::Greater)),
-    (Function::GreaterOrEqual, Op::Compare(Comparison::GreaterOrEqual)),
-    (Function::In, Op::In),
-];
-
-/// A condition in the form from which [`Bounds`] are derived. Only integers and texts are
-/// converted, because times have another unit there.
+/// A condition in the form from which [`Bounds`] are derived. Only the tests of integers and texts
+/// remain, because times have another unit there.
 fn for_bounds(condition: &Expr) -> Expr {
+    let is_plain = |arg: &Expr| matches!(arg.ty, Type::Integer | Type::BigInt | Type::String);
     let Ok(converted) = condition.rewrite(&mut |part| {
-        let Op::Postgres(function) = part.op else { return Ok::<_, Infallible>(None) };
-        let is_plain = part
-            .args
-            .iter()
-            .all(|arg| matches!(arg.ty, Type::Integer | Type::BigInt | Type::String));
-        let known = COMPARISONS.into_iter().find(|it| is_plain && it.0 == function);
-        Ok(Some(Expr { op: known.map_or(part.op.clone(), |it| it.1), ..part.clone() }))
+        let Op::Postgres(_) = part.op else { return Ok::<_, Infallible>(None) };
+        let is_kept = part.as_test().is_none() || part.args.iter().all(is_plain);
+        Ok(Some(if is_kept { part.clone() } else { Expr::column(usize::MAX, "", Type::Boolean) }))
     });
     converted
 }
@@ -104,6 +92,7 @@ impl Planner<'_> {
             is_windowed: false,
             has_planning_time,
             spellings,
+            dialect: Dialect::Postgres,
         };
         select.inputs = self.bounded_inputs(&select, input_count);
         Ok(select)

@@ -164,7 +164,7 @@ pub(super) fn has_varying_scale(ty: &Type) -> bool {
     is_unconstrained(ty) && scale(ty) > 0
 }
 
-pub(super) fn varying_scale() -> Error {
+pub(crate) fn varying_scale() -> Error {
     Error::new("This decimal has no fixed scale in PostgreSQL. ROUND it before it becomes text.")
 }
 
@@ -317,7 +317,7 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
 }
 
 /// Converts a value to a decimal without rounding it.
-pub(super) fn to_decimal(value: Expr) -> Result<Expr> {
+pub(crate) fn to_decimal(value: Expr) -> Result<Expr> {
     if let Some(text) = constant_text(&value) {
         return constant(&Literal::Decimal(text.trim().to_owned()));
     }

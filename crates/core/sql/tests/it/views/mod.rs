@@ -16,6 +16,7 @@ mod limits;
 mod lookups;
 mod oracle;
 mod queries;
+mod streams;
 mod tpch;
 mod user_functions;
 mod view;

@@ -22,6 +22,7 @@ const PARTS: [Part; 2] = [Part::Key, Part::Value];
 
 pub fn run(case: &Json) -> Result<(), Failure> {
     let mut world = World::new();
+    world.properties.insert("ksql.dialect".to_owned(), "ksqldb".to_owned());
     world.properties.extend(
         case.get("properties").members().iter().map(|(name, value)| (name.clone(), value.plain())),
     );

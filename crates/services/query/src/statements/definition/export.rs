@@ -6,7 +6,7 @@ use headwater_host::platform::definition::Export;
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, Create, Literal, TableMapping};
 use headwater_sql::{
-    Catalog, Collection, CollectionKind, Column, ColumnRole, Index, IndexColumn, KEYWORDS,
+    Catalog, Collection, CollectionKind, Column, ColumnRole, Dialect, Index, IndexColumn, KEYWORDS,
     PersistentQuery, SourceOrSink, SqlFunction, is_altered,
 };
 
@@ -174,6 +174,13 @@ impl Script<'_> {
                 query.plan.is_view() && name == ERROR_POLICY && value == "fail";
             self.defaults.get(name) != Some(value) && !is_fixed(query, name) && !is_default_of_views
         });
+        // Without it, a query that is created from the script would have other values.
+        let dialect = query.plan.dialect();
+        let default =
+            self.defaults.get(Dialect::DEFAULT_PROPERTY).and_then(|it| Dialect::named(it));
+        if needs_offset_reset && dialect != default.unwrap_or(Dialect::Postgres) {
+            own.insert(Dialect::PROPERTY.to_owned(), dialect.name().to_lowercase());
+        }
         if needs_offset_reset {
             own.entry(OFFSET_RESET.to_owned()).or_insert_with(|| "latest".to_owned());
         }
