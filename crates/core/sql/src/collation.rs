@@ -150,6 +150,15 @@ impl Keys {
     /// Bytes that sort as the text does, and that have no zero.
     pub fn of(&self, text: &str) -> Vec<u8> {
         let text = if self.ignores_final_spaces { text.trim_end_matches(' ') } else { text };
+        self.of_whole(text)
+    }
+
+    /// The key of one character, which for a space is not empty.
+    pub fn of_character(&self, letter: char) -> Vec<u8> {
+        self.of_whole(letter.encode_utf8(&mut [0; 4]))
+    }
+
+    fn of_whole(&self, text: &str) -> Vec<u8> {
         match &self.rules {
             Rules::Weights(weights) => weights.key(text),
             Rules::Icu(collator) => {

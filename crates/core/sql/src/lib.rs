@@ -79,8 +79,8 @@ pub use parser::{
 pub use plan::index::{IndexScan, KeyRange};
 pub use plan::{Plan, PlanFormat, Tuning};
 pub use planner::{
-    Bounds, CapturedColumn, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared,
-    Select, is_altered, processing_log_collection,
+    Bounds, CapturedColumn, Input, Insert, NewTopic, Outdated, PROCESSING_LOG, Planned, Planner,
+    Prepared, Select, is_altered, processing_log_collection,
 };
 pub use record::{
     ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,

@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::ast::{JoinKind, Window, Within};
 use crate::collection::{Collection, CollectionKind, ColumnRole, KeyWindow};
 use crate::dialect::Dialect;
+use crate::expr::postgres::session_zone;
 use crate::expr::{Expr, Op, joined};
 use crate::format::FormatSpec;
 use crate::temporal::DAY_MS;
@@ -242,7 +243,9 @@ impl Plan {
     pub(crate) fn has_values_of_format_5(&self) -> bool {
         let is_new = |it: &Expr| matches!(it.op, Op::Postgres(function) if function.format() == 5);
         let operators = self.pipeline.view().into_iter().flat_map(|view| &view.operators);
+        let zone = self.pipeline.view().and_then(|view| view.time_zone.as_deref());
         self.options.has_standard_values
+            || zone.is_some_and(|name| !session_zone::is_region(name))
             || operators.flat_map(|it| it.exprs()).any(|expr| expr.find(&is_new).is_some())
     }
 

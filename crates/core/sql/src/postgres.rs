@@ -8,7 +8,7 @@ use crate::ast::Statement;
 use crate::ast::view::CatalogQuery;
 use crate::catalog::Namespace;
 use crate::error::{Error, ValueError};
-use crate::expr::postgres::cast;
+use crate::expr::postgres::{TIMESTAMPTZ, cast, session_zone, zoned};
 use crate::planner::Select;
 use crate::temporal::{DAY_MS, civil};
 use crate::types::{Field, Type};
@@ -16,7 +16,11 @@ use crate::value::Value;
 
 pub use crate::ast::view::{Parameter, SYSTEM_SCHEMAS};
 pub use crate::error::Condition;
+pub use crate::expr::postgres::session_zone::name_of as time_zone_name;
 pub use crate::planner::{Description, GenericPlan};
+
+/// The property that has the time zone of a session's SELECTs.
+pub const TIME_ZONE: &str = "ksql.time.zone";
 
 const DAY_MICROS: i64 = DAY_MS * 1_000;
 
@@ -48,6 +52,17 @@ pub fn from_text(text: &str, ty: &Type) -> Result<Value, ValueError> {
 /// The inverse of [`from_text`], for a value that is neither NULL nor nested.
 pub fn to_text(value: &Value, ty: &Type) -> Result<String, ValueError> {
     cast::to_text(value, ty).or_else(|error| distant_text(value, ty).ok_or(error))
+}
+
+/// The text of a TIMESTAMPTZ in a zone of [`time_zone_name`]. One outside the years 1 to 9999 has the
+/// offset of UTC.
+pub fn instant_to_text(instant: &Value, zone: &str) -> Result<String, ValueError> {
+    let in_zone =
+        || zoned::to_text(&[session_zone::argument(zone).into(), instant.clone()], &Type::String);
+    match (zone != "UTC").then(in_zone) {
+        Some(Ok(Value::String(text))) => Ok(text.to_string()),
+        _ => to_text(instant, &TIMESTAMPTZ),
+    }
 }
 
 /// Parses a result's timestamp outside the years 1 to 9999, which functions do not accept.
@@ -93,7 +108,7 @@ impl Select {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::expr::postgres::{LOCAL_TIMESTAMP, TIMESTAMPTZ};
+    use crate::expr::postgres::LOCAL_TIMESTAMP;
 
     #[test]
     fn temporal_values_that_only_a_source_has_get_postgresqls_text() {

@@ -324,8 +324,11 @@ fn set(tokens: &mut Tokens<'_>) -> Result<Command> {
 
     let name = setting_name(tokens)?;
     tokens.take_any(&["to", "="]);
-    if tokens.take("default") {
+    let is_zone = name.eq_ignore_ascii_case("timezone");
+    if tokens.take("default") || is_zone && tokens.take("local") {
         return Ok(Command::Set { name, value: None, is_local });
+    } else if is_zone {
+        return Ok(Command::Set { name, value: Some(time_zone(tokens)?), is_local });
     }
     // Each value of the search path is one schema, also if it is a text.
     let value = |tokens: &mut Tokens<'_>| {
@@ -338,6 +341,24 @@ fn set(tokens: &mut Tokens<'_>) -> Result<Command> {
         values.push(value(tokens)?);
     }
     Ok(Command::Set { name, value: Some(values.join(", ")), is_local })
+}
+
+/// The value of SET TIME ZONE. As in PostgreSQL, an interval becomes `INTERVAL '…'`.
+fn time_zone(tokens: &mut Tokens<'_>) -> Result<String> {
+    if !tokens.take("interval") {
+        tokens.take("+");
+        return tokens.value();
+    }
+
+    enclosed(tokens)?;
+    let text = tokens.value()?;
+    let unit = match tokens.take_any(&["hour to minute", "hour"]) {
+        Some(_) if text.contains(':') => "",
+        Some("hour") => " hours",
+        Some(_) => " minutes",
+        None => "",
+    };
+    Ok(format!("INTERVAL '{text}{unit}'"))
 }
 
 fn declare(tokens: &mut Tokens<'_>) -> Result<Command> {

@@ -87,7 +87,7 @@ impl CopyFormat {
             out.extend(BINARY_HEADER);
         } else if self.has_header {
             let names = Vec::from_iter(columns.iter().map(|it| Value::from(it.name.as_str())));
-            self.write_row(&names, &vec![Column::new("", Type::TEXT); names.len()], out)?;
+            self.write_row(&names, &vec![Column::new("", Type::TEXT); names.len()], "UTC", out)?;
         }
         Ok(())
     }
@@ -98,10 +98,16 @@ impl CopyFormat {
         }
     }
 
-    pub fn write_row(&self, row: &[Value], columns: &[Column], out: &mut Vec<u8>) -> Result<()> {
+    pub fn write_row(
+        &self,
+        row: &[Value],
+        columns: &[Column],
+        zone: &str,
+        out: &mut Vec<u8>,
+    ) -> Result<()> {
         if self.layout == Layout::Binary {
             out.extend((columns.len() as i16).to_be_bytes());
-            return write_row(row, columns, &vec![Format::Binary; columns.len()], out);
+            return write_row(row, columns, &vec![Format::Binary; columns.len()], zone, out);
         }
 
         let mut text = Vec::new();
@@ -113,7 +119,7 @@ impl CopyFormat {
             }
 
             text.clear();
-            write_text(&*presented(value, column)?, column.ty, &mut text)?;
+            write_text(&*presented(value, column)?, column.ty, zone, &mut text)?;
             match self.layout {
                 Layout::Csv => self.write_quoted(&text, columns.len() == 1, out),
                 _ => self.write_escaped(&text, out),

@@ -203,7 +203,12 @@ impl<'a> Reader<'a> {
         }
 
         let mut text = Vec::new();
-        write_text(&Value::array(items), Type::TEXT.array().expect("it has one"), &mut text)?;
+        write_text(
+            &Value::array(items),
+            Type::TEXT.array().expect("it has one"),
+            "UTC",
+            &mut text,
+        )?;
         utf8(&text).map(str::to_owned)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use headwater_sql::postgres::{from_text, to_text};
+use headwater_sql::postgres::{from_text, instant_to_text, to_text};
 use headwater_sql::{JsonStyle, Type as SqlType, Value, write_json};
 
 use crate::error::{Error, Result, state};
@@ -48,15 +48,16 @@ impl Format {
     }
 }
 
-/// Writes the fields of a DataRow, or of a row of a binary COPY.
+/// Writes the fields of a DataRow, or of a row of a binary COPY. `zone` is the session's.
 pub fn write_row(
     row: &[Value],
     columns: &[Column],
     formats: &[Format],
+    zone: &str,
     out: &mut Vec<u8>,
 ) -> Result<()> {
     for ((value, column), format) in row.iter().zip(columns).zip(formats) {
-        write_field(&*presented(value, column)?, column.ty, *format, out)?;
+        write_field(&*presented(value, column)?, column.ty, *format, zone, out)?;
     }
     Ok(())
 }
@@ -71,12 +72,18 @@ pub(crate) fn presented<'a>(value: &'a Value, column: &Column) -> Result<Cow<'a,
     Ok(Cow::Owned(from_text(&String::from_utf8_lossy(&json), &sql_type(Type::JSONB)?)?))
 }
 
-fn write_field(value: &Value, ty: Type, format: Format, out: &mut Vec<u8>) -> Result<()> {
+fn write_field(
+    value: &Value,
+    ty: Type,
+    format: Format,
+    zone: &str,
+    out: &mut Vec<u8>,
+) -> Result<()> {
     let start = out.len();
     out.extend((-1_i32).to_be_bytes());
     match format {
         _ if value.is_null() => return Ok(()),
-        Format::Text => write_text(value, ty, out)?,
+        Format::Text => write_text(value, ty, zone, out)?,
         Format::Binary => write_binary(value, ty, out)?,
     }
 
@@ -105,12 +112,13 @@ fn temporal(value: &Value, ty: Type) -> Result<Value> {
     })
 }
 
-pub(crate) fn write_text(value: &Value, ty: Type, out: &mut Vec<u8>) -> Result<()> {
+pub(crate) fn write_text(value: &Value, ty: Type, zone: &str, out: &mut Vec<u8>) -> Result<()> {
     let text: Cow<'_, str> = match (value, ty) {
         (_, Type::DATE | Type::TIME | Type::TIMESTAMP | Type::TIMESTAMPTZ | Type::INTERVAL) => {
             match temporal(value, ty)? {
                 Value::Date(i32::MAX) | Value::Timestamp(i64::MAX) => "infinity".into(),
                 Value::Date(i32::MIN) | Value::Timestamp(i64::MIN) => "-infinity".into(),
+                finite if ty == Type::TIMESTAMPTZ => instant_to_text(&finite, zone)?.into(),
                 finite => to_text(&finite, &sql_type(ty)?)?.into(),
             }
         }
@@ -130,7 +138,7 @@ pub(crate) fn write_text(value: &Value, ty: Type, out: &mut Vec<u8>) -> Result<(
             return Ok(());
         }
         (Value::Array(items), _) if let Some(element) = ty.element() => {
-            return write_array_text(items, element, out);
+            return write_array_text(items, element, zone, out);
         }
         _ => return Err(mismatch(ty)),
     };
@@ -138,7 +146,7 @@ pub(crate) fn write_text(value: &Value, ty: Type, out: &mut Vec<u8>) -> Result<(
     Ok(())
 }
 
-fn write_array_text(items: &[Value], element: Type, out: &mut Vec<u8>) -> Result<()> {
+fn write_array_text(items: &[Value], element: Type, zone: &str, out: &mut Vec<u8>) -> Result<()> {
     let mut text = Vec::new();
     out.push(b'{');
     for (index, item) in items.iter().enumerate() {
@@ -149,7 +157,7 @@ fn write_array_text(items: &[Value], element: Type, out: &mut Vec<u8>) -> Result
         }
 
         text.clear();
-        write_text(item, element, &mut text)?;
+        write_text(item, element, zone, &mut text)?;
         let needs_quotes = text.is_empty()
             || text.eq_ignore_ascii_case(b"NULL")
             || text.iter().any(|byte| b"{},\"\\ \t\n\r\x0b\x0c".contains(byte));
@@ -202,7 +210,7 @@ fn write_binary(value: &Value, ty: Type, out: &mut Vec<u8>) -> Result<()> {
         (Value::String(text), Type::CHAR) => out.push(text.bytes().next().unwrap_or(0)),
         (Value::String(_), _) => {
             out.extend((ty == Type::JSONB).then_some(JSONB_VERSION));
-            write_text(value, ty, out)?;
+            write_text(value, ty, "UTC", out)?;
         }
         (Value::Array(items), _) if let Some(element) = ty.element() => {
             let has_null = items.iter().any(Value::is_null);

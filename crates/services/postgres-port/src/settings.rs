@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_sql::SearchPath;
+use headwater_sql::postgres::time_zone_name;
 
 use crate::error::{Error, Result, state};
 use crate::limits::MAX_SETTING_BYTES;
@@ -18,6 +19,7 @@ enum Rule {
     /// Any value.
     Any,
     Boolean,
+    TimeZone,
     /// These spellings of the default, without regard to case and spaces.
     Default(&'static [&'static str]),
     OneOf(&'static [&'static str]),
@@ -34,7 +36,7 @@ const fn setting(name: &'static str, default: &'static str, rule: Rule) -> Defin
     Definition { name, default, rule }
 }
 
-const UTC: &[&str] = &["utc", "etc/utc", "gmt", "etc/gmt", "z", "0", "+00:00", "utc+0", "gmt+0"];
+const TIME_ZONE: &str = "TimeZone";
 const ISOLATION: Rule = Rule::OneOf(&["read committed", "read uncommitted", "repeatable read"]);
 const LEVELS: &[&str] =
     &["debug5", "debug4", "debug3", "debug2", "debug1", "log", "notice", "warning", "error"];
@@ -54,7 +56,7 @@ const DEFINITIONS: &[Definition] = &[
     setting("server_encoding", "UTF8", Rule::ReadOnly),
     setting("server_version", SERVER_VERSION, Rule::ReadOnly),
     setting("standard_conforming_strings", "on", Rule::Default(&["on", "true"])),
-    setting("TimeZone", "UTC", Rule::Default(UTC)),
+    setting(TIME_ZONE, "UTC", Rule::TimeZone),
     setting("bytea_output", "hex", Rule::Default(&["hex"])),
     setting("client_min_messages", "notice", Rule::OneOf(LEVELS)),
     setting("default_transaction_isolation", "read committed", ISOLATION),
@@ -84,6 +86,8 @@ pub struct Settings {
     session: BTreeMap<&'static str, String>,
     /// The values that end with the transaction.
     local: BTreeMap<&'static str, String>,
+    /// The time zone of the sources, which applies unless the client names one.
+    default_time_zone: Option<String>,
 }
 
 fn find(name: &str) -> Result<&'static Definition> {
@@ -111,6 +115,11 @@ impl Definition {
                 let message = format!("The setting {name} cannot be changed.");
                 return Err(Error::new(state::CANT_CHANGE_RUNTIME_PARAM, message));
             }
+            Rule::TimeZone => {
+                let message = format!("\"{value:.80}\" is no time zone.");
+                return time_zone_name(value)
+                    .ok_or_else(|| Error::new(state::INVALID_PARAMETER_VALUE, message));
+            }
             Rule::Any => Some(value),
             Rule::Boolean => parse_boolean(value).map(|is_on| if is_on { "on" } else { "off" }),
             Rule::Default(spellings) => {
@@ -132,8 +141,26 @@ impl Settings {
     }
 
     fn value(&self, Definition { name, default, .. }: &Definition) -> &str {
+        let of_sources = || self.default_time_zone.as_deref().filter(|_| *name == TIME_ZONE);
+        self.named(name).or_else(of_sources).unwrap_or(default)
+    }
+
+    fn named(&self, name: &str) -> Option<&str> {
         let layers = [&self.local, &self.session, &self.initial];
-        layers.into_iter().find_map(|layer| layer.get(name)).map_or(default, String::as_str)
+        layers.into_iter().find_map(|layer| layer.get(name)).map(String::as_str)
+    }
+
+    pub fn time_zone(&self) -> &str {
+        self.named_time_zone().or(self.default_time_zone.as_deref()).unwrap_or("UTC")
+    }
+
+    /// The time zone, if the client has set it.
+    pub fn named_time_zone(&self) -> Option<&str> {
+        self.named(TIME_ZONE)
+    }
+
+    pub fn set_default_time_zone(&mut self, spelling: &str) {
+        self.default_time_zone = time_zone_name(spelling);
     }
 
     pub fn all(&self) -> impl Iterator<Item = (&'static str, &str)> {
@@ -155,11 +182,16 @@ impl Settings {
     /// Sets a value, or with `None` resets it. A local one ends with the transaction.
     pub fn set(&mut self, name: &str, value: Option<&str>, is_local: bool) -> Result<()> {
         let definition = find(name)?;
-        let initial = self.initial.get(definition.name).map_or(definition.default, String::as_str);
-        let value = definition.check(value.unwrap_or(initial))?;
+        let at_start =
+            Settings { session: BTreeMap::new(), local: BTreeMap::new(), ..self.clone() };
+        let checked = definition.check(value.unwrap_or(at_start.value(definition)))?;
 
         self.local.remove(definition.name);
-        if is_local { &mut self.local } else { &mut self.session }.insert(definition.name, value);
+        match (is_local, value) {
+            (true, _) => self.local.insert(definition.name, checked),
+            (false, Some(_)) => self.session.insert(definition.name, checked),
+            (false, None) => self.session.remove(definition.name),
+        };
         Ok(())
     }
 

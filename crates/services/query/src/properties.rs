@@ -67,6 +67,7 @@ fn settable() -> impl Iterator<Item = &'static Definition> {
             "errors.",
             "source.",
             "query.push.",
+            "time.",
         ]
         .iter()
         .any(|it| name.starts_with(it))

@@ -38,6 +38,7 @@ pub(crate) const ROWS: &[Definition] = &[
     text("streams.producer.compression.type", NULL).check(Check::OneOfAnyCase(&["none", "gzip", "snappy", "lz4", "zstd"])).doc("The compression of what a persistent query writes."),
     text("dialect", NULL).check(Check::OneOfAnyCase(&["auto", "postgresql", "ksqldb"])).doc("With `ksqldb`, new statements compute ksqlDB's values instead of PostgreSQL's."),
     text("search.path", NULL).doc("The schemas in which a name without one is looked up, as in PostgreSQL's search_path. By default public."),
+    text("time.zone", NULL).doc("The time zone of a SELECT in PostgreSQL's grammar. By default the one that the databases of all sources have."),
     text("errors.policy", is("default")).check(Check::OneOfAnyCase(&["default", "fail", "skip"])).doc("What an unusable record does. By default an overflow fails the query, and the others are skipped."),
     text("errors.dead.letter.topic", NULL).doc("The topic for the records that a new persistent query skips."),
     text("source.partitioner", NULL).check(Check::OneOfAnyCase(&["auto", "murmur2", "any"])).doc("How the producers of a new query's sources place keys. By default a sample decides."),

@@ -117,7 +117,7 @@ impl Pipeline {
 
 impl Plan {
     /// The rules of ksqlDB's dialect by which the results can differ from those of a new query.
-    pub fn differences(&self) -> BTreeSet<&'static str> {
+    pub(crate) fn differences(&self) -> BTreeSet<&'static str> {
         let mut found = BTreeSet::new();
         if self.dialect() == Dialect::Postgres {
             return found;

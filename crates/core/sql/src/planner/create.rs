@@ -20,6 +20,7 @@ use crate::format::{self, Format, FormatSpec, WriterSchema};
 use crate::host::TopicInfo;
 use crate::limits::{MAX_COLUMNS, SAMPLE_RECORDS};
 use crate::plan::Plan;
+use crate::postgres::TIME_ZONE;
 use crate::record::infer;
 use crate::timestamp::TimestampReader;
 use crate::types::{Field, Type};
@@ -137,9 +138,9 @@ impl Planner<'_> {
         owner: Option<&str>,
         text: &str,
     ) -> PersistentQuery {
-        // The plan has the dialect.
+        // The plan has the dialect that applies, and that of a view its time zone.
         let mut properties = self.properties.clone();
-        properties.retain(|name, _| !name.starts_with(Dialect::PROPERTY));
+        properties.retain(|name, _| name != Dialect::DEFAULT_PROPERTY && name != TIME_ZONE);
         PersistentQuery {
             id: format!("{prefix}_{}", self.catalog.started_queries),
             statement: text.to_owned(),

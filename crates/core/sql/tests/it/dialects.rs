@@ -2,7 +2,7 @@
 //! the values of both.
 
 use headwater_sql::ast::Statement;
-use headwater_sql::{Command, Dialect, Planned, Planner, WriteLimits, parse, parse_in};
+use headwater_sql::{Command, Dialect, Planned, Planner, WriteLimits, parse, parse_in, split};
 use headwater_topology::{Cause, RawRecord, TestDriver};
 
 use crate::world::World;
@@ -110,21 +110,38 @@ fn a_replacement_keeps_the_dialect_of_its_query_and_is_no_drift() {
 }
 
 #[test]
-fn a_plan_lists_the_rules_by_which_its_results_can_differ() {
-    let mut world = world();
-    let differences = |world: &World, query: &str| {
-        let command = command(world, &format!("CREATE STREAM d AS SELECT {query}"));
-        Vec::from_iter(command.query().unwrap().plan.differences()).join("; ")
-    };
-    assert_eq!(differences(&world, "ROUND(price) AS p FROM o"), "");
+fn a_stored_query_whose_results_can_differ_is_listed_with_statements_that_replace_it() {
+    let cases = [
+        ("CREATE STREAM d AS SELECT id + 1 AS n FROM o WHERE id > 1 OR s IN ('a')", ""),
+        ("CREATE STREAM d AS SELECT ROUND(price, 1) AS p FROM o", "ROUND takes a half upwards"),
+        ("INSERT INTO e SELECT id FROM o WHERE id NOT IN (1)", "a comparison with NULL is false"),
+        (&*format!("CREATE {TOTALS};"), "an aggregate of only NULLs is 0"),
+    ];
+    for (statement, rules) in cases {
+        let mut world = world();
+        let stream = "CREATE STREAM e (id INT) WITH (kafka_topic='e', format='JSON', partitions=1)";
+        world.execute(stream).unwrap();
+        let outdated =
+            |world: &World| world.catalog.queries().find_map(|it| world.catalog.outdated(it));
 
-    set(&mut world, Dialect::PROPERTY, "ksqldb");
-    assert_eq!(differences(&world, "id + 1 AS n FROM o WHERE id > 1 OR s IN ('a')"), "");
-    assert_eq!(differences(&world, "ROUND(price) AS p FROM o"), "ROUND takes a half upwards");
-    assert_eq!(
-        differences(&world, "id FROM o WHERE id NOT IN (1)"),
-        "a comparison with NULL is false"
-    );
+        set(&mut world, Dialect::PROPERTY, "ksqldb");
+        assert_eq!(world.catalog.outdated(command(&world, statement).query().unwrap()), None);
+
+        // An earlier release has stored no property.
+        set(&mut world, Dialect::DEFAULT_PROPERTY, "ksqldb");
+        world.execute(statement).expect(statement);
+        let found = outdated(&world);
+        assert_eq!(found.as_ref().map_or("", |it| &it.rules), rules);
+
+        world.properties.clear();
+        for step in found.iter().flat_map(|it| split(&it.replacement)) {
+            match parse(step, &world.catalog).expect(step) {
+                Statement::Set { name, value } => drop(world.properties.insert(name, value)),
+                _ => drop(world.execute(step).expect(step)),
+            }
+        }
+        assert_eq!((outdated(&world), world.catalog.queries().count()), (None, 2), "{statement}");
+    }
 }
 
 /// Aggregates the ids below `count` in one group. Returns the last result, and the number of records

@@ -187,7 +187,7 @@ pub(super) fn text_array() -> Type {
 
 fn plain_text(value: &Value, ty: Type) -> Result<Value> {
     let mut text = Vec::new();
-    write_text(value, ty, &mut text)?;
+    write_text(value, ty, "UTC", &mut text)?;
     Ok((*String::from_utf8_lossy(&text)).into())
 }
 

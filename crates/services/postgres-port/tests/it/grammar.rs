@@ -14,7 +14,7 @@ fn answer(text: &str) -> String {
         let cells = row.iter().zip(columns).map(|(value, column)| {
             let mut cell = Vec::new();
             let (value, column) = (std::slice::from_ref(value), std::slice::from_ref(column));
-            write_row(value, column, &[Format::Text], &mut cell).expect("it has a text");
+            write_row(value, column, &[Format::Text], "UTC", &mut cell).expect("it has a text");
             String::from_utf8(cell.split_off(4)).expect("it is UTF-8")
         });
         lines.push(Vec::from_iter(cells).join(","));

@@ -72,7 +72,8 @@ fn results(text: &str) -> Result<Vec<Answer>> {
         assert_eq!(described, columns, "{statement}");
 
         for (row, format) in rows.iter().zip([Format::Text, Format::Binary].into_iter().cycle()) {
-            let written = write_row(row, &columns, &vec![format; columns.len()], &mut Vec::new());
+            let written =
+                write_row(row, &columns, &vec![format; columns.len()], "UTC", &mut Vec::new());
             assert!(!written.is_err_and(|it| it.state == state::INTERNAL_ERROR), "{statement}");
         }
         answers.push((columns, rows));
@@ -198,7 +199,9 @@ fn a_binary_parameter_is_refused_or_has_the_value_that_was_sent() {
             _ => Value::from(text),
         };
         let mut written = Vec::new();
-        if write_row(&[value], &[Column::new("", ty)], &[Format::Binary], &mut written).is_ok() {
+        if write_row(&[value], &[Column::new("", ty)], &[Format::Binary], "UTC", &mut written)
+            .is_ok()
+        {
             assert_eq!(written[4..], sent, "seed {seed}");
         }
     }

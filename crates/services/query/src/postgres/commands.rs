@@ -173,14 +173,14 @@ impl Session {
         limit: Option<u64>,
     ) -> Result<u64> {
         self.report(rows);
-        let (mut count, mut fields) = (0, Vec::new());
+        let (mut count, mut fields, zone) = (0, Vec::new(), self.executor.time_zone());
         while Some(count) != limit
             && let Some(row) = rows.next().await?
         {
             count += 1;
             let Some(formats) = formats else { continue };
             fields.clear();
-            write_row(&row, &rows.columns, formats, &mut fields)?;
+            write_row(&row, &rows.columns, formats, &zone, &mut fields)?;
             self.writer.send(&DataRow::new(BytesMut::from(&fields[..]), formats.len() as i16));
             self.writer.flush_if_full().await?;
         }
@@ -193,14 +193,14 @@ impl Session {
         self.writer.send(&CopyOutResponse::new(code as i8, width as i16, vec![code; width]));
 
         // Clients expect one row in each message, and a binary header in that of the first row.
-        let (mut count, mut data) = (0, Vec::new());
+        let (mut count, mut data, zone) = (0, Vec::new(), self.executor.time_zone());
         format.write_header(&rows.columns, &mut data)?;
         if format.format() == Format::Text {
             self.send_copy_data(&mut data);
         }
         while let Some(row) = rows.next().await? {
             count += 1;
-            format.write_row(&row, &rows.columns, &mut data)?;
+            format.write_row(&row, &rows.columns, &zone, &mut data)?;
             self.send_copy_data(&mut data);
             self.writer.flush_if_full().await?;
         }

@@ -48,10 +48,9 @@ impl Connection<'_> {
         key: (i32, i32),
         cancel: &Notify,
     ) {
-        let Client { reader, mut writer, login, identity, settings, warnings } = client;
+        let Client { reader, mut writer, login, identity, settings } = client;
         writer.send(&Authentication::Ok);
         writer.send(&BackendKeyData::new(key.0, SecretKey::I32(key.1)));
-        warnings.iter().for_each(|warning| writer.notice("WARNING", state::WARNING, warning));
 
         let reported = settings.reported().map(|_| None).collect();
         let executor = Executor {
@@ -64,6 +63,7 @@ impl Connection<'_> {
             recent: None,
             plans: Default::default(),
             pinned: None,
+            zone_sequence: None,
         };
         let (transaction, portals) = Default::default();
         let session = Session { writer, executor, transaction, portals, definition: None };
@@ -188,6 +188,7 @@ impl Connection<'_> {
             transaction.end(true, executor, portals);
         }
 
+        executor.update_time_zone();
         for ((name, value), last) in executor.settings.get_mut().reported().zip(&mut self.reported)
         {
             if last.as_deref() != Some(value) {

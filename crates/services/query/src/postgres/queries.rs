@@ -8,7 +8,7 @@ use futures_util::FutureExt as _;
 use headwater_host::Login;
 use headwater_postgres_port::{Column, Error, Query, Result, Settings, Type, state, system};
 use headwater_sql::ast::Statement;
-use headwater_sql::postgres::{self, Parameter};
+use headwater_sql::postgres::{self, Parameter, TIME_ZONE};
 use headwater_sql::{Row, SEARCH_PATH, Value};
 use tokio::task::block_in_place;
 
@@ -39,6 +39,8 @@ pub(super) struct Executor {
     pub plans: Plans,
     /// Set in a transaction with REPEATABLE READ.
     pub pinned: Option<PinnedReads>,
+    /// The version of the catalog from which the settings have their default time zone.
+    pub zone_sequence: Option<u64>,
 }
 
 /// How long repeated statements rely on what an earlier one has found out.
@@ -172,6 +174,7 @@ impl Executor {
 
     /// Gives the settings that Headwater's statements depend on to their session.
     pub(super) fn apply_settings(&mut self) {
+        self.update_time_zone();
         let Executor { settings, session, server, identity, .. } = self;
         session.database.get_or_insert_with(|| identity.database.clone());
 
@@ -287,6 +290,32 @@ impl Executor {
                 Ok(presentation.await?.into_rows(EXPLAIN_COLUMN))
             }
         }
+    }
+
+    /// Gives the settings the time zone that a SELECT has by default, and the session the one that
+    /// the client has named.
+    pub(super) fn update_time_zone(&mut self) {
+        let settings = self.settings.get_mut();
+        let state = self.server.catalog.get().map(|log| log.current());
+        let sequence = state.as_ref().map(|state| state.sequence());
+        if let Some(state) = state.filter(|_| sequence != self.zone_sequence) {
+            let of_server = self.server.context.settings().value("time.zone").to_string();
+            let zone = Some(&*of_server).filter(|it| !it.is_empty());
+            settings
+                .set_default_time_zone(zone.unwrap_or_else(|| state.catalog.default_time_zone()));
+            self.zone_sequence = sequence;
+        }
+
+        match settings.named_time_zone() {
+            Some(zone) => self.session.properties.insert(TIME_ZONE.to_owned(), zone.to_owned()),
+            None => self.session.properties.remove(TIME_ZONE),
+        };
+    }
+
+    /// The zone in which the rows of the last statement are shown.
+    pub(super) fn time_zone(&mut self) -> String {
+        self.update_time_zone();
+        self.settings.get_mut().time_zone().to_owned()
     }
 
     async fn start_select(

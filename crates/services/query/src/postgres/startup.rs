@@ -43,8 +43,6 @@ pub(super) struct Client {
     pub login: Login,
     pub identity: Identity,
     pub settings: Settings,
-    /// What to tell the client about its startup message.
-    pub warnings: Vec<String>,
 }
 
 /// What `current_user` and `current_database()` give.
@@ -107,18 +105,18 @@ pub(super) async fn open(context: &Context, stream: &Arc<TcpStream>) -> io::Resu
         let login = log_in(context, address, user, (&mut reader, &mut writer)).await?;
         let user = if login.caller.is_authenticated() { login.caller.name() } else { user };
         let identity = Identity { user: user.to_owned(), database: database.to_owned() };
-        let (mut settings, warnings) = initial_settings(&parameters)?;
+        let mut settings = initial_settings(&parameters)?;
 
         let search_path = context.settings().value("search.path").to_string();
         if !search_path.is_empty() && settings.search_path() == SearchPath::default() {
             settings.set_initial("search_path", &search_path)?;
         }
-        Ok((login, identity, (settings, warnings)))
+        Ok((login, identity, settings))
     };
 
     match outcome.await {
-        Ok((login, identity, (settings, warnings))) => {
-            let client = Client { reader, writer, login, identity, settings, warnings };
+        Ok((login, identity, settings)) => {
+            let client = Client { reader, writer, login, identity, settings };
             Ok(Opening::Session(Box::new(client)))
         }
         Err(error) => {
@@ -198,8 +196,8 @@ fn split_options(options: &str) -> Vec<String> {
     words
 }
 
-fn initial_settings(parameters: &BTreeMap<&str, &str>) -> Result<(Settings, Vec<String>)> {
-    let (mut settings, mut warnings) = (Settings::default(), Vec::new());
+fn initial_settings(parameters: &BTreeMap<&str, &str>) -> Result<Settings> {
+    let mut settings = Settings::default();
     for (&name, &value) in parameters {
         match name {
             "replication" => return Err(Error::unsupported("replication")),
@@ -212,17 +210,8 @@ fn initial_settings(parameters: &BTreeMap<&str, &str>) -> Result<(Settings, Vec<
                     settings.set_initial(&name.replace('-', "_"), value)?;
                 }
             }
-            // JDBC sends the zone of its machine unasked, so a refusal would lock it out.
-            _ if name.eq_ignore_ascii_case("TimeZone") => {
-                if settings.set_initial(name, value).is_err() {
-                    warnings.push(format!(
-                        "The session's time zone is UTC, not {value}. Use AT TIME ZONE where a \
-                         result depends on it."
-                    ));
-                }
-            }
             _ => settings.set_initial(name, value)?,
         }
     }
-    Ok((settings, warnings))
+    Ok(settings)
 }

@@ -34,6 +34,52 @@ async fn connect(address: SocketAddr) -> Client {
 }
 
 #[test]
+fn a_connection_computes_and_shows_times_in_its_zone() {
+    async fn shown(client: &Client, statements: &str) -> String {
+        let messages = client.simple_query(statements).await.expect(statements);
+        let cells = messages.iter().filter_map(|message| match message {
+            tokio_postgres::SimpleQueryMessage::Row(row) => row.get(0),
+            _ => None,
+        });
+        Vec::from_iter(cells).join(" | ")
+    }
+
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+    let stream =
+        "CREATE STREAM visits (at TIMESTAMP) WITH (KAFKA_TOPIC = 'visits', FORMAT = 'JSON')";
+    produce(&broker, [Record::new("visits", r#"{"at":"2024-07-01T02:00:00Z"}"#.to_owned())]);
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let url =
+            format!("postgresql://ann@{address}/shop?options=-cTimeZone%3DAmerica/Los_Angeles");
+        let (client, connection) = tokio_postgres::connect(&url, NoTls).await.unwrap();
+        tokio::spawn(connection);
+        client.batch_execute(stream).await.unwrap();
+
+        let on_day = "SELECT count(*) FROM visits WHERE at::timestamptz::date = $1::text::date";
+        let on_day = client.prepare(on_day).await.unwrap();
+        for (setting, expected) in [
+            ("RESET ALL", "America/Los_Angeles | 2024-06-30 19:00:00-07"),
+            ("SET TIME ZONE INTERVAL '+00:00' HOUR TO MINUTE", "<+00>-00 | 2024-07-01 02:00:00+00"),
+            ("SET TIME ZONE -3.5", "<-03:30>+03:30 | 2024-06-30 22:30:00-03:30"),
+            ("SET TIME ZONE INTERVAL '9' HOUR", "<+09>-09 | 2024-07-01 11:00:00+09"),
+            ("SET timezone TO 'europe/berlin'", "Europe/Berlin | 2024-07-01 04:00:00+02"),
+            ("SET TIME ZONE LOCAL", "America/Los_Angeles | 2024-06-30 19:00:00-07"),
+        ] {
+            let statements =
+                format!("{setting}; SHOW TIME ZONE; SELECT at::timestamptz FROM visits");
+            assert_eq!(shown(&client, &statements).await, expected);
+            let count = client.query_one(&on_day, &[&"2024-06-30"]).await.unwrap().get::<_, i64>(0);
+            assert_eq!(count == 1, expected.contains("06-30"), "{setting}");
+        }
+
+        let error = client.batch_execute("SET TIME ZONE 'Mars/Olympus'").await.unwrap_err();
+        assert_eq!(error.code(), Some(&SqlState::INVALID_PARAMETER_VALUE));
+    });
+}
+
+#[test]
 fn a_prepared_lookup_has_typed_parameters_and_notices_a_new_result_type() {
     let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
     let (_host, address) = open(&broker, &directory);

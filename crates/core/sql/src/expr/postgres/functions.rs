@@ -415,6 +415,8 @@ functions! {
     Instr = "INSTR IN CHARACTERS", strict(&[], |args, _| instr(args, |_| 1));
     RoundDouble = "ROUND DOUBLE", strict(&[], numbers::round);
     TruncDouble = "TRUNC DOUBLE", strict(&[], numbers::trunc);
+    JsonbInZone = "JSONB IN ZONE", strict(&[], zoned::to_json);
+    CollatedLike = "LIKE BY KEY", prepared(&[], order::prepare_like);
 }
 
 /// The value in the column of a clock operator, or its error.

@@ -12,11 +12,12 @@ mod order;
 mod powers;
 pub(crate) mod ranges;
 pub(crate) mod regexp;
+pub(crate) mod session_zone;
 pub(crate) mod statistics;
 mod text;
 mod time;
 mod uuids;
-mod zoned;
+pub(crate) mod zoned;
 
 use super::{Expr, Op};
 use crate::ast::Literal;

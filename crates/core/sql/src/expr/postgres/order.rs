@@ -3,13 +3,14 @@
 //! A sort key ends with a zero and the text. So the bytes decide between texts that a collation
 //! takes for equal, as in PostgreSQL, and MIN can find its text again.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::{CHAR, constant_text, string};
 use crate::builtins::Bound;
 use crate::collation::Keys;
 use crate::error::ValueError;
-use crate::expr::{Expr, Op};
+use crate::expr::{Expr, Op, operators};
 use crate::sortable;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
@@ -24,17 +25,44 @@ fn with_text(mut key: Vec<u8>, text: &str) -> Value {
     Value::Bytes(key.into())
 }
 
-/// The arguments are the text, the locale, and the fingerprint of that locale's keys.
-pub(super) fn prepare_key(call: &Expr, has_text: bool) -> Result<Bound, ValueError> {
-    let locale = constant(call, 1);
-    let keys = Keys::new(locale).filter(|keys| keys.fingerprint() == constant(call, 2));
-    let keys = keys.ok_or_else(|| {
+/// The keys of the locale in the argument at `index`, which the fingerprint of those keys follows.
+fn keys(call: &Expr, index: usize) -> Result<Keys, ValueError> {
+    let locale = constant(call, index);
+    let keys = Keys::new(locale).filter(|keys| keys.fingerprint() == constant(call, index + 1));
+    keys.ok_or_else(|| {
         ValueError::argument(format!(
             "This build has other sort keys for the collation {locale} than the view has stored. \
              Run CREATE OR REPLACE MATERIALIZED VIEW with the same query."
         ))
-    })?;
+    })
+}
 
+/// LIKE as in MySQL, where each character of the pattern matches those that equal it under the
+/// collation. The arguments are the text, the pattern, the locale and the fingerprint.
+pub(super) fn prepare_like(call: &Expr) -> Result<Bound, ValueError> {
+    let keys = keys(call, 2)?;
+    let of_ascii = Vec::from_iter(('\0'..='\x7f').map(|letter| keys.of_character(letter)));
+
+    Ok(Box::new(move |args| {
+        let key = |letter: char| match of_ascii.get(letter as usize) {
+            Some(key) => Cow::Borrowed(&key[..]),
+            None => Cow::Owned(keys.of_character(letter)),
+        };
+
+        // Equal characters become the first such one of the pattern.
+        let mut firsts = BTreeMap::new();
+        let pattern = String::from_iter(string(&args[1]).chars().map(|letter| match letter {
+            '%' | '_' | '\\' => letter,
+            _ => *firsts.entry(key(letter)).or_insert(letter),
+        }));
+        let text = string(&args[0]).chars().map(|it| firsts.get(&key(it)).copied().unwrap_or(it));
+        Ok(operators::like(&String::from_iter(text), &pattern, Some('\\')).into())
+    }))
+}
+
+/// The arguments are the text, the locale, and the fingerprint of that locale's keys.
+pub(super) fn prepare_key(call: &Expr, has_text: bool) -> Result<Bound, ValueError> {
+    let keys = keys(call, 1)?;
     let is_padded = call.args[0].ty == CHAR;
     Ok(Box::new(move |args| {
         let text = string(&args[0]);

@@ -8,7 +8,7 @@ use jiff::tz::{self, TimeZone};
 
 use super::cast::from_decimal;
 use super::interval::Interval;
-use super::{TIMESTAMPTZ, double, integer, out_of_range, string, unsupported};
+use super::{TIMESTAMPTZ, double, integer, out_of_range, session_zone, string, unsupported};
 use crate::error::ValueError;
 use crate::temporal::{self, civil};
 use crate::types::Type;
@@ -190,6 +190,7 @@ pub(super) fn at_time_zone(args: &[Value], ty: &Type) -> Outcome {
     let (name, micros) = (string(&args[0]), instant(&args[1])?);
     let zone = match ABBREVIATIONS.iter().find(|it| it.0.eq_ignore_ascii_case(name)) {
         Some(&(_, hours)) => Some(TimeZone::fixed(tz::offset(hours))),
+        None if let Some(own) = name.strip_prefix(session_zone::PREFIX) => session_zone::rules(own),
         None => TimeZone::get(name).ok().filter(|_| name.contains('/')),
     };
     let zone = zone.ok_or_else(|| unsupported("time zone", name))?;

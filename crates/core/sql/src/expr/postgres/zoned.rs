@@ -1,8 +1,9 @@
 //! The functions of a TIMESTAMPTZ whose result depends on a time zone, which is their first argument.
 
 use super::interval::Interval;
-use super::time::{self, DAY, HOUR, MILLISECOND, MINUTE, SECOND};
-use super::{LOCAL_TIMESTAMP, TIMESTAMPTZ, arrays, cast, integer, string};
+use super::time::{self, DAY, MILLISECOND, SECOND};
+use super::{LOCAL_TIMESTAMP, TIMESTAMPTZ, arrays, cast, integer, session_zone, string};
+use crate::error::ValueError;
 use crate::temporal;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
@@ -59,26 +60,44 @@ pub(super) fn series(args: &[Value], _: &Type) -> Outcome {
     arrays::series_by(&args[1..], &next)
 }
 
-pub(super) fn to_text(args: &[Value], _: &Type) -> Outcome {
+pub(crate) fn to_text(args: &[Value], _: &Type) -> Outcome {
     let local = to_local(&args[0], &args[1])?;
     let text = time::to_text(&local, &LOCAL_TIMESTAMP)?;
 
     let offset = integer(&local) - integer(&args[1]);
-    let (sign, size) = (if offset < 0 { '-' } else { '+' }, offset.abs());
-    let offset = match [size / HOUR, size % HOUR / MINUTE, size % MINUTE / SECOND] {
-        [hours, 0, 0] => format!("{hours:02}"),
-        [hours, minutes, 0] => format!("{hours:02}:{minutes:02}"),
-        [hours, minutes, seconds] => format!("{hours:02}:{minutes:02}:{seconds:02}"),
-    };
-    Ok(format!("{text}{sign}{offset}").into())
+    let sign = if offset < 0 { '-' } else { '+' };
+    Ok(format!("{text}{sign}{}", session_zone::offset_text(offset.abs() / SECOND)).into())
+}
+
+/// TO_JSONB of a TIMESTAMPTZ, or of an array of them.
+pub(super) fn to_json(args: &[Value], _: &Type) -> Outcome {
+    fn encode(zone: &Value, value: &Value) -> Result<String, ValueError> {
+        Ok(match value {
+            Value::Array(items) => {
+                let items = items.iter().map(|item| encode(zone, item));
+                format!("[{}]", items.collect::<Result<Vec<_>, _>>()?.join(", "))
+            }
+            Value::Null => "null".to_owned(),
+            _ => {
+                let text = to_text(&[zone.clone(), value.clone()], &Type::String)?;
+                let text = string(&text).replace(' ', "T");
+                let has_minutes = text.rsplit(['+', '-']).next().is_some_and(|it| it.contains(':'));
+                format!("\"{text}{}\"", if has_minutes { "" } else { ":00" })
+            }
+        })
+    }
+    encode(&args[0], &args[1]).map(Value::from)
 }
 
 /// A text without an offset is a local time.
 pub(super) fn parse(args: &[Value], ty: &Type) -> Outcome {
     let parsed = cast::convert(&args[1], &Type::String, ty)?;
-    let text = string(&args[1]).trim_ascii();
-    let (_, time) = text.split_once(['T', ' ']).unwrap_or_default();
+    if is_instant(string(&args[1])) { Ok(parsed) } else { to_instant(&args[0], &parsed) }
+}
 
-    let is_instant = text == "epoch" || time.contains(['Z', 'U', '+', '-']);
-    if is_instant { Ok(parsed) } else { to_instant(&args[0], &parsed) }
+/// Whether the text of a timestamp has the same meaning in all zones.
+pub(crate) fn is_instant(text: &str) -> bool {
+    let text = text.trim_ascii();
+    let (_, time) = text.split_once(['T', ' ']).unwrap_or_default();
+    text == "epoch" || time.contains(['Z', 'U', '+', '-'])
 }

@@ -71,23 +71,25 @@ fn nondeterministic(what: impl std::fmt::Display, derived: &Derived) -> Error {
     ))
 }
 
-/// The warning for a search in a text of MySQL.
-fn inexact_search(function: Function, search: &Expr, derived: &Derived) -> Option<String> {
-    let collation = derived.mysql_collation().filter(|name| !name.ends_with("_bin"))?;
-    let ignores_case = matches!(search.args[0].op, Op::Postgres(Function::Lower | Function::Upper));
+/// Makes a search in a text of MySQL follow its collation, or refuses it.
+fn follow_mysql(function: Function, search: &mut Expr, derived: &Derived) -> Result<()> {
+    let collation = derived.collation().map_or("", |it| &it.locale);
     let has_no_letters = (search.args.get(1).and_then(constant_text))
         .is_some_and(|pattern| !pattern.contains(char::is_alphabetic));
 
     // MySQL's own REPLACE and SUBSTRING_INDEX search by bytes.
-    let is_exact = ignores_case
-        || has_no_letters
-        || [Function::Replace, Function::SplitPart].contains(&function);
-    (!is_exact).then(|| {
-        format!(
-            "{search} distinguishes case and accents, whatever the collation {collation} does. To \
-             ignore case, use ILIKE or LOWER. To accept this, add COLLATE \"C\"."
-        )
-    })
+    if collation.ends_with("_bin") || [Function::Replace, Function::SplitPart].contains(&function) {
+        return Ok(());
+    }
+    match Keys::new(collation).filter(|_| function == Function::Like) {
+        Some(keys) => {
+            search.op = Op::Postgres(Function::CollatedLike);
+            search.args.extend([text(collation), text(&keys.fingerprint())]);
+            Ok(())
+        }
+        None if has_no_letters => Ok(()),
+        None => Err(nondeterministic(search, derived)),
+    }
 }
 
 /// `value COLLATE name`, as a call that [`Binder::collate`] removes.
@@ -373,7 +375,7 @@ impl Orders {
                 self.warnings.insert(chars::taken_for_varchar(expr));
             }
             _ if is_search(function) && derived.mysql_collation().is_some() => {
-                self.warnings.extend(inexact_search(function, expr, &derived));
+                follow_mysql(function, expr, &derived)?;
             }
             _ if is_search(function) && derived.is_nondeterministic() => {
                 return Err(nondeterministic(expr, &derived));

@@ -323,7 +323,7 @@ impl Binder<'_> {
         let Some(now_ms) = self.now_ms else { return cast(clock::now(), ty) };
         self.has_read_clock = true;
 
-        let now = Value::Timestamp(now_ms).display(&Type::Timestamp).to_string();
+        let now = format!("{}Z", Value::Timestamp(now_ms).display(&Type::Timestamp));
         cast(cast(types::text(&now), &TIMESTAMPTZ)?, ty)
     }
 

@@ -42,7 +42,8 @@ impl Planner<'_> {
         let unlimited = Query { limit: None, offset: 0, ..query.clone() };
         let (bound, query) = if query.has_ties { (query, &unlimited) } else { (&unlimited, query) };
         let mut binder = Binder::new(self, Some(self.host.now_ms()));
-        let Bound { relation, names, exprs, order, .. } = binder.statement(bound)?;
+        binder.time_zone = self.session_zone()?;
+        let Bound { mut relation, names, exprs, order, .. } = binder.statement(bound)?;
         let (names, spellings) = ColumnName::unzip(names);
         // The rows arrive in the order of FROM, so only the query's own order needs a sort.
         let (sort_keys, order): (Vec<_>, Vec<_>) =
@@ -51,7 +52,9 @@ impl Planner<'_> {
         let exprs = Vec::from_iter(exprs.into_iter().map(typed));
         let column_types = exprs.iter().map(|expr| expr.ty.clone()).collect();
         let (columns, exprs) = stored_columns(&names, exprs)?;
-        let exprs = exprs.into_iter().zip(&columns).map(returned).chain(sort_keys).collect();
+        let mut exprs =
+            Vec::from_iter(exprs.into_iter().zip(&columns).map(returned).chain(sort_keys));
+        binder.apply_time_zone(&mut relation, &mut exprs)?;
         let ordered_enums = std::mem::take(&mut binder.orders.ordered_enums);
         let ordered_texts = std::mem::take(&mut binder.orders.ordered_texts);
         let has_planning_time = binder.has_read_clock;

@@ -38,9 +38,9 @@ impl Binder<'_> {
         let upstream = writer.and_then(|query| query.plan.pipeline.view());
         let mut types = upstream
             .map_or_else(|| self.planner.zoned_types(&source), |it| it.column_types.clone());
-        // In another zone than UTC, the kind of every timestamp matters. A declared one is an instant.
-        for ty in types.iter_mut().filter(|ty| self.time_zone.is_some() && **ty == Type::Timestamp)
-        {
+        // In a view with another zone than UTC, a declared timestamp is an instant.
+        let has_instants = self.time_zone.is_some() && !self.is_history();
+        for ty in types.iter_mut().filter(|ty| has_instants && **ty == Type::Timestamp) {
             *ty = TIMESTAMPTZ;
         }
 

@@ -107,8 +107,8 @@ fn split_properties(properties: &Properties) -> Result<(Properties, OwnPropertie
             })?;
         } else if name.text == TIME_ZONE {
             own.names_time_zone = true;
-            own.time_zone =
-                time_zone::checked(&value.text()).map_err(|error| error.or_at(name.position))?;
+            own.time_zone = time_zone::checked(&value.text(), TIME_ZONE)
+                .map_err(|error| error.or_at(name.position))?;
         } else {
             of_topic.push((name.clone(), value.clone()));
         }
@@ -156,7 +156,12 @@ impl Planner<'_> {
         earlier: Option<&Plan>,
     ) -> Result<Prepared> {
         let name = &create.name.text;
-        let (properties, own) = split_properties(&create.properties)?;
+        let (properties, mut own) = split_properties(&create.properties)?;
+        if !own.names_time_zone
+            && let Some(kept) = earlier.and_then(time_zone::kept_zone)
+        {
+            (own.names_time_zone, own.time_zone) = (true, kept);
+        }
         let with = WithClause::new(&properties)?;
 
         let (mut pipeline, columns, spellings) = self.view_pipeline(definition, own, earlier)?;
@@ -198,6 +203,11 @@ impl Planner<'_> {
         names.iter().for_each(|name| spellings.insert(&name.text, &name.spelling));
         let names = Vec::from_iter(names.into_iter().map(|name| name.text));
         let exprs: Vec<_> = exprs.into_iter().map(types::typed).collect();
+        // The zone decides the types of some inputs, so the query is bound again.
+        if !names_time_zone && let time_zone @ Some(_) = binder.zone_of_inputs(&relation, &exprs)? {
+            let own = OwnProperties { allows_incomplete_input, names_time_zone: true, time_zone };
+            return self.view_pipeline(definition, own, earlier);
+        }
         let exprs = keep_bigints(&names, exprs, earlier)?;
         let column_types = Vec::from_iter(exprs.iter().map(|expr| expr.ty.clone()));
         let local_timestamps = local_timestamps(&names, &column_types, earlier);
@@ -215,7 +225,7 @@ impl Planner<'_> {
         let earlier_table = earlier.and_then(|plan| plan.sink.as_ref());
         let narrowed_columns = binder.narrow_decimals(&relation, columns, earlier_table);
 
-        binder.apply_time_zone(&mut relation, &mut exprs, names_time_zone)?;
+        binder.apply_time_zone(&mut relation, &mut exprs)?;
         binder.follow_clock(&mut relation, exprs.iter_mut().collect())?;
 
         let (orders, functions) = (take(&mut binder.orders), take(&mut binder.functions));

@@ -1,47 +1,55 @@
-//! Gives a view's expressions the meaning that they have in a PostgreSQL session with a time zone.
+//! Gives the expressions of a view or a SELECT the meaning that they have in a PostgreSQL session
+//! with a time zone, and chooses that zone.
 //!
 //! The binder resolves everything for UTC. The calls that depend on the zone are replaced here.
 
+use std::collections::BTreeSet;
+
 use super::binder::Binder;
-use super::calls::at_time_zone;
 use super::relation::Relation;
 use super::types::{self, call, constant_text, text, unsupported};
+use crate::catalog::Catalog;
+use crate::collection::Collection;
 use crate::error::{Error, Result};
-use crate::expr::postgres::{Function, LOCAL_TIMESTAMP, TIMESTAMPTZ};
+use crate::expr::postgres::{Function, LOCAL_TIMESTAMP, TIMESTAMPTZ, session_zone, zoned};
 use crate::expr::{Expr, Op};
+use crate::plan::Plan;
+use crate::planner::Planner;
+use crate::postgres::TIME_ZONE;
 use crate::types::Type;
 
-pub(super) fn is_utc(zone: &str) -> bool {
-    let name = zone.to_uppercase();
-    ["UTC", "GMT", "UCT", "UNIVERSAL", "ZULU"].contains(&name.trim_start_matches("ETC/"))
+/// The name of a time zone in any of PostgreSQL's spellings; `None` for UTC.
+pub(super) fn checked(spelling: &str, setting: &str) -> Result<Option<String>> {
+    let name = session_zone::name_of(spelling).ok_or_else(|| {
+        Error::new(format!("{setting} must be UTC, an offset, or a name such as 'Europe/Berlin'."))
+    })?;
+    Ok(Some(name).filter(|name| !session_zone::is_utc(name)))
 }
 
-/// Checks the value of TIME_ZONE. The result is `None` for UTC.
-pub(super) fn checked(zone: &str) -> Result<Option<String>> {
-    if is_utc(zone) {
-        return Ok(None);
-    }
-
-    let sample = types::cast(text("epoch"), &TIMESTAMPTZ)?;
-    if !zone.contains('/') || at_time_zone(text(zone), sample).is_err() {
-        return Err(Error::new("TIME_ZONE must be UTC, or a name such as 'Europe/Berlin'."));
-    }
-    Ok(Some(zone.to_owned()))
+#[derive(Clone, Copy)]
+struct Zone<'a> {
+    name: &'a str,
+    /// Whether a declared TIMESTAMP counts as a TIMESTAMPTZ, as in a view. In a SELECT it has the
+    /// time of UTC, as in the queries of streams.
+    covers_declared: bool,
 }
 
-/// Whether a value is a TIMESTAMPTZ or may be one, or has such elements.
-fn has_instant(ty: &Type) -> bool {
-    ty.contains(&|it| matches!(*it, TIMESTAMPTZ | Type::Timestamp))
+/// Whether a constant means the same in every zone. A parameter has a mark, and can change.
+fn is_fixed_instant(value: &Expr) -> bool {
+    value.args.is_empty() && constant_text(value).is_some_and(zoned::is_instant)
 }
 
-fn in_zone(expr: &Expr, zone: &str) -> Result<Expr> {
+fn in_zone(expr: &Expr, zone: Zone<'_>) -> Result<Expr> {
+    let has_instant = |ty: &Type| {
+        ty.contains(&|it| *it == TIMESTAMPTZ || zone.covers_declared && *it == Type::Timestamp)
+    };
     let args = expr.args.iter().map(|arg| in_zone(arg, zone)).collect::<Result<Vec<_>>>()?;
     let Op::Postgres(function) = expr.op else {
         return Ok(Expr::new(expr.op.clone(), expr.ty.clone(), args));
     };
 
     let zoned = |function: Function, ty: Type, args: &[Expr]| {
-        call(function, ty, [&[text(zone)], args].concat())
+        call(function, ty, [&[text(&session_zone::argument(zone.name))], args].concat())
     };
     let local = |time: &Expr| zoned(Function::InZone, LOCAL_TIMESTAMP, std::slice::from_ref(time));
     let instant = |time: Expr| zoned(Function::InZone, TIMESTAMPTZ, &[time]);
@@ -52,10 +60,14 @@ fn in_zone(expr: &Expr, zone: &str) -> Result<Expr> {
         (Function::Cast, [time]) if is_instant(time) && ty == Type::String => {
             zoned(Function::TextInZone, ty, &args)
         }
+        (Function::Cast, [time]) if is_instant(time) && ty == Type::Timestamp => {
+            call(function, ty, args)
+        }
         (Function::Cast, [time]) if is_instant(time) => types::cast(local(time), &ty)?,
         (Function::Cast, [value]) if ty == TIMESTAMPTZ => match value.ty {
             Type::Date | LOCAL_TIMESTAMP => instant(types::cast(value.clone(), &LOCAL_TIMESTAMP)?),
             Type::Timestamp => call(function, ty, args),
+            _ if is_fixed_instant(value) => call(function, ty, args),
             _ => zoned(Function::ParseInZone, ty, &args),
         },
         (Function::AddInterval, [time, _]) if is_instant(time) => {
@@ -63,6 +75,9 @@ fn in_zone(expr: &Expr, zone: &str) -> Result<Expr> {
         }
         (Function::DateTrunc, [_, time]) if is_instant(time) => {
             zoned(Function::DateTruncInZone, ty, &args)
+        }
+        (Function::ToJsonb, [time]) if *time.ty.item_or_self() == TIMESTAMPTZ => {
+            zoned(Function::JsonbInZone, ty, &args)
         }
         (Function::GenerateSeries, [time, ..]) if is_instant(time) => {
             zoned(Function::SeriesInZone, ty, &args)
@@ -80,7 +95,7 @@ fn in_zone(expr: &Expr, zone: &str) -> Result<Expr> {
         (Function::RangeOfText, [name, written])
             if constant_text(name) == Some("TSTZRANGE") && written.ty == Type::String =>
         {
-            return Err(unsupported("a cast from text to TSTZRANGE in a view with a TIME_ZONE"));
+            return Err(unsupported("a cast from text to TSTZRANGE in another time zone than UTC"));
         }
         (Function::ToTimestamp, _) => instant(call(function, LOCAL_TIMESTAMP, args)),
         (
@@ -94,49 +109,124 @@ fn in_zone(expr: &Expr, zone: &str) -> Result<Expr> {
         | (Function::Extract | Function::ToChar | Function::Age, _)
             if has_instant(&ty) || args.iter().any(|arg| has_instant(&arg.ty)) =>
         {
-            return Err(unsupported(format_args!("{expr} in a view with a TIME_ZONE")));
+            return Err(unsupported(format_args!("{expr} in another time zone than UTC")));
         }
         _ => call(function, ty, args),
     })
 }
 
-fn move_to_zone(relation: &mut Relation, exprs: Vec<&mut Expr>, zone: &str) -> Result<()> {
+fn move_to_zone(relation: &mut Relation, exprs: Vec<&mut Expr>, zone: Zone<'_>) -> Result<()> {
     for expr in exprs.into_iter().chain(relation.exprs_mut()) {
         *expr = in_zone(expr, zone)?;
     }
     relation.inputs_mut().into_iter().try_for_each(|input| move_to_zone(input, Vec::new(), zone))
 }
 
-fn depends_on_zone(relation: &Relation, exprs: &[Expr]) -> bool {
+fn depends_on_zone(expr: &Expr, covers_declared: bool) -> bool {
+    in_zone(expr, Zone { name: "UTC", covers_declared }).ok().as_ref() != Some(expr)
+}
+
+fn any_depends_on_zone(relation: &Relation, exprs: &[Expr], covers_declared: bool) -> bool {
     let own = relation.exprs().into_iter().map(|(_, expr)| expr);
-    exprs.iter().chain(own).any(|expr| in_zone(expr, "UTC").ok().as_ref() != Some(expr))
-        || relation.inputs().into_iter().any(|input| depends_on_zone(input, &[]))
+    exprs.iter().chain(own).any(|expr| depends_on_zone(expr, covers_declared))
+        || relation.inputs().into_iter().any(|it| any_depends_on_zone(it, &[], covers_declared))
+}
+
+/// The zones of the databases that these tables come from, with one name for UTC.
+fn database_zones<'a>(tables: impl Iterator<Item = &'a Collection>) -> BTreeSet<&'a str> {
+    let zones = tables.filter_map(|table| table.capture.as_ref()?.rules.time_zone.as_deref());
+    let zones = BTreeSet::from_iter(zones);
+    zones.into_iter().map(|zone| if session_zone::is_utc(zone) { "UTC" } else { zone }).collect()
+}
+
+fn ambiguous(zones: &BTreeSet<&str>, remedy: &str) -> Error {
+    Error::new(format!(
+        "The result depends on the time zone, and the databases of the sources have different \
+         ones: {}. {remedy}",
+        Vec::from_iter(zones.iter().copied()).join(", ")
+    ))
+}
+
+impl Catalog {
+    /// The time zone of a session that names none: the one that all sources share, or else UTC.
+    pub fn default_time_zone(&self) -> &str {
+        let zones = database_zones(self.collections());
+        zones.first().filter(|_| zones.len() == 1).unwrap_or(&"UTC")
+    }
+
+    /// The zones of the databases that `inputs` come from, directly or through views.
+    fn zones_behind<'a>(&'a self, mut inputs: Vec<&'a Collection>) -> BTreeSet<&'a str> {
+        let (mut seen, mut tables) = (BTreeSet::new(), Vec::new());
+        while let Some(input) = inputs.pop() {
+            if seen.insert(&input.name) {
+                let view = self.materializer(&input.name).filter(|_| input.is_view);
+                inputs.extend(view.into_iter().flat_map(|query| query.plan.sources()));
+                tables.push(input);
+            }
+        }
+        database_zones(tables.into_iter())
+    }
+
+    /// The zone of the database of a view that computes dates in UTC instead.
+    pub(crate) fn ignored_time_zone<'a>(&'a self, plan: &'a Plan) -> Option<&'a str> {
+        let mut zones = self.zones_behind(plan.sources()).into_iter();
+        zones.find(|zone| *zone != "UTC").filter(|_| kept_zone(plan) == Some(None))
+    }
+}
+
+/// The zone that a replacement of a view keeps, with `None` for UTC. A view whose results do not
+/// depend on one has none to keep.
+pub(super) fn kept_zone(earlier: &Plan) -> Option<Option<String>> {
+    let view = earlier.pipeline.view()?;
+    let mut exprs = view.operators.iter().flat_map(|operator| operator.exprs());
+    let has_zone = view.time_zone.is_some() || exprs.any(|expr| depends_on_zone(expr, true));
+    has_zone.then(|| view.time_zone.clone())
+}
+
+impl Planner<'_> {
+    /// The zone of a SELECT; `None` for UTC.
+    pub(super) fn session_zone(&self) -> Result<Option<String>> {
+        match self.properties.get(TIME_ZONE) {
+            Some(named) => checked(named, TIME_ZONE),
+            None => match self.catalog.default_time_zone() {
+                "UTC" => Ok(None),
+                zone => checked(zone, "The time zone of the sources' databases"),
+            },
+        }
+    }
 }
 
 impl Binder<'_> {
-    /// Applies the view's time zone. If the statement names none, it warns where a source's
-    /// database would compute another result.
-    pub fn apply_time_zone(
-        &self,
-        relation: &mut Relation,
-        exprs: &mut [Expr],
-        is_named: bool,
-    ) -> Result<()> {
-        if let Some(zone) = &self.time_zone {
+    fn needs_zone(&self, relation: &Relation, exprs: &[Expr]) -> bool {
+        self.reads_time_zone || any_depends_on_zone(relation, exprs, !self.is_history())
+    }
+
+    /// The zone of the inputs' database, if that is not UTC and the view's results depend on it.
+    pub fn zone_of_inputs(&self, relation: &Relation, exprs: &[Expr]) -> Result<Option<String>> {
+        let inputs = self.inputs.iter().map(|input| &input.source);
+        let zones = self.planner.catalog.zones_behind(inputs.collect());
+        match zones.first() {
+            Some(&"UTC") if zones.len() == 1 => Ok(None),
+            Some(_) if !self.needs_zone(relation, exprs) => Ok(None),
+            Some(zone) if zones.len() == 1 => checked(zone, "The time zone of the database"),
+            Some(_) => Err(ambiguous(&zones, "Add WITH (TIME_ZONE = '…').")),
+            None => Ok(None),
+        }
+    }
+
+    /// Applies the zone of the view or the session.
+    pub fn apply_time_zone(&self, relation: &mut Relation, exprs: &mut [Expr]) -> Result<()> {
+        if let Some(name) = &self.time_zone {
+            let zone = Zone { name, covers_declared: !self.is_history() };
             return move_to_zone(relation, exprs.iter_mut().collect(), zone);
         }
 
-        let mut captures = self.inputs.iter().filter_map(|input| input.source.capture.as_ref());
-        let other = captures.find_map(|capture| {
-            Some((&capture.source, capture.rules.time_zone.as_ref().filter(|it| !is_utc(it))?))
-        });
-        if let Some((source, zone)) = other
-            .filter(|_| !is_named && (self.reads_time_zone || depends_on_zone(relation, exprs)))
-        {
-            self.planner.host.warn(format!(
-                "The view computes dates and times in UTC, but the database of the source {source} \
-                 has the time zone {zone}. For its results, add WITH (TIME_ZONE = '{zone}')."
-            ));
+        if self.is_history() && !self.planner.properties.contains_key(TIME_ZONE) {
+            let zones = database_zones(self.planner.catalog.collections());
+            if zones.len() > 1 && self.needs_zone(relation, exprs) {
+                let remedy = format!("Use SET TIME ZONE, or over HTTP the property '{TIME_ZONE}'.");
+                return Err(ambiguous(&zones, &remedy));
+            }
         }
         Ok(())
     }

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use headwater_testkit::Random;
 
-use super::generator::{self, Grammar};
+use super::generator::{self, Grammar, INPUTS};
 use super::lines;
 use super::oracle::{FAILED, Oracle, sorted};
 use super::queries::{TABLES, rounds};
+use super::time_zones::capture;
 use super::view::{View, record, select, world};
 use crate::world::World;
 
@@ -102,6 +103,9 @@ fn world_with_functions(partitions: u64) -> World {
 
 fn compare(oracle: &mut Oracle, group: &str, (zone, query): (&str, &str), random: &mut Random) {
     let mut world = world_with_functions(*random.pick(&[1, 3]));
+    if zone != "UTC" {
+        INPUTS.iter().for_each(|input| capture(&mut world, &input.to_uppercase(), zone));
+    }
     let mut timed = Timed::create(&world, zone, query).unwrap_or_else(|it| panic!("{query}: {it}"));
     oracle.execute("TRUNCATE a, b, c, e");
 
@@ -126,7 +130,7 @@ fn compare(oracle: &mut Oracle, group: &str, (zone, query): (&str, &str), random
         oracle.execute(&format!("SET timezone = '{zone}'; SET test.now = '{time}'"));
         oracle.expect(group, &with_stored_time(query), &["true".to_owned()], columns, &rows);
 
-        if zone == "UTC" && round % 3 == 0 {
+        if round % 3 == 0 {
             let later_ms = epoch_ms(time) as i64 - world.host.now_ms();
             world.registry.later_ms.fetch_add(later_ms, Ordering::Relaxed);
             let selected = select(&world, &format!("({query})"), usize::MAX);

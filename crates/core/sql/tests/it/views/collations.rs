@@ -214,8 +214,6 @@ fn what_cannot_have_the_result_of_the_database_is_refused_or_warns() {
         std::mem::take(&mut *world.registry.notices.lock().unwrap()).concat()
     };
     assert!(notices("AS SELECT min(s) FROM t").contains("sort by their bytes"));
-    assert!(notices("AS SELECT current_date FROM t").contains("TIME_ZONE = 'Europe/Berlin'"));
-    assert_eq!(notices("WITH (time_zone='UTC') AS SELECT current_date FROM t"), "");
     assert_eq!(notices("AS SELECT s FROM t WHERE to_timestamp(id) > now()"), "");
 }
 

@@ -250,15 +250,40 @@ fn what_cannot_follow_a_collation_of_mysql_is_refused_and_the_remedy_compares_by
 }
 
 #[test]
-fn a_query_of_mysql_that_compares_bytes_is_accepted_with_a_warning() {
-    for (collation, query, warning) in [
-        ("utf8mb4_0900_ai_ci", "SELECT id FROM t WHERE s LIKE 'b%'", "distinguishes case"),
-        ("utf8mb4_tr_0900_ai_ci", "SELECT id FROM t WHERE s = 'bob'", "is unknown"),
+fn like_follows_a_collation_of_mysql_and_other_searches_are_refused() {
+    // The texts are `Bob`, `bob ` and `Émile`. MariaDB 10.11 gives these counts.
+    let patterns = ["b%", "BOB", "bob_", "e_ILÉ", "%o%", r"b\%"];
+    for (collation, counts) in [
+        ("utf8mb4_general_ci", [2, 1, 1, 1, 2, 0]),
+        ("latin1_swedish_ci", [2, 1, 1, 1, 2, 0]),
+        ("utf8mb4_uca1400_ai_ci", [2, 1, 1, 1, 2, 0]),
+        ("utf8mb4_uca1400_as_cs", [1, 0, 1, 0, 2, 0]),
+        ("utf8mb4_bin", [1, 0, 1, 0, 2, 0]),
     ] {
         let world = with_collation(collation);
-        assert_eq!(run(&world, query).1.is_empty(), warning.contains("unknown"), "{query}");
-        assert!(take_warnings(&world).contains(warning), "{query}");
+        let count =
+            |pattern| run(&world, &format!("SELECT id FROM t WHERE s LIKE '{pattern}'")).1.len();
+        assert_eq!(patterns.map(count), counts, "{collation}");
+        assert_eq!(take_warnings(&world), "");
     }
+
+    for (collation, test) in [
+        ("utf8mb4_0900_ai_ci", "strpos(s§, 'b') = 1"),
+        ("utf8mb4_0900_ai_ci", "s§ ~ '^b'"),
+        ("utf8mb4_tr_0900_ai_ci", "s§ LIKE 'b%'"),
+    ] {
+        let (world, query) = (with_collation(collation), format!("SELECT id FROM t WHERE {test}"));
+        let error = View::create(&world, &query.replace('§', "")).err().expect(test);
+        assert!(error.message.contains(r#"COLLATE "C""#), "{test}: {error}");
+        assert_eq!(run(&world, &query.replace('§', r#" COLLATE "C""#)).1.len(), 1, "{test}");
+    }
+}
+
+#[test]
+fn an_unknown_collation_of_mysql_compares_bytes_with_a_warning() {
+    let world = with_collation("utf8mb4_tr_0900_ai_ci");
+    assert!(run(&world, "SELECT id FROM t WHERE s = 'bob'").1.is_empty());
+    assert!(take_warnings(&world).contains("is unknown"));
 }
 
 #[test]

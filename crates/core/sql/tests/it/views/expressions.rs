@@ -94,7 +94,7 @@ fn every_function_and_operator_equals_postgresql() {
     untested.retain(|name| !of_streams.contains(name) && !name.ends_with(" DOUBLE"));
     // `database_types` and `addresses_and_ranges` compare these.
     untested.retain(|name| !["ADDRESS ", "RANGE ", "UUID_"].iter().any(|it| name.starts_with(it)));
-    untested.retain(|name| *name != "LOWER ELEMENTS");
+    untested.retain(|name| !["LOWER ELEMENTS", "LIKE BY KEY"].contains(name));
     // `clock` and `collations` compare these.
     let is_for_order = |name: &str| {
         name.ends_with(" KEY") && !name.ends_with("BY KEY") && !name.starts_with("JSONB")

@@ -17,6 +17,7 @@ mod lookups;
 mod oracle;
 mod queries;
 mod streams;
+mod time_zones;
 mod tpch;
 mod user_functions;
 mod view;

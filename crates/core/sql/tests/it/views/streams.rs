@@ -25,10 +25,12 @@ const TYPES: [(&str, &str, &str); 9] = [
     ("t", "TIMESTAMP", "2024-01-31T00:00:00|2024-07-29T12:45:00.001|1969-12-31T23:59:59.999"),
 ];
 
-/// PostgreSQL refuses these, which ksqlDB's statements keep, or prints their distant years otherwise.
-fn is_extension(expression: &str) -> bool {
+/// PostgreSQL refuses these, which ksqlDB's statements keep, or its JSON has other spellings of their
+/// distant years and whole minutes, or its decimals have NaN.
+fn is_incomparable(expression: &str) -> bool {
     let has = |columns: &[&str]| columns.iter().any(|column| expression.contains(column));
     ["s1 + s2", "d1 + i2", "d1 - i2", "i1 + d2"].contains(&expression)
+        || ["greatest(c1, c2)", "CAST(f1 AS DECIMAL(8, 2))"].contains(&expression)
         || expression.contains('%') && has(&["f1", "f2"])
         || has(&["t1 - ", " - t2"]) && !expression.starts_with("EXTRACT")
         || has(&["s1", "s2"]) && has(&["d1", "d2", "c1", "c2", "t1", "t2"]) && !has(&["||"])
@@ -63,7 +65,7 @@ fn instances(template: &str) -> Vec<String> {
     let mut all = Vec::from_iter(with(template, 1).iter().flat_map(|it| with(it, 2)));
     all.sort();
     all.dedup();
-    all.retain(|it| !is_extension(it));
+    all.retain(|it| !is_incomparable(it));
     all
 }
 

@@ -1,0 +1,113 @@
+//! Tests which time zone a SELECT and a view get. `clock` compares the functions with PostgreSQL.
+
+use headwater_sql::postgres::TIME_ZONE;
+use headwater_sql::{Capture, Change, Collection, Command, DatabaseRules, PostgresType};
+
+use super::view::{View, record, select, world};
+use crate::world::World;
+
+/// 2 March in Tokyo, and 1 March in UTC.
+const ROW: &str = r#"{"t":"2024-03-01T20:00:00Z"}"#;
+
+/// Makes a table that of a database with this zone, in which its column `t` is a TIMESTAMPTZ.
+pub fn capture(world: &mut World, name: &str, zone: &str) {
+    let capture = Capture {
+        source: name.to_owned(),
+        declared_offset: 0,
+        postgres_types: [("T".to_owned(), PostgresType::TimestampTz)].into(),
+        rules: DatabaseRules::new(Some(zone.to_owned()), None),
+    };
+    let table = world.catalog.collection(name).expect("the table").clone();
+    let source = Collection { capture: Some(capture), ..table }.into();
+    let change = Change::Create { source, query: None, replace: true };
+    world.catalog.apply(&Command::from(change)).expect("the columns are the same");
+}
+
+fn tables() -> World {
+    let tables = ["a", "b", "own"].map(|name| format!("{name} (id INT PRIMARY KEY, t TIMESTAMP)"));
+    let mut world = world(tables.iter().map(String::as_str), 1);
+    for name in ["a", "b", "own"] {
+        world.produce(name, record(0, Some(ROW))).expect("no query runs");
+    }
+    world
+}
+
+fn value(world: &World, expression: &str, table: &str) -> String {
+    match select(world, &format!("(SELECT {expression} AS v FROM {table})"), usize::MAX) {
+        Ok(rows) => rows.concat().replace(r#"{"V":"#, "").replace(['"', '}', '\\'], ""),
+        Err(error) => error.message,
+    }
+}
+
+fn zone_of_view(world: &World) -> String {
+    let query = world.catalog.materializer("V").expect("the view");
+    let plan = serde_json::to_value(&query.plan).expect("a plan is JSON");
+    plan["pipeline_v2"]["steps"][0]["View"]["time_zone"].as_str().unwrap_or("UTC").to_owned()
+}
+
+#[test]
+fn a_select_has_the_zone_of_its_session_or_else_that_of_all_sources() {
+    let mut world = tables();
+    capture(&mut world, "A", "Asia/Tokyo");
+    assert_eq!(value(&world, "t::date", "a"), "2024-03-02");
+    assert_eq!(value(&world, "to_jsonb(ARRAY[t])", "a"), "[2024-03-02T05:00:00+09:00]");
+    assert_eq!(value(&world, "current_setting('TimeZone')", "a"), "Asia/Tokyo");
+
+    // A declared timestamp has the time of UTC, as in the queries of streams.
+    assert_eq!(value(&world, "t::date", "own"), "2024-03-01");
+    assert_eq!(value(&world, "extract(hour FROM date_trunc('hour', t))", "own"), "20");
+    assert_eq!(value(&world, "t::timestamptz::date", "own"), "2024-03-02");
+    assert_eq!(value(&world, "a.t = own.t", "a, own"), "true");
+
+    capture(&mut world, "B", "Etc/UTC");
+    assert!(value(&world, "t::date", "a").contains("different ones: Asia/Tokyo, UTC. Use SET"));
+    assert_eq!(value(&world, "t > now() AND t = '2024-03-01 20:00Z'", "a"), "true");
+    for (zone, text) in [
+        ("UTC", "2024-03-01 20:00:00+00"),
+        ("america/los_angeles", "2024-03-01 12:00:00-08"),
+        ("INTERVAL '+05:30'", "2024-03-02 01:30:00+05:30"),
+        ("GMT-02:00", "2024-03-01 22:00:00+02"),
+    ] {
+        world.properties.insert(TIME_ZONE.to_owned(), zone.to_owned());
+        assert_eq!(value(&world, "t::text", "a"), text);
+    }
+}
+
+#[test]
+fn a_new_view_takes_the_zone_of_its_database() {
+    let mut world = tables();
+    capture(&mut world, "A", "Asia/Tokyo");
+    capture(&mut world, "B", "Europe/Berlin");
+    world.execute("CREATE MATERIALIZED VIEW copy AS SELECT * FROM a").unwrap();
+    world.properties.insert(TIME_ZONE.to_owned(), "America/Lima".to_owned());
+
+    let mut view = View::create(&world, "SELECT t::date AS day FROM a").unwrap();
+    view.send("a", 0, Some(ROW));
+    assert_eq!(view.read().0, [r#"{"DAY":19784}"#], "the days until 2 March");
+    assert!(View::create(&world, "SELECT t::date FROM copy").unwrap().json.contains("Asia/Tokyo"));
+
+    let joined = |columns| format!("SELECT {columns} FROM a JOIN b ON a.id = b.id");
+    assert!(View::create(&world, &joined("a.t")).is_ok());
+    let refusal = View::create(&world, &joined("a.t::date")).err().unwrap();
+    assert!(refusal.message.contains("Add WITH (TIME_ZONE"), "{refusal}");
+}
+
+#[test]
+fn a_replacement_keeps_the_zone_of_a_view_that_depends_on_it() {
+    let replace = |world: &mut World, with: &str, columns: &str| {
+        let text =
+            format!("CREATE OR REPLACE MATERIALIZED VIEW v {with} AS SELECT {columns} FROM a");
+        world.execute(&text).expect(&text);
+        world.catalog.complete_replacements().unwrap();
+        let outdated = world.catalog.queries().find_map(|query| world.catalog.outdated(query));
+        (zone_of_view(world), outdated.is_some())
+    };
+    let in_zone = |zone: &str, is_outdated| (zone.to_owned(), is_outdated);
+
+    let mut world = tables();
+    capture(&mut world, "A", "Asia/Tokyo");
+    assert_eq!(replace(&mut world, "", "id"), in_zone("UTC", false));
+    assert_eq!(replace(&mut world, "", "id, t::date"), in_zone("Asia/Tokyo", false));
+    assert_eq!(replace(&mut world, "WITH (time_zone='UTC')", "id, t::date"), in_zone("UTC", false));
+    assert_eq!(replace(&mut world, "", "id, t::date, 1 AS n"), in_zone("UTC", true));
+}
