@@ -146,6 +146,18 @@ pub struct RunningQuery {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub freshness: Option<Freshness>,
+    /// Set for a query of an earlier release whose statement would compute other values today.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(skip))]
+    pub outdated: Option<OutdatedQuery>,
+}
+
+#[derive(Debug, Serialize, serde::Deserialize)]
+pub struct OutdatedQuery {
+    /// The former rules that apply to the query.
+    pub rules: String,
+    /// The statements that give it the present rules.
+    pub replacement: String,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]

@@ -9,6 +9,7 @@ use headwater_client::config::ClientConfig;
 use headwater_health::words::things;
 use headwater_operations::Observer as _;
 use headwater_operations::doctor::{self, Examination, Finding};
+use headwater_platform::sql::OutdatedQuery;
 use headwater_platform::{Job, JobState, Problem, ProblemKind, Severity, SubjectKind};
 
 use super::groups;
@@ -113,6 +114,11 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
         findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
         findings.extend(platform.report.jobs().filter_map(|job| retained_log(job, &servers)));
+        if platform.report.jobs().any(|job| job.subject.kind == SubjectKind::Query) {
+            // A server that does not answer has a finding of its own.
+            let outdated = headwater_serdes::block_on(sources.outdated_queries());
+            findings.extend(outdated.into_iter().flatten().map(outdated_query));
+        }
         platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
 
         // An incomplete report has its own warning, and may lack the groups of its services.
@@ -177,6 +183,19 @@ fn no_commits(group: &str, max_lag: i64, servers: &str) -> Finding {
             doctor::word(group),
             doctor::word(servers)
         )),
+    }
+}
+
+fn outdated_query((id, OutdatedQuery { rules, replacement }): (String, OutdatedQuery)) -> Finding {
+    Finding {
+        check: "outdated-query",
+        title: format!("Query {} computes other values than a new one would", id.escape_debug()),
+        evidence: format!("It keeps the rules of an earlier release, under which {rules}."),
+        advice: format!(
+            "If its data can meet those rules, replace it. A rebuilt result covers only the records \
+             that the topics still have. The statements are: {replacement}"
+        ),
+        command: None,
     }
 }
 

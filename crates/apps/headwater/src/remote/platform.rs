@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
 use headwater_platform::Report;
-use headwater_platform::sql::OwnedTopic;
+use headwater_platform::sql::{OutdatedQuery, OwnedTopic};
 use headwater_serdes::{JsonClient, RegistryClient};
 use serde::Deserialize;
 
@@ -146,6 +146,23 @@ impl Sources {
     /// The topics of sources and views, from the first SQL service that responds.
     pub async fn owned_topics(&self) -> Result<Vec<OwnedTopic>, Failure> {
         self.first_response(owned_topics).await
+    }
+
+    /// The stored queries, by id, whose statements would compute other values today.
+    pub async fn outdated_queries(&self) -> Result<Vec<(String, OutdatedQuery)>, Failure> {
+        #[derive(Deserialize)]
+        struct Query {
+            id: String,
+            outdated: Option<OutdatedQuery>,
+        }
+
+        self.first_response(async |client| {
+            let body = client.call("GET", &["sql", "queries"], "", None).await?;
+            let all: Vec<Query> =
+                serde_json::from_value(body).map_err(|it| Failure::about("the response", it))?;
+            Ok(all.into_iter().filter_map(|it| Some((it.id, it.outdated?))).collect())
+        })
+        .await
     }
 
     /// The sentences about the source or sink that owns a connector, from the first Connect service

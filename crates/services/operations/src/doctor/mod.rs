@@ -54,6 +54,7 @@ const ADVISORY_CHECKS: &[&str] = &[
     "group-without-commits",
     "host-acls",
     "ignored-setting",
+    "outdated-query",
     "retained-log",
     "source-stopped",
     "topic-damaged",

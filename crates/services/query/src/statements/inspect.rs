@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use headwater_host::AclOperation;
+use headwater_host::platform::sql::OutdatedQuery;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
-    Collection, CollectionKind, Consistency, KEYWORDS, NewTopic, PROCESSING_LOG, PersistentQuery,
-    Planned, Type, processing_log_collection, suggestion,
+    Collection, CollectionKind, Consistency, KEYWORDS, NewTopic, Outdated, PROCESSING_LOG,
+    PersistentQuery, Planned, Type, processing_log_collection, suggestion,
 };
 
 use super::names::visible_statement;
@@ -23,6 +24,7 @@ use crate::ksql::description::{
 };
 use crate::ksql::entity::{Entity, Property, TopicSummary, Variable, Warning};
 use crate::persistent::offsets::{committed, left_out};
+use crate::properties::Properties;
 use crate::server::Call;
 use crate::{persistent, properties};
 
@@ -98,6 +100,7 @@ fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -
         skipped_records: None,
         guarantee: persistent::guarantee(&call.server, query),
         freshness: None,
+        outdated: None,
     }
 }
 
@@ -131,7 +134,17 @@ async fn with_lag(
 pub(crate) async fn running_queries(call: &Call) -> Result<Vec<RunningQuery>> {
     let state = call.state().await?;
     let queries = visible_queries(&state, &call.visible_topics(&state).await?);
-    with_lag(call, &state, &queries).await
+    let mut all = with_lag(call, &state, &queries).await?;
+
+    // A server with ksqlDB's dialect would give a new query the same values.
+    let dialect = properties::dialect(call.server.context.settings(), &Properties::new());
+    for (running, query) in all.iter_mut().zip(queries) {
+        let is_chosen = dialect == Some(query.plan.dialect()) && !query.plan.is_view();
+        let outdated = state.catalog.outdated(query).filter(|_| !is_chosen);
+        running.outdated =
+            outdated.map(|Outdated { rules, replacement }| OutdatedQuery { rules, replacement });
+    }
+    Ok(all)
 }
 
 /// The warnings about the persistent query with this id, or about all that the caller may see.

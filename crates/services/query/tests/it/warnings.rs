@@ -311,6 +311,10 @@ fn only_the_dialect_decides_whether_a_divided_sum_keeps_its_fraction() {
     ));
     assert_eq!(it.rows(&format!("{MEAN};")), "[1,2]");
 
+    assert!(
+        !it.server.client().send("GET", "/sql/queries", String::new()).text().contains("outdated")
+    );
+
     // The server's setting does not change the dialect of a replacement.
     it.run(&format!("CREATE OR REPLACE TABLE newer AS {MEAN} HAVING COUNT(*) > 1;"));
     it.await_rows("SELECT mean FROM older;", "[2]");
@@ -318,4 +322,14 @@ fn only_the_dialect_decides_whether_a_divided_sum_keeps_its_fraction() {
     for (sink, dialect) in [("OLDER", "Dialect: ksqlDB"), ("NEWER", "Dialect: PostgreSQL")] {
         assert!(it.query(sink)["executionPlan"].to_string().contains(dialect), "{sink}");
     }
+
+    // Without that setting, the first query is like one of an earlier release.
+    let Fixture { server, broker } = it;
+    drop(server);
+    let server = Server::open(&options(&broker));
+    let listed = server.client().send("GET", "/sql/queries", String::new()).json();
+    let outdated =
+        Vec::from_iter(listed.as_array().unwrap().iter().filter_map(|it| it.get("outdated")));
+    let [only] = outdated[..] else { panic!("{listed}") };
+    assert!(only["replacement"].as_str().unwrap().starts_with("DROP TABLE OLDER DELETE TOPIC;"));
 }
