@@ -1,7 +1,5 @@
 //! Type-checks SQL function calls, including those with lambda arguments.
 
-use std::sync::LazyLock;
-
 use super::analyze::{Analyzer, boolean};
 use super::{Expr, Op, differences, eval, standard};
 use crate::ast::{self, ExprKind, Literal};
@@ -9,7 +7,7 @@ use crate::builtins::signature::{self, Argument};
 use crate::builtins::{self, Body, Call, Function};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result, ValueError, suggestion};
-use crate::functions::{Reference, postgres_reference};
+use crate::functions::postgres_reference;
 use crate::temporal;
 use crate::types::Type;
 
@@ -55,8 +53,7 @@ fn own_name(written: &str) -> &str {
 }
 
 fn is_of_postgres(name: &str) -> bool {
-    static FUNCTIONS: LazyLock<Vec<Reference>> = LazyLock::new(postgres_reference);
-    FUNCTIONS.iter().any(|function| function.names.contains(&name))
+    postgres_reference().iter().any(|function| function.names.contains(&name))
 }
 
 /// Whether PostgreSQL has a function that ksqlDB lacks.

@@ -247,15 +247,15 @@ pub(super) fn exact_result(name: &str, argument: &Type) -> Option<Type> {
     Some(Type::decimal(whole + scale, scale))
 }
 
-/// Makes an aggregate function NULL where ksqlDB's has a placeholder. `written` is its name.
+/// Makes an aggregate function NULL where ksqlDB's is NaN or empty. `written` is its name.
 pub(super) fn null_if_undefined(written: &str, aggregate: Expr) -> Expr {
     let ty = aggregate.ty.clone();
-    let placeholder = match written {
+    let undefined = match written {
         "CORR" | "CORRELATION" => Expr::literal(Literal::String("NaN".to_owned()), Type::Double),
         "ARRAY_AGG" => Expr::new(Op::Array, ty.clone(), Vec::new()),
         _ => return aggregate,
     };
-    Expr::new(Op::Call("NULLIF".to_owned()), ty, vec![aggregate, placeholder])
+    Expr::new(Op::Call("NULLIF".to_owned()), ty, vec![aggregate, undefined])
 }
 
 /// A value in a query's result: a quotient has no zeros that only fill the scale of its type.

@@ -165,11 +165,7 @@ impl Planner<'_> {
                     _ if let Some(view) = &create.view => {
                         self.create_view(create, view, text, None)
                     }
-                    (_, Some(query)) => {
-                        let old = self.catalog.materializer(&create.name.text);
-                        let properties = &self.properties_for(old.filter(|_| create.or_replace));
-                        Planner { properties, ..*self }.create_or_replace_as(create, query, text)
-                    }
+                    (_, Some(query)) => self.create_or_replace_as(create, query, text),
                     (_, None) => self.create(create, text),
                 }
                 .map_err(|error| error.or_at(create.name.position))

@@ -256,14 +256,9 @@ impl Planner<'_> {
 
         let has_aggregate = shaped.outputs().any(|item| item.expr.find(&is_aggregate).is_some());
         if has_aggregate || having.is_some() || !groups.is_empty() || query.window.is_some() {
-            // A total, which has a constant key, stays without rows.
-            let is_standard = self.dialect() == Dialect::Postgres
-                && mode != Mode::History
-                && groups.iter().any(|key| !key.expr.columns().is_empty());
-            let having = match is_nested || is_standard {
-                true => without_empty_groups(having, shaped.flow.kind),
-                false => having,
-            };
+            let drops = is_nested || self.drops_empty_groups(&groups, mode);
+            let having =
+                if drops { without_empty_groups(having, shaped.flow.kind) } else { having };
             self.aggregate(&mut shaped, query, groups, having, mode)?;
         } else {
             shaped.explode()?;
@@ -273,6 +268,13 @@ impl Planner<'_> {
         }
         shaped.number_rows(mode)?;
         Ok(shaped)
+    }
+
+    /// A total, which has a constant key, stays without rows.
+    fn drops_empty_groups(&self, groups: &[Item], mode: Mode) -> bool {
+        self.dialect() == Dialect::Postgres
+            && mode != Mode::History
+            && groups.iter().any(|key| !key.expr.columns().is_empty())
     }
 
     /// Adds the step of WHERE, and applies the condition early where that saves state.

@@ -91,15 +91,13 @@ impl Planner<'_> {
         query: &Query,
         text: &str,
     ) -> Result<Prepared> {
-        self.create_as(create, query, text).or_else(|error| {
-            let Some(old) =
-                self.catalog.materializer(&create.name.text).filter(|_| create.or_replace)
-            else {
-                return Err(error);
-            };
+        let old = self.catalog.materializer(&create.name.text).filter(|_| create.or_replace);
+        let planner = Planner { properties: &self.properties_for(old), ..*self };
+        planner.create_as(create, query, text).or_else(|error| {
+            let Some(old) = old else { return Err(error) };
             let catalog = &self.catalog.as_seen_by(&old.plan);
             let prepared =
-                Planner { catalog, ..*self }.create_as(create, query, text).map_err(|_| error)?;
+                Planner { catalog, ..planner }.create_as(create, query, text).map_err(|_| error)?;
             self.host.warn(
                 "The query does not read the columns that were added to its sources after it was \
                  created."
