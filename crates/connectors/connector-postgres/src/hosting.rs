@@ -1,4 +1,4 @@
-//! The remedies on a hosted database, where nobody may run ALTER SYSTEM.
+//! The remedies on a hosted database, whose provider refuses ALTER SYSTEM.
 
 use headwater_connect_data::Result;
 use headwater_connector_api::provisioning::Inspection;
