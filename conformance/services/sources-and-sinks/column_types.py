@@ -54,7 +54,7 @@ def another_type_stops_only_the_views_that_use_the_column(node: Node, shop: Shop
     shop.sql("ALTER TABLE retyped ALTER q TYPE INT USING nullif(q, '')::int, ALTER n TYPE NUMERIC(10, 2), ALTER ts TYPE TIMESTAMPTZ,"
              "ALTER f TYPE BOOL USING f = 1, ALTER e TYPE CITEXT; INSERT INTO retyped VALUES (4, 1, 7, '2024-01-01 14:00', true)")
     shop.must_equal("SELECT m FROM writer.unaffected", "SELECT at FROM retyped")
-    node.shows("SELECT f FROM retyped;", "REFRESH")
+    node.refuses("SELECT f FROM retyped;", "REFRESH")
 
     for column, expression in RETYPED.items():
         node.shows("SHOW QUERIES EXTENDED;", f"The column {column} has another type")

@@ -143,6 +143,7 @@ def a_table_is_dropped_and_added_again(node: Node, shop: Shop) -> None:
 def a_migration_stops_only_the_views_that_it_affects(node: Node, shop: Shop) -> None:
     shop.sql("ALTER TABLE orders RENAME note TO remark; INSERT INTO orders VALUES (40, 4, 2, NULL, 'new')")
     node.shows("SHOW QUERIES EXTENDED;", "The column NOTE was dropped or renamed")
+    node.refuses("SELECT note FROM orders;", "The column NOTE was dropped or renamed")
     must("declare ORDERS" not in node.sql("SHOW QUERIES EXTENDED;"), "the advice is that for a declared table")
     shop.must_equal("SELECT count(*) FROM writer.revenue", "SELECT count(*) FROM orders")
 

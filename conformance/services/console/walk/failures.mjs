@@ -12,6 +12,7 @@ const headwater = (line, input) => execFileSync(HEADWATER_BINARY, [...line.split
 check(`${DEPLOYMENT}: the overview names a failed sink, a query that skips a record, and a dead letter`, async () => {
   await api('POST', '/topics', { name: 'cancellations', partitions: 1 })
   const sql = `CREATE STREAM cancellations (flight STRING) WITH (kafka_topic='cancellations', value_format='JSON');
+    SET 'ksql.errors.policy' = 'skip';
     CREATE STREAM refunds AS SELECT * FROM cancellations;`
   await context.request.post('/api/sql/script', { data: { sql }, failOnStatusCode: true })
 

@@ -16,6 +16,7 @@ async function inspectWithLinks(name) {
 check('the pipeline shows a failed sink, a query that skips records, and dead letters', async () => {
   await api('POST', '/topics', { name: 'orders', partitions: 1 })
   const ksql = `CREATE STREAM orders (item STRING, n INT) WITH (kafka_topic='orders', value_format='JSON');
+    SET 'ksql.errors.policy' = 'skip';
     CREATE STREAM large AS SELECT * FROM orders WHERE n > 1;`
   await context.request.post('/sql/ksql', { data: { ksql }, failOnStatusCode: true })
   const sink = { 'connector.class': 'FileStreamSink', topics: 'orders', 'value.converter': 'JsonConverter', 'value.converter.schemas.enable': 'false' }

@@ -176,7 +176,7 @@ check('a view shows the rows that it cannot compute, and its damage can be ackno
   await field('Name').fill('order')
   await field('Query').fill('SELECT id, 10 / (id - 1) AS share FROM customers')
   await run('Create the view', 'CREATE MATERIALIZED VIEW `ORDER` AS')
-  await see(state, 'Warning: The view ORDER leaves out the rows that it cannot compute', 'Rows 1')
+  await see(state, 'Warning: The view ORDER has rows that it cannot compute')
   await inspect('views-damage')
   await choose('More actions', 'Acknowledge the damage')
   await run('Acknowledge the damage', /ACKNOWLEDGE CMV_ORDER_\d+;/)

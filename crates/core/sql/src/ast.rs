@@ -60,6 +60,12 @@ pub enum Statement {
     Terminate(Option<String>),
     Pause(Option<String>),
     Resume(Option<String>),
+    /// ALTER QUERY id SET 'name' = 'value'.
+    AlterQuery {
+        id: String,
+        name: String,
+        value: String,
+    },
     /// ACKNOWLEDGE with a query id.
     Acknowledge(String),
     RefreshView(Name),

@@ -87,6 +87,8 @@ pub enum Change {
     /// except those of SOURCE tables, as `SetPaused` does.
     Terminate(Option<String>),
     SetPaused(Option<String>, bool),
+    /// Sets these properties of the query with this id, which restarts with its state.
+    SetProperties(String, BTreeMap<String, String>),
     /// Starts the next query of a view, and terminates an earlier next one.
     BuildView(Box<PersistentQuery>),
     /// Terminates a view's query and stops its next one, which has this id.
@@ -106,7 +108,9 @@ pub enum Change {
 impl From<Change> for Command {
     fn from(change: Change) -> Command {
         let mut command = Command { version: 4, change };
-        if command.query().is_some_and(|query| query.plan.has_values_of_format_5()) {
+        if matches!(command.change, Change::SetProperties(..))
+            || command.query().is_some_and(|query| query.plan.has_values_of_format_5())
+        {
             command.version = 5;
         }
         command
@@ -165,6 +169,12 @@ impl Catalog {
             .get(id)
             .map(|query| &**query)
             .or_else(|| self.queries().find(|query| query.id.eq_ignore_ascii_case(id)))
+    }
+
+    pub(crate) fn require_query(&self, id: &str) -> Result<&PersistentQuery> {
+        self.query(id).ok_or_else(|| {
+            Error::new(format!("There is no persistent query {id}. SHOW QUERIES lists them."))
+        })
     }
 
     pub fn queries(&self) -> impl Iterator<Item = &PersistentQuery> {
@@ -270,6 +280,10 @@ impl Catalog {
             Change::BuildView(next) => self.build_view(next),
             Change::SwitchView(id, switch) => self.switch_view(id, switch),
             Change::ReplaceView(id, start) => self.replace_view(id, start),
+            Change::SetProperties(id, properties) => {
+                let query = self.queries.get_mut(id).map(Arc::make_mut);
+                query.into_iter().for_each(|it| it.properties.extend(properties.clone()));
+            }
             Change::SetPaused(id, paused) => {
                 self.queries
                     .values_mut()
@@ -319,14 +333,13 @@ impl Catalog {
                 "There is no type {name}.{}",
                 suggestion(name, self.types.keys().map(String::as_str))
             )),
+            Change::SetProperties(id, _) => self.require_query(id).map(drop),
             Change::Terminate(Some(id)) if self.query(id).is_some_and(|it| it.keeps_view()) => {
                 refuse(format!("{id} keeps a materialized view and ends when that is dropped."))
             }
             Change::Terminate(Some(id)) | Change::SetPaused(Some(id), _) => {
                 match self.queries.get(id) {
-                    None => refuse(format!(
-                        "There is no persistent query {id}. SHOW QUERIES lists them."
-                    )),
+                    None => self.require_query(id).map(drop),
                     // The query that maintains a SOURCE table cannot be paused or terminated.
                     // RESUME is allowed, because it also restarts a failed query.
                     Some(query)

@@ -142,7 +142,7 @@ impl Plan {
     }
 
     /// The tables that are joined with a stream.
-    pub(crate) fn looked_up_tables(&self) -> impl Iterator<Item = &Collection> {
+    pub fn looked_up_tables(&self) -> impl Iterator<Item = &Collection> {
         let lookups = self.pipeline.joins().filter(|join| join.method == JoinMethod::StreamTable);
         lookups.map(|join| &join.right.source)
     }

@@ -89,13 +89,14 @@ pub trait Host: Send + Sync {
 
     /// Reports a record that a push or history query cannot use. `Continue` skips it, and `Break`
     /// fails the query.
-    fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
-        self.log(record.into());
-        if record.cause == Cause::Overflow {
-            ControlFlow::Break(())
-        } else {
-            ControlFlow::Continue(())
-        }
+    fn unusable(&self, _record: &UnusableRecord) -> ControlFlow<()> {
+        ControlFlow::Break(())
+    }
+
+    /// Whether the policy is [`Skip`](crate::ErrorPolicy::Skip), under which a failed expression is
+    /// NULL. This is called only after a failure.
+    fn skips_errors(&self) -> bool {
+        false
     }
 
     /// Creates temporary storage for a table that does not fit into the memory of a history query.
@@ -171,8 +172,7 @@ impl From<&UnusableRecord> for ProcessingError {
 pub enum ProcessingErrorKind {
     /// A record cannot be deserialized and is skipped.
     Deserialization,
-    /// A record arrived late, a sum overflowed, or an expression failed. A failed expression gives
-    /// NULL in a column, and false in a condition.
+    /// A record arrived late, a sum overflowed, or an expression failed.
     Processing,
     /// A result does not fit the format of its topic and is skipped.
     Serialization,

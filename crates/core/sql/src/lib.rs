@@ -38,6 +38,7 @@ pub mod limits;
 mod parser;
 mod plan;
 mod planner;
+mod policy;
 pub mod postgres;
 mod record;
 mod runtime;
@@ -82,13 +83,14 @@ pub use planner::{
     Bounds, CapturedColumn, Input, Insert, NewTopic, Outdated, PROCESSING_LOG, Planned, Planner,
     Prepared, Select, is_altered, processing_log_collection,
 };
+pub use policy::{ERROR_POLICY, ErrorPolicy, SKIP_IN_SESSION, continuation, dead_letter_topic};
 pub use record::{
     ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,
     describe_bytes, describe_with_columns,
 };
 pub use runtime::{
-    Built, Decoded, IndexKeys, InitialRows, InputDecoder, Interrupter, LeftOut, Next, RangeCutoff,
-    ResultRow, Run, TableStore, ViewFailures, WriteLimits,
+    Built, Completeness, Decoded, IndexKeys, InitialRows, InputDecoder, Interrupter, LeftOut, Next,
+    RangeCutoff, ResultRow, Run, TableStore, ViewFailures, WriteLimits,
 };
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};

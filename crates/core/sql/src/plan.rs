@@ -9,6 +9,7 @@ pub(crate) mod clock;
 mod compared;
 mod differences;
 mod format;
+mod grace;
 pub(crate) mod index;
 mod rank;
 pub(crate) mod view;
@@ -25,9 +26,10 @@ use crate::expr::postgres::session_zone;
 use crate::expr::{Expr, Op, joined};
 use crate::format::FormatSpec;
 use crate::temporal::DAY_MS;
-use crate::types::Field;
+use crate::types::{Field, Type};
 pub(crate) use compared::ComparedColumns;
 pub use format::PlanFormat;
+pub(crate) use grace::{former_open_ms, grace_ms};
 pub(crate) use rank::Rank;
 
 /// The plan of a persistent query. `Display` explains it.
@@ -81,6 +83,10 @@ pub(crate) struct Options {
     /// Whether the steps have PostgreSQL's dialect. Formats 1 to 4 had only ksqlDB's.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_standard_values: bool,
+    /// Whether a key of several columns can have NULLs. The state of a query without this lacks
+    /// those groups. It implies standard values, and so their format.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_null_groups: bool,
 }
 
 /// The choices that can differ between two starts of a query, because its topics and stores do not
@@ -92,6 +98,9 @@ pub struct Tuning {
     pub keeps_versions: bool,
     /// Whether the windows of an idle partition close even if the query has no repartition.
     pub closes_idle_partitions: bool,
+    /// Whether a view holds its results back while it cannot compute a row. A release before format
+    /// 5 would lose them, and so would a later start without this.
+    pub holds_results: bool,
 }
 
 /// Part of a query plan: a source stream or table, and the sequence of operations, such as filters
@@ -216,6 +225,17 @@ impl Aggregate {
         let is_named =
             |call: &Expr| matches!(&call.op, Op::Call(name) if names.contains(&name.as_str()));
         self.calls.iter().any(is_named)
+    }
+
+    /// The arguments of the functions, except for the INTEGER columns that are only widened.
+    pub fn computed_arguments(&self) -> impl Iterator<Item = &Expr> {
+        let is_widened = |arg: &Expr| match (&arg.op, &arg.ty, &arg.args[..]) {
+            (Op::Cast, Type::BigInt, [inner]) => {
+                inner.ty == Type::Integer && inner.as_column().is_some()
+            }
+            _ => false,
+        };
+        self.calls.iter().flat_map(|call| &call.args).filter(move |arg| !is_widened(arg))
     }
 
     /// Whether a function selects values by the position of their source records.
@@ -491,20 +511,10 @@ impl fmt::Display for Plan {
     }
 }
 
-/// A window's grace period. Without GRACE PERIOD the window stays open until a day after its start,
-/// as in ksqlDB; with EMIT FINAL it closes at its end.
-pub(crate) fn grace_ms(window: &Window, emit_final: bool) -> i64 {
-    window.grace_ms.unwrap_or(if emit_final {
-        0
-    } else {
-        (DAY_MS - window.shape.length_ms()).max(0)
-    })
-}
-
 /// How long a table keeps its windows, in its store and in its topic.
 pub(crate) fn retention_ms(window: &Window) -> i64 {
     const BROKER_DEFAULT_MS: i64 = 7 * DAY_MS;
     window
         .retention_ms
-        .unwrap_or(BROKER_DEFAULT_MS.max(window.shape.length_ms() + grace_ms(window, false)))
+        .unwrap_or(BROKER_DEFAULT_MS.max(window.shape.length_ms() + window.grace_ms.unwrap_or(0)))
 }

@@ -47,6 +47,7 @@ codes! {
     UnavailableValue = "unavailable-value", Damage;
     ColumnRemoved = "column-removed", Damage;
     SourceReplaced = "source-replaced", Damage;
+    RecordsSkipped = "records-skipped", Damage;
     InputLost = "input-lost", Damage;
     TombstonesExpired = "tombstones-expired", Damage;
 

@@ -89,6 +89,14 @@ impl<K: Data, V: Data> ProcessorContext<'_, '_, K, V> {
     pub fn forward(&mut self, record: Record<K, V>) -> Result<()> {
         Emitter::new(self.cx, self.node).emit(AnyRecord::from_typed(record, self.origin))
     }
+
+    /// Reports the current input record as an [`UnusableRecord`](crate::UnusableRecord).
+    #[doc(hidden)]
+    pub fn report_unusable(&mut self, cause: crate::Cause, reason: String) {
+        let timestamp = self.timestamp;
+        let record = Record::<K, V> { key: None, value: None, timestamp, headers: Vec::new() };
+        self.cx.report(&AnyRecord::from_typed(record, self.origin), cause, || reason);
+    }
 }
 
 impl<K, V> ProcessorContext<'_, '_, K, V> {

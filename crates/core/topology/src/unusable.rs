@@ -16,7 +16,7 @@ pub enum Cause {
     Late,
     /// The record's result cannot be stored or produced, for example because it is too large.
     Unwritable,
-    /// The record would make an aggregate overflow its type.
+    /// The record would make an aggregate or an expression overflow its type.
     Overflow,
     /// The record's key does not hash to its partition. The record is still processed.
     Misplaced,
@@ -24,6 +24,8 @@ pub enum Cause {
     Deleted,
     /// The key by which the record would be grouped or stored is null.
     NullKey,
+    /// An expression over the record fails, as with a division by zero.
+    Uncomputable,
 }
 
 impl Cause {
@@ -37,6 +39,7 @@ impl Cause {
             Cause::Misplaced => "misplaced",
             Cause::Deleted => "deleted",
             Cause::NullKey => "null_key",
+            Cause::Uncomputable => "uncomputable",
         }
     }
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use headwater_host::Settings;
 use headwater_host::definition::Definition;
+pub(crate) use headwater_sql::ERROR_POLICY;
 use headwater_sql::{Dialect, SEARCH_PATH, SearchPath};
 
 use crate::failure::{Failure, Result};
@@ -15,7 +16,6 @@ use crate::settings::ROWS;
 pub(crate) type Properties = BTreeMap<String, String>;
 
 pub(crate) const STREAMS: &str = "ksql.streams.";
-pub(crate) const ERROR_POLICY: &str = "ksql.errors.policy";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
 pub(crate) const TOMBSTONES: &str = "ksql.query.push.tombstones";
 /// ksqlDB's flags for features that are always enabled here. They are accepted because existing

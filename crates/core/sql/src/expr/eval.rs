@@ -1,8 +1,10 @@
 //! Evaluates expressions on rows.
 //!
 //! Compiling prepares the functions and folds constants, so a row costs no lookup by name. Columns
-//! and constants are borrowed. An operator that fails yields NULL, and the first failure of an
-//! expression goes to the processing log.
+//! and constants are borrowed. An operator that fails yields NULL. The first failure of an
+//! expression then fails its query (`failure.rs`), or goes to the processing log.
+
+mod failure;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -20,6 +22,7 @@ use crate::limits::{MAX_EXPRESSION_BYTES, MAX_LAMBDA_CALLS, MAX_STATEMENT_BYTES}
 use crate::types::Type;
 use crate::value::{Outcome, Row, Value};
 use crate::warning::WarningCode;
+pub(crate) use failure::{FailedExpression, check_all, eval_all_or_fail, fallible};
 
 /// A compiled expression.
 pub(crate) struct Program {
@@ -168,7 +171,17 @@ impl Program {
     fn eval_checked(&self, row: &[Value], is_same: fn(&Value, &Value) -> bool) -> Value {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
+        self.reported(row, value, frame, is_same)
+    }
 
+    /// Logs and counts what `frame` has noted while it computed `value`.
+    fn reported(
+        &self,
+        row: &[Value],
+        value: Value,
+        frame: Frame,
+        is_same: fn(&Value, &Value) -> bool,
+    ) -> Value {
         if let Some(failure) = frame.failure {
             log(&*self.host, format!("{} failed: {failure}", self.text));
         }
@@ -219,10 +232,12 @@ impl Program {
     }
 
     pub fn is_true(&self, row: &[Value]) -> bool {
-        let is_same =
-            |a: &Value, b: &Value| (a.as_bool() == Some(true)) == (b.as_bool() == Some(true));
-        matches!(self.eval_checked(row, is_same), Value::Boolean(true))
+        matches!(self.eval_checked(row, is_same_truth), Value::Boolean(true))
     }
+}
+
+fn is_same_truth(a: &Value, b: &Value) -> bool {
+    (a.as_bool() == Some(true)) == (b.as_bool() == Some(true))
 }
 
 pub(crate) fn eval_all(programs: &[Program], row: &[Value]) -> Row {

@@ -86,9 +86,7 @@ impl Correction {
     /// Why a decoded row of a captured table does not fit the column that was declared for it.
     pub fn migration(&self, row: &[Value]) -> Option<String> {
         match &self.action {
-            Action::Fill { .. } => {
-                Some(format!("The column {} was dropped or renamed.", self.path))
-            }
+            Action::Fill { .. } => self.removal(),
             Action::Warn(warning) => Some(warning.clone()),
             // A NUMERIC without a scale can exceed its column without any migration.
             Action::Convert(..)
@@ -98,6 +96,12 @@ impl Correction {
                 self.path.any(row, &|value| any_element(value, &is_lost)).then(|| warning.clone())
             }
         }
+    }
+
+    /// Says which column the writer's schema lacks, if that is what this corrects.
+    pub fn removal(&self) -> Option<String> {
+        matches!(self.action, Action::Fill { .. })
+            .then(|| format!("The column {} was dropped or renamed.", self.path))
     }
 
     pub fn apply(

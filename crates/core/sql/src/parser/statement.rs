@@ -239,6 +239,11 @@ impl Cursor<'_, '_> {
         if let Some(kind) = self.connector_kind() {
             return self.alter_managed(kind);
         }
+        if self.take("QUERY") {
+            let id = self.spelling("the id of a query")?;
+            self.expect("SET")?;
+            return Ok(Statement::AlterQuery { id, name: self.string()?, value: self.assigned()? });
+        }
         self.refuse_altering_views()?;
 
         let kind = self.choose(&KINDS)?;

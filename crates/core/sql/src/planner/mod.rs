@@ -224,6 +224,7 @@ impl Planner<'_> {
             Statement::Resume(query) => {
                 self.prepare(Change::SetPaused(id(query), false), "Query resumed")
             }
+            Statement::AlterQuery { id, name, value } => self.alter_query(id, name, value),
             _ => Err(Error::new("This statement has no plan.")),
         };
 

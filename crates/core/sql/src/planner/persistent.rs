@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 
 use headwater_topology::Part;
 
-use super::Planner;
 use super::query::{Mode, QueryBody};
+use super::{Planner, Prepared};
 use crate::ast::Query;
-use crate::catalog::PersistentQuery;
+use crate::catalog::{Change, PersistentQuery};
 use crate::collection::{Collection, CollectionKind};
 use crate::dialect::Dialect;
 use crate::error::{Error, ErrorKind, Result};
 use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
+use crate::policy::altered_properties;
 use crate::record::KeyRewriter;
 use crate::types::Type;
 
@@ -32,6 +33,12 @@ impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Collection) -> Result<Options> {
         let topic = self.topics.describe(&first_source.topic)?;
         Ok(Options { partitions: topic.map(|it| it.partitions), ..Options::default() })
+    }
+
+    pub(super) fn alter_query(&self, id: &str, name: &str, value: &str) -> Result<Prepared> {
+        let query = self.catalog.require_query(id)?;
+        let properties = altered_properties(&query.properties, name, value)?;
+        self.prepare(Change::SetProperties(query.id.clone(), properties), "Query altered")
     }
 
     /// Plans a new persistent query. A source whose partitioning the query would rely on is

@@ -249,6 +249,7 @@ impl Planner<'_> {
         let exprs = results.chain(sort_keys.into_iter().map(|key| key.expr));
         let mut pipeline = query::finish(flow.pipeline, exprs.collect());
         if mode == Mode::Push {
+            pipeline.require_grace()?;
             volatile::prepare_push(&mut pipeline);
         }
 

@@ -184,6 +184,8 @@ impl Planner<'_> {
             statement: text.to_owned(),
         };
 
+        options.keeps_null_groups |= old.is_none() && keeps_null_groups(&pipeline, &options, &sink);
+
         self.check_source(&sink)?;
         self.check_replacement(create, &sink)?;
         let schemas = [
@@ -316,6 +318,26 @@ impl Planner<'_> {
         }
         Ok(None)
     }
+}
+
+/// Whether the query groups by several columns, and its topic tells their NULLs from values. ksqlDB
+/// has no group for a NULL.
+fn keeps_null_groups(pipeline: &Pipeline, options: &Options, sink: &Collection) -> bool {
+    let has_composite_key = |step: &Step| match step {
+        Step::Aggregate(aggregate) => aggregate.keys.len() > 1,
+        Step::Rank(rank) => rank.partition_count > 1,
+        _ => false,
+    };
+    let has_nulls = match sink.key_format.format {
+        Format::Json | Format::JsonSr | Format::Avro => true,
+        Format::Protobuf | Format::ProtobufNoSr => {
+            sink.key_format.protobuf_nulls != ProtobufNulls::Default
+        }
+        // A single column comes from a later grouping, which refuses a NULL.
+        _ => sink.fields(Part::Key).len() < 2,
+    };
+    let mut steps = pipeline.all().flat_map(|it| &it.steps);
+    options.has_standard_values && has_nulls && steps.any(has_composite_key)
 }
 
 /// A backfill changes the times of a table's records, so the query must not use them.

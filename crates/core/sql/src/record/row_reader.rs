@@ -227,8 +227,8 @@ impl RowReader {
         }
     }
 
-    /// Removes a row's note. It becomes a warning if the record is newer than the declaration, or an
-    /// error if all rows would then be sorted wrongly.
+    /// Removes a row's note. It becomes an error if the record is newer than the declaration. The
+    /// policy to skip makes that a warning, unless all rows would then be sorted wrongly.
     #[inline]
     pub fn check_changed_type(
         &self,
@@ -242,7 +242,7 @@ impl RowReader {
             && offset >= captured.declared_offset
         {
             let message = format!("{text} Run ALTER SOURCE … REFRESH.");
-            if captured.concerns_order(note) {
+            if captured.concerns_order(note) || !self.host.skips_errors() {
                 // The record itself is valid, so it must not be skipped.
                 return Err(FormatError::Unavailable(message));
             }
@@ -556,7 +556,9 @@ impl RowReader {
 
         // A row has at most one note.
         if row.len() == self.columns.len() {
-            row.extend(misfit.or(retyped.first().copied()).map(|index| captured.note(index)));
+            let note = misfit.or(retyped.first().copied()).map(|index| captured.note(index));
+            let mut corrections = resolution.corrections.iter().filter(|_| part == Part::Value);
+            row.extend(note.or_else(|| corrections.find_map(Correction::removal).map(Value::from)));
         }
         Ok(row)
     }

@@ -19,9 +19,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use headwater_topology::{InputRecord, UnusableRecord};
 
 use crate::error::{Condition, Error, Result};
-use crate::expr::eval::Program;
+use crate::expr::eval::{FailedExpression, Program, eval_all_or_fail};
 use crate::host::Host;
 use crate::planner::Select;
+use crate::policy::SKIP_IN_SESSION;
 use crate::value::{Row, Value};
 use history::History;
 use push::Push;
@@ -31,7 +32,7 @@ pub use history::{Decoded, InputDecoder};
 pub use index::{IndexKeys, RangeCutoff};
 pub use push_results::InitialRows;
 pub use sink::{TableStore, WriteLimits};
-pub use topology::{Built, ViewFailures};
+pub use topology::{Built, Completeness, ViewFailures};
 
 /// One output row of a SQL query: its column values, and whether it deletes its key from a table.
 #[derive(Clone, Debug, PartialEq)]
@@ -217,18 +218,26 @@ fn out_of_memory(max_bytes: usize) -> Error {
 
 /// Reports a record that the query cannot use, and fails unless the [`Host`] chooses to skip it.
 fn report(host: &dyn Host, record: &UnusableRecord) -> Result<()> {
-    if host.unusable(record).is_break() { Err(Error::new(record.to_string())) } else { Ok(()) }
+    if host.unusable(record).is_continue() {
+        return Ok(());
+    }
+    let problem = record.to_string();
+    let problem = problem.trim_end_matches('.');
+    Err(Error::new(format!("{problem}. To skip such records, {SKIP_IN_SESSION}")))
 }
 
 /// Expands a row by table functions: each output row has the next element of every array, or NULL
 /// after its last.
-fn explode<'a>(calls: &[Program], row: &'a [Value]) -> impl Iterator<Item = Row> + use<'a> {
-    let arrays: Vec<Value> = calls.iter().map(|call| call.eval(row)).collect();
+fn explode<'a>(
+    calls: &[Program],
+    row: &'a [Value],
+) -> Result<impl Iterator<Item = Row> + use<'a>, FailedExpression> {
+    let arrays = eval_all_or_fail(calls, row)?;
     let count = arrays.iter().filter_map(Value::as_slice).map(<[Value]>::len).max().unwrap_or(0);
-    (0..count).map(move |index| {
+    Ok((0..count).map(move |index| {
         let elements = arrays.iter().map(|array| {
             array.as_slice().and_then(|items| items.get(index)).cloned().unwrap_or_default()
         });
         row.iter().cloned().chain(elements).collect()
-    })
+    }))
 }

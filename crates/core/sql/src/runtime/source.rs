@@ -182,6 +182,8 @@ pub(super) fn split_key(
     }
 }
 
+pub(super) const NULL_PRIMARY_KEY: &str = "Its PRIMARY KEY is NULL.";
+
 /// Whether a key is null: it has no columns, or its only column is NULL.
 pub(super) fn is_null_key(key: &[Value]) -> bool {
     matches!(key, [] | [Value::Null])

@@ -5,8 +5,10 @@
 //! topology rebuilt from the same plan finds its existing state.
 
 mod aggregate;
+mod guards;
 mod join;
 mod lookup;
+mod null_groups;
 mod sorted;
 mod view;
 
@@ -19,12 +21,14 @@ use headwater_topology::{Cause, FormatError, Materialized, Topology, Window, Win
 
 use super::explode;
 use super::sink::{ExpiredResults, SinkWriter, TableStore, WriteLimits};
-use super::source::{Envelope, RowBuilder, TopicFormat, is_null_key, key_format, split_key};
+use super::source::{
+    Envelope, NULL_PRIMARY_KEY, RowBuilder, TopicFormat, is_null_key, key_format, split_key,
+};
 use crate::aggregation::Aggregation;
 use crate::collection::CollectionKind;
 use crate::error::Result;
 use crate::expr::Expr;
-use crate::expr::eval::{self, Program, eval_all};
+use crate::expr::eval::{Program, eval_all, eval_all_or_fail};
 use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::{
@@ -33,8 +37,8 @@ use crate::plan::{
 use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
-use crate::warning::WarningCode;
-pub use view::ViewFailures;
+use null_groups::NullGroups;
+pub use view::{Completeness, ViewFailures};
 
 /// A persistent SQL query compiled to a topology that the Streams library can run.
 pub struct Built {
@@ -158,12 +162,6 @@ fn stored_row(bytes: &[u8]) -> Result<Row, headwater_topology::Error> {
     })
 }
 
-/// Evaluates a group or join key; `None` if any column is NULL, since such a row has no group and
-/// no join match.
-fn complete_key(keys: &[Program], row: &[Value]) -> Option<graph::Value> {
-    Some(eval_all(keys, row)).filter(|key| !key.iter().any(Value::is_null)).map(graph::Value::new)
-}
-
 /// A query step that transforms a table's rows. A pull query reapplies it to the rows that it reads
 /// from the state store.
 pub(super) enum TableStep {
@@ -229,6 +227,7 @@ pub(super) struct Builder {
     /// against `limits`. The check also keeps a far-future timestamp from closing all windows.
     stores_timestamps: bool,
     compared: ComparedColumns,
+    null_groups: NullGroups,
     /// The topics of the tables with which a stream is joined.
     looked_up_topics: Vec<String>,
     sink_topic: Option<String>,
@@ -253,6 +252,7 @@ impl Builder {
             host: host.clone(),
             local: None,
             names: 0,
+            null_groups: NullGroups::of_persistent(&plan),
             plan,
             limits,
             tuning: Tuning::default(),
@@ -353,6 +353,9 @@ impl Builder {
             && combines_rows
             && pipeline.joins_plain_tables();
         self.compared = ComparedColumns::of(pipeline, 0..0);
+        if self.local.is_some() {
+            self.null_groups = NullGroups::of_push(pipeline);
+        }
 
         self.first_steps(pipeline, &pipeline.steps)
     }
@@ -455,7 +458,7 @@ impl Builder {
             }
             record.value = value;
             if is_table && record.key.is_none() {
-                return out.refuse(&record, Cause::NullKey, "Its PRIMARY KEY is NULL.".to_owned());
+                return out.refuse(&record, Cause::NullKey, NULL_PRIMARY_KEY.to_owned());
             }
             out.emit(record)
         });
@@ -463,22 +466,26 @@ impl Builder {
         Ok(Rows::stream(flow, is_windowed))
     }
 
-    fn step(&mut self, rows: Rows, step: &Step, later_steps: &[Step]) -> Result<Rows> {
+    fn step(&mut self, mut rows: Rows, step: &Step, later_steps: &[Step]) -> Result<Rows> {
         let host = &self.host;
         let flow = match step {
             Step::Filter(condition) if rows.is_table => {
-                return Ok(self.table_step(rows, TableStep::Filter(Program::new(condition, host)?)));
+                let step = TableStep::Filter(Program::new(condition, host)?);
+                self.guard_table(&rows.flow, [condition])?;
+                return Ok(self.table_step(rows, step));
             }
             Step::Project(columns) if rows.is_table => {
-                return Ok(self.table_step(rows, TableStep::Project(Program::all(columns, host)?)));
+                let step = TableStep::Project(Program::all(columns, host)?);
+                self.guard_table(&rows.flow, columns)?;
+                return Ok(self.table_step(rows, step));
             }
             Step::Filter(condition) => {
                 let condition = Program::new(condition, host)?;
                 self.graph.transform(&rows.flow, false, move |record, out| {
-                    if row(&record).is_some_and(|row| condition.is_true(row)) {
-                        out.emit(record)
-                    } else {
-                        Ok(())
+                    match row(&record).map(|row| condition.is_true_or_fail(row)) {
+                        Some(Ok(true)) => out.emit(record),
+                        Some(Err(failed)) => guards::refuse(&record, &failed, out),
+                        _ => Ok(()),
                     }
                 })
             }
@@ -486,7 +493,10 @@ impl Builder {
                 let columns = Program::all(columns, host)?;
                 self.graph.transform(&rows.flow, false, move |mut record, out| {
                     if let Some(row) = record.value.as_mut().map(graph::Value::get_mut::<Row>) {
-                        *row = eval_all(&columns, row);
+                        match eval_all_or_fail(&columns, row) {
+                            Ok(projected) => *row = projected,
+                            Err(failed) => return guards::refuse(&record, &failed, out),
+                        }
                     }
                     out.emit(record)
                 })
@@ -494,17 +504,24 @@ impl Builder {
             Step::Explode(calls) => {
                 let calls = Program::all(calls, host)?;
                 self.graph.transform(&rows.flow, false, move |record, out| {
-                    let mut exploded =
-                        row(&record).into_iter().flat_map(|row| explode(&calls, row));
-                    exploded.try_for_each(|row| {
-                        out.emit(record.with(record.key.clone(), Some(graph::Value::new(row))))
-                    })
+                    match row(&record).map(|row| explode(&calls, row)) {
+                        Some(Ok(mut rows)) => rows.try_for_each(|row| {
+                            out.emit(record.with(record.key.clone(), Some(graph::Value::new(row))))
+                        }),
+                        Some(Err(failed)) => guards::refuse(&record, &failed, out),
+                        None => Ok(()),
+                    }
                 })
             }
             Step::PartitionBy { keys, from_key } => {
                 return self.partition_by(&rows, keys, from_key);
             }
             Step::Repartition { keys, encoding } => {
+                // Before the repartition, a record is read again after a change of the policy, and
+                // so its dead letter has its key and value.
+                if let Some(Step::Aggregate(aggregate)) = later_steps.first() {
+                    rows.flow = self.guard_stream(&rows.flow, aggregate.computed_arguments())?;
+                }
                 let is_grouping =
                     matches!(later_steps.first(), Some(Step::Aggregate(_) | Step::Rank(_)));
                 return self.repartition(&rows, keys.as_deref(), encoding, is_grouping);
@@ -527,6 +544,7 @@ impl Builder {
 
     fn table(&mut self, rows: &Rows, condition: Option<&Expr>) -> Result<Rows> {
         let input = self.storable(&rows.flow, rows.is_windowed);
+        self.guard_stream(&input, condition)?;
         let name = self.name("table");
         let options = self.options(&name);
         let flow = match condition.map(|it| Program::new(it, &self.host)).transpose()? {
@@ -579,11 +597,12 @@ impl Builder {
             .map(|key| key.as_ref().map(|key| Program::new(key, &self.host)).transpose());
         let from_key = from_key.collect::<Result<Vec<_>>>()?;
 
+        let input = self.guard_stream(&rows.flow, keys)?;
         let keys = Program::all(keys, &self.host)?;
         let is_windowed = rows.is_windowed;
         let keeps_window = is_windowed && !keys.is_empty();
 
-        let flow = self.graph.transform(&rows.flow, true, move |mut record, out| {
+        let flow = self.graph.transform(&input, true, move |mut record, out| {
             let (old, window) = split_key(record.key.as_ref(), is_windowed);
             let old = if old.is_empty() { &null_key } else { old };
             let key = match row(&record) {
@@ -617,18 +636,20 @@ impl Builder {
             }
             None => key_format(Internal, *window),
         };
-        let mut flow = rows.flow.clone();
+        let mut flow = self.guard_stream(&rows.flow, keys.unwrap_or_default())?;
+        // A NULL matches nothing in a join.
+        let nulls = if is_grouping { self.null_groups } else { NullGroups::Refused };
         if let Some(keys) = keys.map(|keys| Program::all(keys, &self.host)).transpose()? {
             flow = self.graph.transform(&flow, false, move |mut record, out| {
                 let Some(row) = row(&record) else { return Ok(()) };
-                record.key = complete_key(&keys, row);
+                record.key = nulls.key(&keys, row);
                 out.emit(record)
             });
         }
         // The repartition would drop a record without a key before the aggregation can report it.
-        if is_grouping {
+        if is_grouping && nulls != NullGroups::Kept {
             flow = self.graph.transform(&flow, false, |record, out| match record.key {
-                None if record.value.is_some() => aggregate::refuse_null_group(&record, out),
+                None if record.value.is_some() => null_groups::refuse(&record, out),
                 _ => out.emit(record),
             });
         }
@@ -639,26 +660,19 @@ impl Builder {
         Ok(Rows::stream(flow, window.is_some()))
     }
 
-    /// Returns the function that computes a table row's new key. A row whose new key is too large
-    /// is skipped both when it is added and when it is removed.
+    /// Returns the function that computes the new key of a row of `table`. A row whose new key is
+    /// too large is reported, and is skipped both when it is added and when it is removed.
     fn key_of_table_row(
-        &self,
+        &mut self,
+        table: &Flow,
         keys: &[Expr],
+        nulls: NullGroups,
     ) -> Result<impl Fn(&graph::Value) -> Option<graph::Value> + use<>> {
-        let keys = Program::all(keys, &self.host)?;
-        let limits = self.limits;
-        let host = self.host.clone();
+        self.guard_new_key(table, keys)?;
+        let (keys, limits) = (Program::all(keys, &self.host)?, self.limits);
         Ok(move |row: &graph::Value| {
-            let key = complete_key(&keys, row.get::<Row>())?;
-            let checked = limits.check_internal(key.get::<Row>(), &[], &[]);
-            checked
-                .map_err(|reason| {
-                    let warning = "A row of a table is left out, because its new key is too large.";
-                    host.count_warning(WarningCode::RowLeftOut, warning);
-                    eval::log(&*host, format!("A row of a table is left out. {reason}"))
-                })
-                .ok()
-                .map(|()| key)
+            let key = nulls.key(&keys, row.get::<Row>())?;
+            limits.check_internal(key.get::<Row>(), &[], &[]).is_ok().then_some(key)
         })
     }
 }

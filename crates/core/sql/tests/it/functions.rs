@@ -109,7 +109,7 @@ The results are [PostgreSQL's](dialects.md). The signatures show ksqlDB's types,
 [some results have a wider one](types.md#rules-of-evaluation). Materialized views and the SELECTs that read them have [PostgreSQL's functions](view-signatures.md).
 
 - Unless its description says otherwise, a scalar function returns NULL if an argument is NULL.
-- If a function fails for a record, its column is NULL and the cause goes to the processing log.
+- If a function fails for a record, [so does its query](server.md#records-that-cannot-be-used).
 - Numbers widen to a parameter's type, in the order INT, BIGINT, DECIMAL, DOUBLE. `T`, `K` and `V` are any type, and `...` is any number
   of arguments.
 - In the examples of aggregate functions, `x` is 3, 1, 3 and NULL in turn.

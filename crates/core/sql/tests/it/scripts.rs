@@ -13,6 +13,7 @@
 //! - `encode TOPIC JSON` for a record with the topic's latest schema; `warnings` for those counted
 //!   since the last time
 //! - `notices` for the warnings of statements since the last time; `wait MS` to advance the clock
+//! - `strict` for the default policy, under which an unusable record fails its query
 //! - `apply JSON` for a stored command, and `topics QUERY` for the topics that a query has written
 
 use std::collections::BTreeMap;
@@ -215,6 +216,7 @@ impl Session {
                     words[1].parse().expect("a number")
             }
             "set" => drop(self.world.properties.insert(words[0].to_owned(), words[1].to_owned())),
+            "strict" => self.world.registry.is_strict.store(true, Ordering::Relaxed),
             "close" => self.pushes.clear(),
             "restart" => self
                 .world
@@ -470,6 +472,11 @@ fn dialects() {
 #[test]
 fn counted_warnings() {
     check("warnings");
+}
+
+#[test]
+fn error_policies() {
+    check("policies");
 }
 
 #[test]

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
-use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use headwater_schema::{Schema, SchemaId};
@@ -12,7 +13,7 @@ use headwater_sql::{
     ProcessingError, RecordWriter, Select, SpillFile, TableStore, TopicInfo, Topics, WarningCode,
     WriteLimits, WriterSchema, parse, parse_in,
 };
-use headwater_topology::{RawRecord, TestDriver};
+use headwater_topology::{Cause, RawRecord, TestDriver, UnusableRecord};
 
 /// A mock schema registry and processing log. Its clock is fixed at one day plus 1 ms after 1970,
 /// plus `later_ms`.
@@ -28,6 +29,9 @@ pub struct Registry {
     pub notices: Mutex<Vec<String>>,
     pub later_ms: AtomicI64,
     pub spill_files: AtomicUsize,
+    /// Whether the product's default policy applies. Otherwise only an overflow fails a query, so
+    /// that a script can show many errors.
+    pub is_strict: AtomicBool,
 }
 
 impl Registry {
@@ -86,6 +90,22 @@ impl Host for Registry {
         let ids = self.subjects.lock().expect("not poisoned").get(subject).cloned();
         let schemas = self.schemas.lock().expect("not poisoned");
         Ok(ids.iter().flatten().rev().map(|id| schemas[id].1.clone()).collect())
+    }
+
+    fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
+        if !self.skips_errors() {
+            return ControlFlow::Break(());
+        }
+        self.log(record.into());
+        if record.cause == Cause::Overflow {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
+    }
+
+    fn skips_errors(&self) -> bool {
+        !self.is_strict.load(Ordering::Relaxed)
     }
 
     fn warn(&self, message: String) {

@@ -91,6 +91,7 @@ impl Graph {
             layout = Layout::Segmented(Segmented {
                 shape,
                 retention_ms: times.retention_ms,
+                original_retention_ms: options.original_retention_ms.unwrap_or(times.retention_ms),
                 indexed: emit_on_close,
             });
             result.key_format = Some((keys.format)(formats.key.clone(), times.size_ms));

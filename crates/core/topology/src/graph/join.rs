@@ -43,7 +43,10 @@ impl Graph {
         let size_ms = within.before_ms + within.after_ms;
         let shape = Shape::Window { size_ms };
         let retention_ms = size_ms + within.grace_ms;
-        let layout = Layout::Segmented(Segmented { shape, retention_ms, indexed: false });
+        let layout = Layout::Segmented(Segmented {
+            original_retention_ms: options.original_retention_ms.unwrap_or(retention_ms),
+            ..Segmented::new(shape, retention_ms)
+        });
         let mut window_store = |suffix: &str, formats| {
             let mut options = options.internal(suffix);
             // Disable compaction for the changelogs of a join's window stores, because each of

@@ -170,7 +170,7 @@ impl Graph {
             ],
             Layout::Segmented(layout) => vec![
                 ("cleanup.policy", "compact,delete".to_owned()),
-                ("retention.ms", longer(layout.retention_ms)),
+                ("retention.ms", longer(layout.original_retention_ms)),
             ],
         };
         Some(internal_topic(

@@ -151,11 +151,7 @@ impl Graph {
             ));
         }
         let shape = size.map_or(Shape::Session, |size| Shape::Window { size_ms: to_ms(size) });
-        self.add_store(
-            options,
-            Layout::Segmented(Segmented { shape, retention_ms, indexed: false }),
-            formats,
-        )
+        self.add_store(options, Layout::Segmented(Segmented::new(shape, retention_ms)), formats)
     }
 
     /// Runs a processor, which can use the given stores. `supplier` makes one instance for each

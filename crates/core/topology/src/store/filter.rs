@@ -167,8 +167,7 @@ mod tests {
     use crate::store::StoreKey;
     use crate::store::layout::{INDEX, Segmented, Shape};
 
-    const LAYOUT: Segmented =
-        Segmented { shape: Shape::Window { size_ms: 1 }, retention_ms: 1, indexed: false };
+    const LAYOUT: Segmented = Segmented::new(Shape::Window { size_ms: 1 }, 1);
 
     fn stored(segment: i64, key: u32, offset_ms: i64) -> Vec<u8> {
         let mut stored = StoreKey::of(Layout::Segmented(LAYOUT), &[key.to_string().as_bytes()]);

@@ -36,6 +36,9 @@ pub(crate) enum Layout {
 pub(crate) struct Segmented {
     pub shape: Shape,
     pub retention_ms: i64,
+    /// The retention that determines the segments, which are part of each stored key, and the
+    /// settings of the changelog, which are part of the group's topology.
+    pub original_retention_ms: i64,
     /// Whether a time index lists the windows of all keys, for emit-on-close.
     pub indexed: bool,
 }
@@ -60,8 +63,12 @@ impl Layout {
 }
 
 impl Segmented {
+    pub const fn new(shape: Shape, retention_ms: i64) -> Segmented {
+        Segmented { shape, retention_ms, original_retention_ms: retention_ms, indexed: false }
+    }
+
     pub fn segment_ms(self) -> i64 {
-        (self.retention_ms / 2).max(MIN_SEGMENT_MS)
+        (self.original_retention_ms / 2).max(MIN_SEGMENT_MS)
     }
 
     /// The length of the suffix that follows the serialized record key in a window or session store

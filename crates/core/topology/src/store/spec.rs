@@ -20,6 +20,7 @@ pub struct Materialized {
     pub(crate) cached: bool,
     pub(crate) logged: bool,
     pub(crate) retention_ms: Option<i64>,
+    pub(crate) original_retention_ms: Option<i64>,
     pub(crate) history_ms: Option<i64>,
     pub(crate) purges_changelog: bool,
     pub(crate) changelog_configs: BTreeMap<String, String>,
@@ -35,6 +36,7 @@ impl Materialized {
             cached: true,
             logged: true,
             retention_ms: None,
+            original_retention_ms: None,
             history_ms: None,
             purges_changelog: false,
             changelog_configs: BTreeMap::new(),
@@ -65,6 +67,14 @@ impl Materialized {
     #[must_use]
     pub fn retention(self, retention: Duration) -> Self {
         Materialized { retention_ms: Some(to_ms(retention)), ..self }
+    }
+
+    /// Keeps the layout and the changelog settings that the store of an aggregation or a join had
+    /// with this retention, so that an application with state can lengthen it by up to a day.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn original_retention(self, retention: Duration) -> Self {
+        Materialized { original_retention_ms: Some(to_ms(retention)), ..self }
     }
 
     /// Makes the store versioned: it keeps each row's past versions for `history`, so that joins

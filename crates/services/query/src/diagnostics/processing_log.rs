@@ -13,11 +13,10 @@ use headwater_client::shared::SharedAdmin;
 use headwater_client::{ErrorCode, Record};
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, Context, TaskResult};
-use headwater_sql::{Catalog, ProcessingError, ProcessingErrorKind};
+use headwater_sql::{Catalog, ProcessingError, ProcessingErrorKind, dead_letter_topic};
 use serde_json::json;
 use tokio::sync::mpsc;
 
-use crate::diagnostics::unusable::dead_letter_topic;
 use crate::mutex::lock;
 
 const MAX_QUEUED: usize = 4_096;

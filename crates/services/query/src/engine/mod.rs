@@ -16,8 +16,8 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Schema, SchemaId};
 use headwater_serdes::{RegistryClient, SchemaText, Version, block_on};
 use headwater_sql::{
-    Error, ErrorKind, Host, ProcessingError, ProcessingErrorKind, SpillFile, WarningCode,
-    WriterSchema,
+    Error, ErrorKind, ErrorPolicy, Host, ProcessingError, ProcessingErrorKind, SpillFile,
+    WarningCode, WriterSchema,
 };
 use headwater_streams::topology::UnusableRecord;
 use jiff::Timestamp;
@@ -303,9 +303,15 @@ impl Host for QueryHost {
     }
 
     fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
+        let policy = lock(&self.diagnostics).policy;
+        policy.decide(record.cause)?;
         self.skipped_records.fetch_add(1, Ordering::Relaxed);
         self.log(record.into());
-        lock(&self.diagnostics).policy.decide(record.cause)
+        ControlFlow::Continue(())
+    }
+
+    fn skips_errors(&self) -> bool {
+        lock(&self.diagnostics).policy == ErrorPolicy::Skip
     }
 
     fn spill_file(&self) -> io::Result<Box<dyn SpillFile>> {

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use headwater_host::platform::connect::{ConnectorStatus, Listing};
 use headwater_host::platform::{JobState, RecordLocation};
-use headwater_sql::{PersistentQuery, SourceOrSink};
+use headwater_sql::{Completeness, PersistentQuery, SourceOrSink};
 
 use crate::catalog::owners::rights::Grants;
 use crate::diagnostics::warnings::QueryWarning;
@@ -78,7 +78,7 @@ pub(super) struct QueryFacts {
     pub followed: Vec<String>,
     /// Whether the last commit was within a transaction of the database.
     pub is_between_cuts: bool,
-    pub has_failed_rows: bool,
+    pub completeness: Completeness,
     /// Whether it commits its present input within a second.
     pub keeps_up: Option<Fact<bool>>,
     pub warnings: Vec<QueryWarning>,

@@ -150,7 +150,9 @@ codes! {
     Backlog = "backlog": Behind, None, "has a backlog", "";
     LagUnknown = "lag-unknown": Behind, None, "has a lag that cannot be read", "";
     Waiting = "waiting": Advice, Some(QueryWaiting), "waits for another query", "";
-    FailedRows = "failed-rows": Inexact, None, "cannot compute some rows", "";
+    FailedRows = "failed-rows": Behind, None, "cannot compute some rows",
+        "It continues when they change.";
+    LeavesOutRows = "leaves-out-rows": Inexact, None, "cannot compute some rows", "";
     Damage = "damage": Inexact, Some(QueryInexact), "may have wrong results", "";
     QueryWarning = "query-warning": Advice, None, "has a warning", "";
     SkipsRecords = "skips-records": Inexact, Some(QuerySkipsRecords), "has skipped records", "";

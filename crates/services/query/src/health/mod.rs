@@ -15,6 +15,7 @@
 //! | `finding.rs` | a finding, and the table of its codes with their words, severities and remedies |
 //! | `audience.rs` | puts a finding into words, with only the names that the caller may see |
 //! | `readers.rs` | the entrance of SELECT and REFRESH: their waits and warnings |
+//! | `failed_rows.rs` | their error while a view cannot compute a row |
 //! | `listings.rs` | the entrance of SHOW, DESCRIBE and ACKNOWLEDGE |
 //! | `report.rs` | the entrance of `/platform`, and so of `status`, `doctor`, the metrics and the console |
 //!
@@ -30,6 +31,7 @@ mod age;
 mod audience;
 mod collect;
 mod facts;
+mod failed_rows;
 mod finding;
 pub(crate) mod listings;
 pub(crate) mod readers;

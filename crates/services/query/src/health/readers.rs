@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use super::audience::Audience;
 use super::finding::{Code, Evidence, Finding, Severity, Subject};
 use super::scope::{Depth, Scope, Target};
-use super::{Health, collect};
+use super::{Health, collect, failed_rows};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::persistent::catch_up::{CatchUp, Goal};
@@ -119,23 +119,33 @@ pub(super) fn warnings<'a>(
     [building, outdated, damaged].into_iter().flatten().collect()
 }
 
-/// Warns a SELECT of what is wrong with one of its inputs, other than a query's lag.
-pub(crate) async fn warn(call: &Call, state: &State, input: &Input, host: &dyn Host) {
+/// Fails a SELECT if one of its inputs lacks a row that cannot be computed. Warns it of what else
+/// is wrong with that input, other than a query's lag.
+pub(crate) async fn check_input(
+    call: &Call,
+    state: &State,
+    input: &Input,
+    host: &dyn Host,
+) -> Result<()> {
     let depth = match call.extensions.get::<RecentChecks>() {
         _ if input.bounds.keys.is_some() || input.index.is_some() => Depth::LOOKUP,
         Some(_) => Depth::REPEATED_SCAN,
         None => Depth::SCAN,
     };
-    warn_of(call, &check(call, state, &input.source, depth).await, &input.source.name, host).await;
+    warn_of(call, &check(call, state, &input.source, depth).await, &input.source.name, host).await
 }
 
-async fn warn_of(call: &Call, health: &Health<'_>, name: &str, host: &dyn Host) {
+async fn warn_of(call: &Call, health: &Health<'_>, name: &str, host: &dyn Host) -> Result<()> {
+    if !host.skips_errors() {
+        failed_rows::require_none(call, health, name).await?;
+    }
+
     // The reader may not be allowed to see a query's expressions, which its warnings quote.
     let writers = &health.scope.queries;
     for finding in &health.findings {
         let is_of_writer = writers.iter().any(|it| finding.subject.is(Subject::Query(it)));
         host.warn(match &finding.evidence {
-            _ if finding.code == Code::FailedRows => {
+            _ if finding.code == Code::LeavesOutRows => {
                 format!(
                     "{name} or a view that it reads cannot compute some rows. See SHOW QUERIES."
                 )
@@ -154,6 +164,7 @@ async fn warn_of(call: &Call, health: &Health<'_>, name: &str, host: &dyn Host) 
         let audience = Audience::of(call, health).await;
         warnings(health.delays(table), table, &audience).into_iter().for_each(|it| host.warn(it));
     }
+    Ok(())
 }
 
 /// Waits until `view` includes everything that was committed before the call.
@@ -188,6 +199,5 @@ pub(crate) async fn refresh(
     let mut health = check(call, &state, view, Depth::REFRESH).await;
     // The sources have just proved more than their statuses on other workers may say yet.
     health.findings.retain(|it| !matches!(it.code, Code::SourceBehind | Code::SourceStarting));
-    warn_of(call, &health, name, host).await;
-    Ok(())
+    warn_of(call, &health, name, host).await
 }

@@ -6,13 +6,12 @@ use headwater_client::ErrorCode;
 use headwater_host::platform::{
     self, Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind,
 };
-use headwater_sql::PersistentQuery;
+use headwater_sql::{PersistentQuery, dead_letter_topic};
 
 use super::Health;
 use super::audience::Audience;
 use super::finding::{Code, Evidence, Finding, Subject};
 use super::scope::{Depth, Scope, distinct};
-use crate::diagnostics::unusable::dead_letter_topic;
 use crate::failure::Result;
 use crate::server::{Server, address};
 

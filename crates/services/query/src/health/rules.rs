@@ -10,7 +10,9 @@ use headwater_host::platform::ProblemKind;
 use headwater_host::platform::connect::{ConnectorStatus, PARTIAL_TRANSACTION, RunState};
 use headwater_host::platform::gaps::{ConnectorGap, GapState};
 use headwater_sql::ast::ConnectorKind;
-use headwater_sql::{Collection, ConnectorPhase, PersistentQuery, SourceOrSink};
+use headwater_sql::{
+    Collection, Completeness, ConnectorPhase, ErrorPolicy, PersistentQuery, SourceOrSink,
+};
 
 use super::age::{MAX_SOURCE_DELAY_MS, source_delay_ms};
 use super::facts::{Facts, QueryFacts, Unknown};
@@ -254,7 +256,17 @@ impl<'a> Rules<'a, '_> {
 
     fn results(&mut self, query: &'a PersistentQuery, seen: &QueryFacts) {
         let finding = |code| Subject::Query(query).finding(code);
-        self.found.extend(seen.has_failed_rows.then(|| finding(Code::FailedRows)));
+        self.found.extend(match seen.completeness {
+            Completeness::Complete => None,
+            Completeness::Recovering => Some(finding(Code::SplitCommit)),
+            // A view stores its policy, whatever the server's is.
+            Completeness::Failed(_) => {
+                Some(finding(match ErrorPolicy::of_select(&query.properties) {
+                    ErrorPolicy::Skip => Code::LeavesOutRows,
+                    _ => Code::FailedRows,
+                }))
+            }
+        });
 
         for mut warning in seen.warnings.iter().cloned() {
             let accepted = self.state.acknowledgements.get(&self.state.application(&query.id));

@@ -150,7 +150,7 @@ impl Depth {
         registry_wait: Duration::from_secs(1),
         asks_as_caller: false,
     };
-    pub(super) const REFRESH: Depth = Depth { checks: &[Transactions], ..Depth::STOPS };
+    pub(super) const REFRESH: Depth = Depth { checks: &[Transactions, Rows], ..Depth::STOPS };
     /// A lookup by key or index, which should cost no request.
     pub(super) const LOOKUP: Depth = Depth {
         checks: &[Transactions, Topics, Rows],
@@ -161,9 +161,12 @@ impl Depth {
         Depth { checks: &[Transactions, Topics, Rows, StoredWarnings], ..Depth::STOPS };
     pub(super) const REPEATED_SCAN: Depth = Depth { cached: Depth::LOOKUP.cached, ..Depth::SCAN };
     pub(super) const VIEWS: Depth =
-        Depth { checks: &[Transactions, Topics, ForeignRecords, Lag], ..Depth::STOPS };
-    pub(super) const CONNECTORS: Depth =
-        Depth { checks: &[Transactions, Topics, Owners], asks_as_caller: true, ..Depth::STOPS };
+        Depth { checks: &[Transactions, Topics, ForeignRecords, Rows, Lag], ..Depth::STOPS };
+    pub(super) const CONNECTORS: Depth = Depth {
+        checks: &[Transactions, Topics, Rows, Owners],
+        asks_as_caller: true,
+        ..Depth::STOPS
+    };
     pub(super) const WARNINGS: Depth = Depth {
         checks: &[Waits, Damage, Advice],
         time_limit: Duration::from_secs(2),
@@ -174,7 +177,17 @@ impl Depth {
         Depth { checks: &[Damage], registry_wait: Duration::from_secs(5), ..Depth::REPORT };
     /// The host serves the previous report meanwhile, and gives up after 30 seconds.
     pub(super) const REPORT: Depth = Depth {
-        checks: &[Transactions, Topics, ForeignRecords, Lag, Waits, Damage, SkippedRecords, Owners],
+        checks: &[
+            Transactions,
+            Topics,
+            ForeignRecords,
+            Rows,
+            Lag,
+            Waits,
+            Damage,
+            SkippedRecords,
+            Owners,
+        ],
         cached: &[],
         time_limit: Duration::from_secs(20),
         ..Depth::STOPS

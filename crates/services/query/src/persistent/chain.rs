@@ -9,12 +9,18 @@ use super::cuts::CutLinks;
 use crate::catalog::State;
 use crate::server::Server;
 
+/// The format level from which views hold their results back. Once the catalog has a command of
+/// that level, no server runs that would lose them.
+pub(crate) const HELD_RESULTS_FORMAT: u32 = 5;
+
 /// A query's [`Links`](headwater_sql::Links), without what can change while it runs, such as
 /// whether an upstream query is paused.
 #[derive(PartialEq)]
 pub(super) struct Chain {
     writers: Vec<Writer>,
     pub keeps_versions: bool,
+    /// See [`Tuning::holds_results`](headwater_sql::Tuning::holds_results).
+    pub holds_results: bool,
     pub cuts: Option<CutLinks>,
 }
 
@@ -36,6 +42,10 @@ impl Chain {
         Chain {
             writers: links.upstream.iter().map(writer).collect(),
             keeps_versions: links.keeps_versions,
+            // The rows of a staging topic replace those of the view, so they must not be missing.
+            holds_results: query.plan.is_view()
+                && query.replacement.is_none()
+                && state.format_level >= HELD_RESULTS_FORMAT,
             cuts: CutLinks::of(state, query),
         }
     }

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use headwater_sql::limits::MAX_DURATION_MS;
-use headwater_sql::{CollectionKind, Host, PersistentQuery, TopicState};
+use headwater_sql::{Host, PersistentQuery, TopicState};
 
 use crate::failure::{Failure, Result};
-use crate::properties::{self, OFFSET_RESET};
+use crate::properties;
 use crate::server::Server;
 use crate::topics::offsets::ranges;
 use crate::topics::table_topics;
@@ -44,23 +44,12 @@ pub(crate) async fn complete(
     host: &dyn Host,
 ) -> Result<()> {
     let admin = server.context.clients().admin()?;
-    let has_chosen_start = query.plan.is_view()
-        || properties::effective(server.context.settings(), &query.properties)
-            .contains_key(OFFSET_RESET);
 
     for source in query.plan.sources().into_iter().chain(&query.plan.sink) {
         let topic = &source.topic;
         let ranges = ranges(&admin, topic).await?;
-        let has_records = ranges.iter().any(|range| range.start < range.end);
         let is_sink = query.plan.sink.as_ref() == Some(source);
 
-        if has_records && !is_sink && source.kind == CollectionKind::Stream && !has_chosen_start {
-            host.warn(format!(
-                "The query leaves out the records that {} already has. To include them, create it \
-                 after SET 'auto.offset.reset' = 'earliest'.",
-                source.name
-            ));
-        }
         if !is_sink
             && !query.plan.is_view()
             && let Some(warning) = table_topics::expired_rows(server, source, &ranges).await?

@@ -1,18 +1,19 @@
 //! Configures and starts the Streams application that executes a persistent SQL query.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use headwater_client::ErrorCode;
-use headwater_sql::{Host as _, PersistentQuery, TableStore, Tuning, WriteLimits};
+use headwater_sql::{
+    Host as _, PersistentQuery, TableStore, Tuning, WriteLimits, continuation, dead_letter_topic,
+};
 use headwater_streams::topology::{Cause, UnusableRecord};
 use headwater_streams::{BadRecords, Connect as _, ErrorKind, Running};
 
 use super::chain::Chain;
 use super::{guarantee, offsets};
 use crate::diagnostics::stored_warnings;
-use crate::diagnostics::unusable::{Policy, dead_letter_topic};
+use crate::diagnostics::unusable::policy_of;
 use crate::engine::QueryHost;
 use crate::failure::Failure;
 use crate::mutex::lock;
@@ -55,18 +56,27 @@ pub(super) struct QueryError {
 }
 
 impl QueryError {
-    /// The error that has stopped a running query.
-    pub(super) fn of(query: &PersistentQuery, error: headwater_streams::Error) -> QueryError {
-        let reads_database = query.plan.sources().iter().any(|input| input.capture.is_some());
-        if !(query.plan.is_view() && reads_database && matches!(error.kind(), ErrorKind::BadRecord))
-        {
+    /// The error that has stopped a running query. `cause` is that of the record at which its
+    /// policy has stopped it.
+    pub(super) fn of(
+        query: &PersistentQuery,
+        error: headwater_streams::Error,
+        cause: Option<Cause>,
+    ) -> QueryError {
+        if !matches!(error.kind(), ErrorKind::BadRecord) {
             return error.into();
         }
 
-        let message = format!(
-            "{}. After a migration, run CREATE OR REPLACE MATERIALIZED VIEW with the present columns.",
-            error.to_string().trim_end_matches('.')
-        );
+        let reads_database = query.plan.sources().iter().any(|input| input.capture.is_some());
+        let remedy = match cause.unwrap_or(Cause::Unreadable) {
+            _ if query.plan.is_view() && reads_database => {
+                "After a migration, run CREATE OR REPLACE MATERIALIZED VIEW with the present \
+                 columns."
+                    .to_owned()
+            }
+            cause => continuation(&query.id, cause),
+        };
+        let message = format!("{}. {remedy}", error.to_string().trim_end_matches('.'));
         QueryError { message, is_permanent: true }
     }
 
@@ -90,12 +100,7 @@ impl From<headwater_streams::Error> for QueryError {
             ErrorCode::RecordListTooLarge,
         ];
         let (is_permanent, remedy) = match error.kind() {
-            ErrorKind::BadRecord => (
-                true,
-                "DROP the query and create it again. Only if the record's own data is wrong, SET \
-                 'ksql.errors.policy' = 'skip' and run CREATE OR REPLACE instead.",
-            ),
-            ErrorKind::Inconsistent | ErrorKind::Processing => {
+            ErrorKind::BadRecord | ErrorKind::Inconsistent | ErrorKind::Processing => {
                 (true, "DROP the query and create it again.")
             }
             ErrorKind::Topology => {
@@ -230,9 +235,12 @@ pub(super) async fn start(
     };
 
     let host = QueryHost::new(server, &query.id, context.own_authorization());
+    let policy = policy_of(context.settings(), query);
+    lock(&host.diagnostics).policy = policy;
     lock(&host.diagnostics).warns_of_nonstandard_results = true;
     let tuning = Tuning {
         keeps_versions: chain.keeps_versions,
+        holds_results: chain.holds_results,
         closes_idle_partitions: closes_idle_partitions(&properties),
     };
     let plan = query.plan.staged_in(query.replacement.as_ref().map(|_| staging_topic(&group)));
@@ -272,24 +280,13 @@ pub(super) async fn start(
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),
         );
 
-    let policy = Policy::of(&properties);
-    // Fail the query on a key in the wrong partition unless its error policy is to skip, because
-    // all later results for that key would be wrong. A plan without a partitioning check only
-    // reports such keys.
-    let fails_if_misplaced =
-        query.plan.format().checks_partitioning() && !matches!(policy, Policy::Skip);
-
     let pool = server.pool().await?.clone();
     let server = Arc::clone(server);
     let application = application.to_owned();
     let on_unusable = move |record: &UnusableRecord| {
         host.log(record.into());
         server.persistent.count_unusable(&application, record.cause);
-        let decision = if record.cause == Cause::Misplaced && fails_if_misplaced {
-            ControlFlow::Break(())
-        } else {
-            policy.decide(record.cause)
-        };
+        let decision = policy.decide(record.cause);
         server.persistent.note_bad_record(&application, record, decision);
         decision
     };

@@ -1,6 +1,7 @@
 //! Runs the persistent queries in the SQL catalog. Every server runs an instance of each query, and
 //! the query's streams group distributes the partitions among them.
 
+pub(crate) mod admission;
 pub(crate) mod builds;
 pub(crate) mod catch_up;
 pub(crate) mod cautions;
@@ -8,6 +9,8 @@ mod chain;
 pub(crate) mod cleanup;
 mod creation;
 pub(crate) mod cuts;
+mod expiry;
+pub(crate) mod failed_rows;
 mod indexes;
 mod launch;
 pub(crate) mod lineage;
@@ -30,6 +33,7 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::server::Server;
 use chain::Chain;
+pub(crate) use chain::HELD_RESULTS_FORMAT;
 pub(crate) use creation::{complete, guarantee, is_exactly_once, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use launch::{closes_idle_partitions, number, staging_topic};
@@ -149,6 +153,7 @@ async fn supervise(
             it.is_error_permanent = error.is_permanent;
         });
         if error.is_permanent {
+            stop.run_until_cancelled(add_expiry(&server, &application, &query)).await;
             return;
         }
 
@@ -156,6 +161,21 @@ async fn supervise(
         if stop.run_until_cancelled(tokio::time::sleep(pause)).await.is_none() {
             return;
         }
+    }
+}
+
+/// Tells in the error of a query that stays stopped how much time its user has.
+async fn add_expiry(server: &Server, application: &str, query: &PersistentQuery) {
+    match expiry::of_unread_input(server, application, query).await {
+        Ok(None) => {}
+        Ok(Some(expiry)) => server.persistent.update(application, |it| {
+            it.error = it.error.take().map(|error| format!("{error} {expiry}"));
+        }),
+        Err(failure) => tracing::warn!(
+            query = query.id,
+            error = failure.message,
+            "cannot find out when the input of a stopped query expires"
+        ),
     }
 }
 
@@ -213,9 +233,10 @@ async fn run(
         biased;
         () = stop.cancelled() => {}
         outcome = until_failed => {
-            return Err(outcome
-                .err()
-                .map_or_else(|| QueryError::temporary("it has stopped"), |it| QueryError::of(query, it)));
+            let Err(error) = outcome else { return Err(QueryError::temporary("it has stopped")) };
+            let instance = server.persistent.get(application);
+            let cause = instance.and_then(|it| it.bad_records.cause_of_failure);
+            return Err(QueryError::of(query, error, cause));
         }
         () = until_chain_changed => {}
         () = until_unconfirmed(server, query), if query.replacement.is_some() => {}

@@ -42,7 +42,7 @@ pub(crate) fn left_out(offsets: &CommittedOffsets) -> LeftOut {
 }
 
 /// Commits a new query's start offsets, so that they do not depend on how long its group takes to
-/// start. Unless `auto.offset.reset` is `earliest`, it processes exactly the stream records written
+/// start. If `auto.offset.reset` is `latest`, it processes exactly the stream records written
 /// after its statement. Tables are always read from the beginning.
 pub(crate) async fn commit_start_offsets(
     server: &Server,
@@ -51,7 +51,7 @@ pub(crate) async fn commit_start_offsets(
 ) -> Result<()> {
     let properties = properties::effective(server.context.settings(), &query.properties);
     let is_earliest =
-        query.plan.is_view() || properties.get(OFFSET_RESET).is_some_and(|it| it == "earliest");
+        query.plan.is_view() || properties.get(OFFSET_RESET).is_none_or(|it| it == "earliest");
     let admin = server.context.clients().admin()?;
     let mut offsets = Vec::new();
     for source in query.plan.sources() {

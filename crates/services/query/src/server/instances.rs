@@ -22,6 +22,7 @@ const SKIP_WARNING_TIME: Duration = Duration::from_secs(3_600);
 #[derive(Clone, Default)]
 pub(crate) struct BadRecordHistory {
     pub failed: Option<RecordLocation>,
+    pub cause_of_failure: Option<Cause>,
     pub skipped: Option<RecordLocation>,
     /// The committed total of bad records that the query has skipped on all servers, and when this
     /// server first observed that total.
@@ -132,7 +133,10 @@ impl Instances {
             .then(|| RecordLocation::new(&record.topic, record.partition, record.offset));
         if let Some(instance) = lock(&self.0).get_mut(application) {
             match decision {
-                ControlFlow::Break(()) => instance.bad_records.failed = location,
+                ControlFlow::Break(()) => {
+                    instance.bad_records.failed = location;
+                    instance.bad_records.cause_of_failure = Some(unusable.cause);
+                }
                 ControlFlow::Continue(()) => instance.bad_records.skipped = location,
             }
         }

@@ -129,6 +129,7 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
         }
         Statement::Pause(id) => ("PAUSE", query(id)),
         Statement::Resume(id) => ("RESUME", query(id)),
+        Statement::AlterQuery { id, .. } => ("ALTER", format!("QUERY {id}")),
         Statement::Acknowledge(id) => ("ACKNOWLEDGE", format!("QUERY {id}")),
         Statement::Terminate(id) => ("TERMINATE", query(id)),
         _ => return None,

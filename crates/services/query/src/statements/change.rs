@@ -7,8 +7,8 @@ use headwater_client::ErrorCode;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Catalog, Change, Collection, CollectionKind, ErrorKind, Host as _, PROCESSING_LOG,
-    PersistentQuery, Planned, Prepared,
+    Catalog, Change, Collection, CollectionKind, Command, ErrorKind, Host as _, PROCESSING_LOG,
+    PersistentQuery, Planned, Prepared, dead_letter_topic,
 };
 use tokio::time::Instant;
 
@@ -16,12 +16,11 @@ use super::{Execution, quoted_message, warning};
 use crate::catalog::owners::Owner;
 use crate::catalog::{Entry, MAX_ATTEMPTS, State, contention};
 use crate::diagnostics::processing_log;
-use crate::diagnostics::unusable::dead_letter_topic;
 use crate::engine::registry_access;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
-use crate::persistent::{self, cleanup, replacement};
+use crate::persistent::{self, HELD_RESULTS_FORMAT, cleanup, replacement};
 use crate::server::{Call, path_segment};
 use crate::topics::topic_settings::require_deletable;
 use crate::topics::{inherited_retention, new_topics, offsets, table_topics};
@@ -49,6 +48,7 @@ pub(super) fn command_id(statement: &Statement) -> String {
         }
         Statement::Pause(id) => format!("pause/{}/execute", all(id)),
         Statement::Resume(id) => format!("resume/{}/execute", all(id)),
+        Statement::AlterQuery { id, .. } => format!("query/{id}/alter"),
         Statement::Terminate(id) => format!("terminate/{}/execute", all(id)),
         _ => "cluster/catalog/execute".to_owned(),
     }
@@ -107,10 +107,15 @@ impl Execution<'_> {
                 None => None,
             };
 
+            self.raise_format_of_view(&mut prepared.command).await?;
+
             // The gate is also asked now, so that a refused statement creates nothing.
             log.admit(prepared.command.version, caller).await?;
             crate::persistent::views::check_creation(self.call, &state, &prepared, &*self.host)
                 .await?;
+            if let Some(query) = prepared.command.query() {
+                Box::pin(persistent::admission::check(&self.call.server, &state, query)).await?;
+            }
             self.prepare(&state, &after, &prepared).await?;
             if let Some(query) =
                 prepared.command.query_mut().filter(|it| state.catalog.query(&it.id).is_none())
@@ -165,6 +170,18 @@ impl Execution<'_> {
         Err(contention())
     }
 
+    /// Lets views hold their results back from now on, if all servers can. During a rolling upgrade
+    /// a view can still be created without that.
+    async fn raise_format_of_view(&self, command: &mut Command) -> Result<()> {
+        let (log, caller) = (self.call.server.catalog().await?, self.call.authorization.as_ref());
+        if command.query().is_some_and(|query| query.plan.is_view())
+            && log.admit(HELD_RESULTS_FORMAT, caller).await.is_ok()
+        {
+            command.version = command.version.max(HELD_RESULTS_FORMAT);
+        }
+        Ok(())
+    }
+
     /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic
     /// would not exist until its first entry.
     async fn create_processing_log_if_read(&self, state: &State) -> Result<()> {
@@ -196,7 +213,7 @@ impl Execution<'_> {
         // Also check the caller's permissions for the queries that RESUME or OR REPLACE would
         // restart after a failure, even if the statement does not change the catalog.
         let restarted = after.queries().filter(|query| match &prepared.command.change {
-            Change::SetPaused(Some(id), false) => *id == query.id,
+            Change::SetPaused(Some(id), false) | Change::SetProperties(id, _) => *id == query.id,
             Change::SetPaused(None, false) => {
                 let instance = self.call.server.persistent.get(&state.application(&query.id));
                 instance.is_some_and(|it| it.error.is_some())
@@ -221,6 +238,14 @@ impl Execution<'_> {
             needed.extend(
                 query.plan.sink.as_ref().map(|sink| (AclOperation::Write, sink.topic.as_str())),
             );
+        }
+        // A SOURCE table has no sink, and READ must not suffice to make another user's skip
+        // records.
+        if let Change::SetProperties(id, _) = &prepared.command.change
+            && let Some(query) = after.query(id).filter(|query| query.plan.sink.is_none())
+            && state.origins.get(id).is_none_or(|origin| origin.user != self.call.caller.name())
+        {
+            needed.push((AclOperation::Write, &query.plan.sources()[0].topic));
         }
         needed.extend(
             after
@@ -247,7 +272,11 @@ impl Execution<'_> {
     /// Registers the schemas and creates the topics that a catalog change needs before it is
     /// applied. They are not removed if the change then fails.
     async fn prepare(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
-        if let Some(query) = prepared.command.query() {
+        let altered = match &prepared.command.change {
+            Change::SetProperties(id, _) => after.query(id),
+            _ => None,
+        };
+        if let Some(query) = prepared.command.query().or(altered) {
             check_dead_letter_topic(self.call, query).await?;
         }
 

@@ -412,7 +412,7 @@ impl Execution<'_> {
         let properties =
             properties::effective(self.call.server.context.settings(), &self.properties);
         crate::mutex::lock(&self.host.diagnostics).policy =
-            crate::diagnostics::unusable::Policy::of(&properties);
+            headwater_sql::ErrorPolicy::of_select(&properties);
         let host = Arc::clone(&self.host);
         let query =
             Query::print(self.call, host, self.text, topic, from_beginning, interval, limit)

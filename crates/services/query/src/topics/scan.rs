@@ -22,7 +22,7 @@ use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::server::Call;
 use crate::topics::offsets::{self, Range};
-pub(crate) use newest::newest_record;
+pub(crate) use newest::{newest_record, newest_record_where};
 
 const POLL_RECORDS: usize = 4_000;
 /// The timeout of each consumer poll. A range that ends in a transaction marker is detected as
@@ -338,7 +338,8 @@ impl Scan {
     pub(crate) fn report_gap(&mut self, host: &QueryHost) -> Result<()> {
         let Some(gap) = self.gap.take() else { return Ok(()) };
         if lock(&host.diagnostics).policy.decide(Cause::Deleted).is_break() {
-            return Err(Failure::statement(format!("{gap}.")));
+            let remedy = format!("To continue without them, {}", headwater_sql::SKIP_IN_SESSION);
+            return Err(Failure::statement(format!("{gap}. {remedy}")));
         }
         host.report_deleted(&gap.partition.topic, format!("{gap}."));
         Ok(())
@@ -550,6 +551,31 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
         }
     }
     Ok(sampled)
+}
+
+/// The earliest timestamp among the first records of the ranges.
+pub(crate) async fn first_timestamp(
+    clients: &Clients,
+    mut ranges: Vec<Range>,
+) -> Result<Option<i64>> {
+    // The first offsets can be those of transaction markers and aborted records.
+    const SEARCHED_OFFSETS: i64 = 100;
+
+    let mut earliest = None::<i64>;
+    while earliest.is_none() && !ranges.is_empty() {
+        let heads = ranges.iter_mut().map(|range| {
+            let head =
+                Range { end: range.end.min(range.start + SEARCHED_OFFSETS), ..range.clone() };
+            range.start = head.end;
+            head
+        });
+        let mut scan = Scan::open(clients, heads.collect(), false).await?;
+        while let Some(records) = scan.next().await? {
+            earliest = records.iter().map(|record| record.timestamp()).chain(earliest).min();
+        }
+        ranges.retain(|range| range.start < range.end);
+    }
+    Ok(earliest)
 }
 
 fn to_raw(record: QueuedRecord<'_>) -> RawRecord {

@@ -109,7 +109,7 @@ impl Read {
         host: &Arc<QueryHost>,
     ) -> Result<Read> {
         let source = &input.source;
-        readers::warn(call, state, input, &**host).await;
+        readers::check_input(call, state, input, &**host).await?;
 
         // A paused query's instance takes a moment to stop, and its state must not hide the pause.
         let query = state

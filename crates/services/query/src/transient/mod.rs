@@ -20,13 +20,13 @@ use std::sync::Arc;
 
 use headwater_host::AclOperation;
 use headwater_sql::{
-    Collection, Field, Host as _, ResultRow, Select, Type, Value, describe_with_columns,
+    Collection, ErrorPolicy, Field, Host as _, ResultRow, Select, Type, Value,
+    describe_with_columns,
 };
 use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
 
 use crate::catalog::State;
-use crate::diagnostics::unusable::Policy;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
@@ -81,7 +81,7 @@ impl Query {
             call.require(AclOperation::Read, &input.source.topic).await?;
         }
 
-        lock(&host.diagnostics).policy = Policy::of(properties);
+        lock(&host.diagnostics).policy = ErrorPolicy::of_select(properties);
         let (work, kind) = if select.is_push {
             (
                 Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)),

@@ -7,13 +7,13 @@ use crate::support::*;
 
 const VIEWS: &str = "CREATE STREAM s (page STRING, t BIGINT) WITH (kafka_topic='s', \
                      value_format='JSON', timestamp='t');";
-const FIRST_WINDOW: &str = "SELECT page, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY \
-    page EMIT FINAL LIMIT 1;";
+const FIRST_WINDOW: &str = "SELECT page, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 MINUTE, GRACE \
+    PERIOD 0 SECONDS) GROUP BY page EMIT FINAL LIMIT 1;";
 const MINUTE: i64 = 60_000;
 
 #[test]
 fn only_a_record_that_is_late_in_its_source_partition_is_dropped() {
-    let it = Fixture::start(&[("s", 3)]);
+    let it = Fixture::skipping(&[("s", 3)]);
     let start = recent_ms() - 600 * MINUTE;
     let view = |partition, n: i64| {
         record("s", partition, json!({"page": format!("p{}", n % 5), "t": start + n * MINUTE}))
@@ -60,7 +60,7 @@ fn closed_windows_are_emitted_without_another_record_although_a_partition_is_emp
     for source in ["keyed", "s"] {
         it.run(&format!(
             "CREATE TABLE of_{source} AS SELECT page, COUNT(*) n FROM {source} WINDOW TUMBLING \
-             (SIZE 1 MINUTE) GROUP BY page EMIT FINAL;"
+             (SIZE 1 MINUTE, GRACE PERIOD 0 SECONDS) GROUP BY page EMIT FINAL;"
         ));
         it.await_rows(&format!("SELECT SUM(n) FROM of_{source};"), "[29]");
     }
@@ -80,6 +80,7 @@ fn a_stream_joins_the_row_that_the_table_had_at_its_time() {
     it.run(&format!(
         "CREATE STREAM orders (item STRING, n INT) WITH (kafka_topic='orders', value_format='JSON');
          CREATE TABLE prices (item STRING PRIMARY KEY, price INT) WITH (kafka_topic='prices', value_format='JSON');
+         SET 'ksql.source.table.backfill' = 'false';
          CREATE STREAM j AS SELECT o.item, n, price {join};"
     ));
     assert_eq!(it.rows(&format!("SELECT price {join} EMIT CHANGES LIMIT 3;")), "[0] [1] [2]");

@@ -13,7 +13,7 @@ const MINUTE: i64 = 60_000;
 fn a_record_ahead_of_the_clock_makes_no_others_late() {
     let it = Fixture::with_settings(
         &[("s", 2)],
-        &[("headwater.sql.streams.watermark.idle.timeout.ms", "100")],
+        &[("headwater.sql.streams.watermark.idle.timeout.ms", "100"), SKIP],
     );
     let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
     let event = |t: i64| {
@@ -78,7 +78,7 @@ fn an_idle_partition_is_named_and_can_follow_the_others() {
     it.produce([event(0, 0), event(0, 1), event(1, 0), event(1, 5)]);
 
     let query = "CREATE OR REPLACE TABLE t AS SELECT k, COUNT(*) n FROM s WINDOW TUMBLING (SIZE 1 \
-                 MINUTE) GROUP BY k EMIT FINAL;";
+                 MINUTE, GRACE PERIOD 0 SECONDS) GROUP BY k EMIT FINAL;";
     it.run(&format!("SET 'ksql.source.partitioner' = 'murmur2'; {STREAM} {query}"));
     it.await_warning("The last windows of the partition s-0 wait");
     it.await_rows("SELECT SUM(n) FROM t;", "[2]");
@@ -96,7 +96,7 @@ fn a_window_that_waits_for_the_clock_names_the_setting_that_closes_it() {
     it.produce([event(20), event(30)]);
 
     let query = "CREATE OR REPLACE TABLE t AS SELECT k, COUNT(*) n FROM s WINDOW TUMBLING (SIZE 1 \
-                 MINUTE) GROUP BY k EMIT FINAL;";
+                 MINUTE, GRACE PERIOD 0 SECONDS) GROUP BY k EMIT FINAL;";
     it.run(&format!("{STREAM} {query}"));
     it.await_warning("watermark.max.ahead.ms");
     let select = || it.server.client().post("/sql/query", "SELECT * FROM t;").text();

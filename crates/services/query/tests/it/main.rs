@@ -13,6 +13,7 @@ mod freshness;
 mod indexes;
 mod lost_input;
 mod persistent;
+mod policies;
 mod postgres;
 mod registry;
 mod rest;

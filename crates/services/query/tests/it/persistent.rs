@@ -16,12 +16,12 @@ fn lookups(server: &Server, route: &str) -> u64 {
 }
 
 #[test]
-fn a_query_starts_at_its_statement_survives_bad_records_and_restarts_and_leaves_nothing_when_dropped()
- {
+fn a_query_can_start_at_its_statement_survives_restarts_and_leaves_nothing_when_dropped() {
     let broker = broker().start().unwrap();
     let server = Server::open(&options(&broker));
     server.client().run(&format!(
-        "{ORDERS} INSERT INTO orders VALUES ('tea', 1000); {SALES} INSERT INTO orders VALUES \
+        "SET 'auto.offset.reset' = 'latest'; SET 'ksql.errors.policy' = 'skip';
+         {ORDERS} INSERT INTO orders VALUES ('tea', 1000); {SALES} INSERT INTO orders VALUES \
          ('tea', 1);"
     ));
     produce(&broker, [Record::new("orders", "{broken").with_key("tea"), order("tea", 2)]);

@@ -61,7 +61,7 @@ fn a_row_has_no_values_of_earlier_records() {
 
 #[test]
 fn an_unreadable_record_after_the_limit_has_no_effect() {
-    let it = Fixture::with_settings(&[("orders", 4)], &[("headwater.sql.errors.policy", "fail")]);
+    let it = Fixture::start(&[("orders", 4)]);
     it.produce([order("a", 1), Record::new("orders", "not JSON").with_key("a")]);
     it.run(ORDERS);
     assert_eq!(it.rows("SELECT count FROM orders LIMIT 1;"), "[1]");
@@ -70,7 +70,7 @@ fn an_unreadable_record_after_the_limit_has_no_effect() {
 
 #[test]
 fn print_and_push_queries_report_deleted_records() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::skipping(&[("s", 1)]);
     it.run("CREATE STREAM s (v INT) WITH (kafka_topic='s', value_format='JSON');");
     let client = it.server.client();
     let print = client.post("/query", "PRINT 's' LIMIT 1;");
@@ -127,7 +127,7 @@ fn only_a_declared_processing_log_can_be_dropped() {
 
 #[test]
 fn a_persistent_query_reads_the_processing_log() {
-    let it = Fixture::start(&[("orders", 4)]);
+    let it = Fixture::skipping(&[("orders", 4)]);
     assert_eq!(
         it.run("DESCRIBE KSQL_PROCESSING_LOG;")[0]["sourceDescription"]["topic"],
         "default_ksql_processing_log"
@@ -144,7 +144,7 @@ fn a_persistent_query_reads_the_processing_log() {
 
 #[test]
 fn queries_downstream_of_the_processing_log_do_not_write_to_it() {
-    let it = Fixture::start(&[("orders", 4), ("levels", 1)]);
+    let it = Fixture::skipping(&[("orders", 4), ("levels", 1)]);
     it.run(&format!(
         "{ORDERS} CREATE STREAM levels (level STRING) WITH (kafka_topic='levels', value_format='JSON');
          CREATE STREAM numbers AS SELECT CAST(level AS INT) n FROM levels;

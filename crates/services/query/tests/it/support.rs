@@ -21,6 +21,8 @@ use tokio::runtime::Runtime;
 
 const TIMEOUT: Duration = Duration::from_secs(90);
 
+pub const SKIP: (&str, &str) = ("headwater.sql.errors.policy", "skip");
+
 pub fn broker() -> Builder {
     TestBroker::builder()
         .set("group.streams.initial.rebalance.delay.ms", "0")
@@ -263,6 +265,11 @@ pub struct Fixture {
 impl Fixture {
     pub fn start(topics: &[(&str, i32)]) -> Fixture {
         Fixture::with_settings(topics, &[])
+    }
+
+    /// Its queries skip the records that they cannot use.
+    pub fn skipping(topics: &[(&str, i32)]) -> Fixture {
+        Fixture::with_settings(topics, &[SKIP])
     }
 
     pub fn with_settings(topics: &[(&str, i32)], settings: &[(&str, &str)]) -> Fixture {

@@ -109,7 +109,7 @@ fn a_tombstone_that_expires_during_a_pause_is_reported() {
 }
 
 #[test]
-fn a_stream_that_is_older_than_its_table_gets_a_warning_or_a_backfill() {
+fn a_stream_that_is_older_than_its_table_needs_a_choice_of_rows() {
     let it = Fixture::start(&[("s", 2), ("t", 2)]);
     let start = recent_ms();
     let event = |key: &str| Record::new("s", json!({"k": key}).to_string());
@@ -121,8 +121,12 @@ fn a_stream_that_is_older_than_its_table_gets_a_warning_or_a_backfill() {
 
     let select = "SELECT t.k, v FROM s JOIN t ON s.k = t.k;";
     it.run(&format!(
-        "{TABLE} CREATE STREAM s (k STRING) WITH (kafka_topic='s', value_format='JSON');
-         CREATE STREAM missed AS {select}
+        "{TABLE} CREATE STREAM s (k STRING) WITH (kafka_topic='s', value_format='JSON');"
+    ));
+    let create = format!("CREATE STREAM missed AS {select}");
+    it.server.client().refused(&create, 40001, "SET 'ksql.source.table.backfill' = 'true';");
+    it.run(&format!(
+        "SET 'ksql.source.table.backfill' = 'false'; {create}
          SET 'ksql.source.table.backfill' = 'true'; CREATE STREAM filled AS {select}"
     ));
     it.await_rows("SELECT v FROM filled ORDER BY v;", "[10] [20]");

@@ -122,7 +122,7 @@ fn a_scan_has_the_windows_that_an_existing_topic_keeps_and_warns_if_its_retentio
 }
 
 #[test]
-fn only_an_outer_join_without_grace_after_a_delaying_one_gets_a_warning() {
+fn an_outer_join_without_grace_is_refused_wherever_it_is() {
     let it = Fixture::start(&[("a", 1), ("s", 1), ("t", 1), ("u", 1)]);
     it.run(TABLE);
     for name in ["s", "t", "u"] {
@@ -135,14 +135,10 @@ fn only_an_outer_join_without_grace_after_a_delaying_one_gets_a_warning() {
     let stream = "JOIN t WITHIN 10 SECONDS GRACE PERIOD 1 MINUTE ON s.k = t.k";
     let table = "JOIN a ON s.k = a.k";
     let eager = "LEFT JOIN u WITHIN 10 SECONDS ON s.k = u.k";
-    for (name, joins, warns) in [
-        ("w", format!("LEFT {stream} {eager}"), true),
-        ("x", format!("LEFT {stream} {table}"), false),
-        ("y", format!("{eager} LEFT {stream}"), false),
-        ("z", format!("{stream} {eager}"), false),
-    ] {
-        let created = it.run(&format!("CREATE STREAM {name} AS SELECT * FROM s {joins};"));
-        let warnings = created[0]["warnings"].to_string();
-        assert_eq!(warnings.contains("delays each record"), warns, "{created}");
+    for joins in [format!("LEFT {stream} {eager}"), format!("{eager} LEFT {stream}")] {
+        let create = format!("CREATE STREAM w AS SELECT * FROM s {joins};");
+        it.server.client().refused(&create, 40001, "GRACE PERIOD");
     }
+    let created = it.run(&format!("CREATE STREAM x AS SELECT * FROM s LEFT {stream} {table};"));
+    assert!(!created[0]["warnings"].to_string().contains("delays each record"), "{created}");
 }

@@ -15,7 +15,7 @@ fn row(k: &str, v: &str, t: i64) -> Record {
 
 #[test]
 fn records_that_the_broker_would_refuse_are_skipped_and_counted() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::skipping(&[("s", 1)]);
     let now = recent_ms();
     it.produce([row("a", "", now * 1000), row(&"k".repeat(70_000), "", now)]);
     it.produce([
@@ -38,11 +38,11 @@ fn records_that_the_broker_would_refuse_are_skipped_and_counted() {
 }
 
 #[test]
-fn null_keys_are_counted_and_fail_no_query() {
+fn null_keys_are_counted_if_they_are_skipped() {
     let it = Fixture::start(&[("s", 1)]);
     it.produce([row("a", "", 0), record("s", 0, json!({"t": 0})).with_key("x")]);
     it.run(&format!(
-        "SET 'ksql.errors.policy' = 'fail'; {STREAM}
+        "SET 'ksql.errors.policy' = 'skip'; {STREAM}
          CREATE TABLE t (id STRING PRIMARY KEY, k STRING) WITH (kafka_topic='s', value_format='JSON');
          CREATE TABLE of_stream AS SELECT k, COUNT(*) FROM s GROUP BY k;
          CREATE TABLE copy AS SELECT * FROM t;
@@ -118,7 +118,7 @@ fn a_history_query_widens_its_inferred_types() {
 
 #[test]
 fn a_history_query_reports_skipped_records_and_nonstandard_nulls() {
-    let it = Fixture::with_settings(&[("x", 1)], &[KSQLDB]);
+    let it = Fixture::with_settings(&[("x", 1)], &[KSQLDB, SKIP]);
     it.produce([json!({"a": 1}), json!({"a": null})].map(|value| record("x", 0, value)));
     let response = |path, query| it.server.client().post(path, query).text();
     assert!(response("/query", "SELECT a FROM x WHERE a NOT IN (1);").contains("standard SQL"));
@@ -131,7 +131,7 @@ fn a_history_query_reports_skipped_records_and_nonstandard_nulls() {
 
 #[test]
 fn a_history_query_warns_if_an_integer_overflows() {
-    let it = Fixture::with_settings(&[("x", 1)], &[KSQLDB]);
+    let it = Fixture::with_settings(&[("x", 1)], &[KSQLDB, SKIP]);
     it.produce([record("x", 0, json!({"price": 2_000_000, "count": 3_000}))]);
     it.run("CREATE STREAM s (price INT, count INT) WITH (kafka_topic='x', value_format='JSON');");
     for (query, overflows) in [

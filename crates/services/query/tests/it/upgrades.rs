@@ -223,7 +223,7 @@ fn a_statement_in_a_common_format_asks_no_peer() {
     // The server itself looks once at its start.
     eventually(|| silent.count("GET /info"), 1);
 
-    server.client().run(NEW_VIEW);
+    server.client().run("CREATE TYPE money AS INT;");
     assert_eq!(silent.responses.lock().unwrap().requests, ["GET /info"]);
 }
 

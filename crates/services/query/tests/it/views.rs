@@ -76,8 +76,26 @@ fn a_row_that_cannot_be_computed_is_reported_until_it_changes() {
         || fixture.server.client().post("/query", "SELECT * FROM KSQL_PROCESSING_LOG;").text();
     eventually(|| log().contains("secret"), true);
 
+    // The view and those that read it fail with the row's error, and its topic has no partial sum.
+    fixture.run("CREATE MATERIALIZED VIEW w AS SELECT sum + 1 AS next FROM v;");
+    let client = fixture.server.client();
+    for statement in ["SELECT * FROM v;", "SELECT * FROM w;", "REFRESH MATERIALIZED VIEW v;"] {
+        client.refused(statement, 40001, "V cannot compute CAST(CUSTOMERS.NAME AS INTEGER): ");
+        client.refused(statement, 40001, "secret");
+    }
+    let states = || fixture.run("SHOW VIEWS;").to_string().matches("CURRENT").count();
+    assert_eq!(states(), 0);
+
+    fixture.produce([customer("1", Some("5")), customer("3", Some("secret"))]);
+    fixture.await_warning("cannot compute, now 2.");
+    fixture.run("CREATE STREAM changes (sum BIGINT) WITH (kafka_topic='V', value_format='JSON');");
+    assert_eq!(fixture.rows("SELECT COUNT(*) FROM changes WHERE sum = 5;"), "[0]");
+
+    fixture.produce([customer("1", Some("4")), customer("3", None)]);
     fixture.produce([customer("2", Some("3"))]);
-    fixture.await_rows("SELECT * FROM v;", "[7]");
+    eventually(|| client.post("/query-stream", "SELECT * FROM w;").text().contains("[8]"), true);
+    assert_eq!(fixture.rows("SELECT * FROM v;"), "[7]");
+    eventually(states, 2);
     eventually(|| fixture.warnings(), "[]");
 
     fixture.produce([Record::new("c", "no JSON").with_key("1")]);

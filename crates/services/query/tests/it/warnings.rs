@@ -11,7 +11,7 @@ use crate::support::*;
 
 #[test]
 fn an_overflow_in_a_persistent_query_is_counted_and_shown() {
-    let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB]);
+    let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB, SKIP]);
     it.produce([1, i32::MAX, i32::MAX].map(|n| record("s", 0, json!({"n": n}))));
     it.run(
         "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');
@@ -39,7 +39,8 @@ fn damage_is_a_problem_until_it_is_acknowledged_and_again_when_it_recurs() {
     let overflow = || [record("s", 0, json!({"n": i32::MAX}))];
     it.produce(overflow());
     it.run(
-        "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');
+        "SET 'ksql.errors.policy' = 'skip';
+         CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');
          CREATE STREAM o AS SELECT n + 1 AS n FROM s;
          CREATE STREAM advised AS SELECT n / 0 AS n FROM s;",
     );
@@ -65,7 +66,8 @@ fn damage_is_a_problem_until_it_is_acknowledged_and_again_when_it_recurs() {
 fn warnings_and_the_skipped_count_outlast_a_restart_with_restored_offsets() {
     let it = Fixture::with_settings(&[("s", 1)], &[KSQLDB]);
     it.produce([Record::new("s", "{"), record("s", 0, json!({"n": i32::MAX}))]);
-    let create = "CREATE STREAM o AS SELECT n + 1 AS n FROM s WHERE NOT (m > 2);";
+    let create = "SET 'ksql.errors.policy' = 'skip';
+                  CREATE STREAM o AS SELECT n + 1 AS n FROM s WHERE NOT (m > 2);";
     it.run("CREATE STREAM s (n INT, m INT) WITH (kafka_topic='s', value_format='JSON');");
     it.run(create);
     it.await_rows("SELECT COUNT(*) FROM o;", "[1]");

@@ -152,7 +152,11 @@ impl QueryNode {
     ) -> (Application, Vec<TopicPartition>, Option<TableStore>) {
         let query = planning.query(relation);
         let links = planning.catalog.links(query);
-        let tuning = Tuning { keeps_versions: links.keeps_versions, closes_idle_partitions };
+        let tuning = Tuning {
+            keeps_versions: links.keeps_versions,
+            closes_idle_partitions,
+            ..Tuning::default()
+        };
         let host = planning.as_host();
         let built = query.plan.build_tuned(&query.id, &host, WriteLimits::NONE, tuning).unwrap();
 

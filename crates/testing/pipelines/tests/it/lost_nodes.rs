@@ -205,7 +205,7 @@ impl Scene {
     /// Starts an instance that knows only the broker of its machine.
     fn start_view(&self, machine: &Machine) {
         let query = self.planning.query(1);
-        let tuning = Tuning { keeps_versions: false, closes_idle_partitions: false };
+        let tuning = Tuning::default();
         let built =
             query.plan.build_tuned(&query.id, &self.planning.as_host(), WriteLimits::NONE, tuning);
         let application = (built.unwrap().topology.connect(&machine.broker.address().to_string()))

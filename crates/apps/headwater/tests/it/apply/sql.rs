@@ -140,7 +140,7 @@ fn a_statement_that_cannot_be_repeated_is_refused_with_its_line() {
         ),
         ("DROP STREAM sales;", "2: error: Only statements that can be repeated"),
         ("ALTER STREAM sales ADD COLUMN a INT;", "2: error: Only statements that can be repeated"),
-        ("CREATE STREAM s AS SELECT * FROM sales;", "2: error: Say where the query starts"),
+        ("INSERT INTO sales SELECT * FROM sales;", "2: error: Say where the query starts"),
         (
             "CREATE MATERIALIZED VIEW totals AS SELECT item FROM sales;",
             "TOTALS is already declared",

@@ -13,8 +13,8 @@ use crate::living::signal;
 fn a_failed_connector_and_a_skipping_query_show_everywhere() {
     let platform = Platform::start("--topic orders");
     platform.add_user("guest", &[]);
-    let statements =
-        create_stream("orders", "orders") + "CREATE STREAM copied AS SELECT * FROM orders;";
+    let statements = create_stream("orders", "orders")
+        + "SET 'ksql.errors.policy' = 'skip'; CREATE STREAM copied AS SELECT * FROM orders;";
     platform.expect(200, "admin", &statements);
     let config = json!({
         "connector.class": "FileStreamSink", "topics": "orders", "file": "out.txt",

@@ -11,7 +11,7 @@ use rustc_hash::FxHasher;
 use crate::aggregation::Aggregation;
 use crate::ast::WindowShape;
 use crate::error::Result;
-use crate::expr::eval::Program;
+use crate::expr::eval::{Program, check_all, fallible};
 use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value, row_bytes};
@@ -23,6 +23,8 @@ type Windows = Vec<(Window, Row)>;
 pub(super) struct Groups {
     keys: Vec<Program>,
     aggregation: Aggregation,
+    /// The arguments of the aggregates that can fail.
+    computed_arguments: Vec<Program>,
     shape: Option<WindowShape>,
     groups: HashTable<(Row, Windows)>,
     hash_seed: usize,
@@ -56,6 +58,7 @@ impl Groups {
         Ok(Groups {
             keys,
             aggregation,
+            computed_arguments: fallible(aggregate.computed_arguments(), host)?,
             shape,
             groups,
             hash_seed,
@@ -73,9 +76,12 @@ impl Groups {
             std::slice::from_ref(value)
         } else {
             self.key.clear();
-            self.key.extend(self.keys.iter().map(|key| key.eval(row)));
+            for key in &self.keys {
+                self.key.push(key.eval_or_fail(row)?);
+            }
             &self.key[..]
         };
+        check_all(&self.computed_arguments, row)?;
 
         self.sequence += 1;
         let aggregation = &self.aggregation;

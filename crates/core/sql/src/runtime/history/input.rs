@@ -19,7 +19,7 @@ use crate::record::RecordQueue;
 use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::report;
-use crate::runtime::source::{TopicFormat, is_null_key};
+use crate::runtime::source::{NULL_PRIMARY_KEY, TopicFormat, is_null_key};
 use crate::value::{Row, Value};
 
 /// [`InputDecoder::decode`] stops when its rows take this much memory.
@@ -164,14 +164,14 @@ enum Item {
 /// Errors stay in record order, so that one beyond the query's LIMIT
 /// does not fail it.
 enum Event {
-    Unreadable(Box<BadRecord>),
+    Unusable(Cause, Box<BadRecord>),
     Failure(Error),
 }
 
 impl Event {
     fn byte_size(&self) -> usize {
         match self {
-            Event::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
+            Event::Unusable(_, record) => size_of::<BadRecord>() + record.reason.len(),
             // Count a failure as the whole memory limit, so that decoding stops: the query ends at
             // this record.
             Event::Failure(_) => MAX_DECODED_BYTES,
@@ -277,6 +277,9 @@ impl InputDecoder {
             let start = decoded.versions.len();
             write_version(key, row, &self.used_columns, &mut decoded.versions);
             decoded.push_update(start);
+        } else if self.is_table {
+            let record = self.bad_record(partition, record, NULL_PRIMARY_KEY.to_owned());
+            decoded.push_event(Event::Unusable(Cause::NullKey, record));
         }
         for &index in &self.used_columns {
             if let Some(value) = decoded.row.get_mut(index) {
@@ -292,17 +295,28 @@ impl InputDecoder {
             FormatError::Invalid(reason) if self.is_strict => {
                 Event::Failure(Error { kind: ErrorKind::Misfit, ..Error::new(reason) })
             }
-            FormatError::Invalid(reason) => Event::Unreadable(Box::new(BadRecord {
-                topic: self.decoder.topic.clone(),
-                partition,
-                offset: record.offset,
-                timestamp: record.timestamp,
-                key: None,
-                value: None,
-                headers: Vec::new(),
-                reason,
-            })),
+            FormatError::Invalid(reason) => {
+                Event::Unusable(Cause::Unreadable, self.bad_record(partition, record, reason))
+            }
         }
+    }
+
+    fn bad_record(
+        &self,
+        partition: i32,
+        record: &InputRecord<'_>,
+        reason: String,
+    ) -> Box<BadRecord> {
+        Box::new(BadRecord {
+            topic: self.decoder.topic.clone(),
+            partition,
+            offset: record.offset,
+            timestamp: record.timestamp,
+            key: None,
+            value: None,
+            headers: Vec::new(),
+            reason,
+        })
     }
 }
 
@@ -404,9 +418,9 @@ impl TopicInput {
         }
 
         match records.events.next().expect("each event has an item") {
-            Event::Unreadable(_) if self.table.as_ref().is_some_and(Table::is_in_second_pass) => {}
-            Event::Unreadable(record) => {
-                report(&*self.host, &UnusableRecord { cause: Cause::Unreadable, record: *record })?
+            Event::Unusable(..) if self.table.as_ref().is_some_and(Table::is_in_second_pass) => {}
+            Event::Unusable(cause, record) => {
+                report(&*self.host, &UnusableRecord { cause, record: *record })?
             }
             Event::Failure(error) => return Err(error),
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::ast::{JoinKind, Within};
 use crate::error::Result;
-use crate::expr::eval::{Program, eval_all};
+use crate::expr::eval::{Program, eval_all_or_fail};
 use crate::host::Host;
 use crate::plan::{Join, JoinMethod};
 use crate::value::{Row, Value, row_bytes};
@@ -48,9 +48,9 @@ impl Lookup {
     }
 
     /// Adds a row of the join's right side, and returns the memory that it uses, in bytes.
-    pub fn insert(&mut self, row: Row, timestamp: i64) -> usize {
+    pub fn insert(&mut self, row: Row, timestamp: i64) -> Result<usize> {
         const NODE_BYTES: usize = 200;
-        let key = eval_all(&self.right_keys, &row);
+        let key = eval_all_or_fail(&self.right_keys, &row)?;
         let mut bytes = row_bytes(&row);
         if !key.iter().any(Value::is_null) {
             let positions = self.index.entry(key).or_insert_with_key(|key| {
@@ -60,7 +60,7 @@ impl Lookup {
             positions.insert((timestamp, self.rows.len()));
         }
         self.rows.push((row, timestamp, false));
-        bytes
+        Ok(bytes)
     }
 
     /// Joins a left row with its matching right rows. A joined row gets the later of the two
@@ -75,14 +75,14 @@ impl Lookup {
             (timestamp.saturating_sub(within.before_ms), timestamp.saturating_add(within.after_ms))
         });
 
-        let candidates = self.index.get(&eval_all(&self.left_keys, left));
+        let candidates = self.index.get(&eval_all_or_fail(&self.left_keys, left)?);
         let mut has_partner = false;
         for (_, position) in
             candidates.into_iter().flat_map(|rows| rows.range((first, 0)..=(last, usize::MAX)))
         {
             let (right, right_timestamp, is_matched) = &mut self.rows[*position];
             let joined = [left, right, &[Value::Null]].concat();
-            if self.condition.as_ref().is_none_or(|condition| condition.is_true(&joined)) {
+            if self.condition.as_ref().map_or(Ok(true), |it| it.is_true_or_fail(&joined))? {
                 (has_partner, *is_matched) = (true, true);
                 emit(
                     joined,

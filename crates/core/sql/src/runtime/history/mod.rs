@@ -25,7 +25,7 @@ use super::{Interrupter, Next, ResultRow, explode, out_of_memory};
 use crate::ast::JoinKind;
 use crate::error::Result;
 use crate::expr::Expr;
-use crate::expr::eval::{Program, eval_all};
+use crate::expr::eval::{Program, eval_all_or_fail};
 use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::host::Host;
 use crate::plan::view::Operator;
@@ -309,7 +309,7 @@ impl History {
     /// in the same order as their inputs.
     fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
         match self.stages.get_mut(self.ended_inputs) {
-            Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)),
+            Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)?),
             _ => pass(&mut self.stages, &mut self.output, &row, timestamp),
         }
     }
@@ -399,11 +399,13 @@ impl History {
 fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64) -> Result<()> {
     let Some((stage, rest)) = stages.split_first_mut() else { return output.add(row.to_vec()) };
     match stage {
-        Stage::Filter(condition) if condition.is_true(row) => pass(rest, output, row, timestamp),
+        Stage::Filter(condition) if condition.is_true_or_fail(row)? => {
+            pass(rest, output, row, timestamp)
+        }
         Stage::Filter(_) => Ok(()),
         Stage::Explode(calls) => {
             output.interrupter.check()?;
-            explode(calls, row).try_for_each(|row| pass(rest, output, &row, timestamp))
+            explode(calls, row)?.try_for_each(|row| pass(rest, output, &row, timestamp))
         }
         Stage::Join(lookup) => {
             output.interrupter.check()?;
@@ -411,7 +413,7 @@ fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64
         }
         Stage::Aggregate(groups) => output.memory.add(groups.add(row, timestamp)?),
         Stage::Rank(numbering) => numbering.add(row, &output.memory),
-        Stage::Project(columns) if rest.is_empty() => output.add(eval_all(columns, row)),
-        Stage::Project(columns) => pass(rest, output, &eval_all(columns, row), timestamp),
+        Stage::Project(columns) if rest.is_empty() => output.add(eval_all_or_fail(columns, row)?),
+        Stage::Project(columns) => pass(rest, output, &eval_all_or_fail(columns, row)?, timestamp),
     }
 }

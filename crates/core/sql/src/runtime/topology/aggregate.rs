@@ -3,19 +3,19 @@
 use std::sync::Arc;
 
 use headwater_topology::graph::{
-    self, Accumulator, AnyFormat, AnyRecord, Emitter, Flow, Formats, Refusal, SourcePosition,
-    WindowedKeys, Windowing,
+    self, Accumulator, AnyFormat, Flow, Formats, Refusal, SourcePosition, WindowedKeys, Windowing,
 };
-use headwater_topology::{Cause, Materialized, SessionWindows, TimeWindows};
+use headwater_topology::{Materialized, SessionWindows, TimeWindows};
 
-use super::{Builder, Rows, TableStep, complete_key, duration, row, with_formats};
+use super::null_groups::{self, NullGroups};
+use super::{Builder, Rows, TableStep, duration, row, with_formats};
 use crate::aggregation::{Aggregation, AggregationError};
 use crate::ast::{Window, WindowShape};
 use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::eval::Program;
 use crate::format::internal::Internal;
-use crate::plan::{Aggregate, Step, grace_ms, retention_ms};
+use crate::plan::{Aggregate, Step, former_open_ms, grace_ms, retention_ms};
 use crate::runtime::counts::UNGROUPED;
 use crate::runtime::source::split_key;
 use crate::value::{Row, Value};
@@ -34,13 +34,6 @@ fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
         }
         aggregate
     })
-}
-
-pub(super) fn refuse_null_group(
-    record: &AnyRecord,
-    out: &mut Emitter<'_, '_>,
-) -> Result<(), headwater_topology::Error> {
-    out.refuse(record, Cause::NullKey, "Its GROUP BY key is NULL.".to_owned())
 }
 
 impl Builder {
@@ -77,6 +70,7 @@ impl Builder {
         let init = Arc::new(move || Some(graph::Value::new(initial.clone())));
 
         let flow = if aggregate.of_table {
+            self.guard_table(&rows.flow, aggregate.computed_arguments())?;
             let regrouped = self.regroup(rows, &aggregate.keys, &name)?;
             let regrouped = self.track_extremes(regrouped, aggregate, &name);
             let subtract = accumulator(&aggregation, |aggregation, states, row, _| {
@@ -84,7 +78,7 @@ impl Builder {
             });
             self.graph.aggregate_table(&regrouped, store, format, init, [add, subtract])
         } else {
-            let mut input = self.grouped_stream(rows, aggregate);
+            let mut input = self.grouped_stream(rows, aggregate)?;
             if (aggregate.selects_by_position() || lists_by_position)
                 && self.plan.format.stores_positions()
                 && (self.delays_records || !self.graph.is_in_source_order(&input))
@@ -125,22 +119,24 @@ impl Builder {
         keys: &[Expr],
         name: &str,
     ) -> Result<graph::Regrouped> {
+        let nulls = self.null_groups;
+        let key_of = self.key_of_table_row(&rows.flow, keys, nulls)?;
+
         // The key function also runs for the old row of an update, and cannot report a record. So
         // a branch of its own counts the rows that belong to no group.
         let programs = Program::all(keys, &self.host)?;
-        let has_no_group = move |row: &[Value]| complete_key(&programs, row).is_none();
+        let has_no_group = move |row: &[Value]| nulls.key(&programs, row).is_none();
         if self.plan.counts_ungrouped_rows {
             let counter = format!("{UNGROUPED}{name}");
             self.graph.count_rows(&rows.flow, counter, move |row| has_no_group(row.get::<Row>()));
         } else {
             let updates = self.updates(rows);
             self.graph.transform(&updates, false, move |record, out| match row(&record) {
-                Some(row) if has_no_group(row) => refuse_null_group(&record, out),
+                Some(row) if has_no_group(row) => null_groups::refuse(&record, out),
                 _ => Ok(()),
             });
         }
 
-        let key_of = self.key_of_table_row(keys)?;
         let select =
             Arc::new(move |_: &graph::Value, row: &graph::Value| Some((key_of(row)?, row.clone())));
         let format = AnyFormat::new(Internal);
@@ -156,26 +152,34 @@ impl Builder {
     }
 
     /// The records of a stream that belong to a group, in source order if the results need that.
-    fn grouped_stream(&mut self, rows: &Rows, aggregate: &Aggregate) -> Flow {
-        let input = self.storable(&rows.flow, false);
-        let input = self.graph.transform(&input, false, |record, out| {
-            let (key, _) = split_key(record.key.as_ref(), false);
+    fn grouped_stream(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Flow> {
+        let input = self.guard_stream(&rows.flow, aggregate.computed_arguments())?;
+        let input = self.storable(&input, false);
+        let (nulls, width) = (self.null_groups, aggregate.keys.len());
+        let input = self.graph.transform(&input, false, move |mut record, out| {
+            // Only in a push query do all records without a key meet in one task.
+            if nulls == NullGroups::Kept && record.key.is_none() {
+                record.key = Some(graph::Value::new(vec![Value::Null; width]));
+            }
             match record.value {
                 None => Ok(()),
-                Some(_) if key.is_empty() || key.iter().any(Value::is_null) => {
-                    refuse_null_group(&record, out)
+                Some(_) if nulls.allows(split_key(record.key.as_ref(), false).0) => {
+                    out.emit(record)
                 }
-                Some(_) => out.emit(record),
+                Some(_) => null_groups::refuse(&record, out),
             }
         });
 
+        // The format of the source's key may have no NULL.
+        let key_format = (nulls == NullGroups::Kept).then(|| AnyFormat::new(Internal));
+        let input = with_formats(input, key_format);
+
         // A table without windows may later be joined with a stream, which needs its versions.
-        let input = with_formats(input, None);
-        if aggregate.lists_by_arrival() || aggregate.window.is_none() {
+        Ok(if aggregate.lists_by_arrival() || aggregate.window.is_none() {
             self.restore_order(&input, aggregate.lists_by_arrival() || self.tuning.keeps_versions)
         } else {
             input
-        }
+        })
     }
 
     /// Appends the position of its source record to each row.
@@ -202,7 +206,12 @@ impl Builder {
             serves_queries.then(|| self.plan.retention_ms.unwrap_or(retention_ms(window)));
         let kept_ms = window.retention_ms.or(default_ms).unwrap_or(0);
         let open_ms = window.shape.length_ms() + grace_ms(window, emit_final);
-        store.retention(duration(kept_ms.max(open_ms)))
+        let store = store.retention(duration(kept_ms.max(open_ms)));
+
+        if window.grace_ms.is_some() || emit_final {
+            return store;
+        }
+        store.original_retention(duration(kept_ms.max(former_open_ms(window.shape.length_ms()))))
     }
 }
 

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use headwater_topology::graph::{self, Flow, Joiner};
 use headwater_topology::{Materialized, Within};
 
+use super::null_groups::NullGroups;
 use super::{Builder, Rows, duration, with_formats};
 use crate::ast::{self, JoinKind};
 use crate::error::{Error, Result};
-use crate::plan::{Join, JoinMethod, Step};
+use crate::plan::{Join, JoinMethod, Step, former_open_ms};
 use crate::runtime::source::split_key;
-use crate::temporal::DAY_MS;
 use crate::value::{Row, Value};
 
 impl Builder {
@@ -83,13 +83,17 @@ impl Builder {
             JoinKind::Full => graph::JoinKind::Outer,
         };
         let table = match join.method {
-            JoinMethod::Streams(ast::Within { before_ms, after_ms, grace_ms }) => {
+            JoinMethod::Streams(window @ ast::Within { before_ms, after_ms, grace_ms }) => {
                 let [before, after] =
                     if is_swapped { [after_ms, before_ms] } else { [before_ms, after_ms] }
                         .map(duration);
-                let within = Within::new(before, after)
-                    .grace(duration(grace_ms.unwrap_or((DAY_MS - before_ms - after_ms).max(0))));
-                let within = if grace_ms.is_none() { within.eager() } else { within };
+                let within =
+                    Within::new(before, after).grace(duration(window.grace_or_default_ms()));
+                let original = duration(former_open_ms(before_ms + after_ms));
+                let (within, options) = match grace_ms {
+                    None => (within.eager(), options.original_retention(original)),
+                    Some(_) => (within, options),
+                };
                 self.delays_records |= join.delays_records() && self.local.is_none();
                 return Ok(Rows::stream(
                     self.graph.join_streams(sides, options, kind, within, joiner),
@@ -101,7 +105,7 @@ impl Builder {
             }
             JoinMethod::Tables => self.graph.join_tables(sides, kind, joiner),
             JoinMethod::ForeignKey => {
-                let key_of = self.key_of_table_row(&join.left_keys)?;
+                let key_of = self.key_of_table_row(&left, &join.left_keys, NullGroups::Refused)?;
                 let select = Arc::new(move |_: &graph::Value, row: &graph::Value| key_of(row));
                 self.graph.join_on_foreign_key(sides, options.clone(), kind, select, joiner)
             }

@@ -7,20 +7,20 @@
 use std::sync::Arc;
 
 use headwater_topology::graph::{self, AnyFormat, Flow, Formats, Regrouped, RowChange};
-use headwater_topology::{Bytes, FirstEntries, KeyValueStore, Processor, ProcessorContext, Record};
+use headwater_topology::{
+    Bytes, Cause, Data, FirstEntries, KeyValueStore, Processor, ProcessorContext, Record,
+};
 
 use super::{Builder, Rows, stored_row, with_formats};
 use crate::ast::Direction;
 use crate::error::Result;
 use crate::expr::Expr;
 use crate::format::internal::Internal;
-use crate::host::Host;
 use crate::limits::MAX_KEY_BYTES;
 use crate::plan::{Aggregate, Rank};
 use crate::sortable;
 use crate::types::Type;
 use crate::value::{Row, Value};
-use crate::warning::WarningCode;
 
 type Outcome<T = ()> = Result<T, headwater_topology::Error>;
 
@@ -28,20 +28,17 @@ type Outcome<T = ()> = Result<T, headwater_topology::Error>;
 #[derive(Clone)]
 struct SortedStore {
     store: KeyValueStore<Vec<u8>, Row>,
-    host: Arc<dyn Host>,
 }
 
 impl SortedStore {
-    /// Whether the store can have a key. Counts a warning if it cannot.
-    fn accepts(&self, key: &[u8]) -> bool {
+    /// Whether the store can have a key. Reports the current record if it cannot.
+    fn accepts<V: Data>(&self, cx: &mut ProcessorContext<'_, '_, Row, V>, key: &[u8]) -> bool {
         if key.len() > MAX_KEY_BYTES {
-            self.host.count_warning(
-                WarningCode::RowLeftOut,
-                &format!(
-                    "ROW_NUMBER, MIN or MAX leaves out a row whose group and sort values have more \
-                 than {MAX_KEY_BYTES} bytes."
-                ),
+            let reason = format!(
+                "Its group and sort values for ROW_NUMBER, MIN or MAX have more than \
+                 {MAX_KEY_BYTES} bytes."
             );
+            cx.report_unusable(Cause::Unwritable, reason);
         }
         key.len() <= MAX_KEY_BYTES
     }
@@ -79,7 +76,9 @@ impl TopRows {
             self.sorted.store.delete(cx, &key)?;
         }
         match new {
-            Some((key, row)) if self.sorted.accepts(&key) => self.sorted.store.put(cx, &key, row),
+            Some((key, row)) if self.sorted.accepts(cx, &key) => {
+                self.sorted.store.put(cx, &key, row)
+            }
             _ => Ok(()),
         }
     }
@@ -99,7 +98,7 @@ impl TopRows {
 
         let Some(last_index) = self.limit.checked_sub(1) else { return Ok(()) };
         let last = first.get(last_index).map(|(last, _)| last);
-        if last.is_some_and(|last| *last < *key) || !self.sorted.accepts(&key) {
+        if last.is_some_and(|last| *last < *key) || !self.sorted.accepts(cx, &key) {
             return Ok(());
         }
         self.sorted.store.put(cx, &key, row)?;
@@ -118,7 +117,7 @@ impl Processor<Row, RowChange> for TopRows {
     ) -> Outcome {
         let (Some(partition), Some(change)) = (record.key, record.value) else { return Ok(()) };
         let prefix = sortable::prefix(&partition);
-        if !self.sorted.accepts(&prefix) {
+        if !self.sorted.accepts(cx, &prefix) {
             return Ok(());
         }
 
@@ -211,7 +210,7 @@ impl Processor<Row, RowChange> for Extremes {
                 let Some(value) = value.filter(|value| !value.is_null()) else { continue };
                 let mut key = sortable::key_buffer(&prefix);
                 sortable::write(value, Direction { descending, nulls_first: false }, &mut key);
-                if self.sorted.accepts(&key) {
+                if self.sorted.accepts(cx, &key) {
                     self.count(cx, &key, value, by)?;
                 }
             }
@@ -236,8 +235,7 @@ impl Builder {
         let options = self.options(&format!("{name}-sorted")).without_cache();
         let formats = Formats { key: AnyFormat::new(Bytes), value: AnyFormat::new(Internal) };
         let id = self.graph.key_value_store(options, formats);
-        let processor =
-            processor(SortedStore { store: KeyValueStore::new(id), host: self.host.clone() });
+        let processor = processor(SortedStore { store: KeyValueStore::new(id) });
         self.graph.process(changes, changes_keys, &[id], move || processor.clone())
     }
 

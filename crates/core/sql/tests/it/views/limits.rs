@@ -263,3 +263,46 @@ fn a_join_without_an_equality_stops_when_both_sides_are_large() {
         View::create(&world, "SELECT r.id FROM l JOIN r ON l.id IN (r.id, -r.id)").unwrap();
     assert!(!listed.json.contains("max_rows"), "a list gives the join a key");
 }
+
+#[test]
+fn a_view_keeps_its_last_complete_state_while_a_row_fails() {
+    for (query, before, after) in [
+        (
+            "SELECT id, 6 / k AS q FROM a",
+            &[r#"{"ID":1,"Q":6}"#, r#"{"ID":2,"Q":3}"#][..],
+            &[r#"{"ID":1,"Q":2}"#, r#"{"ID":2,"Q":1}"#][..],
+        ),
+        (
+            "SELECT sum(k) AS s, sum(6 / k) AS q FROM a",
+            &[r#"{"S":3,"Q":9}"#],
+            &[r#"{"S":9,"Q":3}"#],
+        ),
+    ] {
+        let world = world(INPUTS, 1);
+        world.registry.is_strict.store(true, std::sync::atomic::Ordering::Relaxed);
+        let mut view = View::with_rare_commits(&world, query).unwrap();
+        let set =
+            |view: &mut View, id, k: i32| view.send("a", id, Some(&format!(r#"{{"k":{k}}}"#)));
+        let assert_state = |view: &mut View, rows: &[&str], failures| {
+            let (found, count) = view.read();
+            assert_eq!((found.join(" "), count), (rows.join(" "), failures), "{query}");
+        };
+
+        [1, 2].into_iter().for_each(|id| set(&mut view, id, id));
+        assert_state(&mut view, before, 0);
+
+        // The earlier change of the same transaction is held back too.
+        set(&mut view, 1, 3);
+        set(&mut view, 2, 0);
+        assert_state(&mut view, before, 1);
+
+        set(&mut view, 3, 1);
+        assert_state(&mut view, before, 1);
+        view.driver.restart().unwrap();
+        view.send("a", 3, None);
+        assert_state(&mut view, before, 1);
+
+        set(&mut view, 2, 6);
+        assert_state(&mut view, after, 0);
+    }
+}

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_sql::{
-    Command, Error, Field, JsonStyle, Next, Planned, Run, Type, Value, ViewFailures, WriteLimits,
-    write_json,
+    Command, Completeness, Error, Field, JsonStyle, Next, Planned, Run, Tuning, Type, Value,
+    ViewFailures, WriteLimits, write_json,
 };
 use headwater_topology::{InputRecord, Part, RawRecord, TestDriver, Topology};
 
@@ -58,17 +58,23 @@ impl View {
             panic!("CREATE is a command")
         };
         let json = serde_json::to_string(&prepared.command).expect("a command is JSON");
-        Ok(View::load_with(world, json, driver))
+        Ok(View::load_with(
+            world,
+            json,
+            driver,
+            Tuning { holds_results: true, ..Tuning::default() },
+        ))
     }
 
     pub fn load(world: &World, json: String) -> View {
-        View::load_with(world, json, TestDriver::new)
+        View::load_with(world, json, TestDriver::new, Tuning::default())
     }
 
-    fn load_with(world: &World, json: String, driver: NewDriver) -> View {
+    fn load_with(world: &World, json: String, driver: NewDriver, tuning: Tuning) -> View {
         let command: Command = serde_json::from_str(&json).expect("a stored command");
         let plan = &command.query().expect("a view has a query").plan;
-        let built = plan.build("app", &world.host, WriteLimits::NONE).expect("a valid plan");
+        let built =
+            plan.build_tuned("app", &world.host, WriteLimits::NONE, tuning).expect("a valid plan");
 
         let mut columns = plan.sink.as_ref().expect("a view has a table").fields(Part::Value);
         let stored = serde_json::to_value(plan).expect("a plan is JSON");
@@ -117,7 +123,14 @@ impl View {
             };
         }
         if let Some(last) = self.driver.read_raw(&ViewFailures::topic("app")).pop() {
-            self.failures = ViewFailures::decode(&last.value.expect("a value")).expect("a summary");
+            self.failures =
+                match Completeness::decode(&last.value.expect("a value")).expect("a summary") {
+                    Completeness::Failed(failures) => Some(failures),
+                    completeness => {
+                        assert_eq!(completeness, Completeness::Complete);
+                        None
+                    }
+                };
         }
         (self.rows.values().cloned().collect(), self.failures.as_ref().map_or(0, |it| it.count))
     }

@@ -7,11 +7,10 @@ use std::sync::{Arc, Mutex};
 use headwater_client::admin::{AclBinding, AclPermissionType, PatternType};
 use headwater_host::AclOperation;
 use headwater_sql::ast::ConnectorKind;
-use headwater_sql::{Change, Command, PersistentQuery, SourceOrSink};
+use headwater_sql::{Change, Command, PersistentQuery, SourceOrSink, dead_letter_topic};
 
 use crate::catalog::State;
 use crate::catalog::owners::{ConnectorOwner, Owner};
-use crate::diagnostics::unusable::dead_letter_topic;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 

@@ -49,7 +49,7 @@ struct Memory {
     connect: Cache<Arc<Connect>>,
     /// By application.
     offsets: Cache<Arc<CommittedOffsets>>,
-    failed_rows: Cache<bool>,
+    failed_rows: Cache<headwater_sql::Completeness>,
     /// By the name of a view or table.
     topics: Cache<Option<TopicDamage>>,
     gap_waits: ended_gaps::Waits,

@@ -4,14 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::future::{OptionFuture, join_all, try_join_all};
-use headwater_client::ErrorCode;
-use headwater_sql::{ColumnRemoval, PersistentQuery, ViewFailures, Warning, WarningCode};
+use headwater_sql::{
+    ColumnRemoval, Completeness, ErrorPolicy, PersistentQuery, ViewFailures, Warning, WarningCode,
+};
 use tokio::time::Instant;
 
 use super::cache::within;
 use super::{Collector, inputs, waits};
 use crate::catalog::State;
 use crate::diagnostics::stored_warnings::StoredWarnings;
+use crate::diagnostics::unusable::policy_of;
 use crate::diagnostics::warnings::QueryWarning;
 use crate::failure::Result;
 use crate::health::facts::{Fact, QueryFacts, Skipped, Unknown};
@@ -19,10 +21,10 @@ use crate::health::scope::{Check, distinct};
 use crate::persistent::catch_up::{MAX_CURRENT_DELAY, pause};
 use crate::persistent::cautions;
 use crate::persistent::cuts::{follows_cuts, is_between_cuts};
+use crate::persistent::failed_rows::completeness;
 use crate::persistent::offsets::{CommittedOffsets, committed, left_out, progress};
 use crate::server::Server;
 use crate::topics::offsets::{Range, ranges};
-use crate::topics::scan::newest_record;
 use crate::topics::table_topics;
 
 /// The facts that this server has without a request.
@@ -62,21 +64,6 @@ fn with_upstream_views<'a>(
     views
 }
 
-/// The rows that a view cannot compute now, and the time at which they last changed.
-async fn failed_rows(server: &Server, application: &str) -> Result<Option<(ViewFailures, i64)>> {
-    let clients = server.context.clients();
-    let topic = ViewFailures::topic(&server.name(application));
-    match clients.admin()?.describe_topic(&topic).await {
-        // The view creates the topic before it reads its first record.
-        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(None),
-        described => drop(described?),
-    }
-
-    let Some(record) = newest_record(clients, &topic).await? else { return Ok(None) };
-    let failures = ViewFailures::decode(&record.value.unwrap_or_default());
-    Ok(failures.map_err(headwater_sql::Error::from)?.map(|it| (it, record.timestamp)))
-}
-
 fn of_ungrouped_rows(count: u64) -> Option<Warning> {
     (count > 0).then(|| {
         WarningCode::NullGroupKey.with(format!(
@@ -86,10 +73,32 @@ fn of_ungrouped_rows(count: u64) -> Option<Warning> {
     })
 }
 
+/// A query whose policy is to fail has skipped its records under another policy, which may have
+/// been the default of an earlier release. So this lasts until a user acknowledges it.
+fn of_earlier_skips(
+    server: &Server,
+    offsets: &CommittedOffsets,
+    query: &PersistentQuery,
+) -> Option<QueryWarning> {
+    let count = headwater_streams::unusable_records(offsets.values());
+    (count > 0 && fails_at_records(server, query)).then(|| {
+        let warning = WarningCode::RecordsSkipped.with(format!(
+            "The query has skipped records under an earlier policy, so its results can lack them. \
+             Their number is {count}, and the topic {} has the reasons until they expire.",
+            server.processing_log.topic
+        ));
+        warning.into()
+    })
+}
+
+fn fails_at_records(server: &Server, query: &PersistentQuery) -> bool {
+    policy_of(server.context.settings(), query) == ErrorPolicy::Fail
+}
+
 impl Collector<'_> {
     pub(super) async fn queries(&self) -> BTreeMap<String, QueryFacts> {
         let (state, queries) = (self.scope.state, self.scope.all_queries());
-        let asked = self.scope.queries.iter().filter(|_| self.depth.has(Check::Rows));
+        let asked = queries.iter().filter(|_| self.depth.has(Check::Rows));
         let views = distinct(asked.flat_map(|it| with_upstream_views(state, it)), |it| &it.id);
 
         let checks = queries.iter().map(|query| {
@@ -113,15 +122,15 @@ impl Collector<'_> {
 
         let has_cuts = self.depth.has(Check::Transactions) && follows_cuts(state, query);
         let has_warnings = has(Check::StoredWarnings) || has(Check::Damage);
-        let (offsets, has_failed_rows) = tokio::join!(
+        let (offsets, completeness) = tokio::join!(
             OptionFuture::from((has_cuts || has_warnings).then(|| self.offsets(query))),
-            OptionFuture::from(checks_rows.then(|| self.has_failed_rows(query))),
+            OptionFuture::from(checks_rows.then(|| self.completeness(query))),
         );
 
         let mut facts = of_instance(server, state, query);
         let offsets = offsets.map(|offsets| facts.note(offsets)).unwrap_or_default();
         facts.is_between_cuts = has_cuts && offsets.values().any(is_between_cuts);
-        facts.has_failed_rows = has_failed_rows.is_some_and(|fact| facts.note(fact));
+        facts.completeness = completeness.map(|fact| facts.note(fact)).unwrap_or_default();
 
         if has_warnings {
             let local = std::mem::take(&mut facts.warnings);
@@ -152,11 +161,11 @@ impl Collector<'_> {
         self.ask(Check::Transactions, (&self.memory.offsets, &application), request).await
     }
 
-    async fn has_failed_rows(&self, query: &PersistentQuery) -> Fact<bool> {
+    async fn completeness(&self, query: &PersistentQuery) -> Fact<Completeness> {
         let application = self.scope.state.application(&query.id);
         let request = |server: Arc<Server>| {
             let application = application.clone();
-            async move { Ok(failed_rows(&server, &application).await?.is_some()) }
+            async move { Ok(completeness(&server, &application).await?.0) }
         };
         self.ask(Check::Rows, (&self.memory.failed_rows, &application), request).await
     }
@@ -213,6 +222,7 @@ impl Collector<'_> {
         let mut found = facts.note(recreated);
         found.extend(facts.note(rows));
         found.extend(inputs::of_lost_input(offsets, query));
+        found.extend(of_earlier_skips(server, offsets, query));
         found.extend(query.warnings.iter().cloned().map(QueryWarning::from));
 
         // A column that the subject's latest version lacks too is among the damage.
@@ -237,7 +247,7 @@ impl Collector<'_> {
         let (server, state) = (self.server, self.scope.state);
         let application = state.application(&query.id);
         let Some(view) = query.plan.sink.as_ref().filter(|it| it.is_view) else { return Ok(None) };
-        if failed_rows(server, &application).await?.is_none() {
+        if !matches!(completeness(server, &application).await?.0, Completeness::Failed(_)) {
             return Ok(None);
         }
 
@@ -249,15 +259,17 @@ impl Collector<'_> {
             }
         }
 
-        let failures = failed_rows(server, &application).await?;
-        Ok(failures.map(|(ViewFailures { count, example }, incident)| {
-            let warning = WarningCode::RowNotComputed.with(format!(
-                "The view {} leaves out the rows that it cannot compute, now {count}. One fails at \
-                 {example}. The processing log has the reason and the row's values.",
-                view.name
-            ));
-            QueryWarning { incident, ..warning.into() }
-        }))
+        let (Completeness::Failed(ViewFailures { count, example }), incident) =
+            completeness(server, &application).await?
+        else {
+            return Ok(None);
+        };
+        let warning = WarningCode::RowNotComputed.with(format!(
+            "The view {} has rows that it cannot compute, now {count}. One fails at {example}. The \
+             processing log has the reason and the row's values.",
+            view.name
+        ));
+        Ok(Some(QueryWarning { incident, ..warning.into() }))
     }
 
     async fn of_sink_topic(&self, query: &PersistentQuery) -> Result<Vec<Warning>> {
@@ -279,7 +291,9 @@ impl Collector<'_> {
         let application = state.application(&query.id);
 
         let count = headwater_streams::unusable_records(offsets.values());
-        if server.persistent.observe_skipped(&application, count) {
+        if server.persistent.observe_skipped(&application, count)
+            && !fails_at_records(server, query)
+        {
             let explanation = format!("The topic {} has the reasons.", server.processing_log.topic);
             let last_record =
                 server.persistent.get(&application).and_then(|it| it.bad_records.skipped);

@@ -6,7 +6,7 @@ use headwater_sql::{Collection, Index, PersistentQuery, Planned, Planner, Type, 
 
 use super::{Difference, DryRun, is_fixed};
 use crate::failure::{Failure, Result};
-use crate::persistent::views;
+use crate::persistent::{admission, views};
 use crate::properties::{self, OFFSET_RESET, STREAMS};
 use crate::statements::{Execution, visible_statement};
 use crate::topics::topic_settings::TopicSettings;
@@ -105,6 +105,9 @@ impl Execution<'_> {
         }
 
         views::check_planned(&self.call.server, &prepared).await?;
+        if let Some(query) = prepared.command.query() {
+            Box::pin(admission::check(&self.call.server, run.state, query)).await?;
+        }
 
         run.catalog.apply(&prepared.command)?;
         run.catalog.complete_replacements()?;
@@ -122,7 +125,7 @@ impl Execution<'_> {
             || run.unknown_functions.iter().any(|name| text.contains(&name.to_uppercase()))
     }
 
-    /// Without the property, a query's result would depend on the time of its creation.
+    /// Without the property, an INSERT would be accepted only while its input has no records.
     fn require_offset_reset(&self) -> Result<()> {
         match self.properties.contains_key(OFFSET_RESET) {
             true => Ok(()),
@@ -144,10 +147,6 @@ impl Execution<'_> {
     }
 
     async fn compare_create(&self, run: &mut DryRun<'_>, create: &Create) -> Result<Difference> {
-        if create.query.is_some() {
-            self.require_offset_reset()?;
-        }
-
         let awaits_schema = |topic: String| {
             let lists_values =
                 create.columns.iter().any(|it| it.role == headwater_sql::ColumnRole::Value);

@@ -153,7 +153,7 @@ impl Script<'_> {
         let has_select = stored.as_ref().is_some_and(|it| it.query.is_some());
 
         match (self.catalog.materializer(&source.name), stored) {
-            (Some(query), _) => self.add_query(&source.statement, query, has_select),
+            (Some(query), _) => self.add_query(&source.statement, query, false),
             // The query was terminated, and must not start again.
             (None, Some(stored)) if has_select || is_altered(source, &stored) => {
                 self.statements.push(terminated(&declaration(source, &stored)));

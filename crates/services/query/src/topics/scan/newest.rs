@@ -17,6 +17,15 @@ const WINDOW_GROWTH: i64 = 8;
 /// The last record with a value, with the partitions merged by time. Remote storage is read only if
 /// the local logs have none.
 pub(crate) async fn newest_record(clients: &Clients, topic: &str) -> Result<Option<RawRecord>> {
+    newest_record_where(clients, topic, |_| true).await
+}
+
+/// Like [`newest_record`], among the records whose key `is_wanted`.
+pub(crate) async fn newest_record_where(
+    clients: &Clients,
+    topic: &str,
+    is_wanted: fn(&[u8]) -> bool,
+) -> Result<Option<RawRecord>> {
     let admin = clients.admin()?;
     let whole = offsets::ranges(&admin, topic).await?;
 
@@ -25,7 +34,7 @@ pub(crate) async fn newest_record(clients: &Clients, topic: &str) -> Result<Opti
         let mut window = FIRST_WINDOW;
         while unread.iter().any(|range| range.start < range.end) {
             let ends = unread.iter_mut().map(|range| split_off_end(range, window)).collect();
-            let found = last_by_partition(clients, ends).await?;
+            let found = last_by_partition(clients, ends, is_wanted).await?;
             unread.retain(|range| !found.contains_key(&range.partition.partition.0));
             newest.extend(found.into_values());
             window = window.saturating_mul(WINDOW_GROWTH);
@@ -47,12 +56,16 @@ fn split_off_end(range: &mut Range, offsets: i64) -> Range {
 async fn last_by_partition(
     clients: &Clients,
     ranges: Vec<Range>,
+    is_wanted: fn(&[u8]) -> bool,
 ) -> Result<BTreeMap<i32, RawRecord>> {
     let mut scan = Scan::open(clients, ranges, false).await?;
 
     let mut last = BTreeMap::new();
     while let Some(records) = scan.next().await? {
-        for record in records.iter().filter(|it| it.value().is_some()) {
+        for record in records
+            .iter()
+            .filter(|it| it.value().is_some() && is_wanted(it.key().unwrap_or_default()))
+        {
             last.insert(record.partition(), to_raw(record));
         }
     }

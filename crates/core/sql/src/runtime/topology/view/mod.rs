@@ -11,6 +11,7 @@ mod combiner;
 mod crossing;
 mod deferred;
 mod failures;
+mod held;
 mod join;
 mod multiset;
 mod operator;
@@ -35,6 +36,7 @@ use clock::ClockedRows;
 use combiner::Combiner;
 use crossing::ClockColumn;
 use failures::FailureLog;
+use held::HeldResults;
 use join::JoinSide;
 use multiset::Store;
 use operator::{Exchange, Filter, InputReader, Project, Runner, Unnest};
@@ -42,7 +44,7 @@ use row_ids::RowIds;
 use top::FirstRows;
 use window::WindowFunctions;
 
-pub use failures::ViewFailures;
+pub use failures::{Completeness, ViewFailures};
 
 impl Builder {
     pub(super) fn view(&mut self, pipeline: &Pipeline, view: &View) -> Result<Rows> {
@@ -64,9 +66,14 @@ impl Builder {
         }
         let result = flows.last().expect("a view has an operator");
 
-        self.keep_failures(result);
+        let failures = self.keep_failures(result);
 
-        let identified = self.exchange(result, Exchange::Digest(view.unique_key.clone()), "ids");
+        let mut identified =
+            self.exchange(result, Exchange::Digest(view.unique_key.clone()), "ids");
+        if self.tuning.holds_results && !self.is_partitioned() {
+            identified =
+                self.run(&identified, Some(failures), HeldResults::new(failures, &self.host));
+        }
         let store = self.view_store(self.options("ids"));
         let updates = self.run(&identified, Some(store), RowIds(store));
         self.table(
@@ -204,7 +211,7 @@ impl Builder {
         Ok(self.graph.merge(&results[0], &results[1]))
     }
 
-    fn keep_failures(&mut self, result: &Flow) {
+    fn keep_failures(&mut self, result: &Flow) -> Store {
         let failures = self.graph.transform(result, false, |mut record, out| {
             match record.value.as_mut().filter(|it| !it.get::<Changes>().failures.is_empty()) {
                 Some(changes) => changes.get_mut::<Changes>().rows.clear(),
@@ -215,11 +222,10 @@ impl Builder {
 
         let failures = self.exchange(&failures, Exchange::Prefix(0), failures::STORE_NAME);
         let store = self.view_store(self.options(failures::STORE_NAME).without_cache());
-        self.run(
-            &failures,
-            Some(store),
-            FailureLog::new(store, self.sink_topic.clone(), &self.host),
-        );
+        let mut log = FailureLog::new(store, self.sink_topic.clone(), &self.host);
+        log.stores_error = self.tuning.holds_results;
+        self.run(&failures, Some(store), log);
+        store
     }
 
     fn is_partitioned(&self) -> bool {

@@ -1,0 +1,142 @@
+//! Tests that a server without settings leaves nothing out of a result unless it is asked to.
+
+use headwater_client::Record;
+use serde_json::json;
+
+use crate::support::*;
+
+const STREAM: &str =
+    "CREATE STREAM s (shop STRING, n INT) WITH (kafka_topic='s', value_format='JSON');";
+
+fn without_settings() -> Fixture {
+    let broker = broker().topic("s", 1).topic("dead", 1).start().unwrap();
+    let it = Fixture { server: Server::open(&options(&broker)), broker };
+    it.run(STREAM);
+    it
+}
+
+fn sale(n: serde_json::Value) -> Record {
+    record("s", 0, json!({"shop": "a", "n": n}))
+}
+
+/// The first statement in the error of the query that writes `sink`.
+fn remedy(it: &Fixture, sink: &str) -> String {
+    let errors = it.query(sink)["queryErrors"].to_string();
+    let statement = &errors[errors.find("ALTER QUERY").expect(&errors)..];
+    statement.split_inclusive(';').next().unwrap().to_owned()
+}
+
+#[test]
+fn an_unreadable_record_stops_a_query_until_one_statement_lets_it_continue_with_its_state() {
+    let it = without_settings();
+    let written = recent_ms();
+    it.produce([sale(json!(100))]);
+    it.run("CREATE TABLE t AS SELECT shop, SUM(n) total FROM s GROUP BY shop;");
+    it.await_rows("SELECT total FROM t;", "[100]");
+
+    it.produce([sale(json!("n/a")).with_timestamp(written), sale(json!(50))]);
+    it.await_error("T", "offset 1 of s-0");
+    let expiry = jiff::Timestamp::from_millisecond(written + 7 * 86_400_000).unwrap();
+    it.await_error("T", &format!("records in s begin to expire at {expiry:.0}."));
+    it.await_problem("query-failed", "T");
+    assert_eq!(it.rows("SELECT total FROM t;"), "[100]");
+
+    let response = |sql| it.server.client().post("/sql/script", sql).text();
+    let failed = response("SELECT SUM(n) FROM s;");
+    assert!(failed.contains("offset 1 of s-0") && !failed.contains("[150]"), "{failed}");
+    let skipped = response("SET 'ksql.errors.policy' = 'skip'; SELECT SUM(n) FROM s;");
+    assert!(skipped.contains("150"), "{skipped}");
+
+    it.run(&remedy(&it, "T"));
+    it.await_rows("SELECT total FROM t;", "[150]");
+    it.await_problem("query-skips-records", "T");
+
+    // What was skipped under another policy is damage until it is acknowledged.
+    it.run("ALTER QUERY ctas_t_0 SET 'ksql.errors.policy' = 'default';");
+    it.await_warning("records-skipped");
+    eventually(|| it.problems(), "query-inexact T");
+    it.run("ACKNOWLEDGE ctas_t_0;");
+    eventually(|| it.problems(), "");
+}
+
+#[test]
+fn a_failed_expression_stops_a_query_or_becomes_a_dead_letter() {
+    let it = without_settings();
+    it.produce([2, 0, 4].map(|n| sale(json!(n))));
+    it.run(
+        "CREATE STREAM o AS SELECT 8 / n AS q FROM s;
+         CREATE TABLE t AS SELECT shop, COUNT(*) c, SUM(8 / n) total FROM s GROUP BY shop;
+         CREATE STREAM dead (n INT) WITH (kafka_topic='dead', value_format='JSON');",
+    );
+
+    let alter =
+        |id, topic| format!("ALTER QUERY {id} SET 'ksql.errors.dead.letter.topic' = '{topic}';");
+    for (sink, id) in [("O", "CSAS_O_0"), ("T", "CTAS_T_1")] {
+        it.await_error(sink, "offset 1 of s-0");
+        it.server.client().refused(&alter(id, "s"), 40001, "cannot be a source");
+        it.run(&alter(id, "dead"));
+    }
+    it.await_rows("SELECT q FROM o;", "[4] [2]");
+    it.await_rows("SELECT c, total FROM t;", "[2,6]");
+    it.await_rows("SELECT n FROM dead;", "[0] [0]");
+}
+
+#[test]
+fn a_null_group_is_kept_where_the_key_can_hold_it() {
+    let it = without_settings();
+    it.produce([sale(json!(1)), record("s", 0, json!({"n": 1})), record("s", 0, json!({"n": 1}))]);
+    it.run(
+        "CREATE TABLE kept WITH (key_format='JSON') AS SELECT shop, n, COUNT(*) c FROM s GROUP BY shop, n;
+         CREATE TABLE stopped AS SELECT shop, COUNT(*) c FROM s GROUP BY shop;",
+    );
+
+    // An offset is read from the topic, and the other rows from the query's state.
+    for condition in ["TRUE", "ROWOFFSET >= 0"] {
+        let select = format!("SELECT shop, c FROM kept WHERE {condition} ORDER BY c;");
+        it.await_rows(&select, r#"["a",1] [null,2]"#);
+    }
+    it.await_error("STOPPED", "offset 1 of s-0 cannot be used: Its GROUP BY key is NULL");
+}
+
+#[test]
+fn a_stream_that_may_have_the_earlier_results_needs_a_named_start() {
+    let it = without_settings();
+    let (create, insert) =
+        ("CREATE STREAM o AS SELECT n FROM s;", "INSERT INTO o SELECT n FROM s;");
+    it.produce([sale(json!(1))]);
+    it.run(create);
+    it.await_rows("SELECT n FROM o;", "[1]");
+
+    let client = it.server.client();
+    client.refused(insert, 40001, "SET 'auto.offset.reset' = 'earliest';");
+    it.run("DROP STREAM o;");
+    client.refused(create, 40001, "SET 'auto.offset.reset' = 'earliest';");
+
+    it.run(&format!("SET 'auto.offset.reset' = 'latest'; {create} {insert}"));
+    it.produce([sale(json!(2))]);
+    it.await_rows("SELECT n FROM o;", "[1] [2] [2]");
+}
+
+#[test]
+fn results_that_wait_need_a_grace_period_and_a_later_record_stops_a_query() {
+    let it = without_settings();
+    it.run(
+        "CREATE STREAM paid (shop STRING, m INT) WITH (kafka_topic='dead', value_format='JSON');",
+    );
+    let count = "CREATE TABLE t AS SELECT shop, COUNT(*) c FROM s WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY shop";
+    for statement in [
+        &format!("{count} EMIT FINAL;"),
+        "CREATE STREAM o AS SELECT s.shop, m FROM s LEFT JOIN paid WITHIN 1 HOUR ON s.shop = paid.shop;",
+    ] {
+        it.server.client().refused(statement, 40001, "GRACE PERIOD");
+    }
+    assert!(!topics(&it.broker).contains(&"T".to_owned()));
+
+    let hours_ago = |hours: i64| sale(json!(1)).with_timestamp(recent_ms() - hours * 3_600_000);
+    it.produce([hours_ago(0), hours_ago(24)]);
+    it.run(&format!("{count};"));
+    it.await_rows("SELECT SUM(c) FROM t;", "[2]");
+
+    it.produce([hours_ago(26)]);
+    it.await_error("T", "offset 2 of s-0");
+}
