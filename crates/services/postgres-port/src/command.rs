@@ -4,9 +4,11 @@ use headwater_sql::limits::MAX_STATEMENT_BYTES;
 
 use crate::copy::CopyFormat;
 use crate::error::{Error, Result, state};
-use crate::settings::Settings;
+use crate::prepare;
+use crate::settings::{Settings, is_without_effect};
 use crate::system;
 use crate::tokens::{Token, Tokens, scan};
+use crate::types::Type;
 
 /// A statement that returns rows.
 #[derive(Debug)]
@@ -48,6 +50,16 @@ pub enum Command {
     },
     /// CLOSE of one cursor, or of all.
     Close(Option<String>),
+    Prepare {
+        name: String,
+        types: Vec<Type>,
+        text: String,
+    },
+    /// EXECUTE, with the text of each argument that is not NULL.
+    Execute {
+        name: String,
+        arguments: Vec<Option<String>>,
+    },
     /// DEALLOCATE of one prepared statement, or of all.
     Deallocate(Option<String>),
     DiscardAll,
@@ -96,8 +108,8 @@ const QUERIES: &[&str] = &["select", "with", "values", "("];
 const DEFINITIONS: &[&str] =
     &["create", "drop", "alter", "pause", "resume", "terminate", "acknowledge"];
 /// PostgreSQL's other statements, and Headwater's that need another entrance.
-const UNSUPPORTED: &str = "analyze call checkpoint cluster comment define do execute grant import \
-    listen load lock notify prepare print reassign reindex revoke run security table undefine vacuum";
+const UNSUPPORTED: &str = "analyze call checkpoint cluster comment define do grant import \
+    listen load notify print reassign reindex revoke run security table undefine vacuum";
 
 impl Command {
     /// Parses one statement of [`split`]. Also returns the number of its parameters.
@@ -112,7 +124,7 @@ impl Command {
             Token::Parameter(index) => index + 1,
             _ => 0,
         });
-        let parameter_count = numbers.max().unwrap_or(0);
+        let parameter_count = numbers.max().filter(|_| !tokens.is("prepare")).unwrap_or(0);
 
         let command = match headwater_statement(&tokens)? {
             Some(command) => command,
@@ -182,11 +194,14 @@ fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
         _ if is_any(&["refresh", "assert", "unset"]) => definition(false),
         // A property of Headwater's queries has its name in single quotes.
         _ if tokens.is("set") && matches!(tokens.ahead(1), Token::Text(_)) => definition(false),
-        _ if tokens.is("explain") && ["select", "with"].contains(&second) => {
-            Command::Query(Query::Explain(text()))
-        }
-        _ if tokens.is("explain") && ["(", "analyze", "verbose"].contains(&second) => {
-            return Err(Error::unsupported("options of EXPLAIN"));
+        _ if tokens.is("explain")
+            && ["select", "with", "(", "analyze", "verbose"].contains(&second) =>
+        {
+            let mut tokens = Tokens::new(tokens.text)?;
+            tokens.next();
+            prepare::skip_explain_options(&mut tokens)?;
+            let query = &tokens.text[tokens.offset()..];
+            Command::Query(Query::Explain(format!("EXPLAIN {query}")))
         }
         _ if is_any(&["explain", "describe", "list"]) || tokens.is("show") && lists => {
             Command::Query(Query::Inspection(text()))
@@ -253,6 +268,20 @@ fn session_statement(tokens: &mut Tokens<'_>) -> Result<Command> {
         "declare" => declare(tokens)?,
         "fetch" | "move" => fetch(tokens, verb == "move")?,
         "close" => Command::Close(name_or_all(tokens).transpose()?),
+        "prepare" => {
+            let (name, types) = (tokens.name()?, prepare::parameter_types(tokens)?);
+            let text = tokens.text[tokens.offset()..].to_owned();
+            if WRITES.iter().any(|start| tokens.is(start)) {
+                return Err(read_only());
+            }
+            select(&text)?;
+            tokens.index = tokens.all.len();
+            Command::Prepare { name, types, text }
+        }
+        "execute" => {
+            Command::Execute { name: tokens.name()?, arguments: prepare::arguments(tokens)? }
+        }
+        "lock" => lock(tokens)?,
         "deallocate" => {
             tokens.take("prepare");
             Command::Deallocate(name_or_all(tokens).transpose()?)
@@ -267,6 +296,17 @@ fn session_statement(tokens: &mut Tokens<'_>) -> Result<Command> {
         "copy" => copy(tokens)?,
         _ => return Err(unexpected),
     })
+}
+
+/// ACCESS SHARE is the lock that every SELECT takes. A stronger one would promise to stop changes.
+fn lock(tokens: &mut Tokens<'_>) -> Result<Command> {
+    while !tokens.take("in access share mode") {
+        if tokens.next() == Token::End {
+            return Err(Error::unsupported("other locks than IN ACCESS SHARE MODE"));
+        }
+    }
+    tokens.take("nowait");
+    Ok(Command::Nothing("LOCK TABLE"))
 }
 
 fn isolation(tokens: &mut Tokens<'_>) -> Result<Isolation> {
@@ -306,6 +346,9 @@ fn setting_name(tokens: &mut Tokens<'_>) -> Result<String> {
     while tokens.take(".") {
         name += ".";
         name += &tokens.name()?;
+    }
+    if is_without_effect(&name.to_ascii_lowercase()) {
+        return Ok(name);
     }
     // Report an unknown name before its value, whose syntax may be its own.
     Settings::default().get(&name).map(|(name, _)| name.to_owned())

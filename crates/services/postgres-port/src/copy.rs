@@ -2,7 +2,7 @@
 
 use headwater_sql::Value;
 
-use crate::encode::{Format, presented, write_row, write_text};
+use crate::encode::{Format, styled, write_row, write_text};
 use crate::error::{Error, Result, state};
 use crate::tokens::{Token, Tokens};
 use crate::types::{Column, Type};
@@ -119,7 +119,8 @@ impl CopyFormat {
             }
 
             text.clear();
-            write_text(&*presented(value, column)?, column.ty, zone, &mut text)?;
+            let (value, ty) = styled(value, column)?;
+            write_text(&value, ty, zone, &mut text)?;
             match self.layout {
                 Layout::Csv => self.write_quoted(&text, columns.len() == 1, out),
                 _ => self.write_escaped(&text, out),

@@ -57,13 +57,54 @@ pub fn write_row(
     out: &mut Vec<u8>,
 ) -> Result<()> {
     for ((value, column), format) in row.iter().zip(columns).zip(formats) {
-        write_field(&*presented(value, column)?, column.ty, *format, zone, out)?;
+        let (value, ty) = match format {
+            Format::Text => styled(value, column)?,
+            Format::Binary => (presented(value, column)?, column.ty),
+        };
+        write_field(&value, ty, *format, zone, out)?;
     }
     Ok(())
 }
 
+/// A column's value for the text format, and the type as which it is written.
+pub(crate) fn styled<'a>(value: &'a Value, column: &Column) -> Result<(Cow<'a, Value>, Type)> {
+    if !column.has_iso_intervals {
+        return Ok((presented(value, column)?, column.ty));
+    }
+    Ok(match (value.as_slice(), column.ty.element().and(Type::TEXT.array())) {
+        (Some(items), Some(texts)) => {
+            (Cow::Owned(items.iter().map(iso_interval).collect::<Result<Vec<_>>>()?.into()), texts)
+        }
+        _ => (Cow::Owned(iso_interval(value)?), Type::TEXT),
+    })
+}
+
+/// The text of an interval with `IntervalStyle = iso_8601`.
+fn iso_interval(value: &Value) -> Result<Value> {
+    const MINUTE_MICROS: i64 = 60_000_000;
+    if value.is_null() {
+        return Ok(Value::Null);
+    }
+    let interval = temporal(value, Type::INTERVAL)?;
+    let parts = interval.as_slice().into_iter().flatten().filter_map(Value::as_i64);
+    let [.., months, days, micros] = Vec::from_iter(parts)[..] else {
+        return Err(mismatch(Type::INTERVAL));
+    };
+
+    let joined = |parts: &[(i64, char)]| {
+        String::from_iter(parts.iter().filter(|it| it.0 != 0).map(|(n, unit)| format!("{n}{unit}")))
+    };
+    let (minutes, micros) = (micros / MINUTE_MICROS, micros % MINUTE_MICROS);
+    let date = joined(&[(months / 12, 'Y'), (months % 12, 'M'), (days, 'D')]);
+    let mut time = joined(&[(minutes / 60, 'H'), (minutes % 60, 'M')]);
+    if micros != 0 || date.is_empty() && time.is_empty() {
+        time += &format!("{}S", micros as f64 / 1e6);
+    }
+    Ok(format!("P{date}{}{time}", if time.is_empty() { "" } else { "T" }).into())
+}
+
 /// A column's value, or its JSON if it is nested.
-pub(crate) fn presented<'a>(value: &'a Value, column: &Column) -> Result<Cow<'a, Value>> {
+fn presented<'a>(value: &'a Value, column: &Column) -> Result<Cow<'a, Value>> {
     let Some(ty) = column.nested.as_ref().filter(|_| !value.is_null()) else {
         return Ok(Cow::Borrowed(value));
     };
@@ -136,6 +177,10 @@ pub(crate) fn write_text(value: &Value, ty: Type, zone: &str, out: &mut Vec<u8>)
             out.extend(b"\\x");
             out.extend(data_encoding::HEXLOWER.encode(bytes).as_bytes());
             return Ok(());
+        }
+        (Value::Array(items), Type::INT2VECTOR) => {
+            let numbers = items.iter().filter_map(Value::as_i64).map(|it| it.to_string());
+            Vec::from_iter(numbers).join(" ").into()
         }
         (Value::Array(items), _) if let Some(element) = ty.element() => {
             return write_array_text(items, element, zone, out);
@@ -215,7 +260,8 @@ fn write_binary(value: &Value, ty: Type, out: &mut Vec<u8>) -> Result<()> {
         (Value::Array(items), _) if let Some(element) = ty.element() => {
             let has_null = items.iter().any(Value::is_null);
             let header = [u32::from(!items.is_empty()), u32::from(has_null), element.0];
-            let bounds = (!items.is_empty()).then_some([items.len() as u32, 1]);
+            let bounds =
+                (!items.is_empty()).then_some([items.len() as u32, ty.first_subscript() as u32]);
             let words = header.into_iter().chain(bounds.into_iter().flatten());
             out.extend(words.flat_map(u32::to_be_bytes));
             items.iter().try_for_each(|item| write_field(item, element, Format::Binary, out))?;

@@ -3,6 +3,7 @@
 //! | Path | Job |
 //! | --- | --- |
 //! | `command.rs` | splits a query string, and tells session statements from queries and definitions |
+//! | `prepare.rs` | parses PREPARE, EXECUTE and the options of EXPLAIN |
 //! | `system/` | `pg_catalog` and `information_schema`, and the queries that read them |
 //! | `settings.rs` | the parameters of SET and SHOW |
 //! | `copy.rs`, `encode.rs`, `decode.rs` | rows, values and parameters in text and binary |
@@ -18,6 +19,7 @@ mod decode;
 mod encode;
 mod error;
 pub mod limits;
+mod prepare;
 mod settings;
 pub mod system;
 mod tokens;

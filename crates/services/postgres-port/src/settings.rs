@@ -51,7 +51,7 @@ const DEFINITIONS: &[Definition] = &[
     setting("default_transaction_read_only", "off", Rule::Boolean),
     setting("in_hot_standby", "off", Rule::ReadOnly),
     setting("integer_datetimes", "on", Rule::ReadOnly),
-    setting("IntervalStyle", "postgres", Rule::Default(&["postgres"])),
+    setting("IntervalStyle", "postgres", Rule::OneOf(&["postgres", "iso_8601"])),
     setting("is_superuser", "off", Rule::ReadOnly),
     setting("server_encoding", "UTF8", Rule::ReadOnly),
     setting("server_version", SERVER_VERSION, Rule::ReadOnly),
@@ -78,6 +78,28 @@ const DEFINITIONS: &[Definition] = &[
     setting("work_mem", "4MB", Rule::Any),
 ];
 
+/// PostgreSQL's settings that concern only how it plans, stores, writes or logs. Those with a dot
+/// belong to applications, and those with `enable_` to its planner.
+const WITHOUT_EFFECT: &str = "backslash_quote check_function_bodies client_connection_check_interval \
+    constraint_exclusion cpu_index_tuple_cost cpu_operator_cost cpu_tuple_cost cursor_tuple_fraction \
+    deadlock_timeout default_statistics_target default_table_access_method default_tablespace \
+    default_text_search_config default_toast_compression default_transaction_deferrable \
+    default_with_oids effective_cache_size effective_io_concurrency escape_string_warning \
+    from_collapse_limit geqo hash_mem_multiplier idle_session_timeout jit_above_cost \
+    join_collapse_limit lc_messages log_min_duration_statement log_statement maintenance_work_mem \
+    max_parallel_workers max_parallel_workers_per_gather parallel_setup_cost parallel_tuple_cost \
+    plan_cache_mode random_page_cost seq_page_cost session_replication_role synchronize_seqscans \
+    tcp_keepalives_count tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout temp_buffers \
+    temp_file_limit temp_tablespaces transaction_timeout xmlbinary xmloption";
+const MAX_OTHER_SETTINGS: usize = 200;
+
+/// Whether a setting has no definition, and is only kept for SHOW. The name is in lower case.
+pub(crate) fn is_without_effect(name: &str) -> bool {
+    let is_custom =
+        name.contains('.') && !name.starts_with("ksql.") && !name.starts_with("headwater.");
+    is_custom || name.starts_with("enable_") || WITHOUT_EFFECT.split(' ').any(|it| it == name)
+}
+
 /// The settings of a session.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Settings {
@@ -88,6 +110,8 @@ pub struct Settings {
     local: BTreeMap<&'static str, String>,
     /// The time zone of the sources, which applies unless the client names one.
     default_time_zone: Option<String>,
+    /// The settings without effect, with their values in the same three layers.
+    others: BTreeMap<String, [Option<String>; 3]>,
 }
 
 fn find(name: &str) -> Result<&'static Definition> {
@@ -135,7 +159,10 @@ impl Definition {
 
 impl Settings {
     /// A setting's name in PostgreSQL's spelling, and its value.
-    pub fn get(&self, name: &str) -> Result<(&'static str, &str)> {
+    pub fn get(&self, name: &str) -> Result<(&str, &str)> {
+        if let Some((name, layers)) = self.others.get_key_value(&name.to_ascii_lowercase()) {
+            return Ok((name, layers.iter().flatten().last().map_or("", String::as_str)));
+        }
         let definition = find(name)?;
         Ok((definition.name, self.value(definition)))
     }
@@ -172,8 +199,26 @@ impl Settings {
         self.all().take(REPORTED_COUNT)
     }
 
+    /// The initial, the session's and the local value, if `name` is a setting without effect.
+    fn other(&mut self, name: &str, value: &str) -> Result<Option<&mut [Option<String>; 3]>> {
+        let name = name.to_ascii_lowercase();
+        if !is_without_effect(&name) {
+            return Ok(None);
+        } else if name.len().max(value.len()) > MAX_SETTING_BYTES
+            || self.others.len() >= MAX_OTHER_SETTINGS && !self.others.contains_key(&name)
+        {
+            let message = "The session has too many settings, or this one is too long.";
+            return Err(Error::new(state::PROGRAM_LIMIT_EXCEEDED, message));
+        }
+        Ok(Some(self.others.entry(name).or_default()))
+    }
+
     /// Sets a value from the startup message.
     pub fn set_initial(&mut self, name: &str, value: &str) -> Result<()> {
+        if let Some([initial, ..]) = self.other(name, value)? {
+            *initial = Some(value.to_owned());
+            return Ok(());
+        }
         let definition = find(name)?;
         self.initial.insert(definition.name, definition.check(value)?);
         Ok(())
@@ -181,6 +226,11 @@ impl Settings {
 
     /// Sets a value, or with `None` resets it. A local one ends with the transaction.
     pub fn set(&mut self, name: &str, value: Option<&str>, is_local: bool) -> Result<()> {
+        if let Some([initial, session, local]) = self.other(name, value.unwrap_or_default())? {
+            *local = None;
+            *if is_local { local } else { session } = value.map(str::to_owned).or(initial.clone());
+            return Ok(());
+        }
         let definition = find(name)?;
         let at_start =
             Settings { session: BTreeMap::new(), local: BTreeMap::new(), ..self.clone() };
@@ -197,6 +247,7 @@ impl Settings {
 
     pub fn reset_all(&mut self) {
         self.session.clear();
+        self.others.values_mut().for_each(|layers| layers[1..].fill(None));
         self.local.retain(|name, _| name.starts_with("transaction_"));
     }
 
@@ -210,6 +261,7 @@ impl Settings {
 
     pub fn end_transaction(&mut self) {
         self.local.clear();
+        self.others.values_mut().for_each(|layers| layers[2] = None);
     }
 
     pub fn search_path(&self) -> SearchPath {
@@ -217,7 +269,7 @@ impl Settings {
     }
 
     pub fn has_value(&self, name: &str, value: &str) -> bool {
-        self.get(name).is_ok_and(|(_, own)| own == value)
+        find(name).is_ok_and(|definition| self.value(definition) == value)
     }
 
     /// The value of a timeout; `None` if it is 0.

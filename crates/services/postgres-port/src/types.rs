@@ -2,6 +2,8 @@
 
 use headwater_sql::{Field, PostgresType, Type as SqlType, presented_name};
 
+use crate::settings::Settings;
+
 /// The OID of a type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Type(pub u32);
@@ -45,6 +47,7 @@ types! {
     NAME 19 1003 "name" "name" 64 "S" "namerecv";
     INT8 20 1016 "int8" "bigint" 8 "N" "int8recv";
     INT2 21 1005 "int2" "smallint" 2 "N" "int2recv";
+    INT2VECTOR 22 0 "int2vector" "int2vector" -1 "A" "int2vectorrecv";
     INT4 23 1007 "int4" "integer" 4 "N" "int4recv";
     REGPROC 24 1008 "regproc" "regproc" 4 "N" "regprocrecv";
     TEXT 25 1009 "text" "text" -1 "S" "textrecv";
@@ -61,6 +64,7 @@ types! {
     TIMESTAMPTZ 1184 1185 "timestamptz" "timestamp with time zone" 8 "D" "timestamptz_recv";
     INTERVAL 1186 1187 "interval" "interval" 16 "T" "interval_recv";
     NUMERIC 1700 1231 "numeric" "numeric" -1 "N" "numeric_recv";
+    REGPROCEDURE 2202 2207 "regprocedure" "regprocedure" 4 "N" "regprocedurerecv";
     REGCLASS 2205 2210 "regclass" "regclass" 4 "N" "regclassrecv";
     REGTYPE 2206 2211 "regtype" "regtype" 4 "N" "regtyperecv";
     RECORD 2249 2287 "record" "record" -1 "P" "record_recv";
@@ -83,8 +87,16 @@ impl Type {
         DEFINITIONS.iter().find(|it| it.ty == self)
     }
 
+    /// The type of an array's or a vector's elements. The first of a vector has the subscript 0.
     pub(crate) fn element(self) -> Option<Type> {
+        if self == Type::INT2VECTOR {
+            return Some(Type::INT2);
+        }
         DEFINITIONS.iter().find(|it| it.array == self.0 && it.array != 0).map(|it| it.ty)
+    }
+
+    pub(crate) fn first_subscript(self) -> i64 {
+        i64::from(self != Type::INT2VECTOR)
     }
 
     pub(crate) fn array(self) -> Option<Type> {
@@ -106,7 +118,7 @@ impl Type {
 
     /// The result of `format_type`.
     pub(crate) fn format(self, modifier: Option<i32>) -> String {
-        if let Some(element) = self.element() {
+        if let Some(element) = self.element().filter(|_| self.definition().is_none()) {
             return element.format(modifier) + "[]";
         }
         match (self, modifier, modifier.and_then(numeric_digits)) {
@@ -192,11 +204,13 @@ pub struct Column {
     pub modifier: i32,
     /// The type of a struct, map or nested array, which is sent as JSON.
     pub(crate) nested: Option<SqlType>,
+    /// Whether the text of an interval is that of ISO 8601.
+    pub(crate) has_iso_intervals: bool,
 }
 
 impl Column {
     pub fn new(name: impl Into<String>, ty: Type) -> Column {
-        Column { name: name.into(), ty, modifier: -1, nested: None }
+        Column { name: name.into(), ty, modifier: -1, nested: None, has_iso_intervals: false }
     }
 
     pub fn of(Field { name, ty }: &Field) -> Column {
@@ -207,7 +221,13 @@ impl Column {
             _ => -1,
         };
         let nested = Type::of_plain(ty).is_none().then(|| with_presented_names(ty));
-        Column { name: name.clone(), ty: Type::of(ty), modifier, nested }
+        Column { name: name.clone(), ty: Type::of(ty), modifier, nested, has_iso_intervals: false }
+    }
+
+    /// Makes the text of the column's values follow the settings of a session.
+    pub fn follow(&mut self, settings: &Settings) {
+        self.has_iso_intervals = self.ty.element().unwrap_or(self.ty) == Type::INTERVAL
+            && settings.has_value("IntervalStyle", "iso_8601");
     }
 }
 

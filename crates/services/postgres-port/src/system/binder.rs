@@ -93,6 +93,8 @@ struct Entry {
     slot: usize,
     /// Whether USING has merged it into an earlier column, so that only its full name refers to it.
     is_merged: bool,
+    /// The OID of the system table that has the column.
+    table_oid: Option<i64>,
 }
 
 struct Named {

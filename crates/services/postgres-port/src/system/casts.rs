@@ -36,20 +36,24 @@ pub(super) fn family(ty: Type) -> Family {
         Type::INT2 | Type::INT4 | Type::INT8 | Type::OID => Family::Integer,
         _ if is_named_oid(ty) => Family::Integer,
         Type::FLOAT4 | Type::FLOAT8 => Family::Float,
-        Type::TEXT | Type::VARCHAR | Type::NAME | Type::CHAR => Family::Text,
+        Type::TEXT | Type::VARCHAR | Type::NAME | Type::CHAR | Type::BPCHAR => Family::Text,
         _ => Family::Other(ty),
     }
 }
 
 /// Whether a type is an OID whose text is the name of its object.
 pub(super) fn is_named_oid(ty: Type) -> bool {
-    matches!(ty, Type::REGCLASS | Type::REGTYPE | Type::REGPROC | Type::REGNAMESPACE)
+    matches!(
+        ty,
+        Type::REGCLASS | Type::REGTYPE | Type::REGPROC | Type::REGPROCEDURE | Type::REGNAMESPACE
+    )
 }
 
 /// Whether [`Catalog::cast`] supports these types.
 pub(super) fn is_supported(from: Type, to: Type) -> bool {
     let has_text = |ty: Type| !matches!(family(ty), Family::Other(_)) || ty == Type::BOOL;
     match (family(from), family(to)) {
+        _ if to == Type::INT2VECTOR => from == to,
         _ if let (Some(from), Some(to)) = (from.element(), to.element()) => is_supported(from, to),
         (from, to) if from == to => true,
         (Family::Text | Family::Other(Type::UNKNOWN), _) => {
@@ -67,6 +71,11 @@ pub(crate) fn quote_identifier(name: &str) -> String {
             && name.starts_with(|first: char| !first.is_ascii_digit())
             && !KEYWORDS.split(' ').any(|keyword| keyword == name);
     if is_plain { name.to_owned() } else { format!("\"{}\"", name.replace('"', "\"\"")) }
+}
+
+pub(super) fn quote_literal(text: &str) -> String {
+    let prefix = if text.contains('\\') { "E" } else { "" };
+    format!("{prefix}'{}'", text.replace('\'', "''").replace('\\', "\\\\"))
 }
 
 pub(super) fn fit_integer(number: Option<i64>, ty: Type) -> Result<Value> {
@@ -88,6 +97,7 @@ impl Catalog<'_> {
         Ok(match (value, family(to)) {
             (Value::Null, _) => Value::Null,
             _ if from == to => value.clone(),
+            (_, Family::Text) if from == Type::INT2VECTOR => plain_text(value, from)?,
             (Value::Array(items), _) if let Some(element) = from.element() => {
                 let target = to.element().unwrap_or(Type::TEXT);
                 let items = items.iter().map(|item| self.cast(item, element, target));
@@ -96,6 +106,10 @@ impl Catalog<'_> {
             }
             (Value::String(text), Family::Text) if to == Type::CHAR => {
                 text.chars().take(1).collect::<String>().into()
+            }
+            // The length of the type is not known, and is 1 for CHAR.
+            (Value::String(text), _) if to == Type::BPCHAR && text.len() > 1 => {
+                return Err(Error::unsupported("a cast of several characters to CHAR here"));
             }
             (Value::String(_), Family::Text) => value.clone(),
             (Value::String(text), _) => self.parse(text, to)?,
@@ -148,7 +162,9 @@ impl Catalog<'_> {
             return Ok(Type::named(&name).map(|ty| ty.0.into()));
         }
 
-        let mut tokens = Tokens::new(text)?;
+        // No function here has overloads.
+        let signature = text.split_once('(').filter(|_| kind == Type::REGPROCEDURE);
+        let mut tokens = Tokens::new(signature.map_or(text, |(name, _)| name))?;
         let (mut schema, mut name) = (None, tokens.name()?);
         while tokens.take(".") {
             schema = Some(std::mem::replace(&mut name, tokens.name()?));
@@ -157,23 +173,18 @@ impl Catalog<'_> {
 
         Ok(match kind {
             Type::REGCLASS => self.class_named(schema.as_deref(), &name)?.map(|class| class.oid),
-            Type::REGPROC => procedures().find(|(_, own)| *own == name).map(|(oid, _)| oid),
+            Type::REGPROC | Type::REGPROCEDURE => {
+                procedures().find(|(_, own)| *own == name).map(|(oid, _)| oid)
+            }
             _ => self.schemas()?.into_iter().find(|(_, own)| *own == name).map(|(oid, _)| oid),
         })
     }
 
     fn object_name(&self, oid: i64, kind: Type) -> Result<Option<String>> {
-        let qualified = |class: &Class| {
-            let name = quote_identifier(&class.relation.name);
-            if class.relation.is_visible {
-                name
-            } else {
-                format!("{}.{name}", class.relation.schema)
-            }
-        };
         Ok(match kind {
             _ if oid == 0 => Some("-".to_owned()),
-            Type::REGCLASS => self.class(&oid.into())?.map(qualified),
+            Type::REGCLASS => self.class(&oid.into())?.map(Class::shortest_name),
+            Type::REGPROCEDURE => return Err(Error::unsupported("the text of a regprocedure")),
             Type::REGTYPE => Some(Type(oid as u32).format(None)).filter(|name| name != "???"),
             Type::REGPROC => procedures().find(|it| it.0 == oid).map(|it| it.1.to_owned()),
             _ => self.schemas()?.get(&oid).map(|name| quote_identifier(name)),
@@ -195,7 +206,7 @@ fn undefined(name: &str, kind: Type) -> Error {
     let (state, noun) = match kind {
         Type::REGCLASS => (state::UNDEFINED_TABLE, "relation"),
         Type::REGNAMESPACE => (state::INVALID_SCHEMA_NAME, "schema"),
-        Type::REGPROC => (state::UNDEFINED_FUNCTION, "function"),
+        Type::REGPROC | Type::REGPROCEDURE => (state::UNDEFINED_FUNCTION, "function"),
         _ => (state::UNDEFINED_OBJECT, "type"),
     };
     Error::new(state, format!("There is no {noun} {name:.80}."))

@@ -8,6 +8,8 @@ use std::sync::LazyLock;
 use headwater_sql::Value;
 pub(super) use headwater_sql::postgres::SYSTEM_SCHEMAS;
 
+use super::casts::quote_identifier;
+use super::indexes::Index;
 use crate::error::{Error, Result, state};
 use crate::limits::{MAX_BYTES, MAX_STEPS};
 use crate::settings::Settings;
@@ -30,6 +32,7 @@ pub struct Relation {
     pub is_view: bool,
     /// Whether its name means it also without the schema.
     pub is_visible: bool,
+    pub indexes: Vec<Index>,
 }
 
 /// The relations that the session's user may describe. The calls may block.
@@ -58,7 +61,7 @@ pub struct Session<'a> {
 /// A system relation.
 pub(super) struct Table {
     /// `None` for a view.
-    oid: Option<i64>,
+    pub oid: Option<i64>,
     schema: &'static str,
     pub name: &'static str,
     pub columns: Vec<Column>,
@@ -103,7 +106,27 @@ pub(super) struct Class {
     pub oid: i64,
     pub relation: Relation,
     pub table: Option<&'static Table>,
+    /// For an index, the OID of its relation and its position among the indexes of that.
+    pub index_of: Option<(i64, usize)>,
     columns: OnceCell<Vec<Column>>,
+}
+
+impl Class {
+    pub fn qualified_name(&self) -> String {
+        [&self.relation.schema, &self.relation.name].map(|it| quote_identifier(it)).join(".")
+    }
+
+    /// The name, with its schema only if it needs that.
+    pub fn shortest_name(&self) -> String {
+        let Relation { name, is_visible, .. } = &self.relation;
+        if *is_visible { quote_identifier(name) } else { self.qualified_name() }
+    }
+
+    /// Only the columns of a primary key are known to have no NULL.
+    pub fn is_not_null(&self, column: &Column) -> bool {
+        let mut keys = self.relation.indexes.iter().filter(|index| index.is_primary);
+        keys.any(|key| key.columns.iter().any(|(name, _)| *name == column.name))
+    }
 }
 
 pub(super) struct Catalog<'a> {
@@ -165,19 +188,31 @@ impl<'a> Catalog<'a> {
             let system = TABLES.iter().map(|table| {
                 let (schema, name) = (table.schema.to_owned(), table.name.to_owned());
                 let (is_view, is_visible) = (table.oid.is_none(), schema == SYSTEM_SCHEMAS[0]);
-                (Relation { schema, name, is_view, is_visible }, Some(table))
+                (Relation { schema, name, is_view, is_visible, indexes: Vec::new() }, Some(table))
             });
             let mut own = self.session.database.relations()?;
             own.sort_by(|first, second| first.name.cmp(&second.name));
 
             let mut classes = BTreeMap::new();
-            for (relation, table) in system.chain(own.into_iter().map(|it| (it, None))) {
+            let mut add = |relation: Relation, table: Option<&'static Table>, index_of| {
                 let fixed = table.and_then(|table| table.oid);
                 let mut oid = fixed.unwrap_or_else(|| oid_of(&relation.schema, &relation.name));
                 while classes.contains_key(&oid) {
                     oid += 1;
                 }
-                classes.insert(oid, Class { oid, relation, table, columns: OnceCell::new() });
+                classes.insert(
+                    oid,
+                    Class { oid, relation, table, index_of, columns: OnceCell::new() },
+                );
+                oid
+            };
+            for (relation, table) in system.chain(own.into_iter().map(|it| (it, None))) {
+                let oid = add(relation.clone(), table, None);
+                for (position, Index { name, .. }) in relation.indexes.iter().enumerate() {
+                    let (name, indexes) = (name.clone(), Vec::new());
+                    let index = Relation { name, is_view: false, indexes, ..relation.clone() };
+                    add(index, None, Some((oid, position)));
+                }
             }
             Ok(classes)
         })
@@ -201,7 +236,15 @@ impl<'a> Catalog<'a> {
         if let Some(table) = class.table {
             return Ok(&table.columns);
         }
-        Ok(get_or_try_init(&class.columns, || self.session.database.columns(&class.relation))?)
+        let columns = || {
+            let Some(indexed) = self.index(class)? else {
+                return self.session.database.columns(&class.relation);
+            };
+            let all = self.columns(indexed.table)?;
+            let names = indexed.index.columns.iter().map(|(name, _)| name);
+            Ok(names.filter_map(|name| all.iter().find(|it| it.name == *name).cloned()).collect())
+        };
+        Ok(get_or_try_init(&class.columns, columns)?)
     }
 
     pub fn definition(&self, class: &Class) -> Result<Value> {
@@ -215,6 +258,8 @@ impl<'a> Catalog<'a> {
     pub fn may_read(&self, class: &Class) -> Result<bool> {
         if class.table.is_some() {
             return Ok(true);
+        } else if class.index_of.is_some() {
+            return Ok(false);
         }
         self.count_request()?;
         self.session.database.may_read(&class.relation)

@@ -9,7 +9,8 @@ use crate::error::{Error, Result, state};
 use crate::tokens::{Token, Tokens};
 
 /// The types that the SQL engine lacks.
-const SYSTEM_TYPES: [&str; 6] = ["name", "oid", "regclass", "regnamespace", "regproc", "regtype"];
+const SYSTEM_TYPES: [&str; 7] =
+    ["name", "oid", "regclass", "regnamespace", "regproc", "regprocedure", "regtype"];
 
 /// Returns `None` for a query that is for the SQL engine.
 pub(super) fn system_query(tokens: &Tokens<'_>) -> Result<Option<Query>> {

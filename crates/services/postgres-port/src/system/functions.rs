@@ -5,11 +5,12 @@ use std::sync::LazyLock;
 
 use headwater_sql::Value;
 
-use super::casts::quote_identifier;
-use super::catalog::{Catalog, SYSTEM_SCHEMAS};
+use super::casts::{quote_identifier, quote_literal};
+use super::catalog::{Catalog, OWNER, SYSTEM_SCHEMAS};
 use super::rows::UTF8;
 use crate::error::{Error, Result, state};
 use crate::settings::SERVER_VERSION;
+use crate::tokens::Tokens;
 use crate::types::Type;
 
 type Body = fn(&Catalog<'_>, &[Value]) -> Result<Value>;
@@ -119,13 +120,36 @@ static SESSION_FUNCTIONS: &[Function] = &[
         Ok(privilege(catalog, args, "connect")?.1.into())
     }),
     strict("quote_ident", &["text -> text"], |_, args| Ok(quote_identifier(text(&args[0])).into())),
+    strict("parse_ident", &["text -> _text"], |_, args| {
+        let mut tokens = Tokens::new(text(&args[0]))?;
+        let mut parts = vec![tokens.name()?];
+        while tokens.take(".") {
+            parts.push(tokens.name()?);
+        }
+        tokens.expect_end().map(|()| Value::array(parts.into_iter().map(Value::from)))
+    }),
+    strict("pg_get_indexdef", &["oid -> text", "oid int4 bool -> text"], |catalog, args| {
+        let class = catalog.class(&args[0])?;
+        let Some(indexed) = class.map(|it| catalog.index(it)).transpose()?.flatten() else {
+            return Ok(Value::Null);
+        };
+        let column = |number: i64| indexed.index.columns.get(usize::try_from(number - 1).ok()?);
+        Ok(match args.get(1).map_or(0, integer) {
+            0 => indexed.definition(args.get(2) == Some(&true.into())),
+            number => column(number).map(|(name, _)| quote_identifier(name)).unwrap_or_default(),
+        }
+        .into())
+    }),
+    strict("pg_get_constraintdef", &["oid -> text", "oid bool -> text"], |catalog, args| {
+        Ok(catalog.constraint_definition(integer(&args[0]))?.into())
+    }),
+    strict("acldefault", &["char oid -> _text"], |_, args| Ok(default_privileges(text(&args[0])))),
     // These describe objects that do not exist here. For an unknown OID, PostgreSQL gives NULL too.
     strict("obj_description shobj_description", &["oid -> text", "oid name -> text"], NULL),
     strict("col_description", &["oid int4 -> text"], NULL),
     strict("pg_get_expr", &["text oid -> text", "text oid bool -> text"], NULL),
-    strict("pg_get_indexdef", &["oid -> text", "oid int4 bool -> text"], NULL),
     strict(
-        "pg_get_constraintdef pg_get_triggerdef pg_get_ruledef pg_get_partkeydef \
+        "pg_get_triggerdef pg_get_ruledef pg_get_partkeydef \
          pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments",
         &["oid -> text", "oid bool -> text"],
         NULL,
@@ -175,6 +199,15 @@ static COMMON_FUNCTIONS: &[Function] = &[
         }
         catalog.count_bytes(whole.matches(from).count().saturating_mul(to.len()))?;
         Ok(whole.replace(from, to).into())
+    }),
+    strict("quote_literal", &["text -> text"], |_, args| Ok(quote_literal(text(&args[0])).into())),
+    strict("split_part", &["text text int4 -> text"], |_, args| {
+        let (whole, separator) = (text(&args[0]), text(&args[1]));
+        let Ok(index) = usize::try_from(integer(&args[2]) - 1) else {
+            return Err(Error::unsupported("split_part with a position below 1 here"));
+        };
+        let mut parts = whole.splitn(if separator.is_empty() { 1 } else { usize::MAX }, separator);
+        Ok(parts.nth(index).unwrap_or_default().into())
     }),
     strict("starts_with", &["text text -> bool"], |_, args| {
         Ok(text(&args[0]).starts_with(text(&args[1])).into())
@@ -236,6 +269,45 @@ fn privilege<'v>(
     }
     let mut asked = text(&args[1]).split(',');
     Ok((&args[0], asked.any(|it| it.trim().eq_ignore_ascii_case(granted))))
+}
+
+/// What the owner and the public may do with a new object of this kind.
+fn default_privileges(kind: &str) -> Value {
+    let (public, own) = match kind {
+        "r" => (None, "arwdDxt"),
+        "s" => (None, "rwU"),
+        "n" => (None, "UC"),
+        "L" => (None, "rw"),
+        "d" => (Some("Tc"), "CTc"),
+        "f" => (Some("X"), "X"),
+        "l" | "T" => (Some("U"), "U"),
+        _ => (None, "U"),
+    };
+    let grants = public.map(|it| ("", it)).into_iter().chain([(OWNER.1, own)]);
+    Value::array(grants.map(|(role, rights)| format!("{role}={rights}/{}", OWNER.1).into()))
+}
+
+/// The function `format`, without positions and widths. The arguments are texts or NULL.
+pub(super) fn format(catalog: &Catalog<'_>, args: &[Value]) -> Result<Value> {
+    let Some(pattern) = args[0].as_str() else { return Ok(Value::Null) };
+    let invalid = |message| Error::new(state::INVALID_PARAMETER_VALUE, message);
+    let (mut letters, mut args, mut result) = (pattern.chars(), args[1..].iter(), String::new());
+
+    while let Some(letter) = letters.next() {
+        let kind = if letter == '%' { letters.next() } else { Some('%') };
+        let mut next =
+            || args.next().map(Value::as_str).ok_or(invalid("format lacks an argument."));
+        let part = match kind {
+            Some('%') => letter.to_string(),
+            Some('s') => next()?.unwrap_or_default().to_owned(),
+            Some('I') => quote_identifier(next()?.ok_or(invalid("An identifier cannot be NULL."))?),
+            Some('L') => next()?.map_or("NULL".to_owned(), quote_literal),
+            _ => return Err(Error::unsupported("other specifiers of format than %s, %I and %L")),
+        };
+        catalog.count_bytes(part.len())?;
+        result += &part;
+    }
+    Ok(result.into())
 }
 
 fn pretty_size(bytes: i64) -> String {

@@ -14,6 +14,7 @@ pub(super) const UTF8: i64 = 6;
 const DEFAULT_TABLESPACE: i64 = 1_663;
 const DEFAULT_COLLATION: i64 = 100;
 const C_COLLATION: i64 = 950;
+const BTREE: i64 = 403;
 const ARRAY_RECEIVE: &str = "array_recv";
 
 /// A row with the named values. The other columns are zero, false or empty in a table of
@@ -24,7 +25,9 @@ macro_rules! row {
     };
 }
 
-fn filled<const N: usize>(table: &Table, values: [(&str, Value); N]) -> Row {
+pub(super) use row;
+
+pub(super) fn filled<const N: usize>(table: &Table, values: [(&str, Value); N]) -> Row {
     let is_standard = !table.name.starts_with("pg_");
     let default = |column: &Column| match column.ty {
         _ if is_standard => Value::Null,
@@ -68,7 +71,8 @@ fn storage(ty: Type) -> &'static str {
 
 fn type_name(ty: Type) -> String {
     let name = |ty: Type| ty.definition().map_or("", |it| it.name);
-    ty.element().map_or_else(|| name(ty).to_owned(), |element| format!("_{}", name(element)))
+    let element = ty.element().filter(|_| ty.definition().is_none());
+    element.map_or_else(|| name(ty).to_owned(), |element| format!("_{}", name(element)))
 }
 
 /// The input, output, receive and send function of a type, from the name of the third.
@@ -92,7 +96,7 @@ pub(super) fn procedures() -> impl Iterator<Item = (i64, &'static str)> {
 
 fn types(table: &Table) -> Vec<Row> {
     let row = |ty: Type, Definition { category, receive, .. }: &Definition| {
-        let is_array = ty.element().is_some();
+        let is_array = ty.definition().is_none();
         let is_pseudo = matches!(ty, Type::UNKNOWN | Type::VOID | Type::RECORD);
         let [input, output, receive, send] =
             conversions(if is_array { ARRAY_RECEIVE } else { receive }).map(|(oid, _)| oid);
@@ -118,6 +122,7 @@ fn attribute(table: &Table, class: &Class, number: i64, column: &Column) -> Row 
         attlen: i64::from(ty.length()), attnum: number, attndims: i64::from(ty.element().is_some()),
         attcacheoff: -1, atttypmod: column.modifier, attbyval: (1..=8).contains(&ty.length()),
         attalign: "i", attstorage: storage(ty), attislocal: true, attcollation: collation(ty),
+        attnotnull: class.is_not_null(column),
     )
 }
 
@@ -167,10 +172,22 @@ impl Catalog<'_> {
 
         let rows = Rc::new(match table.name {
             "pg_attribute" | "columns" => self.column_rows(table, self.classes()?.values())?,
-            "pg_class" | "pg_tables" | "pg_views" | "tables" | "views" => {
+            "pg_class"
+            | "pg_tables"
+            | "pg_views"
+            | "pg_matviews"
+            | "pg_stat_user_tables"
+            | "tables"
+            | "views" => {
                 let rows = self.classes()?.values().map(|class| self.relation_row(table, class));
                 rows.filter_map(Result::transpose).collect::<Result<_>>()?
             }
+            "pg_index"
+            | "pg_indexes"
+            | "pg_constraint"
+            | "table_constraints"
+            | "key_column_usage"
+            | "constraint_column_usage" => self.index_rows(table)?,
             _ => self.other_rows(table)?,
         });
         self.tables.borrow_mut().insert(table.name, Rc::clone(&rows));
@@ -184,6 +201,9 @@ impl Catalog<'_> {
     ) -> Result<Vec<Row>> {
         let mut rows = Vec::new();
         for class in classes {
+            if class.index_of.is_some() && table.name == "columns" {
+                continue;
+            }
             for (column, number) in self.columns(class)?.iter().zip(1..) {
                 self.count_steps(table.columns.len())?;
                 rows.push(match table.name {
@@ -208,7 +228,8 @@ impl Catalog<'_> {
         row!(table,
             table_catalog: database, table_schema: &*class.relation.schema,
             table_name: &*class.relation.name, column_name: &*column.name, ordinal_position: number,
-            is_nullable: "YES", data_type: data_type, numeric_precision: precision,
+            is_nullable: if class.is_not_null(column) { "NO" } else { "YES" },
+            data_type: data_type, numeric_precision: precision,
             numeric_precision_radix: radix, numeric_scale: scale,
             datetime_precision: datetime_precision, udt_catalog: database, udt_schema: "pg_catalog",
             udt_name: type_name(ty), dtd_identifier: number.to_string(), is_self_referencing: "NO",
@@ -219,18 +240,33 @@ impl Catalog<'_> {
     fn relation_row(&self, table: &Table, class: &Class) -> Result<Option<Row>> {
         let (schema, name) = (&*class.relation.schema, &*class.relation.name);
         let (database, is_view) = (self.session.database_name, class.relation.is_view);
+        let has_indexes = !class.relation.indexes.is_empty();
 
         // A view has the kind `v`, because many tools list no materialized views.
         Ok(Some(match (table.name, is_view) {
+            ("pg_class", _) if class.index_of.is_some() => row!(table,
+                oid: class.oid, relname: name, relnamespace: schema_oid(schema), relowner: OWNER.0,
+                relam: BTREE, reltuples: -1.0, relpersistence: "p", relkind: "i",
+                relispopulated: true, relreplident: "n",
+            ),
+            _ if class.index_of.is_some() => return Ok(None),
             ("pg_class", _) => row!(table,
                 oid: class.oid, relname: name, relnamespace: schema_oid(schema), relowner: OWNER.0,
                 reltuples: -1.0, relpersistence: "p", relkind: if is_view { "v" } else { "r" },
                 relispopulated: true, relreplident: if is_view { "n" } else { "d" },
                 relnatts: class.table.map(|table| table.columns.len() as i64),
+                relhasindex: has_indexes,
             ),
-            ("pg_tables", false) => {
-                row!(table, schemaname: schema, tablename: name, tableowner: OWNER.1)
+            ("pg_tables", false) => row!(table,
+                schemaname: schema, tablename: name, tableowner: OWNER.1, hasindexes: has_indexes,
+            ),
+            ("pg_stat_user_tables", false) if class.table.is_none() => {
+                row!(table, relid: class.oid, schemaname: schema, relname: name)
             }
+            ("pg_matviews", true) if class.table.is_none() => row!(table,
+                schemaname: schema, matviewname: name, matviewowner: OWNER.1,
+                hasindexes: has_indexes, ispopulated: true, definition: self.definition(class)?,
+            ),
             ("pg_views", true) => row!(table,
                 schemaname: schema, viewname: name, viewowner: OWNER.1,
                 definition: self.definition(class)?,
@@ -273,6 +309,7 @@ impl Catalog<'_> {
                 encoding: UTF8, datlocprovider: "c", datallowconn: true, datconnlimit: -1,
                 dattablespace: DEFAULT_TABLESPACE, datcollate: "C", datctype: "C.UTF-8",
             )],
+            "pg_am" => vec![row!(table, oid: BTREE, amname: "btree", amtype: "i")],
             "pg_tablespace" => {
                 vec![row!(table, oid: DEFAULT_TABLESPACE, spcname: "pg_default", spcowner: OWNER.0)]
             }

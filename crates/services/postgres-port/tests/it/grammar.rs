@@ -6,7 +6,7 @@ use headwater_sql::{Catalog, postgres};
 use super::results;
 
 /// The names of the columns, and then each row.
-fn answer(text: &str) -> String {
+pub(super) fn answer(text: &str) -> String {
     let answers = results(text).unwrap_or_else(|error| panic!("{text}: {error}"));
     let [(columns, rows)] = &answers[..] else { panic!("{text} is no query of the catalogs") };
     let mut lines = vec![Vec::from_iter(columns.iter().map(|it| it.name.clone())).join(",")];

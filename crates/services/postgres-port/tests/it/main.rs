@@ -2,14 +2,16 @@
 //! `conformance/services/postgres-port` compares the results with PostgreSQL's.
 
 mod grammar;
+mod tools;
 
 use std::cell::RefCell;
 
-use headwater_postgres_port::system::{Database, Relation, Session};
+use headwater_postgres_port::system::{Database, Index, Relation, Session};
 use headwater_postgres_port::{
     Column, Command, Format, Query, Result, Type, parameter, split, state, write_row,
 };
 use headwater_sql::Value;
+use headwater_sql::ast::Direction;
 use headwater_sql::limits::MAX_VIEW_NESTING as MAX_NESTING;
 use headwater_sql::postgres::from_text;
 use headwater_testkit::{Random, seeds};
@@ -24,8 +26,17 @@ impl Database for Shop {
             name: name.into(),
             is_view: false,
             is_visible: true,
+            indexes: Vec::new(),
         };
-        Ok(vec![table("orders"), table("Odd name")])
+        let column = |name: &str, descending| {
+            (name.to_owned(), Direction { descending, nulls_first: descending })
+        };
+        let columns = vec![column("note", true), column("id", false)];
+        let indexes = vec![
+            Index::primary_key("orders", ["id".to_owned()]),
+            Index { name: "by_note".into(), columns, is_unique: false, is_primary: false },
+        ];
+        Ok(vec![Relation { indexes, ..table("orders") }, table("Odd name")])
     }
 
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>> {

@@ -4,7 +4,8 @@ use std::rc::Rc;
 
 use bytes::{Bytes, BytesMut};
 use headwater_postgres_port::{
-    Column, Command, CopyFormat, Error, Format, Isolation, Query, Result, state, write_row,
+    Column, Command, CopyFormat, Error, Format, Isolation, Query, Result, parameter, state,
+    write_row,
 };
 use pgwire::messages::copy::{CopyData, CopyDone, CopyOutResponse};
 use pgwire::messages::data::DataRow;
@@ -67,14 +68,35 @@ impl Session {
 
         // After a failure, the next attempt reads the latest catalog.
         statement.has_run.set(false);
-        let rows = self.executor.start(query, arguments).await?;
+        let mut rows = self.executor.start(query, arguments).await?;
+        rows.columns.iter_mut().for_each(|it| it.follow(self.executor.settings.get_mut()));
         statement.has_run.set(true);
         Ok(rows)
+    }
+
+    /// Makes the portal of an EXECUTE that of its prepared statement.
+    fn bind_arguments(&self, portal: &mut Portal) -> Result<()> {
+        let Command::Execute { name, arguments } = &portal.statement.command else { return Ok(()) };
+        let statement = self.portals.statement(name)?;
+        if !matches!(statement.command, Command::Query(_)) {
+            return Err(Error::unsupported("EXECUTE of another statement than a query"));
+        } else if arguments.len() != statement.declared.len() {
+            let message = format!("The statement needs {} arguments.", statement.declared.len());
+            return Err(Error::new(state::SYNTAX_ERROR, message));
+        }
+
+        let values = arguments.iter().zip(&statement.declared).map(|(text, ty)| {
+            parameter(text.as_deref().map(str::as_bytes), Format::Text, *ty, *ty)
+        });
+        portal.parameters = values.collect::<Result<_>>()?;
+        portal.statement = statement;
+        Ok(())
     }
 
     /// The columns that a portal will return, if it returns rows. This starts a query, because only
     /// the records of a topic decide its types.
     pub(super) async fn columns(&mut self, portal: &mut Portal) -> Result<Option<Vec<Column>>> {
+        self.bind_arguments(portal)?;
         let statement = Rc::clone(&portal.statement);
         match &statement.command {
             Command::Query(query) if portal.rows.is_none() => {
@@ -100,6 +122,7 @@ impl Session {
 
     /// Runs a portal. A query stops after `limit` rows.
     pub(super) async fn execute(&mut self, portal: &mut Portal, limit: Option<u64>) -> Result<()> {
+        self.bind_arguments(portal)?;
         let statement = Rc::clone(&portal.statement);
         if portal.rows.is_none() && matches!(statement.command, Command::Query(_)) {
             self.columns(portal).await?;
@@ -321,6 +344,9 @@ impl Session {
             Command::Close(None) => {
                 portals.open.clear();
                 Ok("CLOSE CURSOR ALL")
+            }
+            Command::Prepare { name, types, text } => {
+                portals.prepare(name.clone(), text, types.clone()).map(|()| "PREPARE")
             }
             Command::Deallocate(Some(name)) => {
                 portals.deallocate(name).then_some("DEALLOCATE").ok_or_else(|| no_statement(name))

@@ -307,6 +307,14 @@ impl Session {
                     columns: matches!(command, Command::Query(_)).then_some(columns),
                 }
             }
+            Command::Execute { name, .. } => {
+                let prepared = self.portals.statement(name)?;
+                let Command::Query(query) = &prepared.command else {
+                    return Err(Error::unsupported("EXECUTE of another statement than a query"));
+                };
+                let (columns, _) = self.executor.describe(query, &prepared.declared).await?;
+                Description { parameters: Vec::new(), columns: Some(columns) }
+            }
             _ => Description { parameters: statement.declared.clone(), columns: None },
         };
         Ok(statement.description.get_or_init(|| description))

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_host::{AclOperation, Resource};
-use headwater_postgres_port::system::{Database, Relation};
+use headwater_postgres_port::system::{Database, Index, Relation};
 use headwater_postgres_port::{Column, Error, Result, state};
-use headwater_sql::{Collection, RelationName, TOPICS_SCHEMA};
+use headwater_sql::{Catalog, Collection, ColumnRole, RelationName, TOPICS_SCHEMA, presented_name};
 use tokio::runtime::Handle;
 
 use crate::catalog::State;
@@ -72,6 +72,28 @@ async fn list(call: &Call) -> crate::failure::Result<Listing> {
     Ok(Listing { state, names })
 }
 
+/// The indexes of a view, or the primary key of a table with this name.
+fn indexes(catalog: &Catalog, source: &Collection, name: &str) -> Vec<Index> {
+    let keys = source.columns.iter().filter(|column| column.role == ColumnRole::Key);
+    let keys = Vec::from_iter(keys.map(|column| source.spellings.of(&column.name)));
+    // In other tables than captured ones, a part of a key can be NULL.
+    if !source.is_view && source.keeps_rows() && (source.capture.is_some() || keys.len() == 1) {
+        return vec![Index::primary_key(name, keys)];
+    }
+
+    let index = |index: &headwater_sql::Index| Index {
+        name: presented_name(index.unqualified_name()),
+        columns: index
+            .columns
+            .iter()
+            .map(|it| (source.spellings.of(&it.name), it.direction))
+            .collect(),
+        is_unique: index.is_unique,
+        is_primary: false,
+    };
+    catalog.indexes_of(&source.name).map(index).collect()
+}
+
 impl<'a> Relations<'a> {
     pub(super) fn new(call: &'a Call, session: &'a Session) -> Relations<'a> {
         Relations { call, session, listing: OnceCell::new() }
@@ -103,6 +125,7 @@ impl Database for Relations<'_> {
                 name: name.clone(),
                 is_view: source.is_some_and(|source| source.is_view),
                 is_visible: namespace.unqualified(name).map(|it| &it.name) == key.as_ref(),
+                indexes: source.map_or_else(Vec::new, |it| indexes(&state.catalog, it, name)),
             }
         };
         Ok(names.iter().map(relation).collect())

@@ -6,7 +6,9 @@ use headwater_sql::ast::Literal;
 use headwater_sql::ast::view::{CastTarget, Expr, ExprKind, Query, SubqueryKind};
 use headwater_sql::{JsonStyle, Type as SqlType, Value, write_json};
 
-use super::{Binder, Origin, Plan, Typed, common_type, get_all, known, mismatch, unsupported};
+use super::{
+    Binder, Entry, Origin, Plan, Typed, common_type, get_all, known, mismatch, unsupported,
+};
 use crate::error::{Error, Result, state};
 use crate::system::casts::{self, Family, family, text_array};
 use crate::system::catalog::{Catalog, Row, get_or_try_init};
@@ -132,7 +134,18 @@ impl<'a> Binder<'a> {
                 entry.name == name
                     && relation.map_or(!entry.is_merged, |relation| relation == entry.relation)
             });
-            let Some(entry) = found.next() else { continue };
+            let Some(entry) = found.next() else {
+                // Each table has the hidden column `tableoid`, which is NULL where its first is.
+                let mut own = scope.iter().filter(|it| relation.is_none_or(|r| r == it.relation));
+                if name == "tableoid"
+                    && let Some(&Entry { slot, table_oid: Some(oid), .. }) = own.next()
+                {
+                    self.reads.push((slot, false));
+                    let first = vec![Typed::slot(slot, Type::OID)];
+                    return Ok(self.strict(Type::OID, first, move |_, _| Ok(oid.into())));
+                }
+                continue;
+            };
             if found.next().is_some() {
                 let message = format!("The column {name} is ambiguous.");
                 return Err(Error::new(state::AMBIGUOUS_COLUMN, message));
@@ -316,10 +329,11 @@ impl<'a> Binder<'a> {
                 })
             }
             ("generate_subscripts", [array, dimension], Some(_)) => {
-                let args = vec![array.clone(), self.coerce(dimension.clone(), Type::INT4)?];
+                let first = Typed::constant(array.ty.first_subscript().into(), Type::INT4);
+                let args = vec![array.clone(), self.coerce(dimension.clone(), Type::INT4)?, first];
                 (args, Type::INT4, |_, args| {
                     let count = if integer(&args[1]) == 1 { items(&args[0]).len() } else { 0 };
-                    Ok(Value::array((1..=count as i64).map(Value::BigInt)))
+                    Ok(Value::array((integer(&args[2])..).take(count).map(Value::BigInt)))
                 })
             }
             ("_pg_expandarray", [_], Some(Type::INT2 | Type::INT4)) => {
@@ -380,11 +394,12 @@ impl<'a> Binder<'a> {
             }
             ("array_length" | "array_upper" | "array_lower", 2) if is_array => {
                 args[1] = self.coerce(args[1].clone(), Type::INT4)?;
-                let is_lower = name == "array_lower";
+                let (name, first) = (name.to_owned(), args[0].ty.first_subscript());
                 self.strict(Type::INT4, args, move |_, args| {
                     let length = items(&args[0]).len() as i64;
                     let exists = length > 0 && integer(&args[1]) == 1;
-                    Ok(exists.then_some(if is_lower { 1 } else { length }).into())
+                    let bound = if name == "array_lower" { first } else { first + length - 1 };
+                    Ok(exists.then_some(if name == "array_length" { length } else { bound }).into())
                 })
             }
             ("array_to_string", 2) if is_array => {
@@ -395,6 +410,35 @@ impl<'a> Binder<'a> {
                     catalog.count_bytes(parts.len().saturating_mul(text(&args[1]).len()))?;
                     Ok(parts.join(text(&args[1])).into())
                 })
+            }
+            ("array_remove" | "array_position", 2) if let Some(element) = args[0].ty.element() => {
+                args[1] = self.coerce(args[1].clone(), element)?;
+                let (ty, first) =
+                    (element.array().unwrap_or(args[0].ty), args[0].ty.first_subscript());
+                match name {
+                    "array_remove" => self.apply(ty, args, |_, args| {
+                        let kept = items(&args[0]).iter().filter(|it| **it != args[1]).cloned();
+                        Ok(if args[0].is_null() { Value::Null } else { Value::array(kept) })
+                    }),
+                    _ => self.apply(Type::INT4, args, move |_, args| {
+                        let position = items(&args[0]).iter().position(|it| *it == args[1]);
+                        Ok(position.map(|it| it as i64 + first).into())
+                    }),
+                }
+            }
+            ("format" | "concat", 1..) => {
+                // Both write `t` for TRUE, unlike a cast.
+                if args.iter().any(|arg| arg.ty == Type::BOOL) {
+                    return Err(no_function(name, &args));
+                }
+                let texts = args.into_iter().map(|arg| self.cast(arg, Type::TEXT));
+                let texts = texts.collect::<Result<_>>()?;
+                match name {
+                    "format" => self.apply(Type::TEXT, texts, functions::format),
+                    _ => self.apply(Type::TEXT, texts, |_, args| {
+                        Ok(String::from_iter(args.iter().filter_map(Value::as_str)).into())
+                    }),
+                }
             }
             ("json_build_object", count) if count.is_multiple_of(2) => self.json_object(args)?,
             _ => return Err(no_function(name, &args)),

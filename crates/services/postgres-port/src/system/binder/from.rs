@@ -9,8 +9,12 @@ use headwater_sql::Value;
 use headwater_sql::ast::view::{Alias, Expr, ExprKind, FromItem, TableFunction};
 use headwater_sql::ast::{JoinKind, Name};
 
-use super::{Binder, Entry, NAMED_ROWS_SLOT, Origin, Plan, Produce, Typed, renamed, unsupported};
+use super::expr::no_function;
+use super::{
+    Binder, Entry, NAMED_ROWS_SLOT, Origin, Plan, Produce, Typed, get_all, renamed, unsupported,
+};
 use crate::error::{Error, Result, state};
+use crate::system::casts::text_array;
 use crate::system::catalog::{Catalog, Row, Rows, Table, find_table, get_or_try_init};
 use crate::types::{Column, Type};
 
@@ -263,7 +267,7 @@ impl<'a> Binder<'a> {
             }
         };
         let (relation, (produce, slots)) = match declared {
-            Some((plan, alias)) => (alias.name.as_str(), self.declare(plan, alias)?),
+            Some((plan, alias)) => (alias.name.as_str(), self.declare(plan, alias, table)?),
             None => ("", self.nested(|binder| binder.enclosed_joins(item))?),
         };
 
@@ -303,11 +307,17 @@ impl<'a> Binder<'a> {
     }
 
     /// Gives the columns of a relation slots and names.
-    fn declare(&mut self, plan: Plan<'a>, alias: &Alias) -> Result<(Produce<'a>, Vec<usize>)> {
+    fn declare(
+        &mut self,
+        plan: Plan<'a>,
+        alias: &Alias,
+        table: Option<&Table>,
+    ) -> Result<(Produce<'a>, Vec<usize>)> {
         let mut slots = Vec::new();
         for Column { name, ty, .. } in renamed(plan.columns, alias)? {
             let (relation, slot) = (alias.name.clone(), self.new_slot());
-            let entry = Entry { relation, name, ty, slot, is_merged: false };
+            let table_oid = table.and_then(|table| table.oid);
+            let entry = Entry { relation, name, ty, slot, is_merged: false, table_oid };
             slots.push(entry.slot);
             self.scopes.last_mut().expect("FROM is in a SELECT").push(entry);
         }
@@ -359,25 +369,62 @@ impl<'a> Binder<'a> {
         };
 
         let (name, args) = (&*name.to_ascii_lowercase(), self.exprs(&call.args)?);
-        let (values, ty) = match self.set_function(name, &args)? {
-            Some(found) => found,
-            None => {
-                let value = self.call(name, args)?;
-                let ty = value.ty;
-                (Typed::new(ty, move |row| Ok(Value::array([value.get(row)?]))), ty)
-            }
-        };
+        let (mut columns, mut sets) = (Vec::new(), Vec::new());
+        for (name, values, ty) in self.result_columns(name, args)? {
+            columns.push(Column::new(name.unwrap_or(&alias.name), ty));
+            sets.push(values);
+        }
 
-        let mut columns = vec![Column::new(&alias.name, ty)];
         columns.extend(has_ordinality.then(|| Column::new("ordinality", Type::INT8)));
         let catalog = self.catalog;
         let produce = move |row: &mut Row| {
-            let values = values.get(row)?;
-            let numbered = values.as_slice().unwrap_or_default().iter().zip(1..);
-            let rows =
-                numbered.map(|(value, at)| catalog.keep(vec![value.clone(), Value::BigInt(at)]));
+            let sets = get_all(&sets, row)?;
+            let sets = Vec::from_iter(sets.iter().map(|set| set.as_slice().unwrap_or_default()));
+            let rows = (0..sets.iter().map(|set| set.len()).max().unwrap_or(0)).map(|index| {
+                let values = sets.iter().map(|set| set.get(index).cloned().into());
+                catalog.keep(values.chain([Value::BigInt(index as i64 + 1)]).collect())
+            });
             rows.collect::<Result<_>>().map(Rc::new)
         };
         Ok(Plan { columns, produce: Rc::new(produce) })
+    }
+
+    /// For each column of a function in FROM: its own name, an array of its values, and their type.
+    fn result_columns(
+        &mut self,
+        name: &str,
+        args: Vec<Typed<'a>>,
+    ) -> Result<Vec<(Option<&'static str>, Typed<'a>, Type)>> {
+        match (name, &args[..]) {
+            ("unnest", [_, _, ..]) => {
+                let column =
+                    |array: &Typed<'a>| Some((Some("unnest"), array.clone(), array.ty.element()?));
+                args.iter()
+                    .map(column)
+                    .collect::<Option<_>>()
+                    .ok_or_else(|| no_function(name, &args))
+            }
+            ("pg_options_to_table", [options]) => {
+                let options = self.coerce(options.clone(), text_array())?;
+                let column = |(index, name)| {
+                    let parts = self.strict(text_array(), vec![options.clone()], move |_, args| {
+                        let options = args[0].as_slice().unwrap_or_default().iter();
+                        Ok(Value::array(options.map(|option| {
+                            option.as_str().and_then(|it| it.splitn(2, '=').nth(index)).into()
+                        })))
+                    });
+                    (Some(name), parts, Type::TEXT)
+                };
+                Ok(["option_name", "option_value"].into_iter().enumerate().map(column).collect())
+            }
+            _ if let Some((values, ty)) = self.set_function(name, &args)? => {
+                Ok(vec![(None, values, ty)])
+            }
+            _ => {
+                let value = self.call(name, args)?;
+                let ty = value.ty;
+                Ok(vec![(None, Typed::new(ty, move |row| Ok(Value::array([value.get(row)?]))), ty)])
+            }
+        }
     }
 }

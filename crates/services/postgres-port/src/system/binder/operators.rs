@@ -179,9 +179,17 @@ impl<'a> Binder<'a> {
             "IN" => self.comparison("=", args)?,
             "[]" if let Some(element) = args[0].ty.element() => {
                 args[1] = self.coerce(args[1].clone(), Type::INT4)?;
-                self.strict(element, args, |_, args| {
-                    let index = usize::try_from(integer(&args[1]) - 1).ok();
+                let first = args[0].ty.first_subscript();
+                self.strict(element, args, move |_, args| {
+                    let index = usize::try_from(integer(&args[1]) - first).ok();
                     Ok(index.and_then(|index| args[0].as_slice()?.get(index).cloned()).into())
+                })
+            }
+            "[]" if args[0].ty == Type::NAME => {
+                args[1] = self.coerce(args[1].clone(), Type::INT4)?;
+                self.strict(Type::CHAR, args, |_, args| {
+                    let index = usize::try_from(integer(&args[1])).ok();
+                    Ok(index.and_then(|at| text(&args[0]).chars().nth(at)).map(String::from).into())
                 })
             }
             "||" => self.concatenation(args)?,
