@@ -36,6 +36,8 @@ pub enum Statement {
         delete_topic: bool,
         /// Whether the statement is DROP MATERIALIZED VIEW.
         is_view: bool,
+        /// Whether the views that read this one are dropped too.
+        cascades: bool,
     },
     Alter {
         kind: CollectionKind,

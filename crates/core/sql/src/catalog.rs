@@ -47,6 +47,10 @@ pub struct PersistentQuery {
     /// The warnings of the query's statement that stay true as long as it runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
+    /// Whether DROP deletes the topic of the view that the query is created with, unless another
+    /// program reads it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub owns_topic: bool,
     /// Set while the query is the next one of its view, and does not write the view's topic yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replacement: Option<Replacement>,

@@ -67,6 +67,8 @@ struct Entry {
     source: Option<String>,
     /// False for a stream or table of ksqlDB's statements, which may stand for one in any case.
     has_exact_case: bool,
+    /// It is kept here, because a replacement of the view has a query of its own.
+    owns_topic: bool,
 }
 
 /// A topic that a query or a source writes or has written.
@@ -277,6 +279,11 @@ impl Catalog {
         Namespace { search_path: SearchPath::of(properties), ..self.into() }
     }
 
+    /// The topic of the view with this key, if the view [owns](super::PersistentQuery::owns_topic) it.
+    pub fn owned_topic(&self, key: &str) -> Option<&str> {
+        self.names.by_key.get(key).filter(|it| it.owns_topic).map(|it| it.topic.as_str())
+    }
+
     pub(crate) fn written_topic(&self, topic: &str) -> Option<&WrittenTopic> {
         self.names.written_topics.get(topic)
     }
@@ -304,6 +311,7 @@ impl Catalog {
                     topic: source.topic.clone(),
                     source: None,
                     has_exact_case: source.is_view,
+                    owns_topic: query.as_ref().is_some_and(|query| query.owns_topic),
                 });
                 let writer = query.as_ref().filter(|query| query.plan.sink.is_some());
                 written_topics.extend(writer.map(|query| {
@@ -317,7 +325,7 @@ impl Catalog {
                     let source = Some(connector.connector_name());
                     by_key.insert(
                         table.name.clone(),
-                        Entry { name, topic, source, has_exact_case: true },
+                        Entry { name, topic, source, has_exact_case: true, owns_topic: false },
                     );
                     written_topics.extend([written(table, None)]);
                 }

@@ -228,7 +228,14 @@ impl Cursor<'_, '_> {
         Ok(match kind {
             Some(&(_, kind)) => {
                 let delete_topic = self.take("DELETE TOPIC");
-                Statement::Drop { kind, name, if_exists, delete_topic, is_view: false }
+                Statement::Drop {
+                    kind,
+                    name,
+                    if_exists,
+                    delete_topic,
+                    is_view: false,
+                    cascades: false,
+                }
             }
             None if what == "TYPE" => Statement::DropType { name, if_exists },
             None => Statement::DropConnector { name, if_exists },

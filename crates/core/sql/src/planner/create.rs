@@ -149,6 +149,7 @@ impl Planner<'_> {
             exactly_once: false,
             topics: Default::default(),
             warnings: Vec::new(),
+            owns_topic: false,
             replacement: None,
             plan,
             owner: owner.map(str::to_owned),

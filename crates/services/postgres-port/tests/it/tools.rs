@@ -72,7 +72,7 @@ fn intervals_have_the_style_of_the_session() {
         ("3 days", "P3D"),
     ] {
         let mut field = Vec::new();
-        write_row(&[interval.into()], &columns, &[Format::Text], &mut field).unwrap();
+        write_row(&[interval.into()], &columns, &[Format::Text], "UTC", &mut field).unwrap();
         assert_eq!(String::from_utf8_lossy(&field[4..]), expected);
     }
 }

@@ -16,9 +16,9 @@ use tokio::task::JoinHandle;
 use super::portals::{Portal, Portals, no_portal, no_statement};
 use super::queries::{Arguments, Executor, Presentation, run_statement};
 use super::rows::Rows;
-use super::transaction::Transaction;
+use super::transaction::{Definition, Transaction};
 use super::wire::Writer;
-use crate::statements::Session as QuerySession;
+use crate::statements::{FromPostgresPort, Session as QuerySession};
 
 pub(super) struct Session {
     pub writer: Writer,
@@ -60,6 +60,9 @@ impl Session {
 
     async fn start(&mut self, query: &Query, portal: &Portal) -> Result<Rows> {
         self.portals.check_memory()?;
+        if !matches!(query, Query::Setting(_)) {
+            self.transaction.require_no_definition()?;
+        }
         self.transaction.has_read |= matches!(query, Query::User(_));
         let statement = &portal.statement;
         let is_repeated = statement.has_run.get();
@@ -182,6 +185,12 @@ impl Session {
                 self.define(text, changes_catalog.then_some(tag)).await?;
                 tag.clone()
             }
+            Command::Commit if let Some(definition) = self.transaction.take_definition() => {
+                let outcome = self.change_catalog(definition).await;
+                let tag = self.end_transaction(outcome.is_ok());
+                self.report_messages(outcome?);
+                tag.to_owned()
+            }
             command => self.change_session(command)?.to_owned(),
         };
         self.writer.complete(tag);
@@ -244,7 +253,6 @@ impl Session {
     /// Runs one of Headwater's statements. `change` is its tag if it changes the catalog.
     async fn define(&mut self, text: &str, change: Option<&String>) -> Result<()> {
         if let Some(tag) = change {
-            self.transaction.refuse_block(tag)?;
             if self.executor.settings.get_mut().has_value("transaction_read_only", "on") {
                 let message = format!("{tag} cannot run in a read-only transaction.");
                 return Err(Error::new(state::READ_ONLY_SQL_TRANSACTION, message));
@@ -253,23 +261,38 @@ impl Session {
 
         self.executor.apply_settings();
         let presentation = match change {
-            Some(_) => self.change_catalog(text.to_owned()).await?,
+            Some(_) => {
+                let properties = self.executor.session.properties.clone();
+                let definition = Definition { text: text.to_owned(), properties };
+                if self.transaction.is_block {
+                    return self.transaction.defer(definition);
+                }
+                self.change_catalog(definition).await?
+            }
             None => run_statement(&self.executor.call(), &mut self.executor.session, text).await?,
         };
-        for message in presentation.messages {
-            self.notify("NOTICE", state::SUCCESSFUL_COMPLETION, &message);
-        }
+        self.report_messages(presentation);
         Ok(())
     }
 
-    async fn change_catalog(&mut self, text: String) -> Result<Presentation> {
+    fn report_messages(&mut self, presentation: Presentation) {
+        for message in presentation.messages {
+            self.notify("NOTICE", state::SUCCESSFUL_COMPLETION, &message);
+        }
+    }
+
+    async fn change_catalog(
+        &mut self,
+        Definition { text, properties }: Definition,
+    ) -> Result<Presentation> {
         // A session has one definition at a time, also after a cancellation.
         if let Some(earlier) = &mut self.definition {
             let _ = earlier.await;
         }
 
-        let (call, mut session) = (self.executor.call(), QuerySession::default());
-        session.properties.clone_from(&self.executor.session.properties);
+        let (mut call, mut session) = (self.executor.call(), QuerySession::default());
+        session.properties = properties;
+        call.extensions.insert(FromPostgresPort);
         let task = self
             .definition
             .insert(tokio::spawn(async move { run_statement(&call, &mut session, &text).await }));

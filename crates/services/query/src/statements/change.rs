@@ -92,6 +92,7 @@ impl Execution<'_> {
                 }
             };
 
+            Box::pin(self.apply_topic_ownership(&state, &mut prepared)).await;
             let mut after = state.catalog.clone();
             after.apply(&prepared.command)?;
             let may_hide = self.authorize_name(&state, &prepared.command).await?;

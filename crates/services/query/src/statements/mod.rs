@@ -8,6 +8,7 @@ mod change;
 mod connectors;
 pub(crate) mod definition;
 pub(crate) mod describe;
+mod drop_view;
 mod functions;
 mod indexes;
 pub(crate) mod insert;
@@ -36,6 +37,7 @@ use crate::ksql::entity::{Entity, StatementResult, Warning};
 use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
+pub(crate) use drop_view::FromPostgresPort;
 pub(crate) use managed::conversion;
 pub(crate) use names::visible_statement;
 pub(crate) use prepared::Plans;
@@ -358,6 +360,9 @@ impl Execution<'_> {
             Statement::CreateIndex(create) => Box::pin(self.create_index(create)).await?,
             Statement::DropIndex { name, if_exists } => {
                 Box::pin(self.drop_index(name, *if_exists)).await?
+            }
+            Statement::Drop { name, cascades: true, .. } => {
+                Box::pin(self.drop_with_readers(state, name)).await?
             }
             Statement::Acknowledge(id) => self.acknowledge(state, id).await?,
             Statement::Create(create) if create.view.is_some() => {

@@ -291,3 +291,78 @@ fn every_exchange_of_damaged_messages_ends_with_ready_or_an_error() {
         );
     }
 }
+
+/// A client of a server with the stream `orders`.
+async fn connect_to_orders(address: SocketAddr) -> Client {
+    let client = connect(address).await;
+    let stream = "CREATE STREAM orders (id INT) WITH (KAFKA_TOPIC = 'orders', FORMAT = 'JSON')";
+    client.batch_execute(stream).await.expect(stream);
+    client
+}
+
+async fn texts(client: &Client, query: &str) -> Vec<String> {
+    client.query(query, &[]).await.expect(query).iter().map(|row| row.get(0)).collect()
+}
+
+const VIEWS: &str = "SELECT schemaname || '.' || matviewname FROM pg_matviews ORDER BY 1";
+
+#[test]
+fn a_migration_changes_only_its_own_schema_and_can_create_a_dropped_view_again() {
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+    produce(&broker, [Record::new("orders", r#"{"id":1}"#.to_owned())]);
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let client = connect_to_orders(address).await;
+        let view = |name: &str, value: &str, input: &str| {
+            format!("CREATE MATERIALIZED VIEW {name} AS SELECT {value} AS label FROM {input};")
+        };
+        let script = [
+            view("totals", "'live'", "orders"),
+            "SET search_path = staging, public;".to_owned(),
+            view("totals", "'first'", "orders"),
+            view("reader", "label", "totals"),
+        ];
+        client.batch_execute(&script.concat()).await.unwrap();
+        assert_eq!(texts(&client, "SELECT label FROM shop.staging.reader").await, ["first"]);
+        assert!(client.batch_execute("DROP MATERIALIZED VIEW totals").await.is_err());
+
+        client.batch_execute("DROP MATERIALIZED VIEW totals CASCADE").await.unwrap();
+        assert_eq!(texts(&client, VIEWS).await, ["public.totals"]);
+        assert_eq!(texts(&client, "SELECT label FROM totals").await, ["live"]);
+        let error = client.query("SELECT * FROM staging.totals", &[]).await.unwrap_err();
+        assert_eq!(error.code(), Some(&SqlState::UNDEFINED_TABLE));
+
+        client.batch_execute(&view("totals", "'second'", "orders")).await.unwrap();
+        client.batch_execute("PREPARE p (text) AS SELECT label || $1 FROM totals").await.unwrap();
+        assert_eq!(texts(&client, "EXECUTE p ('!')").await, ["second!"]);
+    });
+}
+
+#[test]
+fn a_definition_in_a_transaction_takes_effect_only_at_commit() {
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+    produce(&broker, [Record::new("orders", r#"{"id":1}"#.to_owned())]);
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let client = connect_to_orders(address).await;
+        let create = "CREATE MATERIALIZED VIEW v AS SELECT id FROM orders";
+        for (script, state) in [
+            (format!("BEGIN; {create}; ROLLBACK"), None),
+            (format!("BEGIN; SAVEPOINT s; {create}; ROLLBACK TO s; COMMIT"), None),
+            (format!("BEGIN; {create}; SELECT 1"), Some(SqlState::ACTIVE_SQL_TRANSACTION)),
+            (format!("BEGIN; {create}; {create}"), Some(SqlState::ACTIVE_SQL_TRANSACTION)),
+            (format!("BEGIN; {create}_2; COMMIT"), Some(SqlState::UNDEFINED_TABLE)),
+        ] {
+            let error = client.batch_execute(&script).await.err();
+            assert_eq!(error.and_then(|it| it.code().cloned()), state, "{script}");
+            client.batch_execute("COMMIT").await.unwrap();
+            assert_eq!(texts(&client, VIEWS).await, [""; 0], "{script}");
+        }
+
+        let script = format!("BEGIN; SET LOCAL search_path = dev, public; {create}; COMMIT");
+        client.batch_execute(&script).await.unwrap();
+        assert_eq!(texts(&client, VIEWS).await, ["dev.v"]);
+    });
+}

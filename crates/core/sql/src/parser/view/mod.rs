@@ -141,12 +141,14 @@ impl Cursor<'_, '_> {
         let if_exists = self.take("IF EXISTS");
         let name = self.relation_name()?;
         let delete_topic = self.take("DELETE TOPIC");
+        let cascades = !self.take("RESTRICT") && self.take("CASCADE");
         Ok(Statement::Drop {
             kind: CollectionKind::Table,
             name,
             if_exists,
             delete_topic,
             is_view: true,
+            cascades,
         })
     }
 
