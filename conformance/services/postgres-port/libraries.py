@@ -52,6 +52,7 @@ def with_sqlalchemy(url: str) -> list[object]:
     found: list[object] = [inspector.get_table_names(), inspector.get_view_names(), inspector.has_table("missing")]
     for name in ("orders", "totals"):
         found.append([(column["name"], repr(column["type"])) for column in inspector.get_columns(name)])
+    found.append(inspector.get_pk_constraint("orders"))
 
     totals = sqlalchemy.Table("totals", sqlalchemy.MetaData(), autoload_with=engine)
     with engine.connect() as connection, connection.begin_nested():

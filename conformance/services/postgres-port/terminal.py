@@ -3,7 +3,7 @@ import re
 import subprocess
 
 from harness.results import must
-from servers import TIMEOUT_S, psql
+from servers import TIMEOUT_S, output, psql
 from shop import QUERIES, Servers
 
 ALL = "(SELECT * FROM orders ORDER BY id)"
@@ -34,6 +34,9 @@ CATALOGS = [
     ("SELECT t.oid, t.typname, t.typlen, t.typcategory, t.typreceive, e.typname FROM pg_type t LEFT JOIN pg_type e ON e.typarray = t.oid "
      "WHERE t.typname ~ '^_?(int[248]|text|jsonb)$' ORDER BY e.typname DESC NULLS LAST, 1 LIMIT 9 OFFSET 1"),
     "SELECT to_regclass('missing'), 'totals'::regclass, 1 NOT IN (2, NULL), current_schema(), current_database(), quote_ident('Ab')",
+    "SELECT indkey, indisprimary, pg_get_indexdef(indexrelid) FROM pg_index WHERE indrelid = 'orders'::regclass",
+    f"SELECT constraint_name, column_name, ordinal_position FROM information_schema.key_column_usage {OWN}",
+    "SET intervalstyle = iso_8601; PREPARE p (text) AS SELECT span FROM totals WHERE customer = $1; EXECUTE p ('ann')",
     "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 3) SELECT n, format_type(23, NULL) FROM r",
 ]
 
@@ -54,6 +57,12 @@ def describes(servers: Servers) -> None:
     listed = psql(servers.headwater, r"\d", r"\dt+", r"\dv", r"\dn", r"\l", r"\du", r"\di", r"\d+ totals")
     for expected in (r"public \| orders \| table", r"public \| totals \| view", r"View definition:\s+SELECT customer"):
         must(re.search(expected, listed), f"psql's listings lack {expected}: {listed}")
+
+
+def dump(url: str) -> list[str]:
+    """The lines of pg_dump's COPY of `orders`, whose rows have no order."""
+    text = output("pg_dump", "--data-only", "--schema=public", url)
+    return sorted(text[text.index("COPY public.orders"):text.index("\n\\.\n")].splitlines())
 
 
 def refuses(servers: Servers) -> None:
@@ -80,6 +89,7 @@ CHECKS = {"psql": {
     "cursors, transactions and SQLSTATEs": lambda servers: servers.compare(with_states, SESSION),
     "queries of the catalogs": lambda servers: servers.compare(psql, *CATALOGS),
     r"\d": describes,
+    "pg_dump": lambda servers: servers.compare(dump),
     "what is not supported is refused": refuses,
     "SHOW VIEWS and EXPLAIN": inspects,
 }}

@@ -161,7 +161,7 @@ impl Settings {
     /// A setting's name in PostgreSQL's spelling, and its value.
     pub fn get(&self, name: &str) -> Result<(&str, &str)> {
         if let Some((name, layers)) = self.others.get_key_value(&name.to_ascii_lowercase()) {
-            return Ok((name, layers.iter().flatten().last().map_or("", String::as_str)));
+            return Ok((name, layers.iter().flatten().next_back().map_or("", String::as_str)));
         }
         let definition = find(name)?;
         Ok((definition.name, self.value(definition)))

@@ -177,6 +177,7 @@ impl Catalog<'_> {
             | "pg_views"
             | "pg_matviews"
             | "pg_stat_user_tables"
+            | "pg_statio_all_tables"
             | "tables"
             | "views" => {
                 let rows = self.classes()?.values().map(|class| self.relation_row(table, class));
@@ -260,7 +261,7 @@ impl Catalog<'_> {
             ("pg_tables", false) => row!(table,
                 schemaname: schema, tablename: name, tableowner: OWNER.1, hasindexes: has_indexes,
             ),
-            ("pg_stat_user_tables", false) if class.table.is_none() => {
+            ("pg_stat_user_tables" | "pg_statio_all_tables", false) if class.table.is_none() => {
                 row!(table, relid: class.oid, schemaname: schema, relname: name)
             }
             ("pg_matviews", true) if class.table.is_none() => row!(table,
