@@ -264,7 +264,9 @@ fn write_binary(value: &Value, ty: Type, out: &mut Vec<u8>) -> Result<()> {
                 (!items.is_empty()).then_some([items.len() as u32, ty.first_subscript() as u32]);
             let words = header.into_iter().chain(bounds.into_iter().flatten());
             out.extend(words.flat_map(u32::to_be_bytes));
-            items.iter().try_for_each(|item| write_field(item, element, Format::Binary, out))?;
+            items
+                .iter()
+                .try_for_each(|item| write_field(item, element, Format::Binary, "UTC", out))?;
         }
         _ => return Err(mismatch(ty)),
     }
