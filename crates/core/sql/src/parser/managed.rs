@@ -109,12 +109,24 @@ impl Cursor<'_, '_> {
     }
 
     fn drop_tables(&mut self) -> Result<ManageAction> {
-        let tables = self.table_list(Self::relation_name)?;
+        let tables = self.table_list(Self::captured_table)?;
         let deletes_topics = self.take("DELETE");
         if deletes_topics {
             self.choose(&[("TOPICS", ()), ("TOPIC", ())])?;
         }
         Ok(ManageAction::DropTables { tables, deletes_topics })
+    }
+
+    /// Parses the name of a source's table. A connector's remedies have it as `"schema.table"`,
+    /// which stays in that form.
+    fn captured_table(&mut self) -> Result<Name> {
+        let name = self.dotted_name(Self::name)?;
+        let key = self.relation_key(&name);
+        let parts = Vec::from_iter(name.parts.iter().map(|part| part.in_postgres()));
+        let in_database = parts.join(".");
+
+        let is_key = self.dialect.resolver.has_key(&key.text) || !in_database.contains('.');
+        Ok(if is_key { key } else { Name { text: in_database, ..key } })
     }
 
     fn table_list<T>(&mut self, table: fn(&mut Self) -> Result<T>) -> Result<Vec<T>> {

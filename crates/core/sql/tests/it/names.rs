@@ -135,6 +135,15 @@ fn a_table_gets_a_key_with_its_schema_only_if_its_name_is_contested() {
 }
 
 #[test]
+fn drop_tables_takes_the_name_that_a_connector_knows() {
+    let text = r#"ALTER SOURCE shop DROP TABLES (eu.orders, "User", "public.Line Items")"#;
+    let Ok(Statement::Manage(manage)) = parse(text, &shop().catalog) else { panic!("{text}") };
+    let ManageAction::DropTables { tables, .. } = manage.action else { panic!("{text}") };
+    let names = Vec::from_iter(tables.into_iter().map(|name| name.text));
+    assert_eq!(names, ["EU.ORDERS", "USER", "public.Line Items"]);
+}
+
+#[test]
 fn a_database_is_accepted_unless_the_name_may_be_that_of_another_topic() {
     let mut world = shop();
     add_topic(&mut world, "other.public.orders");

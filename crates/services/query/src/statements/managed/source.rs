@@ -65,7 +65,8 @@ fn is_same_table(left: &TableMapping, right: &TableMapping) -> bool {
 /// A table that the source captures under another name keeps that name without AS. The remedies of
 /// the connector rely on this, because it knows only the names in the database.
 fn with_known_name(source: &SourceOrSink, table: &TableMapping) -> TableMapping {
-    let has_default_name = table.sql_name == default_sql_name(&table.table);
+    let default_names = [&table.table, &table.qualified_table()].map(|it| default_sql_name(it));
+    let has_default_name = default_names.contains(&table.sql_name);
     let is_same = |it: &&TableMapping| (&it.schema, &it.table) == (&table.schema, &table.table);
     let known = source.tables.iter().find(is_same).filter(|_| has_default_name);
     TableMapping { sql_name: known.unwrap_or(table).sql_name.clone(), ..table.clone() }
@@ -185,9 +186,7 @@ impl Execution<'_> {
         self.require_adopted(old).await?;
 
         let find = |name: &Name| {
-            let in_database = || {
-                old.tables.iter().find(|it| it.qualified_table().eq_ignore_ascii_case(&name.text))
-            };
+            let in_database = || old.tables.iter().find(|it| it.qualified_table() == name.text);
             old.table(&name.text).or_else(in_database)
         };
         let removed = Vec::from_iter(names.iter().filter_map(find).cloned());
