@@ -50,7 +50,7 @@ impl Catalog {
         let mut independent = BTreeSet::new();
         for input in plan.sources() {
             // During a switch a view has only its next query, whose first cut includes the copy.
-            let writer = self.materializer(&input.name).or_else(|| self.next_query(&input.name));
+            let writer = self.keeper(&input.name);
             let writer = writer.filter(|query| query.plan.is_view());
             let source = match (self.capturer(&input.name), writer) {
                 (Some(source), _) => source,

@@ -41,7 +41,7 @@ impl PersistentQuery {
     }
 
     /// Whether a view would be left without a query if this one were terminated.
-    pub(super) fn keeps_view(&self) -> bool {
+    pub fn keeps_view(&self) -> bool {
         self.plan.is_view() && self.replacement != Some(Replacement::Building)
     }
 }
@@ -50,6 +50,12 @@ impl Catalog {
     /// The query that is going to replace that of a view.
     pub fn next_query(&self, view: &str) -> Option<&PersistentQuery> {
         self.queries().find(|it| it.owner.as_deref() == Some(view) && it.replacement.is_some())
+    }
+
+    /// The [materializer](Catalog::materializer) of a table or view, or during a switch the query that
+    /// becomes it.
+    pub fn keeper(&self, name: &str) -> Option<&PersistentQuery> {
+        self.materializer(name).or_else(|| self.next_query(name))
     }
 
     /// A copy in which any two rows of a view can be equal. Its columns keep their types.

@@ -19,7 +19,7 @@ use axum::http::HeaderValue;
 use headwater_client::shared::{LogEntry, TopicLog};
 use headwater_host::platform::releases::Refusal;
 use headwater_host::{Context, HttpError};
-use headwater_sql::{Catalog, Change, Command};
+use headwater_sql::{Catalog, Change, Command, PersistentQuery};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio::sync::watch;
@@ -69,6 +69,9 @@ pub(crate) struct Entry {
     /// earlier releases count as built.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub begins_builds: bool,
+    /// Set if the command pauses a view's query only until this next query has overtaken it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub held_for: Option<String>,
     /// The ksqlDB command id with which `/status` identifies this statement, such as
     /// `stream/NAME/create`.
     pub command_id: String,
@@ -98,6 +101,7 @@ impl Entry {
             may_hide: None,
             owner: None,
             begins_builds,
+            held_for: None,
             command_id,
             message: String::new(),
             statement: String::new(),
@@ -153,6 +157,8 @@ pub(crate) struct State {
     pub terminated: Vec<String>,
     /// The applications of the queries that have replaced that of a view.
     pub switched: Vec<String>,
+    /// By the id of a paused query of a view, the next query for which it [is held](Entry::held_for).
+    pub holds: BTreeMap<String, String>,
     /// When this server applied the last change of each source and sink.
     pub connector_changes: BTreeMap<String, Instant>,
     /// Why the next command in the catalog topic cannot be applied. All later commands are blocked
@@ -178,6 +184,11 @@ impl State {
             self.origins.get(query_id).map_or(self.sequence(), |origin| origin.sequence),
             query_id,
         )
+    }
+
+    /// Whether a query of a view stands still only because the view is getting another one.
+    pub(crate) fn is_switching(&self, query: &PersistentQuery) -> bool {
+        self.holds.contains_key(&query.id) || query.switch().is_some() && !query.paused
     }
 
     pub(crate) fn apply(&mut self, value: &[u8]) {
@@ -245,6 +256,11 @@ impl State {
         }
         match &command.change {
             Change::ReplaceView(id, _) => self.switched.push(self.application(id)),
+            // A user's PAUSE or RESUME takes the place of a hold.
+            Change::SetPaused(chosen, _) => {
+                self.holds.retain(|id, _| chosen.as_ref().is_some_and(|it| it != id));
+                self.holds.extend(chosen.clone().zip(entry.held_for));
+            }
             Change::PutConnector(managed, _) => {
                 self.connector_changes.insert(managed.name.clone(), Instant::now());
             }
@@ -258,6 +274,7 @@ impl State {
             }
         }
         self.builds.retain(|name, _| self.catalog.collection(name).is_some());
+        self.holds.retain(|id, _| self.origins.contains_key(id));
 
         self.owners.sources.retain(|name, _| self.catalog.collection(name).is_some());
         self.owners.connectors.retain(|name, _| self.catalog.connector(name).is_some());

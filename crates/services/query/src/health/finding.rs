@@ -147,6 +147,9 @@ codes! {
         "has published part of a transaction or backlog", "";
     BeforeEndOfGap = "before-end-of-gap": Behind, None,
         "has a backlog that can include the repair of a gap in its source", "";
+    Switching = "switching": Behind, None, "is being replaced", "";
+    AwaitsReplacement = "awaits-replacement": Advice, None,
+        "continues until the query that replaces it has caught up", "";
     Backlog = "backlog": Behind, None, "has a backlog", "";
     LagUnknown = "lag-unknown": Behind, None, "has a lag that cannot be read", "";
     Waiting = "waiting": Advice, Some(QueryWaiting), "waits for another query", "";

@@ -28,7 +28,7 @@ async fn check<'a>(call: &Call, scope: Scope<'a>, depth: Depth) -> (Health<'a>, 
 /// The state of a query on this server.
 pub(crate) fn query_state(server: &Server, state: &State, query: &PersistentQuery) -> QueryState {
     match collect::of_instance(server, state, query).state(query) {
-        JobState::Paused => QueryState::Paused,
+        JobState::Paused if !state.is_switching(query) => QueryState::Paused,
         JobState::Failed => QueryState::Error,
         _ => QueryState::Running,
     }

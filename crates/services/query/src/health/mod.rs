@@ -103,11 +103,16 @@ impl<'a> Health<'a> {
             let closed = findings.find(|it| it.code == Code::ConnectClosed && it.affects(view))?;
             Some(format!("{} {}", summary(closed), closed.remedy))
         };
+        let is_replaced = |it: &&Finding| {
+            it.code == Code::AwaitsReplacement
+                && matches!(it.subject, finding::Subject::Query(query) if query.id == id)
+        };
         Some(Freshness {
             state: worst.map_or(FreshnessState::Current, |it| it.severity.freshness()),
             cause: (damage.map(|it| audience.details(it)))
                 .or_else(|| worst.map(summary))
-                .or_else(unchecked),
+                .or_else(unchecked)
+                .or_else(|| self.findings.iter().find(is_replaced).map(summary)),
             age_ms: age::of_view(view, self.delays(view), &self.facts),
         })
     }

@@ -99,7 +99,8 @@ pub(super) fn warnings<'a>(
 ) -> Vec<String> {
     let name = &table.collection.name;
     let (mut building, mut outdated, mut damaged) = (None, None, None);
-    for finding in delays {
+    // A switch is a lag, of which a reader gets no warning either.
+    for finding in delays.filter(|it| it.code != Code::Switching) {
         let explanation = || explain(finding, table, audience);
         if finding.code == Code::TopicDamaged {
             damaged.get_or_insert_with(|| audience.details(finding));

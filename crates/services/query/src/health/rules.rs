@@ -222,6 +222,9 @@ impl<'a> Rules<'a, '_> {
         if let Some(reason) = self.state.denied.get(&query.id) {
             return Some(finding(Code::QueryDenied).with(Evidence::Text(reason.clone())));
         }
+        if self.state.holds.contains_key(&query.id) {
+            return None;
+        }
         if query.paused {
             return Some(finding(Code::QueryPaused));
         }
@@ -234,6 +237,13 @@ impl<'a> Rules<'a, '_> {
     fn progress(&mut self, query: &'a PersistentQuery, seen: &QueryFacts) {
         let finding = |code| Subject::Query(query).finding(code);
         self.found.extend(self.stop(query));
+
+        let next = view_of(query).and_then(|view| self.state.catalog.next_query(&view.name));
+        if self.state.is_switching(query) {
+            self.found.push(finding(Code::Switching));
+        } else if next.is_some_and(|next| next.id != query.id) {
+            self.found.push(finding(Code::AwaitsReplacement));
+        }
 
         if view_of(query).is_some_and(|view| self.state.builds.contains_key(&view.name)) {
             self.found.push(finding(Code::FirstResult));

@@ -20,7 +20,7 @@ impl Target<'_> {
     }
 
     pub(super) fn is_made_by(&self, id: &str) -> bool {
-        let own = self.lineage.state.catalog.materializer(&self.collection.name);
+        let own = self.lineage.state.catalog.keeper(&self.collection.name);
         own.is_some_and(|query| query.id == id)
     }
 }
@@ -51,7 +51,7 @@ impl<'a> Scope<'a> {
     }
 
     pub(super) fn of_views(state: &'a State, queries: &[&'a PersistentQuery]) -> Scope<'a> {
-        let current = queries.iter().copied().filter(|query| query.replacement.is_none());
+        let current = queries.iter().copied().filter(|query| query.keeps_view());
         Scope::of_targets(state, current.filter_map(view_of))
     }
 

@@ -38,7 +38,7 @@ const REFUSALS: [StatusCode; 2] = [StatusCode::UNAUTHORIZED, StatusCode::FORBIDD
 /// After this time, a wait for a query also checks whether its input has become shorter.
 const RECHECK_TIME: Duration = Duration::from_secs(10);
 
-type Ends = BTreeMap<TopicPartition, i64>;
+pub(super) type Ends = BTreeMap<TopicPartition, i64>;
 /// Input partitions, each as its topic and index.
 type Drained = BTreeSet<(String, i32)>;
 
@@ -75,7 +75,7 @@ pub(crate) struct CatchUp<'a> {
 
 impl CatchUp<'_> {
     /// Waits for the view or captured table `name`, without a time limit. It continues through
-    /// outages, and begins again if a query of the lineage is replaced.
+    /// outages, and begins again if a query of the lineage is replaced, paused or resumed.
     pub(crate) async fn run(&self, name: &str) -> Result<()> {
         let mut states = self.server.catalog().await?.subscribe();
         let began = Instant::now();
@@ -84,7 +84,8 @@ impl CatchUp<'_> {
             let topic = &state.catalog.require(name)?.topic;
             let applications = |state: &State| {
                 let queries = Lineage::of(state, topic).queries.into_iter();
-                Vec::from_iter(queries.map(|query| state.application(&query.id)))
+                // A paused query no longer reaches the offsets that were awaited.
+                Vec::from_iter(queries.map(|it| (state.application(&it.id), it.is_active())))
             };
             let earlier = applications(&state);
             let until_replaced =
@@ -105,6 +106,10 @@ impl CatchUp<'_> {
 
     async fn attempt(&self, state: &State, name: &str, topic: &str, began: Instant) -> Result<()> {
         let lineage = Lineage::of(state, topic);
+        if lineage.queries.iter().any(|query| query.switch().is_some()) {
+            return Err(Failure::unavailable("A view is switching to another query."));
+        }
+
         let is_awaited = |other: &&str| self.goal == Goal::Refresh || *other != name;
         let builds = Vec::from_iter(lineage.names().filter(is_awaited));
         let are_built =
@@ -174,6 +179,16 @@ impl CatchUp<'_> {
 
     /// Waits until the input that exists now has passed all stages of one query.
     pub(crate) async fn await_query(&self, state: &State, query: &PersistentQuery) -> Result<()> {
+        self.await_query_up_to(state, query, &Ends::new()).await
+    }
+
+    /// As [`Self::await_query`], but for a partition in `limits` only up to that offset.
+    pub(super) async fn await_query_up_to(
+        &self,
+        state: &State,
+        query: &PersistentQuery,
+        limits: &Ends,
+    ) -> Result<()> {
         let application = state.application(&query.id);
         let stages = running(self.server, &application)?.input_topics();
         let sources = BTreeSet::from_iter(query.plan.sources().into_iter().map(|it| &it.topic));
@@ -187,6 +202,9 @@ impl CatchUp<'_> {
             let has_own_writer = !lineage.queries.is_empty() || !lineage.tables.is_empty();
             targets
                 .extend(self.ends_of(topic, has_own_writer || self.goal == Goal::Refresh).await?);
+        }
+        for (partition, target) in &mut targets {
+            *target = limits.get(partition).map_or(*target, |limit| *limit.min(target));
         }
 
         // A record passes each subtopology at most once, so it needs at most that many rounds.

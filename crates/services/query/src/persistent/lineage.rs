@@ -31,7 +31,10 @@ impl<'a> Lineage<'a> {
         for table in catalog.collections().filter(|source| source.topic == topic) {
             self.tables.extend(catalog.capturer(&table.name).map(|source| (table, source)));
         }
-        for writer in catalog.topic_writers(topic) {
+        let switching = catalog.queries().filter(|query| query.switch().is_some());
+        let switching =
+            switching.filter(|query| view_of(query).is_some_and(|it| it.topic == topic));
+        for writer in catalog.topic_writers(topic).chain(switching) {
             writer.plan.sources().into_iter().for_each(|input| self.add(&input.topic, seen));
             self.queries.push(writer);
         }

@@ -85,7 +85,7 @@ fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -
             .unwrap_or_default(),
         group: call.server.name(&state.application(&query.id)),
         view: (query.plan.sink.as_ref())
-            .filter(|sink| sink.is_view && query.replacement.is_none())
+            .filter(|_| query.keeps_view())
             .map(|view| spelled(&view.name, false)),
         source_topics: query
             .plan
@@ -305,7 +305,7 @@ async fn views(call: &Call, state: &State) -> Result<Vec<SourceSummary>> {
     let mut views = sources(call, state, CollectionKind::Table).await?;
     views.retain(|table| state.catalog.collection(&table.name).is_some_and(|it| it.is_view));
 
-    let query_of = |view: &SourceSummary| state.catalog.materializer(&view.name);
+    let query_of = |view: &SourceSummary| state.catalog.keeper(&view.name);
     let queries = Vec::from_iter(views.iter().filter_map(query_of));
     let mut freshness = listings::freshness(call, state, &queries).await;
     for view in &mut views {

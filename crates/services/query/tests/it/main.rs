@@ -16,6 +16,7 @@ mod persistent;
 mod policies;
 mod postgres;
 mod registry;
+mod replacements;
 mod rest;
 mod retention;
 mod scans;

@@ -3,6 +3,7 @@
 //! Every server watches each replacement, and the catalog decides which of them copies the rows.
 
 mod copy;
+mod overtaking;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +21,6 @@ use crate::catalog::{Entry, State};
 use crate::engine::random;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
-use crate::persistent::catch_up::{CatchUp, Goal};
 use crate::persistent::cleanup;
 use crate::persistent::staging_topic;
 use crate::server::Server;
@@ -73,6 +73,7 @@ pub(crate) async fn run(
 ) -> TaskResult {
     let mut tasks = JoinSet::new();
     let mut watched = BTreeMap::<String, AbortHandle>::new();
+    let mut releases = JoinSet::new();
     let mut cleaned = 0;
 
     loop {
@@ -98,6 +99,15 @@ pub(crate) async fn run(
             });
         }
 
+        releases.abort_all();
+        releases.detach_all();
+        for (held, next) in &state.holds {
+            if !state.catalog.query(next).is_some_and(is_pending) {
+                let (server, state) = (Arc::clone(&server), Arc::clone(&state));
+                releases.spawn(overtaking::release_abandoned(server, state, held.clone()));
+            }
+        }
+
         for application in
             state.switched[cleaned..].iter().filter(|it| !state.terminated.contains(it))
         {
@@ -119,6 +129,25 @@ async fn delete_staging_topic(server: Arc<Server>, application: String) {
         && !error.is(ErrorCode::UnknownTopicOrPartition)
     {
         tracing::warn!(topic, %error, "cannot delete the staging topic of a replaced view");
+    }
+}
+
+/// Appends the entry that `entry` derives from the latest catalog, if that meets `condition`.
+async fn append_if(
+    server: &Arc<Server>,
+    condition: impl Fn(&State) -> bool,
+    entry: impl Fn(&State) -> Result<Entry>,
+) -> Result<bool> {
+    let log = server.catalog().await?;
+    let _turn = log.turn.lock().await;
+    loop {
+        let state = log.complete().await?;
+        if !condition(&state) {
+            return Ok(false);
+        }
+        if log.append(&entry(&state)?, None).await? {
+            return Ok(true);
+        }
     }
 }
 
@@ -153,6 +182,7 @@ impl Switcher {
         let server = self.server.context.advertised_address().to_string();
 
         let previous = self.switch_in(&state);
+        let mut standstill = None;
         let switch = match (previous, state.catalog.materializer(&self.view.name)) {
             (Some(previous), _) => {
                 if previous.server != server {
@@ -161,13 +191,18 @@ impl Switcher {
                 Switch { server, attempt: previous.attempt + 1, ..previous.clone() }
             }
             (None, Some(earlier)) => {
-                self.await_catch_up().await?;
-                self.check_staging_topic().await?;
+                standstill = self.overtake(&earlier.id).await?;
+                if standstill.is_none() {
+                    return Ok(());
+                }
                 Switch { server, attempt: 1, earlier_application: state.application(&earlier.id) }
             }
             (None, None) => return Ok(()),
         };
-        if !self.append(previous, Change::SwitchView(self.id.clone(), switch.clone())).await? {
+        let is_unchanged = |state: &State| {
+            self.is_at(state, previous) && standstill.as_ref().is_none_or(|it| it.lasts_in(state))
+        };
+        if !self.append(is_unchanged, Change::SwitchView(self.id.clone(), switch.clone())).await? {
             return Ok(());
         }
 
@@ -191,67 +226,20 @@ impl Switcher {
         };
         // Readers start at these offsets, so the transaction's markers have to be written first.
         self.await_stop(&switch).await?;
-        self.append(Some(&switch), Change::ReplaceView(self.id.clone(), start)).await.map(drop)
+        let is_latest = |state: &State| self.is_at(state, Some(&switch));
+        self.append(is_latest, Change::ReplaceView(self.id.clone(), start)).await.map(drop)
     }
 
-    /// Appends a change, unless the replacement has ended or `expected` is no longer its attempt.
-    async fn append(&self, expected: Option<&Switch>, change: Change) -> Result<bool> {
-        let log = self.server.catalog().await?;
-        let _turn = log.turn.lock().await;
-        let command = change.into();
-
-        loop {
-            let state = log.complete().await?;
-            let next = state.catalog.next_query(&self.view.name);
-            if next.is_none_or(|it| it.id != self.id || it.switch() != expected) {
-                return Ok(false);
-            }
-
-            let command_id = format!("table/`{}`/switch", self.view.name);
-            if log.append(&Entry::new(&state, command_id, &command)?, None).await? {
-                return Ok(true);
-            }
-        }
+    /// Whether the replacement goes on, with this attempt to switch.
+    fn is_at(&self, state: &State, attempt: Option<&Switch>) -> bool {
+        let next = state.catalog.next_query(&self.view.name);
+        next.is_some_and(|it| it.id == self.id && it.switch() == attempt)
     }
 
-    /// Waits until the input that exists now has passed all stages of the query. Under load, its lag
-    /// may never be zero.
-    async fn await_catch_up(&self) -> Result<()> {
-        let log = self.server.catalog().await?;
-        let mut states = log.subscribe();
-        let is_switching =
-            async { states.wait_for(|it| self.switch_in(it).is_some()).await.is_ok() };
-
-        // Committed offsets do not suffice: a task can still hold the records that it reorders.
-        let catch_up = CatchUp { server: &self.server, authorization: None, goal: Goal::Build };
-        let has_caught_up = async {
-            let began = Instant::now();
-            loop {
-                let state = log.current();
-                if let Some(query) = state.catalog.query(&self.id).filter(|_| self.runs()) {
-                    match catch_up.await_query(&state, query).await {
-                        Ok(()) if self.runs() => return,
-                        Ok(()) => {}
-                        Err(failure) => {
-                            let error = failure.message;
-                            tracing::debug!(query = self.id, error, "cannot catch up yet");
-                        }
-                    }
-                }
-                pause(began).await;
-            }
-        };
-
-        tokio::select! {
-            () = has_caught_up => {}
-            true = is_switching => {}
-        }
-        Ok(())
-    }
-
-    fn runs(&self) -> bool {
-        let instance = self.server.persistent.get(&self.application);
-        instance.is_some_and(|it| it.has_started && it.error.is_none())
+    async fn append(&self, condition: impl Fn(&State) -> bool, change: Change) -> Result<bool> {
+        let (command_id, command) = (format!("table/`{}`/switch", self.view.name), change.into());
+        let entry = |state: &State| Entry::new(state, command_id.clone(), &command);
+        append_if(&self.server, condition, entry).await
     }
 
     /// Waits until another server's attempt has written nothing for a while.
