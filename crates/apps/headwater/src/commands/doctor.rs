@@ -103,7 +103,10 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     }
 
     if !arguments.skip_services {
-        let platform = headwater_serdes::block_on(sources.read(REPORT_TIMEOUT));
+        let mut platform = headwater_serdes::block_on(sources.read(REPORT_TIMEOUT));
+        findings.extend(
+            headwater_serdes::block_on(sources.of_earlier_release(&mut platform)).changes(),
+        );
         findings.splice(..0, platform.failures.iter().map(|(url, cause)| no_report(url, cause)));
 
         let (critical, warnings): (Vec<_>, Vec<_>) = platform

@@ -3,6 +3,7 @@
 pub mod admin;
 pub mod connect;
 pub mod credentials;
+mod earlier_services;
 mod endpoint;
 pub mod open_transactions;
 pub mod ownership;

@@ -7,12 +7,13 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
+use headwater_operations::doctor::EarlierServices;
 use headwater_platform::Report;
 use headwater_platform::sql::{OutdatedQuery, OwnedTopic};
 use headwater_serdes::{JsonClient, RegistryClient};
 use serde::Deserialize;
 
-use super::{credentials, registry};
+use super::{credentials, earlier_services, registry};
 use crate::failure::Failure;
 use crate::nodes::{self, Running};
 use crate::settings;
@@ -182,6 +183,25 @@ impl Sources {
             Ok(headwater_platform::provisioning::explain_owner(&info))
         })
         .await
+    }
+
+    /// What the processes of an earlier release run. `platform` has those that give no report, which
+    /// are not asked, and gets a note about each other one that does not answer.
+    pub async fn of_earlier_release(&self, platform: &mut Platform) -> EarlierServices {
+        let mut found = EarlierServices::default();
+        for source in &self.0 {
+            let read = async {
+                earlier_services::add(&mut found, &source.url, &source.connect(TIMEOUT * 3).await?)
+                    .await
+            };
+            if platform.failures.iter().all(|(url, _)| *url != source.url)
+                && let Err(failure) = read.await
+            {
+                let url = &source.url;
+                platform.unknown.push(format!("an upgrade may change more at {url}: {failure}"));
+            }
+        }
+        found
     }
 
     async fn first_response<T>(

@@ -80,7 +80,7 @@ fn is_listed(list: &str, topic: &str) -> bool {
     list.split(',').any(|entry| entry_matches(entry.trim(), topic))
 }
 
-fn is_wildcard(acl: &AclBinding) -> bool {
+pub(super) fn is_wildcard(acl: &AclBinding) -> bool {
     acl.pattern.pattern_type == PatternType::Literal && acl.pattern.name == "*"
 }
 

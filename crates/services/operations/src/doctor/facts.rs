@@ -8,6 +8,7 @@ use headwater_health::unknown::Unknown;
 use headwater_health::words::{some_of, things};
 use headwater_health::{IntegrityReport, Placed, TierReport};
 
+use super::upgrade::EarlierBrokers;
 use crate::delete_protection::Enforcement;
 use crate::inventory::{Inventory, TopicSettings};
 
@@ -39,6 +40,7 @@ pub struct Facts {
     pub(super) certificates: Vec<Certificate>,
     /// The cluster's ACL information; `None` without an authorizer.
     pub(super) access: Option<Access>,
+    pub(super) earlier: EarlierBrokers,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -20,6 +20,7 @@ use super::facts::{
     Access, Facts, Group, IgnoredSettings, Log, OpenTransaction, Sample, ShareGroup, ShareProgress,
 };
 use super::queues::ACCEPTS_DEAD_LETTERS;
+use super::upgrade::EarlierBrokers;
 use crate::delete_protection::Enforcement;
 use crate::error::Result;
 use crate::inventory::{Inventory, REMOTE_STORAGE, Survey, TopicSettings, topic_names};
@@ -105,6 +106,7 @@ impl Examination {
         let tiers = TierReport::of(admin, &brokers).await?;
         unknown.extend(tiers.unknown());
 
+        let share_groups = Vec::from_iter(second.shares.keys().cloned());
         let mut up = inventory.directories.keys().filter_map(|id| inventory.view.members.get(id));
         let any_broker = up.find_map(|member| Some(member.broker.as_ref()?.to_string()));
         Ok(Facts {
@@ -123,6 +125,7 @@ impl Examination {
             ignored_settings: IgnoredSettings::of(admin, &brokers).await,
             protection: Enforcement::of(admin, &brokers, &Vec::from_iter(settings.keys().cloned()))
                 .await,
+            earlier: EarlierBrokers::of(admin, &brokers, &share_groups).await,
             tiers,
             inventory,
             unknown,

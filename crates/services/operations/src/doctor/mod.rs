@@ -15,12 +15,14 @@ mod queues;
 #[cfg(test)]
 mod tests;
 mod tiers;
+mod upgrade;
 
 use headwater_health::words::some_of;
 use serde::Serialize;
 
 pub use self::facts::Facts;
 pub use self::gather::Examination;
+pub use self::upgrade::{EarlierServices, Query, Written};
 
 /// A problem found in the cluster, with evidence and advice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -60,10 +62,11 @@ const ADVISORY_CHECKS: &[&str] = &[
     "topic-damaged",
     "unenforced-delete-protection",
     "unprotected-shared-names",
+    upgrade::CHECK,
 ];
 
 /// The diagnostic rules, the most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 30] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 31] = [
     durability::unknown,
     durability::nodes_down,
     durability::leaderless_partitions,
@@ -94,6 +97,7 @@ const RULES: [fn(&Facts) -> Vec<Finding>; 30] = [
     clients::idle_consumers,
     clients::oversized_records,
     clients::tiny_batches,
+    upgrade::of_brokers,
 ];
 
 /// Applies all diagnostic rules to the facts gathered from the cluster.

@@ -1,0 +1,380 @@
+//! The changes for stored connectors.
+
+use std::net::IpAddr;
+
+use super::{Change, Written};
+
+const CONFLUENT_JDBC_SINK: &str = "io.confluent.connect.jdbc.JdbcSinkConnector";
+const DEBEZIUM_JDBC_SINK: &str = "io.debezium.connector.jdbc.JdbcSinkConnector";
+const HTTP_SINK: &str = "io.confluent.connect.http.HttpSinkConnector";
+const OPENSEARCH_SINK: &str = "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector";
+const S3_SINK: &str = "io.confluent.connect.s3.S3SinkConnector";
+const ICEBERG_SINK: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
+const MIRROR: &str = "org.apache.kafka.connect.mirror.MirrorSourceConnector";
+const POSTGRESQL: &str = "io.debezium.connector.postgresql.PostgresConnector";
+const MYSQL: &str = "io.debezium.connector.mysql.MySqlConnector";
+const MARIADB: &str = "io.debezium.connector.mariadb.MariaDbConnector";
+const JDBC_SOURCE: &str = "io.confluent.connect.jdbc.JdbcSourceConnector";
+const MONGODB: &str = "io.debezium.connector.mongodb.MongoDbConnector";
+const MONGO_SOURCE: &str = "com.mongodb.kafka.connect.MongoSourceConnector";
+const REDIS_SINK: &str = "com.redis.kafka.connect.RedisSinkConnector";
+const HTTP_SOURCE: &str = "io.confluent.connect.http.HttpSourceConnector";
+const FILE_SOURCE: &str = "org.apache.kafka.connect.file.FileStreamSourceConnector";
+const DIRECTORY_SOURCE: &str = "headwater.connect.DirectorySourceConnector";
+
+/// The settings with a database's host or URL.
+const ADDRESSES: [&str; 7] = [
+    "headwater.database.url",
+    "database.hostname",
+    "connection.url",
+    "connection.uri",
+    "mongodb.connection.string",
+    "redis.uri",
+    "redis.host",
+];
+
+/// A name can have another address at the worker, so only an address or `localhost` is known.
+fn may_be_public(address: &str) -> bool {
+    let authority = address.split_once("://").map_or(address, |(_, rest)| rest);
+    let authority = authority.split(['/', '?']).next().unwrap_or_default();
+    let hosts = authority.rsplit('@').next().unwrap_or_default();
+
+    hosts.split(',').any(|host| {
+        let host = host.strip_prefix('[').map_or(host.split(':').next(), |it| it.split(']').next());
+        match host.unwrap_or_default().parse() {
+            Ok(IpAddr::V4(ip)) => !ip.is_loopback() && !ip.is_private(),
+            Ok(IpAddr::V6(ip)) => !ip.is_loopback() && !ip.is_unique_local(),
+            Err(_) => host != Some("localhost"),
+        }
+    })
+}
+
+impl Written {
+    /// Connect also accepts a class without its package, and without `Connector` at its end.
+    fn is_of(&self, classes: &[&str]) -> bool {
+        let given = self.get("connector.class");
+        classes.iter().any(|class| {
+            let simple = class.rsplit('.').next().unwrap_or(class);
+            [class, simple, simple.trim_end_matches("Connector")].contains(&given)
+        })
+    }
+
+    /// Whether the connector has one of these classes, and leaves `setting` at its default.
+    fn leaves(&self, classes: &[&str], setting: &str) -> bool {
+        self.is_of(classes) && self.lacks(setting)
+    }
+
+    /// SQL gives the connector of a source or sink its settings.
+    fn is_plain(&self) -> bool {
+        self.lacks("headwater.owner")
+    }
+
+    /// Whether it may connect to a public address without having chosen a mode of TLS.
+    fn has_default_tls(&self) -> bool {
+        let Some(address) = ADDRESSES.iter().find_map(|name| self.0.get(*name)) else {
+            return false;
+        };
+        let address = address.to_lowercase();
+        let modes = ["ssl=", "tls=", "sslmode=", "ssl-mode=", "rediss:", "+srv:", "jdbc:sqlite:"];
+        let settings =
+            ["database.sslmode", "database.ssl.mode", "mongodb.ssl.enabled", "redis.tls"];
+
+        may_be_public(&address)
+            && !modes.iter().any(|mode| address.contains(mode))
+            && settings.iter().all(|name| self.lacks(name))
+    }
+
+    fn writes_protobuf(&self) -> bool {
+        self.get("value.converter").ends_with("ProtobufConverter")
+            && self.lacks("topics")
+            && self.lacks("topics.regex")
+    }
+
+    fn converts_with_defaults(&self) -> bool {
+        let converter = self.get("value.converter");
+        let has_no_schema = ["StringConverter", "ByteArrayConverter"];
+        !has_no_schema.iter().any(|class| converter.ends_with(class))
+            && !self.is("value.converter.schemas.enable", "false")
+            && !self.is_of(&[MIRROR])
+            || self.is_of(&[POSTGRESQL, MYSQL, MARIADB])
+    }
+}
+
+pub(super) const CHANGES: &[Change<Written>] = &[
+    Change {
+        affects: |it| it.leaves(&[CONFLUENT_JDBC_SINK, DEBEZIUM_JDBC_SINK], "insert.mode"),
+        effect: "a JDBC sink without insert.mode stops at an update",
+        step: "Set insert.mode=upsert, or keep adding a row with insert.mode=insert.",
+    },
+    Change {
+        affects: |it| it.leaves(&[CONFLUENT_JDBC_SINK, DEBEZIUM_JDBC_SINK], "delete.enabled"),
+        effect: "a JDBC sink without delete.enabled stops at a delete",
+        step: "Set delete.enabled=true, or keep deleted rows with delete.enabled=false.",
+    },
+    Change {
+        affects: |it| it.leaves(&[CONFLUENT_JDBC_SINK, DEBEZIUM_JDBC_SINK], "truncate.enabled"),
+        effect: "a JDBC sink without truncate.enabled stops at a truncate event",
+        step: "Set truncate.enabled=true, or keep the rows with truncate.enabled=false.",
+    },
+    Change {
+        affects: |it| it.leaves(&[HTTP_SINK, OPENSEARCH_SINK], "behavior.on.null.values"),
+        effect: "an HTTP or OpenSearch sink stops at a tombstone",
+        step: "Set behavior.on.null.values=delete, or keep skipping tombstones with \
+               behavior.on.null.values=ignore.",
+    },
+    Change {
+        affects: |it| it.leaves(&[S3_SINK], "store.kafka.keys"),
+        effect: "an S3 sink stops at a record with a key",
+        step: "Set store.kafka.keys=true, or keep dropping keys with store.kafka.keys=false.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain()
+                && it.converts_with_defaults()
+                && it.lacks("value.converter.replace.null.with.default")
+                && it.lacks("value.converter.ignore.default.for.nullables")
+        },
+        effect: "a converter keeps a null in a field with a default",
+        step: "To get the default, name value.converter, and set \
+               value.converter.replace.null.with.default=true for JSON, or \
+               value.converter.ignore.default.for.nullables=false with a registry. Transforms \
+               have replace.null.with.default too.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain() && it.leaves(&[CONFLUENT_JDBC_SINK], "replace.null.with.default")
+        },
+        effect: "a JDBC sink writes a null instead of its field's default",
+        step: "To get the default, set replace.null.with.default=true.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain() && it.leaves(&[ICEBERG_SINK], "iceberg.tables.replace-null-with-default")
+        },
+        effect: "an Iceberg sink writes a null instead of its field's default",
+        step: "To get the default, set iceberg.tables.replace-null-with-default=true.",
+    },
+    Change {
+        affects: |it| it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "gaps.auto.repair"),
+        effect: "a source repairs a gap by reading its table again, if that deletes nothing",
+        step: "To repair only on request, set gaps.auto.repair=false.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "topic.creation.default.cleanup.policy")
+        },
+        effect: "the new topic of a captured table with a key is compacted",
+        step: "To let its records expire, set topic.creation.default.cleanup.policy=delete, with \
+               partitions and replication.factor of that group at -1.",
+    },
+    Change {
+        affects: |it| it.is_plain() && it.leaves(&[MYSQL, MARIADB], "headwater.accept.cascades"),
+        effect: "a cascading foreign key that the binary log lacks is a gap",
+        step: "Remove the cascade, exclude its table, or set headwater.accept.cascades=true.",
+    },
+    Change {
+        affects: |it| it.leaves(&[MYSQL, MARIADB], "bigint.unsigned.handling.mode"),
+        effect: "a BIGINT UNSIGNED from 2^63 on stops its table",
+        step: "Set bigint.unsigned.handling.mode=precise, or keep the negative numbers with \
+               bigint.unsigned.handling.mode=long.",
+    },
+    Change {
+        affects: |it| it.leaves(&[MYSQL, MARIADB], "headwater.boolean.as.tinyint"),
+        effect: "a BOOLEAN other than 0 and 1 stops its table",
+        step: "Set headwater.boolean.as.tinyint=true, or keep the value true with \
+               headwater.boolean.as.tinyint=false.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "event.converting.failure.handling.mode")
+        },
+        effect: "a value that its event would change, such as NaN or a zero date, stops its table",
+        step: "To keep the changed values, set event.converting.failure.handling.mode=warn. A \
+               source of SQL can leave the column out.",
+    },
+    Change {
+        affects: |it| it.leaves(&[MYSQL, MARIADB], "enable.time.adjuster"),
+        effect: "a year below 100 is kept",
+        step: "If such a date is in a key or is a column's default, set enable.time.adjuster=true.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[MYSQL, MARIADB], "schema.history.internal.store.only.captured.tables.ddl")
+                && !it.is("include.schema.changes", "false")
+        },
+        effect: "the schema change topic gets only the DDL of captured tables",
+        step: "To get all DDL, set schema.history.internal.store.only.captured.tables.ddl=false.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[MIRROR], "source.consumer.isolation.level")
+                && it.lacks("consumer.isolation.level")
+        },
+        effect: "a mirror copies no aborted records, and waits for open transactions",
+        step: "To copy them, set source.consumer.isolation.level=read_uncommitted.",
+    },
+    Change {
+        affects: |it| it.is_of(&[MIRROR]),
+        effect: "no pattern makes a mirror copy the services' state",
+        step: "Delete the copies ALIAS._headwater-*, and change the secrets that they have. To go \
+               on copying such a topic, put its exact name into topics.",
+    },
+    Change {
+        affects: |it| it.leaves(&[DIRECTORY_SOURCE], "file.upload.timeout.ms"),
+        effect: "a directory source waits for the line break of a file's last row",
+        step: "If files are not renamed after their upload, set file.upload.timeout.ms=60000.",
+    },
+    Change {
+        affects: |it| it.leaves(&[DIRECTORY_SOURCE], "charset"),
+        effect: "a directory source refuses text that is not Unicode",
+        step: "If it has read files as Windows-1252, set charset=windows-1252.",
+    },
+    Change {
+        affects: |it| it.leaves(&[POSTGRESQL], "interval.handling.mode"),
+        effect: "an interval with months stops its table",
+        step: "Set interval.handling.mode=string, or keep the approximate number with \
+               interval.handling.mode=numeric.",
+    },
+    Change {
+        affects: |it| it.leaves(&[POSTGRESQL], "include.unknown.datatypes"),
+        effect: "a value of a composite or another unknown type stops its table",
+        step: "Set include.unknown.datatypes=true, or keep omitting it with \
+               include.unknown.datatypes=false.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain()
+                && it.leaves(&[POSTGRESQL], "headwater.reselect.unchanged.values")
+                && it.lacks("unavailable.value.placeholder")
+        },
+        effect: "an unchanged TOAST value is read from its table",
+        step: "To keep the placeholder, set headwater.reselect.unchanged.values=false.",
+    },
+    Change {
+        affects: |it| it.is_of(&[POSTGRESQL]) && it.has("message.key.columns"),
+        effect: "a delete stops its table if the replica identity lacks a column of \
+                 message.key.columns",
+        step: "Such a delete had a wrong key. Give the table REPLICA IDENTITY FULL.",
+    },
+    Change {
+        affects: |it| it.0.keys().any(|name| name.starts_with("column.mask.")),
+        effect: "a source fails if a mask matches a column that is no text",
+        step: "Such a column was sent unmasked. Narrow the pattern, or exclude the column.",
+    },
+    Change {
+        affects: |it| it.leaves(&[JDBC_SOURCE], "timestamp.granularity"),
+        effect: "a JDBC source stops at a time with a fraction of a millisecond",
+        step: "To keep cutting it off, set timestamp.granularity=connect_logical.",
+    },
+    Change {
+        affects: |it| {
+            let url = it.get("connection.url");
+            it.is_of(&[JDBC_SOURCE])
+                && (url.contains(":mysql:") || url.contains(":mariadb:"))
+                && !url.contains("zeroDateTimeBehavior")
+        },
+        effect: "a JDBC source stops at a zero date",
+        step: "To keep the null, add zeroDateTimeBehavior=convertToNull to connection.url.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[MONGODB], "capture.mode.full.update.type")
+                && (it.lacks("capture.mode") || it.get("capture.mode").contains("update_full"))
+        },
+        effect: "a MongoDB source stops at an update without a post-image",
+        step: "Turn on the collection's post-images, or keep reading the latest document with \
+               capture.mode.full.update.type=lookup.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[MONGO_SOURCE], "change.stream.full.document")
+                && it.is("publish.full.document.only", "true")
+        },
+        effect: "a source of whole documents stops at an update without a post-image",
+        step: "Turn on the collection's post-images, or keep reading the latest document with \
+               change.stream.full.document=updateLookup.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[MONGO_SOURCE], "publish.full.document.only.tombstone.on.delete")
+                && it.is("publish.full.document.only", "true")
+        },
+        effect: "a source of whole documents stops at a delete",
+        step: "Set publish.full.document.only.tombstone.on.delete=true, or keep skipping deletes \
+               with false.",
+    },
+    Change {
+        affects: Written::has_default_tls,
+        effect: "a database at a public address needs a verified certificate",
+        step: "To keep an unverified connection, name the mode: database.sslmode=prefer, \
+               database.ssl.mode=preferred, sslmode=prefer in a URL, tls=false for MongoDB, or \
+               redis.tls=false.",
+    },
+    Change {
+        affects: |it| {
+            it.writes_protobuf()
+                && it.lacks("value.converter.optional.for.nullables")
+                && it.lacks("value.converter.wrapper.for.nullables")
+        },
+        effect: "a source that writes Protobuf stops at a null",
+        step: "Set value.converter.optional.for.nullables=true, or keep writing zero with false.",
+    },
+    Change {
+        affects: |it| {
+            it.writes_protobuf() && it.lacks("value.converter.headwater.null.collections.as.empty")
+        },
+        effect: "a source that writes Protobuf stops at a null array or map",
+        step: "To keep writing an empty one, set \
+               value.converter.headwater.null.collections.as.empty=true.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[REDIS_SINK], "behavior.on.null.values")
+                && ["redis.type", "redis.command"]
+                    .iter()
+                    .all(|name| it.lacks(name) || it.is(name, "STREAM") || it.is(name, "XADD"))
+        },
+        effect: "a sink of a Redis stream stops at a tombstone",
+        step: "To keep skipping tombstones, set behavior.on.null.values=ignore.",
+    },
+    Change {
+        affects: |it| it.leaves(&[HTTP_SOURCE], "headwater.round.numbers"),
+        effect: "an HTTP source stops at a number beyond 64 bits",
+        step: "To keep rounding it, set headwater.round.numbers=true.",
+    },
+    Change {
+        affects: |it| it.leaves(&[FILE_SOURCE], "headwater.replace.invalid.bytes"),
+        effect: "a file source stops at a line that is not UTF-8",
+        step: "To keep replacing such bytes, set headwater.replace.invalid.bytes=true.",
+    },
+    Change {
+        affects: |it| it.is_plain() && it.leaves(&[ICEBERG_SINK], "behavior.on.null.values"),
+        effect: "an Iceberg sink stops at a tombstone that it cannot apply, or at a key that \
+                 differs from its id columns",
+        step: "To skip tombstones, set behavior.on.null.values=ignore.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain() && it.leaves(&[ICEBERG_SINK], "iceberg.tables.evolve-schema-enabled")
+        },
+        effect: "an Iceberg sink stops at a value without a column",
+        step: "Set iceberg.tables.evolve-schema-enabled=true, or keep dropping such values with \
+               false.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain() && it.leaves(&[ICEBERG_SINK], "iceberg.tables.schema-case-insensitive")
+        },
+        effect: "an Iceberg sink writes a field to a column that differs only in case",
+        step: "To keep them apart, set iceberg.tables.schema-case-insensitive=false.",
+    },
+    Change {
+        affects: |it| {
+            it.is_of(&[ICEBERG_SINK])
+                && it.get("value.converter").ends_with("AvroConverter")
+                && it.lacks("value.converter.headwater.keep.logical.types")
+        },
+        effect: "a new Iceberg column for an Avro time with microseconds is no longer a long",
+        step: "To keep that type, set value.converter.headwater.keep.logical.types=false.",
+    },
+];

@@ -1,0 +1,79 @@
+use super::brokers::{Broker, ShareGroup};
+use super::*;
+use crate::doctor::Facts;
+
+fn written(settings: &str) -> Written {
+    let pairs = settings.split_whitespace().map(|pair| pair.split_once('=').expect("a value"));
+    Written(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
+}
+
+/// The evidence of the findings whose advice names `setting`.
+fn affected(findings: &[Finding], setting: &str) -> String {
+    assert!(findings.iter().all(Finding::is_advisory));
+    let named = findings.iter().filter(|it| it.advice.contains(setting));
+    named.map(|it| it.evidence.trim_start_matches("This can affect the ")).collect()
+}
+
+#[test]
+fn a_connector_is_listed_until_it_names_the_setting_that_keeps_its_behaviour() {
+    let connectors = [
+        ("full", "connector.class=io.confluent.connect.jdbc.JdbcSinkConnector"),
+        ("short", "connector.class=JdbcSink delete.enabled=false"),
+        ("upserts", "connector.class=JdbcSinkConnector insert.mode=upsert"),
+        ("archive", "connector.class=S3SinkConnector"),
+        ("keyless", "connector.class=S3SinkConnector store.kafka.keys=false"),
+        ("other", "connector.class=com.example.JdbcSinkConnector"),
+    ];
+    let connectors = connectors.map(|(name, settings)| (name.to_owned(), written(settings)));
+    let findings =
+        EarlierServices { connectors: connectors.into(), ..Default::default() }.changes();
+
+    assert_eq!(affected(&findings, "insert.mode=insert"), "connectors full, short.");
+    assert_eq!(affected(&findings, "delete.enabled=false"), "connectors full, upserts.");
+    assert_eq!(affected(&findings, "store.kafka.keys=false"), "connector archive.");
+    assert_eq!(affected(&findings, "gaps.auto.repair"), "");
+}
+
+#[test]
+fn brokers_and_share_groups_are_listed_for_the_settings_that_they_lack() {
+    let jwks = "listener.name.a.sasl.oauthbearer.jwks.endpoint.url=x";
+    let brokers = [
+        jwks.to_owned(),
+        format!("{jwks} sasl.oauthbearer.expected.issuer=x offsets.retention.minutes=60"),
+        format!("{jwks} listener.name.b.sasl.oauthbearer.expected.issuer=x min.insync.replicas=1"),
+    ];
+    let brokers = brokers
+        .iter()
+        .zip(1..)
+        .map(|(settings, id)| (format!("{id}"), Broker { settings: written(settings), peers: 3 }));
+    let groups =
+        [("jobs", ""), ("mail", "share.auto.offset.reset=latest")].map(|(name, settings)| {
+            (name.to_owned(), ShareGroup { settings: written(settings), broker: written("") })
+        });
+    let earlier = EarlierBrokers { brokers: brokers.collect(), share_groups: groups.into() };
+    let findings = of_brokers(&Facts { earlier, ..Facts::default() });
+
+    assert_eq!(affected(&findings, "expected.issuer"), "brokers 1, 3.");
+    assert_eq!(affected(&findings, "offsets.retention.minutes"), "brokers 1, 3.");
+    assert_eq!(affected(&findings, "min.insync.replicas=1"), "brokers 1, 2.");
+    assert_eq!(affected(&findings, "share.auto.offset.reset"), "share group jobs.");
+    assert_eq!(of_brokers(&Facts::default()), []);
+}
+
+#[test]
+fn only_a_database_that_may_be_public_is_listed_for_tls() {
+    let connectors = [
+        ("a", "database.hostname=db.example.com"),
+        ("b", "database.hostname=db.example.com database.sslmode=require"),
+        ("c", "database.hostname=10.0.0.7"),
+        ("d", "connection.url=jdbc:postgresql://localhost:5432/shop"),
+        ("e", "connection.url=jdbc:postgresql://db.example.com/shop?sslmode=disable"),
+        ("f", "connection.uri=mongodb://app:secret@[::1]:27017,203.0.113.9/shop"),
+        ("g", "connection.uri=mongodb://app:secret@[::1]:27017/shop"),
+        ("h", "connection.url=jdbc:sqlite:shop.db"),
+    ];
+    let connectors = connectors.map(|(name, settings)| (name.to_owned(), written(settings)));
+    let findings =
+        EarlierServices { connectors: connectors.into(), ..Default::default() }.changes();
+    assert_eq!(affected(&findings, "sslmode=prefer"), "connectors a, f.");
+}
