@@ -40,8 +40,9 @@ def the_first_upgraded_node_finds_the_others(nodes: list[Node], shop: Shop) -> N
     must_follow_an_order(shop)
 
 
-def one_creates_and_the_other_drops(creator: Node, other: Node, name: str, shop: Shop) -> None:
-    creator.sql(f"CREATE STREAM {name}_events (k STRING KEY, n INT) WITH (KAFKA_TOPIC = '{name}_events', VALUE_FORMAT = 'JSON', PARTITIONS = 3);"
+def one_creates_and_the_other_drops(creator: Node, other: Node, view_creator: Node, name: str, shop: Shop) -> None:
+    """Only ksqlDB's values and the views of the last release have a format that both releases read."""
+    creator.sql(f"SET 'ksql.dialect' = 'ksqldb'; CREATE STREAM {name}_events (k STRING KEY, n INT) WITH (KAFKA_TOPIC = '{name}_events', VALUE_FORMAT = 'JSON', PARTITIONS = 3);"
                 f"CREATE TABLE {name}_sums AS SELECT k, SUM(n) AS total FROM {name}_events GROUP BY k;")
     other.sql("".join(f"INSERT INTO {name}_events VALUES ('{key}', {n});" for key in "abcdef" for n in [700, 77]))
     for node in [creator, other]:
@@ -49,8 +50,8 @@ def one_creates_and_the_other_drops(creator: Node, other: Node, name: str, shop:
         node.shows(f"SELECT SUM(total) FROM {name}_sums;", "4662")
 
     leaders = "SELECT name, total FROM revenue WHERE total IS NOT NULL ORDER BY name LIMIT 2"
-    output = creator.sql(f"CREATE MATERIALIZED VIEW {name} AS {leaders}; CREATE INDEX {name}_total ON {name} (total);"
-                         f"CREATE SINK {name} FROM {name} INTO {shop.url('writer')};")
+    view_creator.sql(f"CREATE MATERIALIZED VIEW {name} AS {leaders};")
+    output = creator.sql(f"CREATE INDEX {name}_total ON {name} (total); CREATE SINK {name} FROM {name} INTO {shop.url('writer')};")
     must("release" not in output, f"a statement warns of a release: {output}")
     must_follow_an_order(shop)
     shop.must_equal(f"SELECT name, total FROM writer.{name}", f"WITH revenue AS ({REVENUE}) {leaders}")
@@ -63,11 +64,11 @@ def one_creates_and_the_other_drops(creator: Node, other: Node, name: str, shop:
 
 
 def the_release_applies_the_statements_of_this_build(nodes: list[Node], shop: Shop) -> None:
-    one_creates_and_the_other_drops(nodes[0], nodes[1], "by_new", shop)
+    one_creates_and_the_other_drops(nodes[0], nodes[1], nodes[1], "by_new", shop)
 
 
 def this_build_applies_the_statements_of_the_release(nodes: list[Node], shop: Shop) -> None:
-    one_creates_and_the_other_drops(nodes[1], nodes[0], "by_old", shop)
+    one_creates_and_the_other_drops(nodes[1], nodes[0], nodes[1], "by_old", shop)
 
 
 def a_killed_worker_delays_a_column_list_only_for_its_session(nodes: list[Node], shop: Shop) -> None:

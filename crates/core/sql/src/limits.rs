@@ -50,7 +50,13 @@ pub const MAX_VIEW_OPERATORS: usize = 400;
 /// The maximum number of those between an input and the result. A record passes them recursively.
 pub const MAX_VIEW_DEPTH: usize = 128;
 /// The maximum size of a row at any step of a view.
-pub const MAX_VIEW_ROW_BYTES: usize = 1 << 20;
+pub const MAX_VIEW_ROW_BYTES: usize = 32 << 20;
+/// The same for a plan without `has_large_rows`.
+pub const MAX_SMALL_VIEW_ROW_BYTES: usize = 1 << 20;
+/// The maximum size of a record in a view's topics. One can have the old and the new row of an update.
+pub const MAX_VIEW_RECORD_BYTES: usize = 2 * MAX_VIEW_ROW_BYTES + (8 << 20);
+/// The maximum size of a list that a view aggregates, and computes again for each change.
+pub const MAX_LIST_BYTES: usize = 1 << 20;
 /// The maximum size of the values by which a view joins, groups or sorts one row.
 pub const MAX_VIEW_KEY_BYTES: usize = 64_000;
 /// The maximum size of the rows that one input record changes in one join of a view.

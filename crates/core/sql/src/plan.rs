@@ -22,7 +22,6 @@ use serde::{Deserialize, Serialize};
 use crate::ast::{JoinKind, Window, Within};
 use crate::collection::{Collection, CollectionKind, ColumnRole, KeyWindow};
 use crate::dialect::Dialect;
-use crate::expr::postgres::session_zone;
 use crate::expr::{Expr, Op, joined};
 use crate::format::FormatSpec;
 use crate::temporal::DAY_MS;
@@ -87,6 +86,17 @@ pub(crate) struct Options {
     /// those groups. It implies standard values, and so their format.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_null_groups: bool,
+    /// Whether a view takes every row that a source does, and stores only what it computes from its
+    /// inputs. The state of another view has its inputs' rows, and counts those above 1 MiB as failures.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_large_rows: bool,
+}
+
+impl Options {
+    pub(crate) fn max_view_row_bytes(&self) -> usize {
+        use crate::limits::{MAX_SMALL_VIEW_ROW_BYTES, MAX_VIEW_ROW_BYTES};
+        if self.has_large_rows { MAX_VIEW_ROW_BYTES } else { MAX_SMALL_VIEW_ROW_BYTES }
+    }
 }
 
 /// The choices that can differ between two starts of a query, because its topics and stores do not
@@ -259,14 +269,9 @@ impl Plan {
         if is_standard { Dialect::Postgres } else { Dialect::Ksqldb }
     }
 
-    /// Whether a release that knows only format 4 would compute other values, or lacks a function.
+    /// Whether a release that knows only format 4 would compute other values, or misread its state.
     pub(crate) fn has_values_of_format_5(&self) -> bool {
-        let is_new = |it: &Expr| matches!(it.op, Op::Postgres(function) if function.format() == 5);
-        let operators = self.pipeline.view().into_iter().flat_map(|view| &view.operators);
-        let zone = self.pipeline.view().and_then(|view| view.time_zone.as_deref());
-        self.options.has_standard_values
-            || zone.is_some_and(|name| !session_zone::is_region(name))
-            || operators.flat_map(|it| it.exprs()).any(|expr| expr.find(&is_new).is_some())
+        self.options.has_standard_values || self.options.has_large_rows
     }
 
     /// The retention of the window store from which table scans read; `None` if the statement sets

@@ -34,7 +34,7 @@ pub(crate) const ROWS: &[Definition] = &[
     int("streams.watermark.idle.timeout.ms", NULL).at_least(0.0).doc("How long windows wait for a source partition without records."),
     boolean("streams.watermark.idle.enable", is("false")).doc("Whether a persistent query without a repartition closes the windows of a partition without records by the time of the others."),
     long("streams.watermark.max.ahead.ms", is("0")).at_least(0.0).doc("How far ahead of the clock a timestamp can close the windows of a persistent query."),
-    int("streams.producer.max.request.size", is("8388608")).between(65536.0, 16777216.0).doc("The largest record of a persistent query, if its topic allows that."),
+    int("streams.producer.max.request.size", is("8388608")).between(65536.0, 16777216.0).doc("The largest record of a persistent query, if its topic allows that. With the default, a view takes rows of 32 MiB."),
     text("streams.producer.compression.type", NULL).check(Check::OneOfAnyCase(&["none", "gzip", "snappy", "lz4", "zstd"])).doc("The compression of what a persistent query writes."),
     text("dialect", NULL).check(Check::OneOfAnyCase(&["auto", "postgresql", "ksqldb"])).doc("With `ksqldb`, new statements compute ksqlDB's values instead of PostgreSQL's."),
     text("search.path", NULL).doc("The schemas in which a name without one is looked up, as in PostgreSQL's search_path. By default public."),

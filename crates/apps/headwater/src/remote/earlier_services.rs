@@ -29,14 +29,22 @@ fn feature_release(version: &str) -> Vec<u32> {
     version.split('.').take(2).map_while(|number| number.parse().ok()).collect()
 }
 
-async fn get<T: DeserializeOwned>(client: &JsonClient, path: &str, query: &str) -> Result<T, Failure> {
+async fn get<T: DeserializeOwned>(
+    client: &JsonClient,
+    path: &str,
+    query: &str,
+) -> Result<T, Failure> {
     let segments = Vec::from_iter(path.split('/').filter(|segment| !segment.is_empty()));
     let body = client.call("GET", &segments, query, None).await?;
     serde_json::from_value(body).map_err(|error| Failure::about("the response", error))
 }
 
 /// Adds the process at `url` to `found`, unless it is of this release or a later one.
-pub async fn add(found: &mut EarlierServices, url: &str, client: &JsonClient) -> Result<(), Failure> {
+pub async fn add(
+    found: &mut EarlierServices,
+    url: &str,
+    client: &JsonClient,
+) -> Result<(), Failure> {
     let Index { services, version } = get(client, "services", "").await?;
     if feature_release(&version) >= feature_release(env!("CARGO_PKG_VERSION")) {
         return Ok(());

@@ -270,6 +270,11 @@ impl Plan {
         self.pipeline.view().is_some()
     }
 
+    /// Whether its topics must take records of [`MAX_VIEW_RECORD_BYTES`](crate::limits::MAX_VIEW_RECORD_BYTES).
+    pub fn has_large_rows(&self) -> bool {
+        self.options.has_large_rows
+    }
+
     /// The type of a view's column in its query. The view's table has some types as text.
     pub fn view_column_type(&self, name: &str) -> Option<&Type> {
         let index = self.sink.as_ref()?.row_columns().iter().position(|it| it.name == name)?;

@@ -121,8 +121,7 @@ impl NewTopic {
             ("cleanup.policy".to_owned(), "compact".to_owned()),
             // A reader that misses a tombstone keeps a deleted row, however long it was away.
             ("delete.retention.ms".to_owned(), CENTURY_MS.to_string()),
-            // JSON can take six bytes for a character.
-            ("max.message.bytes".to_owned(), (8 * crate::limits::MAX_VIEW_ROW_BYTES).to_string()),
+            ("max.message.bytes".to_owned(), crate::limits::MAX_VIEW_RECORD_BYTES.to_string()),
         ]
     }
 }

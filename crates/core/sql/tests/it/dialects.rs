@@ -76,7 +76,6 @@ fn a_command_has_format_5_exactly_if_it_has_new_values() {
     let view = |expr| format!("CREATE MATERIALIZED VIEW w AS SELECT {expr} FROM o");
     assert_eq!(command(&world, &format!("CREATE {TOTALS}")).version, 5);
     assert_eq!(command(&world, &view("ROUND(price, 1)")).version, 5);
-    assert_eq!(command(&world, &view("ROUND(price)")).version, 4);
 
     set(&mut world, Dialect::PROPERTY, "ksqldb");
     assert_eq!(command(&world, &format!("CREATE {TOTALS}")).version, 4);

@@ -63,15 +63,16 @@ fn every_stored_command_keeps_its_members_and_gets_only_those_of_format_4() {
         let renamed = renamed.replace(r#""has_time_arrays":true,"#, "");
         let stored: Value = serde_json::from_str(&renamed).expect(line);
         versions.extend(stored["version"].as_u64());
+        let version = stored["version"].as_u64().max(Some(4));
 
         let command: Command = serde_json::from_str(line).expect(line);
         let written = serde_json::to_value(&command).expect("a command is JSON");
-        assert_eq!(written["version"], 4);
+        assert_eq!(written["version"].as_u64(), version);
         collect_additions(&stored["change"], &written["change"], &mut additions);
         assert_eq!(serde_json::from_value::<Command>(written).expect(line), command);
     }
 
-    assert_eq!(Vec::from_iter(versions), [1, 2, 3, 4]);
+    assert_eq!(Vec::from_iter(versions), [1, 2, 3, 4, 5]);
     assert_eq!(
         Vec::from_iter(additions),
         [

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_client::ErrorCode;
+use headwater_sql::limits::MAX_VIEW_RECORD_BYTES;
 use headwater_sql::{
     Host as _, PersistentQuery, TableStore, Tuning, WriteLimits, continuation, dead_letter_topic,
 };
@@ -41,6 +42,7 @@ const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
 const TRANSACTION_MARGIN_MS: usize = 10_000;
 /// One record of a view can change very many rows. This is the default `max.poll.interval.ms`.
 const MAX_VIEW_TRANSACTION_MS: usize = 300_000;
+const MAX_REQUEST_SIZE: &str = "producer.max.request.size";
 const IDLE_ENABLE: &str = "ksql.streams.watermark.idle.enable";
 
 /// The topic that the next query of a view writes until the switch.
@@ -126,6 +128,23 @@ pub(crate) fn closes_idle_partitions(properties: &Properties) -> bool {
     properties.get(IDLE_ENABLE).is_some_and(|it| it == "true")
 }
 
+fn internal_topic_bytes(query: &PersistentQuery) -> usize {
+    if query.plan.has_large_rows() { MAX_VIEW_RECORD_BYTES } else { INTERNAL_TOPIC_BYTES }
+}
+
+/// The properties of a query. Unless they say otherwise, its producer takes its largest record.
+fn properties_of(server: &Server, query: &PersistentQuery) -> Properties {
+    let mut properties = properties::effective(server.context.settings(), &query.properties);
+    let is_default = number(&properties, MAX_REQUEST_SIZE) == Some(INTERNAL_TOPIC_BYTES)
+        && number(&query.properties, MAX_REQUEST_SIZE).is_none();
+    if query.plan.has_large_rows() && is_default {
+        for name in [MAX_REQUEST_SIZE, "producer.buffer.memory"] {
+            properties.insert(format!("{STREAMS}{name}"), MAX_VIEW_RECORD_BYTES.to_string());
+        }
+    }
+    properties
+}
+
 async fn write_limits(
     server: &Server,
     query: &PersistentQuery,
@@ -135,8 +154,7 @@ async fn write_limits(
     let settings = TopicSettings::read(server, topic).await?.unwrap_or_default();
     let config = |name| settings.get(name);
 
-    let request_bytes =
-        number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
+    let request_bytes = number(properties, MAX_REQUEST_SIZE).unwrap_or(INTERNAL_TOPIC_BYTES);
     let usable =
         |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
 
@@ -147,7 +165,7 @@ async fn write_limits(
     Ok(WriteLimits {
         sink_bytes: usable(config("max.message.bytes").parse().unwrap_or(DEFAULT_MESSAGE_BYTES)),
         internal_bytes: usable(if has_own_limits {
-            INTERNAL_TOPIC_BYTES / 2
+            internal_topic_bytes(query) / 2
         } else {
             DEFAULT_MESSAGE_BYTES
         }),
@@ -182,7 +200,7 @@ fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimit
     let mut set =
         |name: &str, value: &dyn ToString| _ = settings.insert(name.to_owned(), value.to_string());
     if query.plan.format().configures_internal_topics() {
-        set("topic.max.message.bytes", &INTERNAL_TOPIC_BYTES);
+        set("topic.max.message.bytes", &internal_topic_bytes(query));
         set("topic.message.timestamp.after.max.ms", &i64::MAX);
     }
     if !query.plan.emits_on_close() {
@@ -226,7 +244,7 @@ pub(super) async fn start(
         )));
     }
 
-    let properties = properties::effective(context.settings(), &query.properties);
+    let properties = properties_of(server, query);
     let limits = write_limits(server, query, &properties).await?;
     let retentions = tombstone_retentions(server, query).await?;
     let cut_topics = match &chain.cuts {

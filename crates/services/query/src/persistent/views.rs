@@ -1,5 +1,6 @@
 //! The checks before the creation of a materialized view.
 
+use headwater_sql::limits::MAX_VIEW_RECORD_BYTES;
 use headwater_sql::{
     Collection, CollectionKind, Format, Host, NewTopic, PersistentQuery, Prepared, Type,
 };
@@ -14,6 +15,7 @@ use crate::topics::topic_settings::TopicSettings;
 
 /// Kafka's default of `delete.retention.ms`.
 const DEFAULT_TOMBSTONE_RETENTION_MS: &str = "86400000";
+const MAX_BYTES: &str = "max.message.bytes";
 
 /// Refuses a view that would not equal its query. It runs before anything is created.
 pub(crate) async fn check_creation(
@@ -103,14 +105,25 @@ async fn require_unused(server: &Server, topic: &str) -> Result<()> {
 }
 
 /// Compacts the topic of a view that is being replaced, if another tool has changed or recreated it.
+/// A topic with a lower limit for its records gets that of a new view.
 async fn restore_settings(call: &Call, topic: &str, host: &dyn Host) -> Result<()> {
-    let settings = TopicSettings::read(&call.server, topic).await?;
-    if settings.is_some_and(|settings| !settings.keeps_rows()) {
-        let admin = call.caller.clients().admin()?;
-        host.warn(match new_topics::configure(&admin, topic, &NewTopic::table_configs()).await {
-            Ok(()) => format!("The topic {topic} has cleanup.policy=compact again."),
-            Err(failure) => failure.message,
-        });
+    let Some(settings) = TopicSettings::read(&call.server, topic).await? else { return Ok(()) };
+    let mut wanted = NewTopic::table_configs();
+    if settings.keeps_rows() {
+        let is_lower =
+            settings.get(MAX_BYTES).parse().is_ok_and(|it: usize| it < MAX_VIEW_RECORD_BYTES);
+        wanted.retain(|(name, _)| name == MAX_BYTES && is_lower);
+    }
+    if wanted.is_empty() {
+        return Ok(());
+    }
+
+    let admin = call.caller.clients().admin()?;
+    match new_topics::configure(&admin, topic, &wanted).await {
+        // Without ALTER_CONFIGS the limit stays, and a row above it names the setting.
+        _ if settings.keeps_rows() => {}
+        Ok(()) => host.warn(format!("The topic {topic} has cleanup.policy=compact again.")),
+        Err(failure) => host.warn(failure.message),
     }
     Ok(())
 }

@@ -25,17 +25,17 @@ const CATALOG: &str = "_headwater-sql-default_-catalog";
 const VERSION_1: &str = include_str!("../../testdata/catalog-v1.jsonl");
 /// A source without cuts and collations, in its first two commands.
 const PIPELINE: &str = include_str!("../../../../core/sql/testdata/views/stored-pipeline.jsonl");
-/// Its command has version 4.
+/// Its command has version 5.
 const NEW_VIEW: &str = "CREATE MATERIALIZED VIEW numbers AS VALUES (1);";
 
-/// Two releases, for which version 4 is a new format.
+/// Two releases, for which version 5 is a new format.
 static OLD: Service =
-    Service { start: |it| (SQL.start)(it.with_release(release("old", 3))), ..SQL };
+    Service { start: |it| (SQL.start)(it.with_release(release("old", 4))), ..SQL };
 static NEW: Service =
-    Service { start: |it| (SQL.start)(it.with_release(release("new", 4))), ..SQL };
+    Service { start: |it| (SQL.start)(it.with_release(release("new", 5))), ..SQL };
 
 fn release(name: &'static str, format_level: u32) -> Release {
-    Release { name, format_level, common_level: 3 }
+    Release { name, format_level, common_level: 4 }
 }
 
 fn broker_with_catalog(topics: &[&str]) -> TestBroker {

@@ -1,5 +1,6 @@
 //! Tests materialized views in a running server.
 
+use headwater_client::shared::SharedProducer;
 use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_serdes::block_on;
 use serde_json::json;
@@ -174,6 +175,30 @@ fn a_view_joins_more_state_than_its_caches_hold() {
 
     fixture.produce([customer("1", Some("x"))]);
     fixture.await_rows("SELECT * FROM v;", "[160,40960160]");
+}
+
+#[test]
+fn a_row_of_many_megabytes_passes_a_view_and_its_replacement() {
+    let broker = broker().set("message.max.bytes", "33554432").start().unwrap();
+    let fixture = Fixture { server: Server::open(&options(&broker)), broker };
+    fixture.run(
+        "CREATE TABLE customers (id STRING PRIMARY KEY, name STRING)
+           WITH (kafka_topic='c', value_format='JSON', partitions=2);
+         CREATE MATERIALIZED VIEW v AS SELECT id, name FROM customers;
+         CREATE MATERIALIZED VIEW longest AS SELECT max(length(name)) FROM v;",
+    );
+
+    let producer = SharedProducer::builder(fixture.broker.bootstrap_servers());
+    let producer = producer.set("max.request.size", 32 << 20).build().unwrap();
+    for bytes in [9_000_000, 9_000_001] {
+        block_on(producer.send(customer("1", Some(&"x".repeat(bytes))))).unwrap();
+    }
+    fixture.await_rows("SELECT * FROM longest;", "[9000001]");
+
+    replace(&fixture, "SELECT id, name || '!' AS name FROM customers");
+    fixture.await_rows("SELECT * FROM longest;", "[9000002]");
+    fixture.produce([customer("1", Some("Ann"))]);
+    fixture.await_rows("SELECT * FROM longest;", "[4]");
 }
 
 /// Replaces the view V, and waits until the switch has deleted its staging topic.

@@ -79,11 +79,6 @@ impl Function {
         self.definition().takes_nulls
     }
 
-    /// The first format of stored commands that has the function.
-    pub fn format(self) -> u32 {
-        if (self as usize) < Function::Between as usize { 4 } else { 5 }
-    }
-
     pub fn comparison(self) -> Option<Comparison> {
         standard::COMPARISONS.iter().find(|it| it.1 == self).map(|it| it.0)
     }

@@ -79,7 +79,7 @@ pub(crate) fn argument(name: &str) -> String {
 }
 
 /// Whether a zone has a name such as `Europe/Berlin`. Format 4 had no others.
-pub(crate) fn is_region(name: &str) -> bool {
+fn is_region(name: &str) -> bool {
     name.contains('/') && !name.contains(',')
 }
 

@@ -175,6 +175,7 @@ impl Planner<'_> {
         } else {
             self.view_options(&pipeline)?
         };
+        let options = Options { has_large_rows: true, ..options };
         let mut create_topic = self.topic_to_create(&sink, with, Some(widest))?;
         if let Some(topic) = &mut create_topic {
             topic.configs = super::NewTopic::table_configs();

@@ -12,7 +12,7 @@ use crate::error::ValueError;
 use crate::expr::postgres::cast::from_decimal;
 use crate::expr::postgres::statistics::add_moments;
 use crate::format::internal::max_size;
-use crate::limits::MAX_VIEW_ROW_BYTES;
+use crate::limits::MAX_LIST_BYTES;
 use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::types::Type;
 use crate::value::{Outcome, Row, Value, row_bytes};
@@ -115,7 +115,7 @@ impl AggregateCall {
 }
 
 fn too_large() -> ValueError {
-    ValueError::limit(format!("The result has more than {MAX_VIEW_ROW_BYTES} bytes."))
+    ValueError::limit(format!("The result has more than {MAX_LIST_BYTES} bytes."))
 }
 
 fn joined_text(members: impl Iterator<Item = (Row, usize)>) -> Outcome {
@@ -126,7 +126,7 @@ fn joined_text(members: impl Iterator<Item = (Row, usize)>) -> Outcome {
         first_separator.get_or_insert(separator.len());
 
         let part = [separator, text].concat();
-        if part.len().saturating_mul(copies) > MAX_VIEW_ROW_BYTES - joined.len() {
+        if part.len().saturating_mul(copies) > MAX_LIST_BYTES - joined.len() {
             return Err(too_large());
         }
         joined.push_str(&part.repeat(copies));
@@ -136,7 +136,7 @@ fn joined_text(members: impl Iterator<Item = (Row, usize)>) -> Outcome {
 
 fn array(members: impl Iterator<Item = (Row, usize)>) -> Outcome {
     let mut elements = Vec::new();
-    let mut room = MAX_VIEW_ROW_BYTES;
+    let mut room = MAX_LIST_BYTES;
     for (args, copies) in members {
         room =
             room.checked_sub(max_size(&args[1..2]).saturating_mul(copies)).ok_or_else(too_large)?;

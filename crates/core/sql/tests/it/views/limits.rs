@@ -66,7 +66,7 @@ fn the_changes_of_a_group_share_repartition_records_of_a_bounded_size() {
 #[test]
 fn a_row_that_is_too_large_is_reported_until_it_changes() {
     for (query, bytes) in [
-        ("SELECT s || s AS twice FROM a", 600_000),
+        ("SELECT s, s AS second, s AS third FROM a", 12 << 20),
         ("SELECT DISTINCT s FROM a", 70_000),
         ("SELECT max(s) FROM a", 70_000),
         ("SELECT id FROM a ORDER BY s LIMIT 1", 70_000),
@@ -79,6 +79,36 @@ fn a_row_that_is_too_large_is_reported_until_it_changes() {
         let (rows, failures) = view.read();
         assert_eq!((rows.len(), failures), (1, 0), "{query}");
     }
+}
+
+#[test]
+fn a_view_stores_only_what_it_computes_from_a_large_row() {
+    let mut view = view("SELECT max(length(s)) AS longest FROM a WHERE k = 1");
+    view.send("a", 1, Some(&with_text(9_000_000)));
+    view.send("a", 2, Some(&with_text(1_200_000)));
+    view.send("a", 3, Some(r#"{"k":2,"s":"x"}"#));
+    assert_eq!(view.read(), (vec![r#"{"LONGEST":9000000}"#.to_owned()], 0));
+
+    let topics = view.driver.produced_topics();
+    let input = view.driver.read_raw(topics.iter().find(|it| it.contains("input-0")).unwrap());
+    assert_eq!(input.len(), 2);
+    assert!(input.into_iter().all(|record| record.value.unwrap().len() < 100));
+
+    view.driver.restart().unwrap();
+    view.send("a", 1, None);
+    assert_eq!(view.read(), (vec![r#"{"LONGEST":1200000}"#.to_owned()], 0));
+}
+
+#[test]
+fn a_stored_view_without_large_rows_retracts_the_failure_that_it_has_counted() {
+    let world = world(INPUTS, 1);
+    let json = View::create(&world, "SELECT length(s) AS n FROM a").unwrap().json;
+    let mut view = View::load(&world, json.replace(r#","has_large_rows":true"#, ""));
+
+    view.send("a", 1, Some(&with_text(1_200_000)));
+    assert_eq!(view.read(), (vec![], 1));
+    view.send("a", 1, Some(&with_text(2)));
+    assert_eq!(view.read(), (vec![r#"{"N":2}"#.to_owned()], 0));
 }
 
 #[test]
@@ -189,6 +219,10 @@ fn a_stored_view_keeps_its_topics_and_their_formats() {
     replay_stored(
         include_str!("../../../testdata/views/stored-clock-command.json"),
         "stored-clock-records.txt",
+    );
+    replay_stored(
+        include_str!("../../../testdata/views/stored-large-rows-command.json"),
+        "stored-large-rows-records.txt",
     );
 }
 

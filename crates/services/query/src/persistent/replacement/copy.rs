@@ -7,6 +7,7 @@ use std::time::Duration;
 use headwater_client::Record;
 use headwater_client::shared::{SharedTransaction, SharedTransactionalProducer};
 use headwater_host::Clients;
+use headwater_sql::limits::MAX_VIEW_RECORD_BYTES;
 use tokio::time::Instant;
 
 use crate::failure::{Failure, Result};
@@ -19,13 +20,13 @@ const MAX_SHARD_KEYS: usize = 1 << 20;
 /// A copy that takes longer than this commits between its shards.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(300);
 const TRANSACTION_TIMEOUT_MS: u32 = 600_000;
-const MAX_REQUEST_BYTES: usize = 8 << 20;
 
 pub(super) async fn producer(server: &Server, id: &str) -> Result<SharedTransactionalProducer> {
     let builder = server.context.clients().config()?.producer();
     let builder = builder
         .set("transaction.timeout.ms", TRANSACTION_TIMEOUT_MS)
-        .set("max.request.size", MAX_REQUEST_BYTES);
+        .set("max.request.size", MAX_VIEW_RECORD_BYTES)
+        .set("buffer.memory", MAX_VIEW_RECORD_BYTES);
     Ok(builder.build_transactional(id).await?)
 }
 

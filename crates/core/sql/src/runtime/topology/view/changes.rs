@@ -10,7 +10,7 @@ use headwater_topology::{Error, Field, Format, FormatError, ProcessorContext, Re
 
 use crate::format::internal::{Input, max_size, write_list};
 use crate::format::microseconds::written;
-use crate::limits::MAX_VIEW_ROW_BYTES;
+use crate::limits::MAX_VIEW_RECORD_BYTES;
 use crate::types::Type;
 use crate::value::{Row, Value, row_bytes};
 
@@ -58,6 +58,18 @@ impl Failure {
         Failure { subject: subject.to_owned(), details }
     }
 
+    pub fn to_row(&self) -> Row {
+        vec![self.subject.as_str().into(), self.details.as_str().into()]
+    }
+
+    pub fn of_row(row: &[Value]) -> Option<Failure> {
+        let [subject, details] = row else { return None };
+        Some(Failure {
+            subject: subject.as_str()?.to_owned(),
+            details: details.as_str()?.to_owned(),
+        })
+    }
+
     pub fn too_large(what: &str, max_bytes: usize, row: &[Value]) -> Failure {
         Failure::new(&format!("{what} of more than {max_bytes} bytes"), "It is too large.", row)
     }
@@ -76,6 +88,31 @@ fn size_of_row(row: &[Value]) -> usize {
     row_bytes(row).max(max_size(row))
 }
 
+/// Refuses a row that is larger than `max_bytes`, or that no record of JSON could hold.
+pub(super) fn within_limit(row: Row, max_bytes: usize) -> Result<Row, Failure> {
+    // JSON takes up to six bytes for a control character.
+    let escapes = |text: &str| -> usize {
+        let extra = |byte| match byte {
+            b'"' | b'\\' | b'\n' | b'\r' | b'\t' => 1,
+            ..b' ' => 5,
+            _ => 0,
+        };
+        text.bytes().map(extra).sum()
+    };
+    let exceeds_record = |bytes: usize| {
+        let room = MAX_VIEW_RECORD_BYTES - BATCH_BYTES;
+        6 * bytes > room
+            && bytes + row.iter().filter_map(Value::as_str).map(escapes).sum::<usize>() > room
+    };
+
+    match max_size(&row) {
+        bytes if bytes > max_bytes || exceeds_record(bytes) => {
+            Err(Failure::too_large("a row", max_bytes, &row))
+        }
+        _ => Ok(row),
+    }
+}
+
 pub(super) fn add_count(counts: &mut BTreeMap<Row, i64>, row: Row, count: i64) -> Outcome {
     match counts.entry(row) {
         _ if count == 0 => {}
@@ -90,15 +127,10 @@ pub(super) fn add_count(counts: &mut BTreeMap<Row, i64>, row: Row, count: i64) -
 
 impl Changes {
     /// Adds a change. One that undoes an earlier change removes that.
-    pub fn add(&mut self, row: Result<Row, Failure>, count: i64) -> Outcome {
-        match row {
-            Ok(row) if max_size(&row) > MAX_VIEW_ROW_BYTES => {
-                self.add(Err(Failure::too_large("a row", MAX_VIEW_ROW_BYTES, &row)), count)
-            }
+    pub fn add(&mut self, row: Result<Row, Failure>, count: i64, max_row_bytes: usize) -> Outcome {
+        match row.and_then(|row| within_limit(row, max_row_bytes)) {
             Ok(row) => add_count(&mut self.rows, row, count),
-            Err(Failure { subject, details }) => {
-                add_count(&mut self.failures, vec![subject.into(), details.into()], count)
-            }
+            Err(failure) => add_count(&mut self.failures, failure.to_row(), count),
         }
     }
 
@@ -133,8 +165,8 @@ impl Changes {
 }
 
 /// Collects an operator's results, and passes them on in batches of a bounded size.
-#[derive(Default)]
 pub(super) struct Output {
+    max_row_bytes: usize,
     batch: Changes,
     batch_bytes: usize,
     /// The estimated size of all results, including those that were passed on.
@@ -142,6 +174,10 @@ pub(super) struct Output {
 }
 
 impl Output {
+    pub fn new(max_row_bytes: usize) -> Output {
+        Output { max_row_bytes, batch: Changes::default(), batch_bytes: 0, total_bytes: 0 }
+    }
+
     pub fn add(
         &mut self,
         cx: &mut Context<'_, '_>,
@@ -153,7 +189,7 @@ impl Output {
             Ok(row) => size_of_row(row),
             Err(failure) => failure.subject.len() + failure.details.len(),
         };
-        self.batch.add(row, count)?;
+        self.batch.add(row, count, self.max_row_bytes)?;
         self.batch_bytes += bytes;
         self.total_bytes += bytes;
 

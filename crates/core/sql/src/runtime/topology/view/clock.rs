@@ -91,6 +91,7 @@ pub(super) struct ClockedRows {
     /// The store that has the time. All operators of a view with one task share it.
     clock: Store,
     host: Arc<dyn Host>,
+    max_row_bytes: usize,
     time_ms: i64,
     progress: Progress,
     /// Whether the stores have the time and the progress. A tick that changes no row writes neither.
@@ -99,12 +100,18 @@ pub(super) struct ClockedRows {
 }
 
 impl ClockedRows {
-    pub fn new(column: ClockColumn, [store, clock]: [Store; 2], host: &Arc<dyn Host>) -> Self {
+    pub fn new(
+        column: ClockColumn,
+        [store, clock]: [Store; 2],
+        host: &Arc<dyn Host>,
+        max_row_bytes: usize,
+    ) -> Self {
         ClockedRows {
             column: Arc::new(column),
             store,
             clock,
             host: host.clone(),
+            max_row_bytes,
             time_ms: 0,
             progress: Progress::default(),
             is_saved: false,
@@ -154,7 +161,7 @@ impl ClockedRows {
         let (earlier, next_key) = self.progress.unswept.take().expect("a sweep has begun");
         let readings = [&earlier, &self.progress.reading];
 
-        let (mut out, mut visited, mut rest) = (Output::default(), 0, None);
+        let (mut out, mut visited, mut rest) = (Output::new(self.max_row_bytes), 0, None);
         'ranges: for [from, to] in crossed_ranges(&self.column.crossing, readings) {
             let mut scan = Scan::between(self.store, from.max(next_key.clone()), to);
             while let Some(bucket) = scan.next(cx)? {
@@ -204,7 +211,7 @@ impl Processor<Vec<u8>, Changes> for ClockedRows {
         Changes { failures, ..Changes::default() }.forward(cx, Vec::new())?;
         self.save(cx)?;
 
-        let mut out = Output::default();
+        let mut out = Output::new(self.max_row_bytes);
         for (row, count) in rows {
             let dependence = self.column.dependence(&row);
             let key = dependence.key().map(std::slice::from_ref);

@@ -12,6 +12,7 @@ mod crossing;
 mod deferred;
 mod failures;
 mod held;
+mod input;
 mod join;
 mod multiset;
 mod operator;
@@ -37,9 +38,10 @@ use combiner::Combiner;
 use crossing::ClockColumn;
 use failures::FailureLog;
 use held::HeldResults;
+use input::{InputReader, RowStep, leading_steps};
 use join::JoinSide;
 use multiset::Store;
-use operator::{Exchange, Filter, InputReader, Project, Runner, Unnest};
+use operator::{Exchange, Filter, KeyedOperator, Project, Runner, Unnest};
 use row_ids::RowIds;
 use top::FirstRows;
 use window::WindowFunctions;
@@ -60,9 +62,14 @@ impl Builder {
         let clock =
             (has_clock && !self.is_partitioned()).then(|| self.view_store(self.options("clock")));
 
-        let mut flows = Vec::new();
-        while flows.len() < view.operators.len() {
-            flows.push(self.view_operator(view, &inputs, &flows, clock)?);
+        let of_inputs =
+            Vec::from_iter((0..inputs.len()).flat_map(|it| self.steps_of_input(view, it)));
+        let mut flows = Vec::<Flow>::new();
+        for (index, operator) in view.operators.iter().enumerate() {
+            flows.push(match of_inputs.contains(&index) {
+                true => flows[operator.inputs()[0]].clone(),
+                false => self.view_operator(view, &inputs, &flows, clock)?,
+            });
         }
         let result = flows.last().expect("a view has an operator");
 
@@ -82,6 +89,11 @@ impl Builder {
         )
     }
 
+    /// The operators that the reader of an input computes itself.
+    fn steps_of_input(&self, view: &View, input: usize) -> Vec<usize> {
+        if self.plan.has_large_rows { leading_steps(view, input) } else { Vec::new() }
+    }
+
     fn view_input(&mut self, view: &View, input: &Pipeline, index: usize) -> Result<Flow> {
         let mut formats = TopicFormat::with_microseconds(input, &self.host)?;
         TopicFormat::note_changed_types(&mut formats, &input.source);
@@ -90,20 +102,39 @@ impl Builder {
             format.reader.keeps_end_of_day = view.keeps_end_of_day;
         }
 
+        let step = |index: usize| match &view.operators[index] {
+            Operator::Filter(_, condition) => {
+                Program::new(condition, &self.host).map(RowStep::Filter)
+            }
+            Operator::Project(_, columns) => {
+                Program::all(columns, &self.host).map(RowStep::Project)
+            }
+            _ => unreachable!("other operators have state or several results"),
+        };
+        let steps =
+            self.steps_of_input(view, index).into_iter().map(step).collect::<Result<_>>()?;
+        let reader = InputReader {
+            store: None,
+            steps: self.plan.has_large_rows.then_some(steps),
+            max_row_bytes: self.plan.max_view_row_bytes(),
+        };
+
         let mut rows = self.read(input, formats)?;
         if input.source.kind == CollectionKind::Stream {
-            return Ok(self.run(&rows.flow, None, InputReader(None)));
+            return Ok(self.run(&rows.flow, None, reader));
         }
 
         let updates = if self.plan.unhashed_topics.contains(&input.source.topic) {
             rows =
                 self.repartition(&rows, None, &KeyEncoding { format: None, window: None }, false)?;
             self.order_updates(&rows, &input.source.topic, true)
+        } else if self.plan.has_large_rows {
+            rows.flow
         } else {
             self.storable(&rows.flow, false)
         };
-        let store = self.view_store(self.options(&format!("input-{index}")));
-        Ok(self.run(&updates, Some(store), InputReader(Some(store))))
+        let store = Some(self.view_store(self.options(&format!("input-{index}"))));
+        Ok(self.run(&updates, store, InputReader { store, ..reader }))
     }
 
     /// Adds the next operator. `flows` has the results of the earlier ones, and `clock` is the store of
@@ -116,6 +147,7 @@ impl Builder {
         clock: Option<Store>,
     ) -> Result<Flow> {
         let name = |kind: &str| format!("{kind}-{}", flows.len());
+        let max_row_bytes = self.plan.max_view_row_bytes();
         // With several partitions, a repartition topic precedes each join.
         let precedes_fan_out = view.is_read_by(flows.len(), |later| match later {
             Operator::Join(..) => !self.is_partitioned(),
@@ -126,19 +158,24 @@ impl Builder {
             Operator::Read(input) => inputs[*input].clone(),
             Operator::Filter(input, condition) => {
                 let filter = Filter(Program::new(condition, &self.host)?);
-                self.run(&flows[*input], None, Runner::new(filter))
+                self.operate(&flows[*input], None, filter)
             }
             Operator::Project(input, columns) => {
                 let project = Project(Program::all(columns, &self.host)?);
-                self.run(&flows[*input], None, Runner::new(project))
+                self.operate(&flows[*input], None, project)
             }
             Operator::Empty => self.graph.transform(&inputs[0], false, |_, _| Ok(())),
-            Operator::Unnest(input) => self.run(&flows[*input], None, Runner::new(Unnest)),
+            Operator::Unnest(input) => self.operate(&flows[*input], None, Unnest),
             Operator::Clock(input, plan) => {
                 // A retraction reaches the task of its row, so no exchange is needed.
                 let store = self.view_store(self.options(&name("clock")).without_cache());
                 let column = ClockColumn::new(plan, &self.host)?;
-                let rows = ClockedRows::new(column, [store, clock.unwrap_or(store)], &self.host);
+                let rows = ClockedRows::new(
+                    column,
+                    [store, clock.unwrap_or(store)],
+                    &self.host,
+                    max_row_bytes,
+                );
                 let stores = Vec::from_iter([store].into_iter().chain(clock).map(|it| it.id()));
                 self.graph.process(&flows[*input], false, &stores, move || rows.clone())
             }
@@ -147,7 +184,11 @@ impl Builder {
                 let grouped =
                     self.exchange(&flows[*input], Exchange::Prefix(plan.key_count), &name);
                 let store = self.view_store(self.options(&name).without_cache());
-                self.run(&grouped, Some(store), WindowFunctions::new(plan.clone(), store))
+                self.run(
+                    &grouped,
+                    Some(store),
+                    WindowFunctions::new(plan.clone(), store, max_row_bytes),
+                )
             }
             Operator::Union(branches) => {
                 // Merging the branches directly would merge their subtopologies, which can have
@@ -173,14 +214,14 @@ impl Builder {
                 let grouped = self.group(&flows[*input], plan.key_count, &name);
                 let store = self.view_store(self.options(&name));
                 let grouping = Grouping { plan: plan.clone(), store, precedes_fan_out };
-                self.run(&grouped, Some(store), Runner::new(grouping))
+                self.operate(&grouped, Some(store), grouping)
             }
             Operator::Top(input, plan) => {
                 let name = name("top");
                 let grouped = self.group(&flows[*input], plan.key_count, &name);
                 let store = self.view_store(self.options(&name).without_cache());
                 let first_rows = FirstRows { plan: plan.clone(), store, precedes_fan_out };
-                self.run(&grouped, Some(store), Runner::new(first_rows))
+                self.operate(&grouped, Some(store), first_rows)
             }
         })
     }
@@ -206,7 +247,7 @@ impl Builder {
                 store,
                 has_repeated_changes: has_repeated_changes[side],
             };
-            results.push(self.run(&changes, Some(store), Runner::new(join)));
+            results.push(self.operate(&changes, Some(store), join));
         }
         Ok(self.graph.merge(&results[0], &results[1]))
     }
@@ -235,14 +276,14 @@ impl Builder {
     /// Gives changes their key, and brings those with equal keys to one task.
     fn exchange(&mut self, changes: &Flow, exchange: Exchange, name: &str) -> Flow {
         let partitions = matches!(exchange, Exchange::Prefix(0)).then_some(1);
-        let keyed = self.run(changes, None, Runner::new(exchange));
+        let keyed = self.operate(changes, None, exchange);
         self.repartition_changes(keyed, name, partitions)
     }
 
     /// An exchange by the first `key_count` columns that combines each group's changes. It does not
     /// suit a join, whose limit on the fan-out would apply to all of them together.
     fn group(&mut self, changes: &Flow, key_count: usize, name: &str) -> Flow {
-        let mut keyed = self.run(changes, None, Runner::new(Exchange::Prefix(key_count)));
+        let mut keyed = self.operate(changes, None, Exchange::Prefix(key_count));
         if self.is_partitioned() {
             keyed = self.run(&keyed, None, Combiner::default());
         }
@@ -267,6 +308,15 @@ impl Builder {
     fn view_store(&mut self, options: Materialized) -> Store {
         let formats = Formats { key: AnyFormat::new(Bytes), value: AnyFormat::new(Internal) };
         Store::new(self.graph.key_value_store(options, formats))
+    }
+
+    fn operate(
+        &mut self,
+        input: &Flow,
+        store: Option<Store>,
+        operator: impl KeyedOperator,
+    ) -> Flow {
+        self.run(input, store, Runner::new(operator, self.plan.max_view_row_bytes()))
     }
 
     fn run<K: Data, V: Data>(

@@ -8,7 +8,7 @@ use headwater_topology::{Clock, Error, Processor, Record, Schedule, millis};
 
 use super::changes::{Changes, Context, Failure, Outcome, Output};
 use super::deferred::Deferred;
-use super::multiset::{Store, sorted_key};
+use super::multiset::sorted_key;
 use crate::expr::eval::Program;
 use crate::limits::MAX_FAN_OUT_BYTES;
 use crate::runtime::relational::unnested;
@@ -83,6 +83,7 @@ impl<O: Operator> KeyedOperator for O {
 /// Runs an operator in a task, and passes failures by it.
 pub(super) struct Runner<O: KeyedOperator> {
     operator: Arc<O>,
+    max_row_bytes: usize,
     deferred: Deferred<O::Work>,
     /// The offset and time of the current input record, and the size of its results so far.
     fan_out: ((Option<i64>, i64), usize),
@@ -91,22 +92,22 @@ pub(super) struct Runner<O: KeyedOperator> {
 /// A clone is the runner of another task, so it shares only the operator.
 impl<O: KeyedOperator> Clone for Runner<O> {
     fn clone(&self) -> Runner<O> {
-        Runner::sharing(Arc::clone(&self.operator))
+        Runner::sharing(Arc::clone(&self.operator), self.max_row_bytes)
     }
 }
 
 impl<O: KeyedOperator> Runner<O> {
-    pub fn new(operator: O) -> Runner<O> {
-        Runner::sharing(Arc::new(operator))
+    pub fn new(operator: O, max_row_bytes: usize) -> Runner<O> {
+        Runner::sharing(Arc::new(operator), max_row_bytes)
     }
 
-    fn sharing(operator: Arc<O>) -> Runner<O> {
-        Runner { operator, deferred: Deferred::new(), fan_out: ((None, 0), 0) }
+    fn sharing(operator: Arc<O>, max_row_bytes: usize) -> Runner<O> {
+        Runner { operator, max_row_bytes, deferred: Deferred::new(), fan_out: ((None, 0), 0) }
     }
 
     fn apply(&mut self, cx: &mut Context<'_, '_>, key: &[u8], rows: BTreeMap<Row, i64>) -> Outcome {
         let record = (cx.source().map(|(_, offset)| offset), cx.timestamp());
-        let mut out = Output::default();
+        let mut out = Output::new(self.max_row_bytes);
         if self.fan_out.0 == record {
             out.total_bytes = self.fan_out.1;
         }
@@ -155,7 +156,7 @@ impl<O: KeyedOperator> Processor<Vec<u8>, Changes> for Runner<O> {
 
     fn drain(&mut self, cx: &mut Context<'_, '_>) -> Outcome {
         self.deferred.drain(cx, |cx, key, work| {
-            let mut out = Output::default();
+            let mut out = Output::new(self.max_row_bytes);
             self.operator.finish(cx, key, work, &mut out)?;
             out.flush(cx)
         })
@@ -266,33 +267,5 @@ impl Operator for Exchange {
             }
         }
         batches.into_iter().try_for_each(|(key, batch)| batch.forward(cx, key))
-    }
-}
-
-/// Turns the records of an input into changes. A table has a store with the last row of each key.
-#[derive(Clone)]
-pub(super) struct InputReader(pub Option<Store>);
-
-impl Processor<Row, Row> for InputReader {
-    type Key = Vec<u8>;
-    type Value = Changes;
-
-    fn process(&mut self, cx: &mut Context<'_, '_>, record: Record<Row, Row>) -> Outcome {
-        let mut old = None;
-        if let Some((store, key)) = self.0.zip(record.key) {
-            let key = crate::sortable::prefix(&key);
-            old = store.get(cx, &key)?;
-            match &record.value {
-                new if *new == old => return Ok(()),
-                Some(new) => store.put(cx, &key, new.clone())?,
-                None => store.delete(cx, &key)?,
-            }
-        }
-
-        let mut changes = Changes::default();
-        for (row, count) in [(old, -1), (record.value, 1)] {
-            row.map_or(Ok(()), |row| changes.add(Ok(row), count))?;
-        }
-        changes.forward(cx, Vec::new())
     }
 }

@@ -28,6 +28,7 @@ const PUNCTUATION_BYTES: usize = 32 << 20;
 pub(super) struct WindowFunctions {
     plan: Window,
     store: Store,
+    max_row_bytes: usize,
     is_scheduled: bool,
     computed_rows: u64,
     /// The store key at which the next punctuation continues, so that each partition gets its turn.
@@ -35,8 +36,15 @@ pub(super) struct WindowFunctions {
 }
 
 impl WindowFunctions {
-    pub fn new(plan: Window, store: Store) -> WindowFunctions {
-        WindowFunctions { plan, store, is_scheduled: false, computed_rows: 0, next_key: Vec::new() }
+    pub fn new(plan: Window, store: Store, max_row_bytes: usize) -> WindowFunctions {
+        WindowFunctions {
+            plan,
+            store,
+            max_row_bytes,
+            is_scheduled: false,
+            computed_rows: 0,
+            next_key: Vec::new(),
+        }
     }
 
     fn schedule(&mut self, cx: &mut Context<'_, '_>) {
@@ -82,7 +90,7 @@ impl WindowFunctions {
         let [applied, waiting] = [APPLIED, WAITING].map(|kind| sort_key(&[kind], key, &[]));
         let mut old = Results::new(&self.plan, self.applied_rows(cx, &applied)?);
 
-        let mut out = Output::default();
+        let mut out = Output::new(self.max_row_bytes);
         let mut scan = Scan::new(self.store, &waiting, usize::MAX);
         while out.total_bytes < PUNCTUATION_BYTES
             && let Some(mut bucket) = scan.next(cx)?
