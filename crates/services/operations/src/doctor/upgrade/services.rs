@@ -45,9 +45,46 @@ const OF_PROCESSES: &[Change<BTreeSet<String>>] = &[
         effect: "a push query ends at a deletion that its client could take for a row",
         step: "To omit deletions, set headwater.sql.query.push.tombstones=skip.",
     },
+    Change {
+        affects: |services| services.contains("sql"),
+        effect: "a new statement computes PostgreSQL's values, in the time zone of its client or \
+                 its sources",
+        step: "To keep ksqlDB's values and UTC, set headwater.sql.dialect=ksqldb and \
+               headwater.sql.time.zone=UTC. Existing queries do not change.",
+    },
 ];
 
-const OF_QUERIES: &[Change<Query>] = &[];
+const OF_QUERIES: &[Change<Query>] = &[
+    Change {
+        affects: |it| it.view.is_none() && it.skipped_records.is_some_and(|count| count > 0),
+        effect: "a query that has skipped records so far stops at the next one",
+        step: "Correct their producer, or keep skipping them with headwater.sql.errors.policy=skip.",
+    },
+    Change {
+        affects: |it| it.view.is_none() && it.skipped_records.is_none_or(|count| count == 0),
+        effect: "an unusable record or a failed expression stops a query without a dead-letter topic",
+        step: "To keep skipping them, set headwater.sql.errors.policy=skip.",
+    },
+    Change {
+        affects: |it| it.has("WINDOW") && !it.has("GRACE") && !it.has("FINAL"),
+        effect: "a window without GRACE PERIOD accepts records for a day after its end",
+        step: "To keep a shorter time, create the query again with that GRACE PERIOD.",
+    },
+    Change {
+        affects: |it| it.view.is_some(),
+        effect: "a view with a row that it cannot compute fails its SELECTs",
+        step: "Use NULLIF or CASE in the view, or keep leaving such rows out with ALTER QUERY id \
+               SET 'ksql.errors.policy' = 'skip' once all servers are upgraded.",
+    },
+];
+
+impl Query {
+    /// Whether a query other than a view's has a keyword.
+    fn has(&self, keyword: &str) -> bool {
+        let mut words = self.statement.split(|it: char| !it.is_alphanumeric() && it != '_');
+        self.view.is_none() && words.any(|word| word.eq_ignore_ascii_case(keyword))
+    }
+}
 
 impl EarlierServices {
     pub fn changes(&self) -> Vec<Finding> {

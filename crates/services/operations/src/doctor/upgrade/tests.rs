@@ -77,3 +77,19 @@ fn only_a_database_that_may_be_public_is_listed_for_tls() {
         EarlierServices { connectors: connectors.into(), ..Default::default() }.changes();
     assert_eq!(affected(&findings, "sslmode=prefer"), "connectors a, f.");
 }
+
+#[test]
+fn a_query_is_listed_for_its_skipped_records_and_its_windows() {
+    let queries = serde_json::json!([
+        {"id": "A", "statement": "… window tumbling (size 1 day) …", "skippedRecords": 2},
+        {"id": "B", "statement": "… WINDOW SESSION (1 HOUR, GRACE PERIOD 1 HOUR) …", "skippedRecords": 0},
+        {"id": "C", "statement": "… WINDOW w AS (ORDER BY id)", "view": "c"},
+    ]);
+    let queries: Vec<Query> = serde_json::from_value(queries).expect("a listing");
+    let queries = queries.into_iter().map(|query| (query.id.clone(), query)).collect();
+    let findings = EarlierServices { queries, ..Default::default() }.changes();
+
+    assert_eq!(affected(&findings, "Correct their producer"), "query A.");
+    assert_eq!(affected(&findings, "GRACE PERIOD"), "query A.");
+    assert_eq!(affected(&findings, "NULLIF"), "query C.");
+}
