@@ -36,7 +36,15 @@ pub fn synonym(name: &str) -> Option<&'static Definition> {
 /// The default of a group setting. `node` returns the effective value of a node setting.
 #[must_use]
 pub fn default(row: &Definition, node: &dyn Fn(&str) -> Value) -> Value {
-    synonym(row.name).map_or_else(|| row.default_value(), |synonym| node(synonym.name))
+    synonym(row.name).map_or_else(|| own_default(row, node), |synonym| node(synonym.name))
+}
+
+/// The default of a group setting that has no [`synonym`]. Where it differs from Kafka's, the node
+/// setting `headwater.NAME` provides it.
+fn own_default(row: &Definition, node: &dyn Fn(&str) -> Value) -> Value {
+    node::definitions()
+        .find(|it| it.name.strip_prefix("headwater.") == Some(row.name))
+        .map_or_else(|| row.default_value(), |it| node(it.name))
 }
 
 /// The group-level settings whose minimum and maximum are broker settings, in Kafka's validation

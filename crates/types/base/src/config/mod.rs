@@ -8,6 +8,7 @@
 mod check;
 pub mod client_metrics;
 pub mod copy_state;
+pub mod dead_letters;
 pub mod definition;
 pub mod delete_protection;
 pub mod group;

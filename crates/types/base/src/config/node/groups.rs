@@ -17,6 +17,8 @@ pub struct GroupValues {
     pub offset_metadata_max: usize,
     /// `offsets.retention.minutes`, in milliseconds.
     pub offsets_retention_ms: i64,
+    /// `headwater.offsets.idle.groups.max`; `None` if `offsets.retention.minutes` is set.
+    pub max_idle_groups: Option<usize>,
     /// `offsets.retention.check.interval.ms`.
     pub offsets_retention_check_interval_ms: u64,
     /// `offsets.commit.timeout.ms`.
@@ -99,6 +101,8 @@ impl NodeConfig {
             offset_metadata_max: usize::try_from(values.int("offset.metadata.max.bytes"))
                 .unwrap_or(0),
             offsets_retention_ms: i64::from(values.int("offsets.retention.minutes")) * 60_000,
+            max_idle_groups: (!values.is_set("offsets.retention.minutes"))
+                .then(|| values.size("headwater.offsets.idle.groups.max")),
             offsets_retention_check_interval_ms: u64::try_from(
                 values.long("offsets.retention.check.interval.ms"),
             )

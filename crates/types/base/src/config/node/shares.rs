@@ -2,6 +2,8 @@
 
 use super::{BoundedValue, NodeConfig};
 
+const CREATE_TOPICS: &str = "errors.deadletterqueue.auto.create.topics.enable";
+
 /// The `group.share.*` and `errors.deadletterqueue.*` settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShareGroupValues {
@@ -28,6 +30,13 @@ pub struct ShareGroupValues {
     pub stores_state: bool,
     /// `errors.deadletterqueue.auto.create.topics.enable`.
     pub create_dead_letter_topics: bool,
+    /// Whether a group that names no dead-letter topic has one. Only a written
+    /// `errors.deadletterqueue.auto.create.topics.enable=false` prevents that.
+    pub has_default_dead_letters: bool,
+    /// `headwater.share.auto.offset.reset`.
+    pub auto_offset_reset: String,
+    /// `headwater.share.isolation.level`.
+    pub isolation_level: String,
     /// `errors.deadletterqueue.topic.name.prefix`.
     pub dead_letter_topic_prefix: String,
 }
@@ -79,8 +88,11 @@ impl NodeConfig {
             max_sessions: values.size("group.share.max.share.sessions"),
             initialize_retry_interval_ms: values.int("group.share.initialize.retry.interval.ms"),
             stores_state: !persister.is_empty() && !persister.ends_with(".NoOpStatePersister"),
-            create_dead_letter_topics: values
-                .boolean("errors.deadletterqueue.auto.create.topics.enable"),
+            create_dead_letter_topics: values.boolean(CREATE_TOPICS),
+            has_default_dead_letters: values.boolean(CREATE_TOPICS)
+                || !values.is_set(CREATE_TOPICS),
+            auto_offset_reset: values.text("headwater.share.auto.offset.reset"),
+            isolation_level: values.text("headwater.share.isolation.level"),
             dead_letter_topic_prefix: values.text("errors.deadletterqueue.topic.name.prefix"),
         }
     }

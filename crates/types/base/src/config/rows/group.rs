@@ -106,7 +106,7 @@ pub(in crate::config) const ROWS: &[Definition] = &[
     long("offsets.retention.check.interval.ms", is("600000")).at_least(1.0).high().used()
         .doc("Interval between checks for old offsets."),
     int("offsets.retention.minutes", is("10080")).at_least(1.0).high().used()
-        .doc("How long offsets of an empty group are kept."),
+        .doc("How long offsets of an empty group are kept. If it is not set, they expire only beyond headwater.offsets.idle.groups.max."),
     int("offsets.topic.compression.codec", is("0")).high().used()
         .doc("Codec of the offsets topic, as its number."),
     int("offsets.topic.num.partitions", is("50")).at_least(1.0).high().used()

@@ -14,9 +14,9 @@ pub(in crate::config) const ROWS: &[Definition] = &[
     int("consumer.session.timeout.ms", is("45000")).at_least(1.0).group().used()
         .doc("Time without a heartbeat after which a member is removed."),
     boolean("errors.deadletterqueue.copy.record.enable", is("false")).group().used()
-        .doc("Whether a dead letter has the key and value of its record, in addition to the headers that identify it."),
+        .doc("Whether a dead letter has the key and value of its record, in addition to the headers that identify it. If it is not set, only letters in headwater-dlq.TOPIC have them."),
     text("errors.deadletterqueue.topic.name", is("")).group().used()
-        .doc("Topic that receives a dead letter for each record that the share group rejects or fails to process; empty for none."),
+        .doc("Topic that receives a dead letter for each record that the share group rejects or fails to process. If it is not set, the records of TOPIC go to headwater-dlq.TOPIC. An empty value means no dead letters."),
     boolean("headwater.share.deliver.at.enable", is("false")).group().extension().used()
         .doc("Whether a record with the header headwater.deliver-at is withheld until that time, in milliseconds since 1970."),
     text("headwater.share.ordering", is("none")).check(OneOf(&["none", "key"])).group().extension().used()
@@ -29,13 +29,13 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Shortest time between two assignments of the share group."),
     boolean("share.assignor.offload.enable", is("true")).group().internal()
         .doc("Whether assignments are computed on a background thread."),
-    text("share.auto.offset.reset", is("latest")).check(OffsetReset).group().used()
+    text("share.auto.offset.reset", is("earliest")).check(OffsetReset).group().used()
         .doc("Where a share group begins to read: earliest, latest, or so long before now."),
     int("share.delivery.count.limit", is("5")).at_least(2.0).group().used()
         .doc("Deliveries of a record before it is given up."),
     int("share.heartbeat.interval.ms", is("5000")).at_least(1.0).group().used()
         .doc("Interval between heartbeats of a member of the share group."),
-    text("share.isolation.level", is("read_uncommitted")).check(OneOf(&["read_committed", "read_uncommitted"])).group().used()
+    text("share.isolation.level", is("read_committed")).check(OneOf(&["read_committed", "read_uncommitted"])).group().used()
         .doc("Whether records of open and aborted transactions are delivered."),
     int("share.partition.max.record.locks", is("2000")).at_least(100.0).group().used()
         .doc("Maximum records of a partition that are out at a time."),

@@ -1,6 +1,6 @@
 //! Headwater's own settings. All begin with `headwater.`.
 
-use crate::config::definition::Check::{OneOf, OneOfAnyCase};
+use crate::config::definition::Check::{OffsetReset, OneOf, OneOfAnyCase};
 use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, password, text};
 
 /// The definitions of the node-level `headwater.*` settings, which Apache Kafka does not have.
@@ -10,6 +10,12 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
     boolean("headwater.confirm.sequence.gaps", is("true")).cluster_wide().used()
         .doc("Whether a batch that may be ahead of an earlier one of its idempotent producer gets NOT_ENOUGH_REPLICAS until the producer repeats it. If false, it gets Kafka's immediate answer, with which librdkafka can lose or duplicate records."),
+    int("headwater.offsets.idle.groups.max", is("10000")).at_least(0.0).used()
+        .doc("Groups in the cluster that keep offsets which have been unused for seven days, unless offsets.retention.minutes is set. Together they keep at most 100 times as many offsets."),
+    text("headwater.share.auto.offset.reset", is("earliest")).check(OffsetReset).cluster_wide().used()
+        .doc("The default of share.auto.offset.reset for all share groups. Kafka's is latest."),
+    text("headwater.share.isolation.level", is("read_committed")).check(OneOf(&["read_committed", "read_uncommitted"])).cluster_wide().used()
+        .doc("The default of share.isolation.level for all share groups. Kafka's is read_uncommitted."),
     text("headwater.security.profile", is("kafka")).check(OneOf(&["kafka", "secured"])).used()
         .doc("With secured, an ALLOW on * does not cover the state of Headwater's services even for their own principal, the audit log is on, and a new cluster gets headwater.acl.protect.shared.names and headwater.acl.strict.subjects. If you write kafka, an ALLOW on * covers that state for everyone."),
     boolean("headwater.acl.protect.shared.names", is("false")).cluster_wide().used()

@@ -5,7 +5,7 @@ use crate::config::definition::{Definition, boolean, int, is, list, short, text}
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     boolean("errors.deadletterqueue.auto.create.topics.enable", is("false")).cluster_wide().used()
-        .doc("Whether a broker creates the dead-letter topic of a share group if it does not exist."),
+        .doc("Whether a broker creates the dead-letter topic that a share group names if it does not exist. If you write false, groups that name no topic have no dead letters, as in Kafka."),
     text("errors.deadletterqueue.topic.name.prefix", is("dlq.")).cluster_wide().used()
         .doc("Prefix that the name of a dead-letter topic must have; empty allows any name."),
     int("group.share.assignment.interval.ms", is("1000")).at_least(0.0).cluster_wide().used()

@@ -14,9 +14,9 @@ pub(in crate::config) const ROWS: &[Definition] = &[
     int("num.partitions", is("1")).at_least(1.0).used()
         .doc("Default number of partitions of new topics."),
     int("default.replication.factor", is("1")).used()
-        .doc("Default replication factor of new topics."),
+        .doc("Default replication factor of new topics. If it is not set, they get three replicas, or one on each of fewer brokers."),
     int("min.insync.replicas", is("1")).at_least(1.0).high().cluster_wide().used()
-        .doc("Replicas that must be in sync for a write with acks=all."),
+        .doc("Replicas that must be in sync for a write with acks=all. If it is not set, a new topic with at least three replicas gets 2 as its own setting."),
     int("message.max.bytes", is("1048588")).at_least(0.0).high().cluster_wide().used()
         .doc("Largest record batch."),
     text("compression.type", is("producer")).check(OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"])).high().cluster_wide().used()
