@@ -26,6 +26,9 @@ pub struct GroupConfig {
     pub offset_metadata_max: usize,
     /// `offsets.retention.minutes` in milliseconds.
     pub offsets_retention_ms: i64,
+    /// How many groups of the whole cluster keep their offsets beyond that time. `None` if offsets
+    /// expire as in Kafka.
+    pub max_idle_groups: Option<usize>,
     /// `offsets.retention.check.interval.ms`.
     pub offsets_retention_check_interval_ms: i64,
     /// The settings of share groups.
@@ -171,6 +174,7 @@ impl Default for GroupConfig {
             max_size: i32::MAX as usize,
             offset_metadata_max: 4_096,
             offsets_retention_ms: 7 * 24 * 60 * 60 * 1_000,
+            max_idle_groups: None,
             offsets_retention_check_interval_ms: 600_000,
             share: ShareConfig::default(),
             consumer: ConsumerConfig::default(),

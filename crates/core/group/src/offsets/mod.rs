@@ -6,6 +6,7 @@ mod commit_transactional;
 mod delete;
 mod expire;
 mod fetch;
+mod idle;
 
 pub use crate::state::offsets::CommittedOffset;
 pub use commit_transactional::CommitTransactionalOffsets;

@@ -63,6 +63,7 @@ fn machine(config: &NodeConfig) -> GroupConfig {
         max_size: values.max_size,
         offset_metadata_max: values.offset_metadata_max,
         offsets_retention_ms: values.offsets_retention_ms,
+        max_idle_groups: values.max_idle_groups,
         offsets_retention_check_interval_ms: i64::try_from(
             values.offsets_retention_check_interval_ms,
         )

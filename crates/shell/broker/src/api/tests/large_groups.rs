@@ -1,5 +1,6 @@
 //! Tests of groups whose tombstones together exceed `max.message.bytes` of `__consumer_offsets`.
-//! They use very long group ids, because every record's key contains the id.
+//! They use very long group ids, because every record's key contains the id. The last test is of
+//! the limit on idle groups.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use headwater_protocol::messages::offset_delete_request::{
     OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
 
-use super::node::{Client, config_with, with_node, with_node_of};
+use super::node::{Client, config_with, with_node, with_node_after_pause, with_node_of};
 use super::requests::message;
 use super::{Scope, TOPIC, all_offsets, creation};
 use crate::authorizer::Authorizer;
@@ -90,4 +91,37 @@ fn empty_groups_expire_in_one_check_whatever_their_size() {
             assert_eq!(group_count(&client).await, 0);
         },
     );
+}
+
+#[test]
+fn idle_groups_keep_their_offsets_up_to_a_limit_unless_a_retention_is_set() {
+    let all = ["app-1", "app-2", "app-3", "billing"];
+    for (setting, expected) in [
+        (None, &all[..]),
+        (Some(("headwater.offsets.idle.groups.max", "2")), &["app-3", "billing"]),
+        (Some(("offsets.retention.minutes", "10080")), &[]),
+    ] {
+        let common = [
+            ("offsets.retention.check.interval.ms", "1000"),
+            ("offsets.topic.num.partitions", "1"),
+        ];
+        let config = config_with(&Vec::from_iter(common.into_iter().chain(setting)));
+        let expected = expected.to_vec();
+
+        with_node_after_pause(config, Duration::from_hours(8 * 24), move |broker| async move {
+            let client = client(&broker).await;
+            for group in ["billing", "app-1", "app-2", "app-3"] {
+                commit(&client, group.to_owned(), 0).await;
+                broker.runtime.sleep(Duration::from_millis(10)).await;
+            }
+            broker.runtime.sleep(Duration::from_secs(20)).await;
+
+            let mut kept = Vec::new();
+            for group in all {
+                let offsets = client.ask(8, &all_offsets(group)).await;
+                kept.extend((!offsets.groups[0].topics.is_empty()).then_some(group));
+            }
+            assert_eq!(kept, expected);
+        });
+    }
 }

@@ -54,6 +54,26 @@ pub(crate) fn with_node_and_files<F>(
 ) where
     F: Future<Output = ()> + 'static,
 {
+    run(config, files, Duration::ZERO, test);
+}
+
+/// Like [`with_node_of`], but after ten seconds the wall clock jumps ahead by `pause`.
+pub(crate) fn with_node_after_pause<F>(
+    config: NodeConfig,
+    pause: Duration,
+    test: impl FnOnce(Arc<Broker>) -> F + 'static,
+) where
+    F: Future<Output = ()> + 'static,
+{
+    run(config, &[], pause, test);
+}
+
+fn run<F: Future<Output = ()> + 'static>(
+    config: NodeConfig,
+    files: &[(&str, &str)],
+    pause: Duration,
+    test: impl FnOnce(Arc<Broker>) -> F + 'static,
+) {
     let sim = Sim::new(1);
     let machine = sim.add_node("node", 1);
     format(&sim.disk(machine, ROOT));
@@ -67,7 +87,10 @@ pub(crate) fn with_node_and_files<F>(
         test(Arc::clone(node.broker())).await;
         *done.borrow_mut() = true;
     });
-    for _ in 0..1_000 {
+    for step in 0..1_000 {
+        if step == 100 {
+            sim.set_wall_clock_offset(machine, pause.as_millis() as i64);
+        }
         sim.run_for(Duration::from_millis(100));
         if *is_done.borrow() {
             return;

@@ -19,7 +19,7 @@ use super::workload::{COMPACTED, GROUP, Workload, partitions};
 use super::{RECOVERY_TIMEOUT, World, for_each_seed, switch_over};
 
 const LIFETIME_MS: i64 = 10_000;
-/// This is more than the default of `offsets.retention.minutes`.
+/// This is more than `offsets.retention.minutes`.
 const EIGHT_DAYS_MS: i64 = 8 * 86_400_000;
 const EXPIRIES: [&str; 6] = [
     "offsets.retention.check.interval.ms",
@@ -137,7 +137,7 @@ fn run(seed: u64) {
     let mut random = Random::new(seed);
     let lifetime = LIFETIME_MS.to_string();
     let mut settings = Vec::from(EXPIRIES.map(|name| (name, lifetime.as_str())));
-    settings.push(("log.retention.ms", "-1"));
+    settings.extend([("log.retention.ms", "-1"), ("offsets.retention.minutes", "10080")]);
     let world = World::new(seed, &settings);
     let sim = &world.sim;
     world.until(|| world.source.serves() && world.target.serves());
