@@ -88,7 +88,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/services/redrive",
-        ours: &["macros", "filter", "client", "serdes"],
+        ours: &["base", "macros", "filter", "client", "serdes"],
         others: &["serde", "serde_json"],
     },
     Row {

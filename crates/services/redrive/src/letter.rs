@@ -1,6 +1,7 @@
 //! Parses the headers of a dead letter, in the formats of Spring Kafka, Connect, Streams and share
 //! groups.
 
+use headwater_base::config::dead_letters::is_default_topic;
 use headwater_client::Uuid;
 use headwater_client::shared::ConsumerRecord;
 use headwater_client::typed::Headers;
@@ -213,7 +214,9 @@ impl<'a> Letter<'a> {
     /// Whether the original record must be read from its source topic: the dead letter has no copy
     /// of it, or was written by a share group and so lacks the record's headers.
     pub fn needs_source(&self) -> bool {
-        !self.has_copy() || self.writer() == Some(Writer::ShareGroup)
+        let lacks_headers =
+            self.writer() == Some(Writer::ShareGroup) && !is_default_topic(&self.record.topic);
+        !self.has_copy() || lacks_headers
     }
 
     /// The id of the failed record's source topic. Only dead letters from share groups carry it.

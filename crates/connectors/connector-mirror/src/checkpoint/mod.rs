@@ -59,7 +59,7 @@ pub(crate) fn share_groups_note(groups: &[GroupListing]) -> Option<String> {
     };
     Some(format!(
         "{subject} not mirrored: {}. In the target, a share group starts at its \
-         share.auto.offset.reset, which by default skips the records that it has not processed. \
+         share.auto.offset.reset, and so repeats processed records or skips others. \
          Let it reach lag 0 before it switches, or use `headwater mirror --exact`.",
         ids.join(", ")
     ))

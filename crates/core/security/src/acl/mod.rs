@@ -14,6 +14,7 @@
 
 pub mod advice;
 mod by_resource_type;
+mod dead_letters;
 mod identity;
 mod protected;
 #[cfg(test)]

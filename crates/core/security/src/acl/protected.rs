@@ -19,7 +19,7 @@ use headwater_base::{NodeId, Principal, Resource};
 use headwater_metadata::acls::AclsImage;
 use headwater_metadata::{ConfigResource, ConfigsImage};
 
-use super::{Identity, Rule, StandardAuthorizer, matching};
+use super::{Identity, Rule, StandardAuthorizer, dead_letters, matching};
 
 /// Names of resources. An entry that ends with `*` is a prefix.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -223,7 +223,7 @@ fn is_true(text: &str) -> bool {
 
 impl StandardAuthorizer {
     /// Authorizes an operation like [`Self::authorize`], but a wildcard ACL does not grant access
-    /// to a protected resource.
+    /// to a protected resource, and a default dead-letter topic has the readers of its source.
     #[must_use]
     pub fn authorize_protecting<'a>(
         &self,
@@ -233,11 +233,14 @@ impl StandardAuthorizer {
         operation: AclOperation,
         resource: Resource<'_>,
     ) -> Rule<'a> {
-        if self.protects(protected, acls, client, resource) {
-            self.authorize_protected_by(matching(acls, resource), client, operation)
-        } else {
-            self.authorize(acls, client, operation, resource)
-        }
+        let decide = |resource: Resource<'_>| {
+            if self.protects(protected, acls, client, resource) {
+                self.authorize_protected_by(matching(acls, resource), client, operation)
+            } else {
+                self.authorize(acls, client, operation, resource)
+            }
+        };
+        dead_letters::following_source(operation, resource, decide)
     }
 
     /// [`ProtectedResources::applies_to`] with these ACLs.

@@ -329,3 +329,47 @@ fn a_wildcard_covers_the_state_of_the_services_only_for_their_principal() {
         assert!(allows(Resource::Topic("orders")) && !allows(Resource::Topic("_sql-secret")));
     }
 }
+
+#[test]
+fn a_default_dead_letter_topic_has_the_readers_of_its_source() {
+    use AclOperation::{Delete, Describe, Read};
+    use AclPermissionType::{Allow, Deny};
+
+    const LETTERS: &str = "headwater-dlq.jobs";
+    let ann = Principal::user("ann".to_owned());
+    let acl = |(permission_type, name): &(_, &str)| AclBinding {
+        pattern: ResourcePattern {
+            resource_type: AclResourceType::Topic,
+            name: (*name).into(),
+            pattern_type: PatternType::Literal,
+        },
+        entry: AccessControlEntry {
+            principal: ann.to_string(),
+            host: "*".to_owned(),
+            operation: AclOperation::All,
+            permission_type: *permission_type,
+        },
+    };
+    let protected =
+        ProtectedResources::read(|name| name.ends_with("protected.topics").then_some("secret"));
+
+    for (acls, topic, expected) in [
+        (&[(Allow, "jobs")][..], LETTERS, [true, true, false]),
+        (&[(Allow, LETTERS)], LETTERS, [false, true, true]),
+        (&[(Allow, "*"), (Deny, "jobs")], LETTERS, [false, true, true]),
+        (&[(Allow, "jobs"), (Deny, LETTERS)], LETTERS, [false; 3]),
+        (&[(Allow, "jobs")], "headwater-dlq.other", [false; 3]),
+        (&[(Allow, "*")], "headwater-dlq.secret", [false, true, true]),
+        (&[(Allow, "*")], "headwater-dlq-id.AAAAAAAAAAAAAAAAAAAAAg", [false, true, true]),
+    ] {
+        let image = image(&Vec::from_iter(acls.iter().map(acl)));
+        let client = Client { principal: &ann, host: "10.0.0.1" };
+        let allows = |operation| {
+            let topic = Resource::Topic(topic);
+            StandardAuthorizer::default()
+                .authorize_protecting(&protected, &image.acls, client, operation, topic)
+                .allows()
+        };
+        assert_eq!([Read, Describe, Delete].map(allows), expected, "{acls:?} {topic}");
+    }
+}

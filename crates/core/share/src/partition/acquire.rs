@@ -130,10 +130,17 @@ impl SharePartition {
         self.mark_inspected(end.0);
     }
 
+    /// Whether an unfinished record can wait for long, and so must not block later ones. A dead
+    /// letter waits for as long as its topic is unavailable.
+    #[must_use]
+    pub fn records_can_wait(&self) -> bool {
+        self.outbox.records_can_wait(&self.config)
+    }
+
     /// How many more offsets the share partition may read from the log before it reaches its limit
     /// of in-flight records.
     pub(super) fn window_space(&self) -> i64 {
-        if self.config.records_can_wait() {
+        if self.records_can_wait() {
             i64::from(self.config.max_unfinished_records.min(MAX_UNFINISHED_RECORDS))
                 - self.ranges.unfinished()
         } else {
@@ -142,7 +149,7 @@ impl SharePartition {
     }
 
     fn free_locks(&self) -> i64 {
-        if self.config.records_can_wait() {
+        if self.records_can_wait() {
             i64::from(self.config.max_record_locks) - self.ranges.counts().locked
         } else {
             i64::MAX
@@ -173,7 +180,7 @@ impl SharePartition {
         // unfinished records is enforced exactly, because it bounds the stored state.
         let end = match self.window_space() {
             ..=0 => span.end.min(self.ranges.end()),
-            space if self.config.records_can_wait() && !batch.aborted => {
+            space if self.records_can_wait() && !batch.aborted => {
                 span.end.min(self.ranges.end() + space)
             }
             _ => span.end,

@@ -94,6 +94,8 @@ pub(super) struct Outbox {
     responses: VecDeque<Action>,
     next_ticket: u64,
     dead_letters_written: u64,
+    /// Whether the last write of dead letters has failed.
+    has_failed_dead_letters: bool,
 }
 
 impl Outbox {
@@ -146,8 +148,31 @@ impl Outbox {
         state: i8,
         delivery_count: i16,
     ) {
-        self.noted.merge(finished_batch(config, span, state, delivery_count));
+        self.noted.merge(self.finished_batch(config, span, state, delivery_count));
         self.submit_state(Transition::default());
+    }
+
+    /// See [`SharePartition::records_can_wait`].
+    pub(super) fn records_can_wait(&self, config: &PartitionConfig) -> bool {
+        config.records_can_wait() || self.has_failed_dead_letters
+    }
+
+    /// Builds the state batch that persists a range of acknowledged or archived records. If records
+    /// can wait, an unlimited number of finished ones can be above the start offset. They are then
+    /// all stored as archived with the same delivery count, so that the share coordinator merges
+    /// them and the stored state grows only with unfinished records.
+    fn finished_batch(
+        &self,
+        config: &PartitionConfig,
+        span: Span,
+        state: i8,
+        delivery_count: i16,
+    ) -> StateBatch {
+        if self.records_can_wait(config) {
+            state_batch(span, delivery_state::ARCHIVED, i16::MAX)
+        } else {
+            state_batch(span, state, delivery_count)
+        }
     }
 
     pub(super) fn next_retry_ms(&self) -> Option<i64> {
@@ -215,6 +240,7 @@ impl SharePartition {
     pub fn dead_letters_completed(&mut self, now: Now, written: bool) {
         let mut transitions =
             self.outbox.dead_letters.in_flight.take().expect("dead letters are in flight");
+        self.outbox.has_failed_dead_letters = !written;
         if written {
             let due = self.ranges.counts().dead_letters_due;
             self.archive_dead_letters(transitions);
@@ -270,7 +296,12 @@ impl SharePartition {
                 Outcome::Archived => delivery_state::ARCHIVED,
             };
             finished += span.end - span.start;
-            batches.merge(finished_batch(&self.config, span, state, range.delivery_count));
+            batches.merge(self.outbox.finished_batch(
+                &self.config,
+                span,
+                state,
+                range.delivery_count,
+            ));
         }
 
         self.outbox.state.in_flight = Some(transitions);
@@ -327,22 +358,5 @@ fn state_batch(span: Span, delivery_state: i8, delivery_count: i16) -> StateBatc
         last_offset: Offset(span.end - 1),
         delivery_state,
         delivery_count,
-    }
-}
-
-/// Builds the state batch that persists a range of acknowledged or archived records. With
-/// redelivery back-off, key ordering or scheduled delivery, an unlimited number of such records can
-/// be above the start offset. They are then all stored as archived with the same delivery count, so
-/// that the share coordinator merges them and the stored state grows only with unfinished records.
-fn finished_batch(
-    config: &PartitionConfig,
-    span: Span,
-    state: i8,
-    delivery_count: i16,
-) -> StateBatch {
-    if config.records_can_wait() {
-        state_batch(span, delivery_state::ARCHIVED, i16::MAX)
-    } else {
-        state_batch(span, state, delivery_count)
     }
 }

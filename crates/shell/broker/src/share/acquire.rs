@@ -83,7 +83,7 @@ impl LeaderSharePartition {
             }
             active.machine.advance_log_start(log_start);
             let bound = active.settings.bound;
-            let may_be_sparse = active.settings.partition.records_can_wait();
+            let may_be_sparse = active.machine.records_can_wait();
             (
                 active.machine.fetch_position().map(|position| NextRead {
                     position,

@@ -1,21 +1,24 @@
 //! Writes dead letters (KIP-1191), with the headers and settings of Kafka 4.4.
 //!
-//! The broker writes dead letters with its own permissions, so the topic must have the configured
-//! name prefix and `errors.deadletterqueue.group.enable`. They are written with `acks=all` to the
-//! source partition's index modulo the partition count. After a failure all are written again, so
-//! duplicates are possible.
+//! The broker writes dead letters with its own permissions, so a topic that a group names must have
+//! the configured name prefix and `errors.deadletterqueue.group.enable`. A source's default topic
+//! needs neither, and its letters also have their records' headers.
+//!
+//! Letters are written with `acks=all` to the source partition's index modulo the partition count.
+//! After a failure all are written again, so duplicates are possible.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_base::config::dead_letters::is_default_topic;
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, Principal, TopicIdPartition};
 use headwater_log::ReadMode;
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::messages::create_topics_request::{
     CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
 };
-use headwater_records::{BatchBuilder, BatchOptions, Header};
+use headwater_records::{BatchBuilder, BatchOptions, Header, Record};
 use headwater_remote::RemoteLogManager;
 use headwater_runtime::sync::select2;
 use headwater_share::DeadLetter;
@@ -36,9 +39,40 @@ const HEADER_BYTES: usize = 256;
 /// no completion notification arrives.
 const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
 
-/// The key and the value of a record.
-type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
-/// The keys and values that one log read found for dead-lettering, by offset, and the end of the
+/// The settings of a default dead-letter topic. Its letters stay until someone deletes them. Its
+/// size limit is high because a letter is not compressed, and its source's limit can be raised.
+const DEFAULT_TOPIC_SETTINGS: [(&str, &str); 4] = [
+    ("cleanup.policy", "delete"),
+    ("retention.ms", "-1"),
+    ("retention.bytes", "-1"),
+    ("max.message.bytes", "83886080"),
+];
+
+/// What a dead letter copies from its record.
+#[derive(Default)]
+struct Content {
+    key: Option<Vec<u8>>,
+    value: Option<Vec<u8>>,
+    headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+}
+
+impl Content {
+    fn of(record: &Record<'_>) -> Self {
+        Self {
+            key: record.key.map(Vec::from),
+            value: record.value.map(Vec::from),
+            headers: record.headers().map(|it| (it.key.into(), it.value.map(Vec::from))).collect(),
+        }
+    }
+
+    fn bytes(&self) -> usize {
+        let length = |part: &Option<Vec<u8>>| part.as_ref().map_or(0, Vec::len);
+        let headers = self.headers.iter().map(|(key, value)| key.len() + length(value));
+        length(&self.key) + length(&self.value) + headers.sum::<usize>()
+    }
+}
+
+/// The contents that one log read found for dead-lettering, by offset, and the end of the
 /// offset range that the read covered.
 type RecordsByOffset = (BTreeMap<Offset, Content>, Offset);
 
@@ -81,14 +115,14 @@ pub(super) enum WriteError {
 struct DeadLetterRecord<'a> {
     offset: Offset,
     due: &'a DeadLetter,
-    /// The original key and value; `None` if the group does not copy records, or the record is no
+    /// The record's content; `None` if the group does not copy records, or the record is no
     /// longer in the log.
     copy: Option<Content>,
 }
 
 struct Writer<'a> {
     source: &'a LeaderSharePartition,
-    topic: &'a str,
+    topic: &'a DeadLetterTopic,
     destination: TopicIdPartition,
 }
 
@@ -105,8 +139,7 @@ pub(super) async fn write(
         return Err(WriteError::OwnerDenied(owner.principal.clone()));
     }
 
-    let destination = destination(&source.context, &topic.name, source.key.partition).await?;
-    let writer = Writer { source, topic: &topic.name, destination };
+    let writer = Writer { source, topic, destination: destination(source, topic).await? };
 
     let mut letters = Vec::new();
     let mut bytes = 0;
@@ -121,14 +154,8 @@ pub(super) async fn write(
                 covered.start = offset;
             }
 
-            let copy: Option<Content> = copies.remove(&offset);
-            bytes += HEADER_BYTES
-                + copy
-                    .iter()
-                    .flat_map(|(key, value)| [key, value])
-                    .flatten()
-                    .map(Vec::len)
-                    .sum::<usize>();
+            let copy = copies.remove(&offset);
+            bytes += HEADER_BYTES + copy.as_ref().map_or(0, Content::bytes);
             letters.push(DeadLetterRecord { offset, due, copy });
 
             if bytes >= BATCH_BYTES {
@@ -148,6 +175,10 @@ fn is_allowed_name(name: &str, prefix: &str) -> bool {
 impl ShareContext {
     /// Whether brokers may write dead letters to a topic.
     pub(crate) fn accepts_dead_letters(&self, topic: &str) -> bool {
+        if is_default_topic(topic) {
+            return true;
+        }
+
         let image = self.server.image();
         let resource = ConfigResource { kind: ResourceType::TOPIC, name: topic.into() };
         is_allowed_name(topic, &self.server.config.groups().share.dead_letter_topic_prefix)
@@ -159,43 +190,64 @@ impl ShareContext {
 }
 
 /// The target partition in the dead-letter topic, if that topic may be used. Creates the topic if
-/// the broker's settings allow it.
+/// it is the default one, or if the broker's settings allow it.
 async fn destination(
-    context: &ShareContext,
-    name: &str,
-    source: PartitionIndex,
+    source: &LeaderSharePartition,
+    topic: &DeadLetterTopic,
 ) -> Result<TopicIdPartition, WriteError> {
+    let (context, name) = (&source.context, &topic.name);
     let settings = context.server.config.groups();
     let prefix = &settings.share.dead_letter_topic_prefix;
-    if !is_allowed_name(name, prefix) {
+    // A group that could name a default topic would show its records to another source's readers.
+    if !topic.is_default && (!is_allowed_name(name, prefix) || is_default_topic(name)) {
         return Err(WriteError::ForbiddenName { prefix: prefix.clone() });
     }
-    if settings.share.create_dead_letter_topics
+    if (topic.is_default || settings.share.create_dead_letter_topics)
         && context.server.image().topics.by_name(name).is_none()
     {
-        create(context, name).await?;
+        create(context, definition(source, topic)).await?;
     }
+
     let image = context.server.image();
-    let topic = image.topics.by_name(name).ok_or(WriteError::UnknownTopic)?;
+    let found = image.topics.by_name(name).ok_or(WriteError::UnknownTopic)?;
     if !context.accepts_dead_letters(name) {
         return Err(WriteError::NotEnabled);
     }
-    let count = i32::try_from(topic.partition_count()).unwrap_or(i32::MAX).max(1);
-    Ok(TopicIdPartition { topic_id: topic.id, partition: PartitionIndex(source.0 % count) })
+    let count = i32::try_from(found.partition_count()).unwrap_or(i32::MAX).max(1);
+    let partition = PartitionIndex(source.key.partition.0 % count);
+    Ok(TopicIdPartition { topic_id: found.id, partition })
 }
 
-/// Creates the topic with the cluster's default partition count and replication factor.
-async fn create(context: &ShareContext, name: &str) -> Result<(), WriteError> {
-    let topic = CreatableTopic {
+/// A named topic gets the cluster's defaults. A default topic has one partition, and as many
+/// replicas as its source.
+fn definition(source: &LeaderSharePartition, topic: &DeadLetterTopic) -> CreatableTopic {
+    let config = |(name, value): (&str, &str)| CreatableTopicConfig {
         name: name.to_owned(),
+        value: Some(value.to_owned()),
+    };
+    let named = CreatableTopic {
+        name: topic.name.clone(),
         num_partitions: -1,
         replication_factor: -1,
-        configs: vec![CreatableTopicConfig {
-            name: CONSENT.to_owned(),
-            value: Some("true".to_owned()),
-        }],
+        configs: vec![config((CONSENT, "true"))],
         ..CreatableTopic::default()
     };
+    if !topic.is_default {
+        return named;
+    }
+
+    let image = source.context.server.image();
+    let partition = image.topics.partition(source.key.topic_id, source.key.partition);
+    let replicas = partition.map(|it| it.replicas.len() - it.adding_replicas.len());
+    CreatableTopic {
+        num_partitions: 1,
+        replication_factor: replicas.and_then(|it| i16::try_from(it).ok()).unwrap_or(-1),
+        configs: DEFAULT_TOPIC_SETTINGS.map(config).into(),
+        ..named
+    }
+}
+
+async fn create(context: &ShareContext, topic: CreatableTopic) -> Result<(), WriteError> {
     let request = CreateTopicsRequest { topics: vec![topic], ..CreateTopicsRequest::default() };
     let created =
         context.server.runtime.timeout(PRODUCE_TIMEOUT, context.server.quorum.ask(request)).await;
@@ -281,11 +333,7 @@ fn read_records(
         while let Some(header) = walk.next_header()? {
             end = header.next_offset();
             if !header.is_control() {
-                walk.records(|it| {
-                    drop(
-                        records.insert(it.offset, (it.key.map(Vec::from), it.value.map(Vec::from))),
-                    )
-                })?;
+                walk.records(|it| drop(records.insert(it.offset, Content::of(&it))))?;
             }
         }
         Ok(())
@@ -342,10 +390,16 @@ impl Writer<'_> {
                 ("__dlq.errors.topic.id", &topic_id),
                 ("__dlq.errors.leader.epoch", &leader_epoch),
             ];
-            let headers = headers
+            let added = headers
                 .map(|(key, value)| Header { key: key.as_bytes(), value: Some(value.as_bytes()) });
-            let (key, value) = copy.as_ref().filter(|_| with_copies).unwrap_or(&(None, None));
-            builder.append(now_ms, key.as_deref(), value.as_deref(), &headers);
+
+            let nothing = Content::default();
+            let copy = copy.as_ref().filter(|_| with_copies).unwrap_or(&nothing);
+            // The added headers come last, so that a record's own cannot take their place.
+            let own = copy.headers.iter().filter(|_| self.topic.is_default);
+            let own = own.map(|(key, value)| Header { key, value: value.as_deref() });
+            let headers = Vec::from_iter(own.chain(added));
+            builder.append(now_ms, copy.key.as_deref(), copy.value.as_deref(), &headers);
         }
         builder.build()
     }
@@ -359,6 +413,6 @@ impl Writer<'_> {
             partitions: &context.partitions,
             sender: &context.leader_sender,
         };
-        producer.produce(self.topic, self.destination, batch).await
+        producer.produce(&self.topic.name, self.destination, batch).await
     }
 }

@@ -166,8 +166,7 @@ impl<'a> Driver<'a> {
                 .dead_letters
                 .take()
                 .map(|letters| (active.settings.dead_letters.clone(), letters));
-            let is_full =
-                active.settings.partition.records_can_wait() && active.machine.stats().window_full;
+            let is_full = active.machine.records_can_wait() && active.machine.stats().window_full;
             ((active.write.take(), letters, active.timer_ms, is_full), is_due)
         })?;
 

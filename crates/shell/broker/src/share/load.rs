@@ -36,11 +36,11 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
     let is_new = start_offset < Offset::ZERO;
     let mut has_unstored_count = false;
     if is_new {
-        let reset = partition.settings().reset;
-        start_offset = resolve_start(partition, reset).await?;
-        // Store the resolved start offset. Otherwise the next leader would resolve `latest` again
-        // and skip the records in between.
-        if reset != OffsetReset::Earliest {
+        let settings = partition.settings();
+        start_offset = resolve_start(partition, settings.reset).await?;
+        // Store the resolved start offset. Otherwise the next leader could resolve `latest`, which
+        // is also the default of Kafka's brokers, and skip the records in between.
+        if !settings.names_earliest {
             has_unstored_count = partition.offsets()?.log_end == Offset::ZERO;
             let delivery_complete_count = if has_unstored_count { -1 } else { 0 };
             let write = StateWrite { start_offset, delivery_complete_count, batches: Vec::new() };

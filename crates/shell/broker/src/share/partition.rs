@@ -212,14 +212,8 @@ impl LeaderSharePartition {
     /// The group's current settings for this partition.
     pub(super) fn settings(&self) -> ShareSettings {
         let server = &self.context.server;
-        let mut settings =
-            ShareSettings::of(&server.image(), &server.config.groups().share, &self.key.group);
-        // Do not dead-letter a record that is already in the dead-letter topic: the group would
-        // reject the copy too, in an endless loop.
-        if settings.dead_letters.take_if(|topic| topic.name == self.log.name.topic).is_some() {
-            settings.partition.dead_letters = false;
-        }
-        settings
+        ShareSettings::of(&server.image(), &server.config.groups().share, &self.key.group)
+            .for_topic(&self.log.name.topic, self.key.topic_id)
     }
 
     /// Whether this share partition belongs to the given replica and its current leader epoch.

@@ -3,8 +3,9 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
-use headwater_base::config::iso_duration;
+use headwater_base::Uuid;
 use headwater_base::config::node::{BoundedValue, ShareGroupValues};
+use headwater_base::config::{dead_letters, iso_duration};
 use headwater_controller::DEAD_LETTER_OWNER;
 use headwater_metadata::{ConfigResource, Image, ResourceType};
 use headwater_share::{Backoff, PartitionConfig};
@@ -29,6 +30,16 @@ pub(super) struct DeadLetterTopic {
     pub(super) name: String,
     pub(super) copies_records: bool,
     pub(super) owner: Option<DeadLetterOwner>,
+    /// Whether this is the source topic's default dead-letter topic, which no group has named.
+    pub(super) is_default: bool,
+}
+
+/// Where a group's settings send its dead letters.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Destination {
+    Nowhere,
+    Default { copies_records: bool },
+    Named(DeadLetterTopic),
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -36,10 +47,31 @@ pub(crate) struct ShareSettings {
     pub(crate) partition: PartitionConfig,
     pub(super) bound: FetchBound,
     pub(super) reset: OffsetReset,
+    /// Whether the group's own setting is `earliest`, so that every release of Headwater and Kafka
+    /// resolves its start alike.
+    pub(super) names_earliest: bool,
+    /// Set by [`ShareSettings::for_topic`].
     pub(super) dead_letters: Option<DeadLetterTopic>,
+    destination: Destination,
 }
 
 impl ShareSettings {
+    /// Chooses the dead-letter topic for the records of `source`.
+    pub(super) fn for_topic(mut self, source: &str, source_id: Uuid) -> Self {
+        // A record that is already in a dead-letter topic gets no further letter. A group that reads
+        // its own would reject the copy too, in an endless loop.
+        self.dead_letters = match &self.destination {
+            Destination::Named(topic) if topic.name != source => Some(topic.clone()),
+            &Destination::Default { copies_records } if !dead_letters::is_default_topic(source) => {
+                let name = dead_letters::default_topic(source, source_id);
+                Some(DeadLetterTopic { name, copies_records, owner: None, is_default: true })
+            }
+            _ => None,
+        };
+        self.partition.dead_letters = self.dead_letters.is_some();
+        self
+    }
+
     pub(crate) fn of(image: &Image, broker: &ShareGroupValues, group: &Arc<str>) -> Self {
         let configs = image
             .configs
@@ -59,14 +91,20 @@ impl ShareSettings {
                 Backoff { initial_ms, max_ms: max_ms.max(initial_ms) }
             },
         );
-        let dead_letters =
-            text("errors.deadletterqueue.topic.name").filter(|name| !name.is_empty()).map(|name| {
-                let copies_records =
-                    flag("errors.deadletterqueue.copy.record.enable").unwrap_or(false);
-                let owner =
-                    configs.and_then(|it| DeadLetterOwner::decode(it.get(DEAD_LETTER_OWNER)?));
-                DeadLetterTopic { name: name.to_owned(), copies_records, owner }
-            });
+        let copies_records = flag("errors.deadletterqueue.copy.record.enable");
+        let destination = match text("errors.deadletterqueue.topic.name") {
+            None if broker.has_default_dead_letters => {
+                Destination::Default { copies_records: copies_records.unwrap_or(true) }
+            }
+            None | Some("") => Destination::Nowhere,
+            // This topic can have other readers than the source, so copies need the setting.
+            Some(name) => Destination::Named(DeadLetterTopic {
+                name: name.to_owned(),
+                copies_records: copies_records.unwrap_or(false),
+                owner: configs.and_then(|it| DeadLetterOwner::decode(it.get(DEAD_LETTER_OWNER)?)),
+                is_default: false,
+            }),
+        };
 
         let limit = bounded("share.delivery.count.limit", broker.delivery_count_limit);
         let locks = bounded("share.partition.max.record.locks", broker.partition_max_record_locks);
@@ -82,19 +120,21 @@ impl ShareSettings {
             backoff,
             order_by_key: text("headwater.share.ordering") == Some("key"),
             deliver_at: flag("headwater.share.deliver.at.enable").unwrap_or(false),
-            dead_letters: dead_letters.is_some(),
             ..PartitionConfig::default()
         };
 
-        let bound = match text("share.isolation.level") {
-            Some("read_committed") => FetchBound::LastStable,
+        let bound = match text("share.isolation.level").unwrap_or(&broker.isolation_level) {
+            "read_committed" => FetchBound::LastStable,
             _ => FetchBound::HighWatermark,
         };
+        let reset = text("share.auto.offset.reset");
         Self {
             partition,
             bound,
-            reset: offset_reset(text("share.auto.offset.reset")),
-            dead_letters,
+            reset: offset_reset(reset.unwrap_or(&broker.auto_offset_reset)),
+            names_earliest: reset == Some("earliest"),
+            dead_letters: None,
+            destination,
         }
     }
 }
@@ -103,14 +143,12 @@ fn number<T: FromStr>(text: Option<&str>) -> Option<T> {
     text?.parse().ok()
 }
 
-fn offset_reset(text: Option<&str>) -> OffsetReset {
-    let duration =
-        text.and_then(|text| iso_duration::nanoseconds(text.strip_prefix("by_duration:")?));
-    match duration {
+fn offset_reset(text: &str) -> OffsetReset {
+    match text.strip_prefix("by_duration:").and_then(iso_duration::nanoseconds) {
         Some(nanoseconds) => {
             OffsetReset::ByDuration(i64::try_from(nanoseconds / 1_000_000).unwrap_or(i64::MAX))
         }
-        None if text == Some("earliest") => OffsetReset::Earliest,
+        None if text == "earliest" => OffsetReset::Earliest,
         None => OffsetReset::Latest,
     }
 }

@@ -53,7 +53,7 @@ pub struct SharePlan {
     /// Whether to send one DeleteRecords request per partition, even if its records are not yet
     /// consumed.
     pub deletes_records: bool,
-    /// `share.auto.offset.reset` is `latest`, the default, and not `earliest`.
+    /// `share.auto.offset.reset` is `latest`, and not `earliest`.
     pub starts_at_latest: bool,
     /// The number of partitions that are added while the share group is consuming.
     pub added_partitions: i32,

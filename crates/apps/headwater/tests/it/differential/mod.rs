@@ -124,12 +124,20 @@ const OVERRIDES: &[&str] = &[
     "transaction.state.log.min.isr=1",
 ];
 
+/// The settings with which our node does what Kafka does by default.
+const KAFKA_DEFAULTS: &[&str] = &[
+    IMMEDIATE_SEQUENCE_CHECK,
+    "errors.deadletterqueue.auto.create.topics.enable=false",
+    "headwater.share.auto.offset.reset=latest",
+    "headwater.share.isolation.level=read_uncommitted",
+];
+
 #[test]
 #[ignore = "needs Apache Kafka"]
 fn same_answers_as_the_reference() {
     let reference = ReferenceNode::start(OVERRIDES);
     let folder = TestDir::new();
-    let node = Node::start_with(&folder, &[OVERRIDES, &[IMMEDIATE_SEQUENCE_CHECK]].concat());
+    let node = Node::start_with(&folder, &[OVERRIDES, KAFKA_DEFAULTS].concat());
     let begun = Instant::now();
     // The two nodes are independent, so the corpus runs against both in parallel.
     let (expected, found, asked) = std::thread::scope(|scope| {

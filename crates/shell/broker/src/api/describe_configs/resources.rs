@@ -74,12 +74,12 @@ pub(super) fn group(server: &SharedServer, name: &str) -> Entries {
         let set = overrides.get(row.name).and_then(|value| row.parse(value).ok());
         let mut synonyms = Vec::new();
         synonyms.extend(set.as_ref().map(|value| synonym(row.name, text(value), Source::Group)));
+        let default = groups::default(row, &|key| node.value(key));
         match groups::synonym(row.name) {
             Some(behind) => synonyms.extend(sources.synonyms(behind.name)),
-            None => synonyms.push(synonym(row.name, text(&row.default_value()), Source::Default)),
+            None => synonyms.push(synonym(row.name, text(&default), Source::Default)),
         }
-        let value = set.unwrap_or_else(|| groups::default(row, &|key| node.value(key)));
-        entry(row, &value, synonyms)
+        entry(row, &set.unwrap_or(default), synonyms)
     });
     entries.collect()
 }

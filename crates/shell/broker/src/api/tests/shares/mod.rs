@@ -1,6 +1,7 @@
 //! Tests of share partitions on a complete node: fetch wake-ups, share sessions, connections, and
 //! Headwater's extensions.
 
+mod defaults;
 mod positions;
 mod queue;
 
@@ -31,14 +32,14 @@ const DEAD_LETTERS: [(&str, &str); 2] = [
 const CONSENT: (&str, &str) = ("errors.deadletterqueue.group.enable", "true");
 
 #[test]
-fn read_committed_skips_aborted_records_but_not_their_marker() {
+fn read_uncommitted_delivers_aborted_records() {
     let one =
         [("transaction.state.log.replication.factor", "1"), ("transaction.state.log.min.isr", "1")];
     with_node_of(config_with(&one), |broker| async move {
-        let queue = Queue::new(broker, &[("share.isolation.level", "read_committed")]).await;
+        let queue = Queue::new(broker, &[("share.isolation.level", "read_uncommitted")]).await;
         queue.transact("aborting", false).await;
         queue.transact("committing", true).await;
-        assert_eq!(queue.consumer("only").fetch(1_000).await, [(1, 1), (2, 1), (3, 1)]);
+        assert_eq!(queue.consumer("only").fetch(1_000).await, [(0, 1), (1, 1), (2, 1), (3, 1)]);
     });
 }
 
