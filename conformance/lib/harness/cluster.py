@@ -115,6 +115,9 @@ class Cluster:
             self.controllers[number] = node
             listeners.append(f"CONTROLLER://{node.controller_address}")
             lines += self.options
+            # Both kinds of controller give topics the replication that Kafka's does.
+            given = {line.partition("=")[0] for line in [*lines, *options]}
+            lines += [f"{name}=1" for name in ("default.replication.factor", "min.insync.replicas") if name not in given]
         Path(node.config).write_text("\n".join([*lines, f"listeners={','.join(listeners)}", *options, ""]))
         return node
 

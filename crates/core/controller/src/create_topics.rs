@@ -5,7 +5,8 @@
 //!
 //! Differs from Kafka: partitions are counted in 64 bits (Kafka's sum can overflow and bypass the
 //! limit); ids never collide with existing topics; partitions do not count against the record
-//! limit, so all 10,000 can be created (9,999 in Kafka); the messages name the limits.
+//! limit, so all 10,000 can be created (9,999 in Kafka); the messages name the limits; the
+//! defaults are those of `default_replicas.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -177,13 +178,15 @@ impl Controller {
         records: &mut Vec<MetadataRecord>,
     ) -> Result<CreatableTopicResult, ApiError> {
         self.check_name(&topic.name)?;
-        let configs = self.check_configs(topic)?;
+        let mut configs = self.check_configs(topic)?;
         let partitions = if topic.assignments.is_empty() {
             self.placed_partitions(topic, random)?
         } else {
             self.assigned_partitions(topic)?
         };
         quota.take(partitions.len())?;
+        let replication_factor = partitions.first().map_or(0, |partition| partition.replicas.len());
+        self.add_default_min_isr(&mut configs, replication_factor);
 
         let topic_id = self.fresh_topic_id(random);
         records.push(TopicRecord { name: topic.name.clone(), topic_id }.into());
@@ -200,7 +203,6 @@ impl Controller {
             records.push(partition.to_record(topic_id, index).into());
         }
 
-        let replication_factor = partitions.first().map_or(0, |partition| partition.replicas.len());
         Ok(CreatableTopicResult {
             name: topic.name.clone(),
             topic_id,

@@ -108,12 +108,12 @@ impl Controller {
     }
 
     /// A stored broker setting, unless its value is invalid. Brokers ignore such a value too.
-    fn dynamic_text(&self, resource: &ConfigResource, key: &str) -> Option<&str> {
+    pub(crate) fn dynamic_text(&self, resource: &ConfigResource, key: &str) -> Option<&str> {
         let text = self.state.image.configs.value(resource, key)?;
         node::definition(key)?.parse(text).is_ok().then_some(text)
     }
 
-    fn cluster_number(&self, key: &str, fallback: i64) -> i64 {
+    pub(crate) fn cluster_number(&self, key: &str, fallback: i64) -> i64 {
         let dynamic = self.dynamic_text(&ConfigResource::cluster(), key);
         self.config.number_or(key, dynamic, fallback)
     }
@@ -122,10 +122,5 @@ impl Controller {
     /// configuration file.
     pub(crate) fn default_num_partitions(&self) -> i32 {
         i32::try_from(self.cluster_number("num.partitions", 1)).unwrap_or(1)
-    }
-
-    /// `default.replication.factor`. A dynamic cluster default overrides the configuration file.
-    pub(crate) fn default_replication_factor(&self) -> i16 {
-        i16::try_from(self.cluster_number("default.replication.factor", 1)).unwrap_or(1)
     }
 }

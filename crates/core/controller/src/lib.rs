@@ -37,6 +37,7 @@ mod create_partitions;
 mod create_topics;
 mod decide;
 mod decision;
+mod default_replicas;
 mod delegation_tokens;
 mod delete_acls;
 pub mod delete_protection;

@@ -325,6 +325,9 @@ fn config(
         ),
         ("log.dirs", roots.join(",")),
         ("headwater.metrics.listener", "off".to_owned()),
+        // The invariants take a topic's replication from its scenario, or else assume Kafka's.
+        ("default.replication.factor", "1".to_owned()),
+        ("min.insync.replicas", "1".to_owned()),
     ]
     .into_iter()
     .map(|(name, value)| (name.to_owned(), value))

@@ -4,6 +4,7 @@
 
 mod acls;
 mod administration;
+mod default_replicas;
 mod delete_protection;
 mod golden;
 mod in_sync;

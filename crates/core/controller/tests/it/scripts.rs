@@ -35,7 +35,7 @@ use crate::{acls, administration, in_sync, laws, requests, script, show};
 /// starts a new controller.
 fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
-    let mut world = World::new(config(1, true, &[]));
+    let mut world = World::new(new_config(&[]));
     check_script(&path, Format::Dashes, |command| run(&mut world, &script::lines(command)));
     laws::replay(&world);
 }
@@ -87,7 +87,10 @@ fn run(world: &mut World, command: &[Vec<String>]) -> Vec<String> {
 fn new_config(words: &[String]) -> headwater_controller::ControllerConfig {
     let reserved = ["id", "broker"];
     let pairs = words.iter().filter_map(|word| word.split_once('='));
-    let pairs: Vec<_> = pairs.filter(|(key, _)| !reserved.contains(key)).collect();
+    let pairs = pairs.filter(|(key, _)| !reserved.contains(key));
+    // The scripts assume Kafka's replication of new topics; `default_replicas.rs` tests ours.
+    let kafka_defaults = [("default.replication.factor", "1"), ("min.insync.replicas", "1")];
+    let pairs = Vec::from_iter(kafka_defaults.into_iter().chain(pairs));
     config(value(words, "id").map_or(1, number), value(words, "broker") != Some("false"), &pairs)
 }
 

@@ -181,11 +181,17 @@ impl Plan {
         defaults: &[Values],
         options: &Options,
     ) {
+        // The controller gives a new topic with three replicas this minimum, so it is no drift.
+        let mut present = live.overrides.clone();
+        if !topic.settings.contains_key(MIN_ISR) && live.replicas.first() >= Some(&3) {
+            present.retain(|name, value| name != MIN_ISR || value.as_deref() != Some("2"));
+        }
+
         let comparison = Comparison {
             object: format!("topic {name}"),
             place: &topic.place,
             declared: &topic.settings,
-            present: &live.overrides,
+            present: &present,
             lookup: topic::definition,
         };
         let edits: Edits = comparison.edits(options, self);

@@ -108,6 +108,15 @@ fn a_change_that_can_delete_records_needs_its_option() {
 }
 
 #[test]
+fn the_minimum_that_the_controller_gives_a_new_topic_is_no_drift() {
+    for (replicas, minimum, changes) in [(3, 2, 0), (3, 3, 1), (2, 2, 1)] {
+        let own = format!("min.insync.replicas={minimum}");
+        let topic = LiveTopic { replicas: [replicas].into(), ..live(&own) };
+        assert_eq!(topic_plan("{}", topic, &pruning()).changes.len(), changes, "{replicas} {own}");
+    }
+}
+
+#[test]
 fn an_unknown_default_counts_as_a_loss() {
     let states = BTreeMap::from([("t".to_owned(), TopicState::Present(live("retention.ms=10")))]);
     let live = LiveTopics { states, defaults: Vec::new() };
