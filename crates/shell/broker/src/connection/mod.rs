@@ -2,7 +2,8 @@
 //!
 //! A connection is one task on one core. It reads while within its limits, *starts* each request as
 //! soon as its frame is complete, and writes the responses in request order. A request that must
-//! wait (for a sync, for data, for the controller) does not keep the next one from starting.
+//! wait (for a sync, for data, for the controller) does not keep the next one from starting,
+//! except that a read waits for the Produce requests before it.
 //!
 //! ```text
 //! Transport ─RequestReader→ frame ─api::dispatch→ Reply ─ResponseQueue, in order→ Output ─writer→ Transport
@@ -43,7 +44,7 @@ use headwater_protocol::header::peek_api_key;
 use headwater_runtime::sync::Reservation;
 use headwater_runtime::{Sleep, Tick};
 
-use crate::api::{Close, Reply, RequestHeader, ResponseEncoder, Server, faults};
+use crate::api::{Close, RequestHeader, ResponseEncoder, Server, faults};
 use crate::client_quotas::ClientLimits;
 use crate::logins::kerberos::PendingVerification;
 use crate::logins::revocation::CredentialWatch;
@@ -544,7 +545,11 @@ impl Connection {
 
         self.has_request = self.login.is_none();
         let limits = self.limits(&header);
-        let reply = faults::dispatch(&self.server, &self.peer, header, body).map_err(refused)?;
+        let answer = if self.responses.must_defer(request.key) {
+            Some(Pending::deferred(&self.server, &self.peer, header, body))
+        } else {
+            Pending::of(faults::dispatch(&self.server, &self.peer, header, body).map_err(refused)?)
+        };
 
         let handled = self.shared.runtime.now();
         self.clock = handled;
@@ -563,7 +568,7 @@ impl Connection {
             self.mute(metered.wait_until(), handled);
         }
 
-        self.reply(request, timings, metered, reply);
+        self.reply(request, timings, metered, answer);
         Ok(())
     }
 
@@ -582,21 +587,15 @@ impl Connection {
         request: ResponseEncoder,
         timings: RequestTimings,
         metered: Option<Metered>,
-        reply: Reply,
+        answer: Option<Pending>,
     ) {
-        let answer = match reply {
-            Reply::Now(response) if self.responses.is_empty() && response.delay.is_zero() => {
-                self.send(request, response, timings, metered);
-                return;
+        match answer {
+            Some(Pending::Ready(it)) if self.responses.is_empty() && it.delay.is_zero() => {
+                self.send(request, it, timings, metered);
             }
-            Reply::Now(response) => Pending::Ready(response),
-            Reply::Later(answer) => Pending::Waiting(answer),
-            Reply::Silent => {
-                self.meter.finished(request.key, &timings, timings.handled);
-                return;
-            }
-        };
-        self.responses.push(Slot { request, timings, metered, answer });
+            Some(answer) => self.responses.push(Slot { request, timings, metered, answer }),
+            None => self.meter.finished(request.key, &timings, timings.handled),
+        }
     }
 
     /// Starts re-authentication if the client requests it, and closes the connection if the session
@@ -709,7 +708,7 @@ impl Connection {
             ready: handled,
             queued: handled,
         };
-        self.reply(request, timings, None, Reply::Now(response));
+        self.reply(request, timings, None, Some(Pending::Ready(response)));
         Ok(())
     }
 }

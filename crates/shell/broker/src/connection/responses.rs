@@ -6,15 +6,16 @@
 
 use std::collections::VecDeque;
 use std::pin::Pin;
+use std::rc::Rc;
 use std::task::{Context, Poll};
 
 use headwater_protocol::ApiKey;
 use headwater_runtime::{Runtime, Sleep, Tick};
 
 use super::throttle::Metered;
-use crate::api::{Answer, ResponseEncoder};
+use crate::api::{Answer, Close, Reply, RequestHeader, ResponseEncoder, Server, faults};
 use crate::metrics::requests::RequestTimings;
-use crate::request::Response;
+use crate::request::{Peer, Response};
 
 /// An in-flight request's entry in the response queue.
 pub(super) struct Slot {
@@ -29,6 +30,40 @@ pub(super) struct Slot {
 pub(super) enum Pending {
     Ready(Response),
     Waiting(Answer),
+    /// A request that starts only when it is first in the queue; see [`ResponseQueue::must_defer`].
+    Deferred(Answer),
+}
+
+impl Pending {
+    /// The response of a request that has started; `None` if it has none.
+    pub(super) fn of(reply: Reply) -> Option<Self> {
+        match reply {
+            Reply::Now(response) => Some(Self::Ready(response)),
+            Reply::Later(answer) => Some(Self::Waiting(answer)),
+            Reply::Silent => None,
+        }
+    }
+
+    /// Keeps a request, which starts when its response is first polled.
+    pub(super) fn deferred(
+        server: &Server,
+        peer: &Rc<Peer>,
+        header: RequestHeader,
+        body: &[u8],
+    ) -> Self {
+        let (server, peer, mut body) = (server.clone(), Rc::clone(peer), body.to_vec());
+        Self::Deferred(Box::pin(async move {
+            match faults::dispatch(&server, &peer, header, &mut body) {
+                Ok(Reply::Now(response)) => response,
+                Ok(Reply::Later(answer)) => answer.await,
+                Ok(Reply::Silent) => unreachable!("only Produce has no response"),
+                Err(Close(why)) => {
+                    tracing::debug!(host = &*peer.host, why, "closing a connection");
+                    Response::disconnect()
+                }
+            }
+        }))
+    }
 }
 
 #[derive(Default)]
@@ -56,6 +91,19 @@ impl ResponseQueue {
     /// The APIs of the in-flight requests.
     pub(super) fn keys(&self) -> impl Iterator<Item = ApiKey> {
         self.slots.iter().map(|slot| slot.request.key)
+    }
+
+    /// Whether a request must not start before the earlier ones have completed. As in Kafka, a read
+    /// sees the records of each Produce that precedes it on its connection. Later Produce requests
+    /// still start at once, and later reads keep their order, which their sessions need.
+    pub(super) fn must_defer(&self, key: ApiKey) -> bool {
+        use ApiKey::{Fetch, ListOffsets, ShareAcknowledge, ShareFetch};
+        matches!(key, Fetch | ListOffsets | ShareFetch | ShareAcknowledge)
+            && self.slots.iter().any(|slot| match slot.answer {
+                Pending::Ready(_) => false,
+                Pending::Waiting(_) => slot.request.key == ApiKey::Produce,
+                Pending::Deferred(_) => true,
+            })
     }
 
     /// Whether a ready response is being delayed.
@@ -88,6 +136,7 @@ impl ResponseQueue {
         self.slots.iter().all(|slot| match &slot.answer {
             Pending::Ready(response) => response.delay.is_zero(),
             Pending::Waiting(_) => slot.request.key == ApiKey::Produce,
+            Pending::Deferred(_) => false,
         })
     }
 
@@ -99,7 +148,7 @@ impl ResponseQueue {
         cx: &mut Context<'_>,
     ) -> Option<(ResponseEncoder, RequestTimings, Option<Metered>, Response)> {
         let front = self.slots.front_mut()?;
-        if let Pending::Waiting(answer) = &mut front.answer {
+        if let Pending::Waiting(answer) | Pending::Deferred(answer) = &mut front.answer {
             let polled = match &mut front.metered {
                 None => answer.as_mut().poll(cx),
                 Some(metered) => metered.busy_with(runtime, || answer.as_mut().poll(cx)),
@@ -125,7 +174,7 @@ impl ResponseQueue {
                 let queued = *now.get_or_insert_with(|| runtime.now());
                 Some((request, RequestTimings { queued, ..timings }, metered, response))
             }
-            Slot { answer: Pending::Waiting(_), .. } => None,
+            Slot { answer: Pending::Waiting(_) | Pending::Deferred(_), .. } => None,
         }
     }
 }

@@ -6,14 +6,18 @@ use std::time::Duration;
 
 use headwater_protocol::header::{read_response_header, write_request_header};
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
+use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::{ApiKey, Message, Reader, Request, Writer};
 use headwater_runtime::{ListenOptions, Stream};
 
 use super::core_balancer::CoreBalancer;
 use super::responses::{Pending, Slot};
 use super::{Connection, ConnectionHandoff, Ended, Peer, Response};
-use crate::api::tests::node::with_node;
+use crate::api::tests::creation;
+use crate::api::tests::node::{Client, with_node};
+use crate::api::tests::requests::production;
 use crate::api::{ResponseEncoder, Scope, Server};
+use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 use crate::metrics::requests::RequestTimings;
 use crate::tls::of_listener;
@@ -106,5 +110,41 @@ fn a_delayed_response_delays_later_responses() {
         assert!((delay..delay + Duration::from_millis(10)).contains(&waited), "{waited:?}");
         assert_eq!(answer(&client).await, 7);
         assert!(broker.runtime.now().since(now) < delay + Duration::from_millis(10));
+    });
+}
+
+#[test]
+fn a_fetch_sees_the_records_of_the_produce_before_it_and_delays_no_later_one() {
+    with_node(|broker| async move {
+        let admin = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
+        admin.ask(7, &creation("t")).await;
+        let (mut connection, client) = connect(&broker, "PLAINTEXT").await;
+        broker.runtime.spawn_detached("connection", async move {
+            connection.run().await;
+        });
+
+        let fetch = |fetch_offset, max_wait_ms| {
+            let partition =
+                FetchPartition { fetch_offset, partition_max_bytes: 1_000, ..Default::default() };
+            let partitions = vec![partition];
+            let topics = vec![FetchTopic { topic: "t".into(), partitions, ..Default::default() }];
+            frame(11, &FetchRequest { topics, max_wait_ms, min_bytes: 1, ..Default::default() })
+        };
+        let produce = frame(9, &production("t", "v"));
+        let high_watermark = async || {
+            body(&client).await;
+            let fetched = message::<FetchRequest>(11, &body(&client).await);
+            fetched.responses[0].partitions[0].high_watermark
+        };
+
+        client.write_all(&[produce.clone(), fetch(0, 0)].concat()).await.expect("sent");
+        assert_eq!(high_watermark().await, 1);
+
+        // Only the last Produce can end the wait of this Fetch.
+        let began = broker.runtime.now();
+        let requests = [produce.clone(), fetch(2, 30_000), produce].concat();
+        client.write_all(&requests).await.expect("sent");
+        assert_eq!(high_watermark().await, 3);
+        assert!(broker.runtime.now().since(began) < Duration::from_secs(1));
     });
 }
