@@ -11,11 +11,18 @@ use headwater_client::share::ShareConsumerConfig;
 use crate::cluster::config_exception;
 use crate::console::Thrown;
 
+/// The defaults of Java's consumer where the Rust consumer behaves differently.
+const JAVA_CONSUMER_DEFAULTS: [(&str, &str); 2] =
+    [("auto.offset.reset", "latest"), ("isolation.level", "read_uncommitted")];
+
 /// Parses and validates consumer properties, reporting errors as Java's `KafkaConsumer` does.
 pub fn consumer_config(properties: &Properties) -> Result<ConsumerConfig, Thrown> {
     Loaded::parse(Role::Consumer, properties)?;
     check_servers(properties)?;
-    match ConsumerConfig::from_properties(properties) {
+
+    let mut with_defaults = headwater_client::config::properties(JAVA_CONSUMER_DEFAULTS);
+    with_defaults.extend(properties.clone());
+    match ConsumerConfig::from_properties(&with_defaults) {
         Ok((config, _)) => Ok(config),
         Err(error) if is_validation_error(&error) => Err(error.into()),
         // Wrap errors other than validation errors in an outer exception, as the constructor of

@@ -22,7 +22,7 @@ impl ClientSettings {
         connector: &ConnectorConfig,
         role: &str,
     ) -> Result<Self> {
-        let mut overrides = defaults(worker, connector, role);
+        let mut overrides = defaults(connector, role);
         let own = connector.overrides(role);
         // On a restricted worker, do not inherit the worker's client settings if the connector
         // overrides `bootstrap.servers`: its credentials must not go to a cluster that a REST
@@ -68,7 +68,7 @@ impl ClientSettings {
     }
 }
 
-fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> Properties {
+fn defaults(connector: &ConnectorConfig, role: &str) -> Properties {
     match role {
         // Use large producer batches, because each Produce request waits for an fsync and small
         // batches would limit throughput.
@@ -76,10 +76,7 @@ fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> P
         "consumer" => properties([
             ("group.id", format!("connect-{}", connector.name()).as_str()),
             ("auto.offset.reset", "earliest"),
-            (
-                "isolation.level",
-                if worker.is_exactly_once() { "read_committed" } else { "read_uncommitted" },
-            ),
+            ("isolation.level", "read_committed"),
             ("max.poll.records", "2000"),
             ("fetch.max.bytes", "8388608"),
             // A source writes to a new partition or topic within seconds. With Kafka's default, a

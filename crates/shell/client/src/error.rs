@@ -204,7 +204,7 @@ impl Error {
     }
 
     /// Details of the invalid consumer position that caused this poll error. Set only if
-    /// [`crate::Consumer::report_discontinuities`] was called.
+    /// [`crate::Consumer::report_discontinuities`] was called or `auto.offset.reset` is not given.
     #[must_use]
     pub fn discontinuity(&self) -> Option<&Discontinuity> {
         self.discontinuity.as_deref()

@@ -93,7 +93,7 @@ const PRODUCER: &[Definition] = &[
 const CONSUMER: &[Definition] = &[
     boolean("allow.auto.create.topics", is("true")).used(),
     int("auto.commit.interval.ms", is("5000")).at_least(0.0).used(),
-    text("auto.offset.reset", is("latest")).used(),
+    text("auto.offset.reset", is("earliest")).used(),
     list("bootstrap.servers", REQUIRED).used(),
     boolean("check.crcs", is("true")).used(),
     text("client.rack", is("")).used(),
@@ -111,7 +111,7 @@ const CONSUMER: &[Definition] = &[
     text("group.remote.assignor", NULL).used(),
     int("heartbeat.interval.ms", is("3000")).used(),
     list("interceptor.classes", is("")),
-    text("isolation.level", is("read_uncommitted")).check(OneOf(&["read_committed", "read_uncommitted"])).used(),
+    text("isolation.level", is("read_committed")).check(OneOf(&["read_committed", "read_uncommitted"])).used(),
     class("key.deserializer", NULL),
     int("max.partition.fetch.bytes", is("1048576")).at_least(0.0).used(),
     int("max.poll.interval.ms", is("300000")).at_least(1.0).used(),

@@ -49,6 +49,9 @@ pub struct ConsumerConfig {
     pub group: Option<String>,
     /// `auto.offset.reset`.
     pub reset: ResetPolicy,
+    /// Whether polls report discontinuities from the start. They do unless `auto.offset.reset` is
+    /// given; see [`Consumer::report_discontinuities`](super::Consumer::report_discontinuities).
+    pub reports_discontinuities: bool,
     /// `isolation.level`.
     pub isolation: IsolationLevel,
     /// The value of `auto.commit.interval.ms`, if `enable.auto.commit` is on.
@@ -110,7 +113,8 @@ impl ConsumerConfig {
 
         let int = |key: &str| i32::try_from(loaded.integer(key)).unwrap_or(i32::MAX);
         let config = ConsumerConfig {
-            reset: reset(loaded.text("auto.offset.reset").unwrap_or("latest"))?,
+            reset: reset(loaded.text("auto.offset.reset").unwrap_or("earliest"))?,
+            reports_discontinuities: !given.contains_key("auto.offset.reset"),
             isolation: match loaded.text("isolation.level") {
                 Some("read_committed") => IsolationLevel::ReadCommitted,
                 _ => IsolationLevel::ReadUncommitted,

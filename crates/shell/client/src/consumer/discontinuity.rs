@@ -47,7 +47,8 @@ impl Consumer {
     /// From now on, an invalid position fails every poll with an [`Error::discontinuity`], until
     /// the program calls [`Consumer::resume_after`], seeks to a valid position or gives up the
     /// partition. No record after the discontinuity is returned before that. `auto.offset.reset`
-    /// then applies only to partitions without a committed offset.
+    /// then applies only to partitions without a committed offset. A consumer that was not given
+    /// `auto.offset.reset` does this from its start.
     ///
     /// The offsets from [`Consumer::positions`], and their commits, then include the topic id,
     /// which [`LogPosition::from`] extracts. [`Consumer::seek`] keeps a partition's topic id.
@@ -58,8 +59,8 @@ impl Consumer {
     }
 
     /// How often this consumer has kept a partition's offset although its topic was recreated,
-    /// which can skip records of the new topic. Each time is also logged as a warning. It does not
-    /// happen after [`Consumer::report_discontinuities`].
+    /// which can skip records of the new topic. Each time is also logged as a warning. It happens
+    /// only with `auto.offset.reset` and without [`Consumer::report_discontinuities`].
     #[must_use]
     pub fn passed_recreations(&self) -> u64 {
         self.core.state.borrow().passed_recreations

@@ -109,7 +109,10 @@ impl Consumer {
             cluster: Cluster::new(runtime, config.client.clone())
                 .counted_in(&crate::traffic::CONSUMERS)
                 .with_own_coordinator(),
-            state: RefCell::default(),
+            state: RefCell::new(State {
+                reports_discontinuities: config.reports_discontinuities,
+                ..State::default()
+            }),
             membership: RefCell::default(),
             member: Group::new(runtime, &config),
             polls: Cell::new(0),

@@ -57,7 +57,9 @@ impl ConsumerBuilder {
         self.set("group.protocol", name)
     }
 
-    /// Where to begin without a committed offset (`auto.offset.reset`).
+    /// Sets `auto.offset.reset`, which applies without a committed offset and to an invalid
+    /// position. By default a consumer begins at the earliest record, and
+    /// [reports an invalid position](crate::Consumer::report_discontinuities).
     pub fn start_at(self, policy: ResetPolicy) -> ConsumerBuilder {
         match policy {
             ResetPolicy::Earliest => self.set("auto.offset.reset", "earliest"),

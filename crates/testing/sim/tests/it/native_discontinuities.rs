@@ -61,14 +61,15 @@ impl World {
     }
 
     fn consumer(&self, more: &[(&str, &str)]) -> Rc<Consumer> {
-        self.consumer_that_reports(true, more)
+        let consumer = self.plain_consumer(&[&[("auto.offset.reset", "earliest")], more].concat());
+        consumer.report_discontinuities();
+        consumer
     }
 
-    fn consumer_that_reports(&self, reports: bool, more: &[(&str, &str)]) -> Rc<Consumer> {
+    fn plain_consumer(&self, more: &[(&str, &str)]) -> Rc<Consumer> {
         let runtime = self.0.clients.clone();
         let mut config = self.0.client();
         config.extend(properties([
-            ("auto.offset.reset", "earliest"),
             ("max.poll.records", "1"),
             ("enable.auto.commit", "false"),
             ("allow.auto.create.topics", "false"),
@@ -76,9 +77,6 @@ impl World {
         config.extend(properties(more.iter().copied()));
         self.0.sim.run_until(async move {
             let consumer = Consumer::from_properties(&runtime, &config).unwrap();
-            if reports {
-                consumer.report_discontinuities();
-            }
             consumer.assign(vec![partition()]);
             Rc::new(consumer)
         })
@@ -138,9 +136,22 @@ fn a_recreated_topic_is_reported_to_a_running_consumer_and_after_a_late_commit()
 }
 
 #[test]
-fn by_default_a_consumer_keeps_its_offset_in_a_recreated_topic_and_counts_that() {
+fn without_a_reset_policy_a_consumer_reports_the_records_that_its_group_has_missed() {
+    let world = World::with_records(6);
+    world.administer(async |admin| {
+        admin.alter_group_offsets("g", vec![(partition(), 2.into())]).await.unwrap();
+        drop(admin.delete_records(vec![(partition(), 3)]).await);
+    });
+
+    let consumer = world.plain_consumer(&[("group.id", "g")]);
+    world.expect_discontinuity(&consumer, DiscontinuityKind::RecordsDeleted);
+    world.expect_offsets(&consumer, 3..6);
+}
+
+#[test]
+fn with_a_reset_policy_a_consumer_keeps_its_offset_in_a_recreated_topic_and_counts_that() {
     let world = World::with_records(10);
-    let consumer = world.consumer_that_reports(false, &[]);
+    let consumer = world.plain_consumer(&[("auto.offset.reset", "earliest")]);
     world.expect_offsets(&consumer, 0..10);
     assert_eq!(consumer.passed_recreations(), 0);
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_client::{Admin, Batch, Consumer, PartitionIndex, Runtime, TopicPartition};
 use headwater_runtime::Tick;
 
-use super::{ConsumeArguments, SILENCE};
+use super::{ConsumeArguments, poll};
 use crate::failure::Failure;
 
 /// The interval between the lookups of the topic's partitions, and the timeout of each.
@@ -47,17 +47,9 @@ impl<'a> Follower<'a> {
                 self.next_lookup = self.runtime.now() + LOOKUP_INTERVAL;
             }
 
-            match self.consumer.poll(SILENCE).await {
-                Ok(batch) if batch.is_empty() => {}
-                Ok(batch) => return Ok(batch),
-                Err(error) => {
-                    let Some(discontinuity) = error.discontinuity() else {
-                        return Err(error.into());
-                    };
-                    let offset = discontinuity.resume_at.offset;
-                    eprintln!("Warning: {discontinuity}. Reading continues at offset {offset}.");
-                    self.consumer.resume_after(discontinuity);
-                }
+            let batch = poll(self.consumer).await?;
+            if !batch.is_empty() {
+                return Ok(batch);
             }
         }
     }

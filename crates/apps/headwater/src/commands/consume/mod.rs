@@ -174,11 +174,6 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         let stable_ends = ends.clone();
         let mut starts =
             watch.run(start_offsets(&admin, arguments, selection.since_ms, &ends)).await?;
-        if !starts.is_empty() {
-            // Default to `auto.offset.reset=earliest`, because the record at a requested start
-            // offset may have been deleted.
-            given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
-        }
 
         // Otherwise `--follow` would create a deleted topic again, with default settings.
         given.entry("allow.auto.create.topics".to_owned()).or_insert_with(|| "false".to_owned());
@@ -408,7 +403,7 @@ impl Reader<'_> {
         let mut earlier_positions = None;
 
         loop {
-            let batch = self.consumer.poll(SILENCE).await?;
+            let batch = poll(self.consumer).await?;
             if !batch.is_empty() {
                 return Ok(Some(batch));
             }
@@ -539,6 +534,21 @@ async fn commit(admin: &Admin, group: &str, offsets: Offsets) -> Result<(), Fail
              --group` joins a group."
         ))),
         outcome => outcome.map_err(|error| Failure::about(format!("group {group}"), error)),
+    }
+}
+
+/// Polls once. After lost records or a recreated topic, it warns and reads on.
+async fn poll(consumer: &Consumer) -> Result<Batch, Failure> {
+    loop {
+        let error = match consumer.poll(SILENCE).await {
+            Ok(batch) => return Ok(batch),
+            Err(error) => error,
+        };
+        let Some(discontinuity) = error.discontinuity() else { return Err(error.into()) };
+
+        let offset = discontinuity.resume_at.offset;
+        eprintln!("Warning: {discontinuity}. Reading continues at offset {offset}.");
+        consumer.resume_after(discontinuity);
     }
 }
 
