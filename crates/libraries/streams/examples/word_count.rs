@@ -20,6 +20,6 @@ fn topology() -> Result<Topology> {
 #[tokio::main]
 async fn main() -> Result<()> {
     let bootstrap = std::env::args().nth(1).unwrap_or_else(|| "localhost:9092".to_owned());
-    let running = topology()?.connect(&bootstrap).exactly_once().start().await?;
+    let running = topology()?.connect(&bootstrap).start().await?;
     running.until_signal().await
 }

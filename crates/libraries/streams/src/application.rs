@@ -106,9 +106,15 @@ impl Application {
     }
 
     /// Commits output, changelogs and input offsets in one transaction
-    /// (`processing.guarantee=exactly_once_v2`).
+    /// (`processing.guarantee=exactly_once_v2`). This is the default.
     pub fn exactly_once(self) -> Application {
         self.set("processing.guarantee", "exactly_once_v2")
+    }
+
+    /// Uses no transactions (`processing.guarantee=at_least_once`). After a failure, the records
+    /// since the last commit are processed again, and can be counted twice.
+    pub fn at_least_once(self) -> Application {
+        self.set("processing.guarantee", "at_least_once")
     }
 
     /// The number of stream threads (`num.stream.threads`); the default is 1.

@@ -19,6 +19,10 @@ use crate::machine::transaction_timeout::TransactionTimeout;
 use crate::pool::Placement;
 
 const MAX_THREADS: usize = 1_024;
+/// The default of `max.poll.interval.ms`.
+const MAX_POLL_INTERVAL_MS: i32 = 300_000;
+/// The default of `transaction.timeout.ms`.
+const TRANSACTION_TIMEOUT_MS: u64 = 10_000;
 
 /// The main consumer's default settings. Fetch sizes are small, because each input partition
 /// buffers two fetches.
@@ -212,6 +216,18 @@ impl RemainingProperties {
         found.map(|(key, value)| (key[prefix.len()..].to_owned(), value)).collect()
     }
 
+    /// An application that has not asked for transactions must not fail by their timeout, whatever
+    /// its commit interval is and however slow its records are.
+    fn fit_transactions_to(&mut self, commit_interval: Duration) {
+        if self.0.keys().any(|key| key.contains("transaction.timeout.")) {
+            return;
+        }
+
+        let timeout = commit_interval.as_millis() + u128::from(TRANSACTION_TIMEOUT_MS);
+        self.0.insert("transaction.timeout.ms".to_owned(), timeout.to_string());
+        self.0.insert("transaction.timeout.max.ms".to_owned(), MAX_POLL_INTERVAL_MS.to_string());
+    }
+
     /// Consumes the optional setting `key`, and fails if it has any value other than `only`.
     fn fixed(&mut self, key: &str, only: &str) -> Result<()> {
         self.parsed(key, only, |value| (value == only).then_some(())).map(drop)
@@ -230,11 +246,14 @@ impl Config {
 
         let guarantee =
             |value: &str| ["at_least_once", "exactly_once_v2"].iter().position(|it| *it == value);
-        let exactly_once =
-            unread.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)?
-                == Some(1);
+        let guarantee =
+            unread.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)?;
+        let exactly_once = guarantee != Some(0);
         let commit_interval =
             unread.duration("commit.interval.ms", if exactly_once { 100 } else { 1_000 })?;
+        if guarantee.is_none() {
+            unread.fit_transactions_to(commit_interval);
+        }
 
         let threads =
             |value: &str| value.parse().ok().filter(|count| (1..=MAX_THREADS).contains(count));
@@ -264,7 +283,7 @@ impl Config {
             max_idle_ms: unread.at_least("max.task.idle.ms", -1)?.unwrap_or(0),
             max_poll_interval_ms: unread
                 .at_least("max.poll.interval.ms", 1_000)?
-                .unwrap_or(300_000),
+                .unwrap_or(MAX_POLL_INTERVAL_MS),
             bad_records: bad_records(&mut unread)?,
             listeners: Listeners::default(),
             placement: None,
@@ -329,7 +348,7 @@ impl Clients {
         connection: Connection,
         transaction_interval: Option<Duration>,
     ) -> Result<Clients> {
-        let timeout = unread.duration("transaction.timeout.ms", 10_000)?;
+        let timeout = unread.duration("transaction.timeout.ms", TRANSACTION_TIMEOUT_MS)?;
         let timeout = unread
             .at_least("producer.transaction.timeout.ms", 0)?
             .map_or(timeout, Duration::from_millis);
@@ -433,6 +452,16 @@ mod tests {
             (&*topics.configs["min.insync.replicas"], commit_interval.as_millis()),
             ("2", 100)
         );
+    }
+
+    #[test]
+    fn the_default_is_exactly_once_with_any_commit_interval() {
+        assert!(parse(&[]).unwrap().exactly_once);
+        assert!(!parse(&[("processing.guarantee", "at_least_once")]).unwrap().exactly_once);
+
+        let timeout =
+            parse(&[("commit.interval.ms", "30000")]).unwrap().clients.transaction_timeout;
+        assert_eq!((timeout.current().as_secs(), timeout.max().as_secs()), (40, 300));
     }
 
     #[test]

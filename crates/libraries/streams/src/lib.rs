@@ -13,7 +13,7 @@
 //!         .count("words")
 //!         .to(&Topic::new("counts", Text, Number));
 //!
-//!     let running = app.build()?.connect("localhost:9092").exactly_once().start().await?;
+//!     let running = app.build()?.connect("localhost:9092").start().await?;
 //!     println!("{:?}", running.table::<String, i64>("words")?.get("tea").await?);
 //!     running.until_signal().await
 //! }

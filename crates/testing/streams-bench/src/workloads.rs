@@ -28,6 +28,8 @@ const GRACE: std::time::Duration = hours(1);
 
 pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology> {
     let app = Builder::new(application);
+    // The results are compared with those of Kafka Streams, which also takes the state over.
+    app.without_watermarks();
     app.default_format::<Best>(Json);
     let input = |topic: &str| format!("{data}-{topic}");
 

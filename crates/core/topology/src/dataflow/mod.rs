@@ -19,7 +19,7 @@ pub(crate) use forwarded::{FORWARDED, JoinLinks};
 pub use plan::{InternalTopic, Subtopology, WatermarkKind, WatermarkSpec};
 pub(crate) use plan::{Plan, PlannedTopic};
 pub use provenance::SourcePosition;
-pub(crate) use provenance::{Original, Provenance};
+pub(crate) use provenance::{Carrier, Original, Provenance};
 pub use punctuation::{Clock, Schedule};
 pub(crate) use source::{BOTH, NEW, OLD, Source};
 pub use source::{TimestampExtractor, TimestampReader};

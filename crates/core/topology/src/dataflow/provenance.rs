@@ -1,5 +1,5 @@
 //! Identifies the source record from which a record derives. If watermarks are enabled, this
-//! information is prepended to each value in a repartition topic.
+//! information accompanies each record of a repartition topic, as [`Carrier`] says.
 //!
 //! The bytes are the partition time (8), topic index (4), partition (4), offset (8) and a flag (1).
 //! If the flag is 1, the source record's timestamp (8), key and value follow, the last two with a
@@ -8,7 +8,20 @@
 use std::sync::Arc;
 
 use crate::reader::{Reader, put_nullable};
-use crate::record::{AnyRecord, Origin, TopicId};
+use crate::record::{AnyRecord, Headers, Origin, TopicId};
+
+const HEADER: &str = "headwater.source";
+
+/// Where the records of a repartition topic have their [`Provenance`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Carrier {
+    None,
+    /// Every value begins with it.
+    Prefix,
+    /// It is the last header. Keys and values keep the format of Kafka Streams, and the topic may
+    /// also have records without it.
+    Header,
+}
 
 #[derive(Clone)]
 pub(crate) struct Provenance {
@@ -69,6 +82,23 @@ impl Provenance {
             put_nullable(out, original.value.as_deref());
         }
         out.push(has_value.into());
+    }
+
+    /// Adds the source record information to a record's headers.
+    pub fn append_to(&self, headers: Headers) -> Headers {
+        let mut bytes = Vec::new();
+        self.write(false, &mut bytes);
+        let mut headers = headers.into_vec();
+        headers.push((HEADER.to_owned(), Some(bytes)));
+        headers.into()
+    }
+
+    /// Removes what [`Provenance::append_to`] has added to a record's headers, and returns it.
+    pub fn take_from(headers: &mut Headers) -> Option<Provenance> {
+        let (last, others) = headers.as_slice().split_last().filter(|(it, _)| it.0 == HEADER)?;
+        let (provenance, _) = Provenance::split(last.1.as_deref()?)?;
+        *headers = others.to_vec().into();
+        Some(provenance)
     }
 
     /// Splits a repartition topic's value into the source record information and the actual value.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Provenance, RecordFn};
+use super::{Carrier, Provenance, RecordFn};
 use crate::format::{AnyFormat, Field, FormatError, Formats, Part};
 use crate::id::NodeId;
 use crate::reader::Reader;
@@ -24,9 +24,9 @@ pub(crate) struct Source {
     /// Whether the topic's values are encoded table changes, each with the new row, the old row or
     /// both.
     pub changes: bool,
-    /// Whether each record value in the topic is prefixed with a [`Provenance`], which identifies
-    /// the source record from before a repartition.
-    pub has_provenance: bool,
+    /// Where the records have their [`Provenance`], which identifies the source record from before
+    /// a repartition.
+    pub carrier: Carrier,
     /// Whether another application writes the topic. Its tasks run at different speeds, so a
     /// partition's largest timestamp says nothing about the records that are still to come.
     pub is_followed: bool,
@@ -43,14 +43,16 @@ impl Source {
         partition_time: i64,
         record: &mut AnyRecord,
     ) -> Result<Option<Provenance>, FormatError> {
-        let (provenance, value) = if self.has_provenance {
-            let invalid = || {
-                FormatError::Invalid("it was not written by a topology with watermarks".to_owned())
-            };
-            let (provenance, value) = value.and_then(Provenance::split).ok_or_else(invalid)?;
-            (Some(provenance), value)
-        } else {
-            (None, value)
+        let (provenance, value) = match self.carrier {
+            Carrier::None => (None, value),
+            Carrier::Header => (Provenance::take_from(&mut record.headers), value),
+            Carrier::Prefix => {
+                let invalid = || {
+                    FormatError::Invalid("it was not written by a topology with watermarks".into())
+                };
+                let (provenance, value) = value.and_then(Provenance::split).ok_or_else(invalid)?;
+                (Some(provenance), value)
+            }
         };
         let (value, old) = if self.changes { split_change(value)? } else { (value, None) };
 

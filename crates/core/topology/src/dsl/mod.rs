@@ -53,18 +53,22 @@ impl Builder {
             AnyFormat::new::<f32>(Number),
             AnyFormat::new::<f64>(Number),
         ];
-        Builder(RefCell::new(Draft {
-            graph: Graph::new(application_id),
-            flows: Vec::new(),
-            default_formats,
-        }))
+        let mut graph = Graph::new(application_id);
+        graph.infers_watermarks = true;
+        Builder(RefCell::new(Draft { graph, flows: Vec::new(), default_formats }))
     }
 
-    /// Enables event-time watermarks, so that windowed operations after a repartition give the same
-    /// results when catching up on a backlog as when processing live input; see
-    /// [`Graph::use_watermarks`].
+    /// Enables event-time watermarks for every topology; see [`Graph::use_watermarks`]. Windows
+    /// after a repartition have them anyway. This call also changes the format of repartition
+    /// topics, so an application can neither add nor remove it later.
     pub fn use_watermarks(&self) {
         self.graph(Graph::use_watermarks);
+    }
+
+    /// Closes the windows after a repartition by the largest timestamp of any upstream task, as
+    /// Kafka Streams does. Much of a backlog is then dropped as late.
+    pub fn without_watermarks(&self) {
+        self.graph(|graph| graph.infers_watermarks = false);
     }
 
     /// Sets the format of a type for the operators that are added from now on.

@@ -3,7 +3,7 @@
 use super::stream::repartition_name;
 use super::{Flow, Graph, Role, TopicKind, key_value_layout};
 use crate::Part;
-use crate::dataflow::Operator;
+use crate::dataflow::{Carrier, Operator};
 use crate::format::{AnyFormat, Formats, WindowedKeys};
 use crate::id::NodeId;
 use crate::operator::{
@@ -197,7 +197,8 @@ impl Graph {
         self.need_old.push(table.node);
 
         let source = self.add_source(topic, formats.clone(), true);
-        self.sources.last_mut().expect("it was just added").has_provenance = has_provenance;
+        self.sources.last_mut().expect("it was just added").carrier =
+            if has_provenance { Carrier::Prefix } else { Carrier::None };
         Regrouped(Flow::new(source, Some(formats)))
     }
 

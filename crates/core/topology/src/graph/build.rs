@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Graph, Role, TopicKind};
-use crate::dataflow::{Plan, PlannedTopic};
+use crate::dataflow::{Carrier, Plan, PlannedTopic};
 use crate::error::BuildError;
 use crate::id::NodeId;
 use crate::topology::Topology;
@@ -23,7 +23,8 @@ impl Graph {
         self.check_names(&topics);
         self.resolve_tables();
         self.resolve_join_links();
-        self.resolve_null_keys();
+        let carrier = self.resolve_carrier();
+        self.resolve_repartition_sinks(carrier);
         let subtopologies = self.subtopologies(&topics);
         let watermarks = self.resolve_watermarks(&subtopologies, &topics);
 
@@ -230,9 +231,9 @@ impl Graph {
         self.mistake(sentence.to_owned());
     }
 
-    /// Configures each repartition sink to drop records with a null key, unless a left or outer
-    /// join is downstream.
-    fn resolve_null_keys(&mut self) {
+    /// Configures each repartition sink to write its provenance to `carrier`, and to drop records
+    /// with a null key unless a left or outer join is downstream.
+    fn resolve_repartition_sinks(&mut self, carrier: Carrier) {
         let mut reaches = vec![false; self.nodes.len()];
         self.need_null_keys.iter().for_each(|join| reaches[join.0] = true);
         for node in self.nodes.iter().rev() {
@@ -247,11 +248,11 @@ impl Graph {
         }
         for (node, mut sink) in std::mem::take(&mut self.repartition_sinks) {
             sink.drop_null_keys = !reaches[node.0];
-            sink.has_provenance = self.uses_watermarks;
+            sink.carrier = carrier;
             for source in
                 self.sources.iter_mut().filter(|it| Some(it.topic) == self.nodes[node.0].writes)
             {
-                source.has_provenance = self.uses_watermarks;
+                source.carrier = carrier;
             }
             self.nodes[node.0].operator = Box::new(sink);
         }

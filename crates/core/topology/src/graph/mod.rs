@@ -174,6 +174,8 @@ pub struct Graph {
     copartitioned: Vec<(NodeId, NodeId)>,
     renames: BTreeMap<String, String>,
     uses_watermarks: bool,
+    /// Whether [`Graph::build`] enables watermarks if a window follows a repartition.
+    pub(crate) infers_watermarks: bool,
     /// Whether windows follow watermarks even if their records were not repartitioned.
     always_uses_watermarks: bool,
     default_partitions: Option<i32>,

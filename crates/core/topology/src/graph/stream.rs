@@ -4,7 +4,7 @@ use std::marker::PhantomData;
 use std::time::Duration;
 
 use super::{AnyTopic, Flow, Graph, Role, TopicKind, key_value_layout};
-use crate::dataflow::{RecordFn, Source};
+use crate::dataflow::{Carrier, RecordFn, Source};
 use crate::error::Result;
 use crate::format::Formats;
 use crate::id::{NodeId, StoreId};
@@ -50,7 +50,7 @@ impl Graph {
             formats,
             extractor: None,
             changes,
-            has_provenance: false,
+            carrier: Carrier::None,
             is_followed: false,
             timestamp_reader: None,
         });
@@ -117,7 +117,7 @@ impl Graph {
             partitioner: None,
             key_suffix: 0,
             drop_null_keys: false,
-            has_provenance: false,
+            carrier: Carrier::None,
         };
         self.repartition_sinks.push((node, sink));
         Flow { key_changed: false, ..stream.at(self.add_source(topic, formats, false)) }
@@ -193,7 +193,7 @@ fn user_sink(topic: SinkTopic, like: &AnyTopic) -> Sink {
         formats,
         partitioner,
         drop_null_keys: false,
-        has_provenance: false,
+        carrier: Carrier::None,
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Flow, Formats, Graph, Regrouped, Role, TopicKind};
-use crate::dataflow::{PlannedTopic, Subtopology, WatermarkKind, WatermarkSpec};
+use crate::dataflow::{Carrier, PlannedTopic, Subtopology, WatermarkKind, WatermarkSpec};
 use crate::id::NodeId;
 use crate::operator::{Align, AlignSide};
 use crate::record::TopicId;
@@ -204,6 +204,20 @@ impl Graph {
                 let (nodes, _) = self.upstream([window.id]);
                 nodes.iter().any(|id| *id != window.id && delays(id) && part.nodes.contains(id))
             })
+    }
+
+    /// Enables inferred watermarks, and returns how repartition topics carry their records' times.
+    pub(super) fn resolve_carrier(&mut self) -> Carrier {
+        if self.uses_watermarks {
+            return Carrier::Prefix;
+        }
+
+        let windows = (self.nodes.iter())
+            .filter(|node| node.operator.watermark_kind() == Some(WatermarkKind::Windows));
+        let (_, topics) = self.upstream(windows.map(|node| node.id));
+        self.uses_watermarks =
+            self.infers_watermarks && topics.iter().any(|topic| !self.is_user_topic(*topic));
+        if self.uses_watermarks { Carrier::Header } else { Carrier::None }
     }
 
     pub(super) fn resolve_watermarks(

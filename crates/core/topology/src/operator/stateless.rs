@@ -1,7 +1,7 @@
 //! Sources, sinks and operators without state.
 
 use crate::dataflow::{
-    COUNTER_PREFIX, Context, Node, Operator, Provenance, RecordFn, SourcePosition,
+    COUNTER_PREFIX, Carrier, Context, Node, Operator, Provenance, RecordFn, SourcePosition,
 };
 use crate::error::Result;
 use crate::format::{AnyFormat, Field, Formats};
@@ -23,7 +23,7 @@ pub(crate) struct Sink {
     /// Whether to drop records with a null key. Set for a repartition topic unless a join
     /// downstream needs them.
     pub drop_null_keys: bool,
-    pub has_provenance: bool,
+    pub carrier: Carrier,
 }
 
 impl Operator for Sink {
@@ -41,7 +41,7 @@ impl Operator for Sink {
             Destination::Named(name) => name,
         };
 
-        let provenance = self.has_provenance.then(|| cx.provenance(&record));
+        let provenance = (self.carrier != Carrier::None).then(|| cx.provenance(&record));
         let output = &mut cx.task.output;
         let mut write = |format: &AnyFormat, field, part: &Option<Value>| {
             part.as_ref()
@@ -49,7 +49,7 @@ impl Operator for Sink {
                 .transpose()
         };
         let key = write(&self.formats.key, Field::key(topic), &record.key)?;
-        let value = match provenance {
+        let value = match provenance.as_ref().filter(|_| self.carrier == Carrier::Prefix) {
             None => write(&self.formats.value, Field::value(topic), &record.value)?,
             Some(provenance) => Some(output.write(|out| {
                 provenance.write(record.value.is_some(), out);
@@ -63,13 +63,17 @@ impl Operator for Sink {
             Some(choose) => Route::Modulo(choose(&record)),
             None => Route::Key { suffix: self.key_suffix },
         };
+        let headers = match provenance.filter(|_| self.carrier == Carrier::Header) {
+            Some(provenance) => provenance.append_to(record.headers),
+            None => record.headers,
+        };
         output.push(Pending {
             destination,
             route,
             key,
             value,
             timestamp: record.timestamp,
-            headers: record.headers,
+            headers,
         });
         Ok(())
     }

@@ -117,6 +117,7 @@ enum Defined<'a> {
 
 pub fn build(definitions: &[String]) -> Topology {
     let app = Builder::new("app");
+    app.without_watermarks();
     let mut defined = BTreeMap::new();
     // Track which streams have changed keys, to reproduce the automatic repartition that Kafka
     // Streams inserts before a join with a table.

@@ -642,7 +642,7 @@ impl ActiveTask {
         let has_watermarks =
             instance.topology.watermarks().iter().any(|it| it.subtopology == self.id.subtopology);
         let remedy = if !has_watermarks && self.inputs.iter().any(|input| input.is_repartition) {
-            "after a repartition, a backlog is late unless the topology has use_watermarks()"
+            "after a repartition, a backlog is late in a topology that calls without_watermarks()"
         } else {
             "a longer grace period would admit them"
         };

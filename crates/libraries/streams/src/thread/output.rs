@@ -63,8 +63,13 @@ impl ThreadProducer {
         );
         overrides.insert("transactional.id".to_owned(), id);
         overrides.insert("transaction.timeout.ms".to_owned(), timeout.as_millis().to_string());
-        let producer =
-            clients.base.local_transactional_producer(&instance.runtime, &overrides).await?;
+        let producer = clients.base.local_transactional_producer(&instance.runtime, &overrides);
+        let producer = producer.await.map_err(|error| {
+            Error::from(error).context(
+                "cannot start transactions, which only processing.guarantee=at_least_once does \
+                 not need",
+            )
+        })?;
         Ok(ThreadProducer::ExactlyOnce(producer))
     }
 

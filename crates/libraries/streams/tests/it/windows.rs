@@ -1,5 +1,7 @@
 //! Tests what an application does with closed and expired windows.
 
+use std::collections::BTreeMap;
+
 use headwater_client::Record;
 use headwater_client::admin::OffsetSpec;
 use headwater_streams::prelude::*;
@@ -31,4 +33,38 @@ async fn a_changelog_is_purged_by_stream_time_and_late_records_are_counted() {
         listed.unwrap()[0].1.as_ref().unwrap().offset
     };
     eventually(11, first_day).await;
+}
+
+#[tokio::test]
+async fn a_repartitioned_backlog_is_counted_in_full_without_any_setting() {
+    const PARTITIONS: i32 = 4;
+    const SECONDS: i64 = 1_500;
+
+    let app = Builder::new("app");
+    app.stream(&text_topic("lines"))
+        .group_by("by-word", Text, |_, word| word.clone())
+        .windowed_by(TimeWindows::tumbling(seconds(100)))
+        .count("words")
+        .to_stream()
+        .map(|key, count| (key.unwrap().window.start.to_string(), count.to_string()))
+        .to(&text_topic("counts"));
+    let cluster = Cluster::start(&[("lines", PARTITIONS), ("counts", 1)]);
+    let line = |partition, second: i64| {
+        Record::new("lines", "word").with_partition(partition).with_timestamp(second * 1_000)
+    };
+    cluster.write((0..PARTITIONS).flat_map(|it| (0..SECONDS).map(move |at| line(it, at)))).await;
+
+    let running = cluster.application(app.build().unwrap()).start().await.unwrap();
+    let records = i64::from(PARTITIONS) * SECONDS;
+    eventually(records * 2, async || running.metrics().processed_records.cast_signed()).await;
+    assert_eq!(running.metrics().late_records, 0);
+
+    let total = async || {
+        let results = cluster.read("counts", 1).await;
+        assert!(results.iter().all(|it| it.headers.is_empty()));
+        let counts =
+            results.iter().map(|it| (text(&it.key), text(&it.value).parse::<i64>().unwrap()));
+        BTreeMap::from_iter(counts).values().sum::<i64>()
+    };
+    eventually(records, total).await;
 }

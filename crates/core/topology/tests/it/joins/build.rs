@@ -16,6 +16,7 @@ fn topic(prefix: &str, index: usize) -> Topic<i64, i64> {
 /// Returns the topology, and the indexes of the operators that are streams.
 pub fn topology(case: &Case) -> (Topology, Vec<usize>) {
     let app = Builder::new("app");
+    app.without_watermarks();
     let mut streams = Streams::new();
     let mut tables = BTreeMap::<usize, Table<'_, i64, i64>>::new();
 
