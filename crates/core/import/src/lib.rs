@@ -37,7 +37,7 @@ pub use inference::{CellTypes, ColumnTypes};
 pub use json::{compact, members};
 pub use options::{Format, HexCells, KeySource, Options, RegisteredSchema};
 pub use partitions::{ExportedPartitions, PartitionFit};
-pub use retention::retention_refusal;
+pub use retention::{ExportedSizes, retention_refusal, size_refusal};
 pub use schemas::{SchemaDefinition, SchemaReference, Schemas};
 
 /// The longest line, CSV row or JSON value. An array counts as one value.

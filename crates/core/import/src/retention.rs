@@ -1,5 +1,10 @@
 //! Finds the records that a topic's retention would delete right after their import. That can
-//! happen because previously exported records keep their original timestamps.
+//! happen because previously exported records keep their original timestamps, or because they
+//! exceed its size limit.
+
+use std::collections::BTreeMap;
+
+use crate::Record;
 
 /// The reason to refuse records that are `age_ms` old, if the topic's retention would delete them.
 /// Kafka's defaults are assumed for unknown settings.
@@ -22,6 +27,42 @@ pub fn retention_refusal<'a>(
              cannot be read without DESCRIBE_CONFIGS."
         }
     })
+}
+
+/// The bytes of the exported records in each partition.
+#[derive(Debug, Default)]
+pub struct ExportedSizes(BTreeMap<i32, u64>);
+
+impl ExportedSizes {
+    pub fn add(&mut self, record: &Record) {
+        let Some(partition) = record.partition else { return };
+        let headers = record.headers.iter().map(|(_, value)| value);
+        let parts = [&record.key, &record.value].into_iter().chain(headers).flatten();
+        *self.0.entry(partition).or_default() += parts.map(|it| it.len() as u64).sum::<u64>();
+    }
+
+    pub fn largest(&self) -> u64 {
+        self.0.values().copied().max().unwrap_or(0)
+    }
+
+    pub fn total(&self) -> u64 {
+        self.0.values().sum()
+    }
+}
+
+/// The reason to refuse `bytes` of records for one partition, if the topic's retention would delete
+/// some. It deletes only whole segments, so a partition can exceed its limit by one.
+pub fn size_refusal<'a>(
+    bytes: u64,
+    setting: impl Fn(&str) -> Option<&'a str>,
+) -> Option<&'static str> {
+    let size = |name| setting(name)?.parse::<u64>().ok();
+    let is_too_large = bytes >= size("retention.bytes")?.saturating_add(size("segment.bytes")?)
+        && setting("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
+    is_too_large.then_some(
+        "A partition's records exceed the topic's retention.bytes, so the broker would delete the \
+         first of them within minutes.",
+    )
 }
 
 #[cfg(test)]

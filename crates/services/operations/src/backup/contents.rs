@@ -6,7 +6,7 @@ use std::path::Path;
 use headwater_health::words::{duration, things};
 
 use super::directory::BackupDirectory;
-use super::manifest::{Partition, Topic};
+use super::manifest::{Partition, Settings, Topic};
 use super::records::for_each_record;
 use crate::error::Result;
 
@@ -19,18 +19,29 @@ pub(super) struct Contents {
     /// About how many of the records are older than the topic's retention time.
     expired: u64,
     retention_ms: Option<i64>,
+    /// About how many bytes the largest partition has.
+    largest_bytes: u64,
+    size_limit: Option<u64>,
 }
 
 impl Contents {
     pub(super) fn of(
         directory: &BackupDirectory,
         topic: &Topic,
-        retention_ms: Option<i64>,
+        defaults: &Settings,
         until_ms: Option<i64>,
         now_ms: i64,
     ) -> Result<Self> {
-        let mut contents =
-            Self { offsets: Vec::new(), records: 0, omitted: 0, expired: 0, retention_ms };
+        let retention_ms = topic.retention_ms_with(defaults);
+        let mut contents = Self {
+            offsets: Vec::new(),
+            records: 0,
+            omitted: 0,
+            expired: 0,
+            retention_ms,
+            largest_bytes: 0,
+            size_limit: topic.size_limit_with(defaults),
+        };
         for (index, stored) in topic.partitions.iter().enumerate() {
             let directory = directory.of_partition(&topic.id, index)?;
             let start = stored.first_offset();
@@ -54,6 +65,10 @@ impl Contents {
                 let expired = count_before(&directory, stored, now_ms - retention_ms)?;
                 contents.expired += expired.min(records);
             }
+
+            let files =
+                stored.all_files().filter(|it| until_ms.is_none_or(|ms| it.first_timestamp <= ms));
+            contents.largest_bytes = contents.largest_bytes.max(files.map(|it| it.bytes).sum());
             contents.records += records;
             contents.offsets.push(start..end);
         }
@@ -70,7 +85,17 @@ impl Contents {
         })
     }
 
-    /// Describes the records that the next retention check would delete.
+    /// Describes a partition that is too large for the topic's size limit.
+    pub(super) fn excess(&self, name: &str) -> Option<String> {
+        self.size_limit.filter(|limit| self.largest_bytes >= *limit).map(|_| {
+            format!(
+                "A partition of {name} exceeds its retention.bytes, so its first records will be \
+                 deleted soon."
+            )
+        })
+    }
+
+    /// Describes the records that the next retention check would delete for their age.
     pub(super) fn expiry(&self, name: &str) -> Option<String> {
         self.retention_ms.filter(|_| self.expired > 0).map(|ms| {
             format!(

@@ -314,6 +314,14 @@ impl Topic {
         setting("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)
     }
 
+    /// The size of a partition from which retention deletes its first segment.
+    pub(crate) fn size_limit_with(&self, defaults: &Settings) -> Option<u64> {
+        let setting = |name| self.setting(name).or(defaults.get(name).map(String::as_str));
+        setting("cleanup.policy").is_none_or(|it| it.contains("delete")).then_some(())?;
+        let size = |name| setting(name)?.parse::<u64>().ok();
+        Some(size("retention.bytes")?.saturating_add(size("segment.bytes").unwrap_or(1 << 30)))
+    }
+
     pub(crate) fn gaps(&self) -> impl Iterator<Item = String> {
         self.partitions.iter().enumerate().flat_map(move |(index, stored)| {
             stored.gaps.iter().map(move |(from, end)| {

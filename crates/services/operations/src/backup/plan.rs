@@ -17,10 +17,8 @@ use crate::error::{Error, Result};
 use crate::planner::{Change, Choices};
 
 const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts of transactions, \
-    and it has no share groups, group settings or quotas. A share group skips the restored \
-    records, unless you set its offsets or share.auto.offset.reset before its consumers start.";
-const EXPIRY_CHOICES: &str = "--set retention.ms=-1 keeps these records, and applies to all \
-    restored topics. --allow-expired keeps each topic's retention time.";
+    and it has no share groups, group settings or quotas. A share group starts at its \
+    share.auto.offset.reset, unless you set its offsets before its consumers start.";
 
 #[derive(Clone, Debug, Default)]
 pub struct RestoreOptions {
@@ -202,8 +200,7 @@ impl Selection {
             topic.inherited_settings.retain(|name, _| !options.settings.contains_key(name));
             topic.settings.extend(options.settings.clone());
 
-            let retention_ms = topic.retention_ms_with(defaults);
-            let contents = Contents::of(directory, topic, retention_ms, options.until_ms, now_ms)?;
+            let contents = Contents::of(directory, topic, defaults, options.until_ms, now_ms)?;
             self.notes.extend(contents.omission(&topic.name));
             self.contents.insert(topic.name.clone(), contents);
         }
@@ -212,14 +209,23 @@ impl Selection {
 
     /// Refuses records that the next retention check would delete, unless the user has chosen that.
     pub(super) fn check_retention(&self, options: &RestoreOptions, change: &mut Change) {
-        let expiry = |topic: &Topic| self.contents[&topic.name].expiry(&topic.name);
-        let mut findings = Vec::from_iter(self.unfinished().filter_map(expiry));
+        type Check = fn(&Contents, &str) -> Option<String>;
+        let checks: [(&str, Check); 2] =
+            [("retention.ms", Contents::expiry), ("retention.bytes", Contents::excess)];
 
-        if options.allows_expired || options.settings.contains_key("retention.ms") {
-            change.notes.append(&mut findings);
-        } else if !findings.is_empty() {
-            change.blockers.append(&mut findings);
-            change.blockers.push(EXPIRY_CHOICES.to_owned());
+        for (setting, check) in checks {
+            let finding = |topic: &Topic| check(&self.contents[&topic.name], &topic.name);
+            let mut findings = Vec::from_iter(self.unfinished().filter_map(finding));
+
+            if options.allows_expired || options.settings.contains_key(setting) {
+                change.notes.append(&mut findings);
+            } else if !findings.is_empty() {
+                change.blockers.append(&mut findings);
+                change.blockers.push(format!(
+                    "--set {setting}=-1 keeps these records, and applies to all restored topics. \
+                     --allow-expired keeps each topic's retention."
+                ));
+            }
         }
     }
 

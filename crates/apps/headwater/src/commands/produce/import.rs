@@ -1,5 +1,5 @@
 //! `produce` with structured input. An export is checked against the topic and the schema registry
-//! before its first record is written: all of a file, and the current line of a pipe.
+//! as a whole, before its first record is written.
 
 use std::fs::File;
 use std::io::{BufRead, Seek as _, SeekFrom};
@@ -9,8 +9,8 @@ use headwater_client::{ErrorCode, Record};
 use headwater_export::{Mode, SchemaTranslator};
 use headwater_health::words::things;
 use headwater_import::{
-    CellTypes, ErrorKind, ExportedPartitions, Format, Importer, Options, PartitionFit,
-    retention_refusal,
+    CellTypes, ErrorKind, ExportedPartitions, ExportedSizes, Format, Importer, Options,
+    PartitionFit, retention_refusal, size_refusal,
 };
 
 use super::ProduceArguments;
@@ -19,10 +19,7 @@ use super::input::{self, Stdin, about_input};
 use super::writer::Writer;
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
-use crate::remote::topic::{Settings, TopicSettings};
-
-/// The most input from a pipe whose records are held back for a topic with fewer partitions.
-const MAX_HELD_BYTES: usize = 64 << 20;
+use crate::remote::topic::Settings;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Pass {
@@ -48,15 +45,10 @@ pub async fn run<'a>(
         writer,
         translator: None,
         partitions: ExportedPartitions::default(),
-        has_checked_topic: false,
-        held: None,
-        read_bytes: 0,
+        sizes: ExportedSizes::default(),
         oldest_ms: None,
         conventions,
         exported_settings: None,
-        topic_settings: None,
-        has_checked_ages: false,
-        has_warned_of_keys: false,
     };
 
     let translator = |mode| {
@@ -66,14 +58,14 @@ pub async fn run<'a>(
         })
     };
 
-    // Only the end of the input decides the types of columns, and the partition count of kcat's.
-    let needs_two_passes = arguments.schema.infer_types || is_kcat;
+    // Only the end of the input decides the types of columns, and whether an export fits its topic.
+    let needs_two_passes = arguments.schema.infer_types || is_kcat || is_export;
     // Without a schema, only later rows show that the first ones are a title.
     let may_have_title =
         import.options.format == Some(Format::Csv) && import.options.value_schema.is_none();
     let file = match input::regular_file().map_err(about_input)? {
         None if needs_two_passes => Some(input::spool()?),
-        file => file.filter(|_| needs_two_passes || is_export || may_have_title),
+        file => file.filter(|_| needs_two_passes || may_have_title),
     };
 
     let mut needs_registration = false;
@@ -81,9 +73,8 @@ pub async fn run<'a>(
         import.translator = translator(Mode::Check);
         import.read_ahead(file, Pass::Check).await?;
         import.check_topic().await?;
-        import.check_retention(import.oldest_ms).await?;
-        import.has_checked_ages = true;
-        import.warn_of_moving_keys(true).await?;
+        import.check_retention().await?;
+        import.warn_of_moving_keys().await?;
         needs_registration = import.translator.as_ref().is_some_and(|it| it.changes_registry());
     }
 
@@ -93,10 +84,9 @@ pub async fn run<'a>(
     }
 
     match file {
-        Some(file) => import.read(&mut input::buffered(file), Pass::Write).await?,
-        None => import.read(&mut input::buffered(Stdin::open()), Pass::Write).await?,
+        Some(file) => import.read(&mut input::buffered(file), Pass::Write).await,
+        None => import.read(&mut input::buffered(Stdin::open()), Pass::Write).await,
     }
-    import.finish().await
 }
 
 /// The options that can make refused input readable.
@@ -118,19 +108,10 @@ struct Import<'a, 'w> {
     writer: &'a mut Writer<'w>,
     translator: Option<SchemaTranslator>,
     partitions: ExportedPartitions,
-    has_checked_topic: bool,
-    /// The records from a pipe with their lines, if only the end of the input can show that all fit
-    /// the topic.
-    held: Option<Vec<(u64, Record)>>,
-    read_bytes: usize,
+    sizes: ExportedSizes,
     oldest_ms: Option<i64>,
     conventions: Conventions<'a>,
     exported_settings: Option<Settings>,
-    /// Read before the first record that has a timestamp.
-    topic_settings: Option<TopicSettings>,
-    /// Whether the oldest record of the whole input is known to fit the topic's retention.
-    has_checked_ages: bool,
-    has_warned_of_keys: bool,
 }
 
 impl Import<'_, '_> {
@@ -170,7 +151,6 @@ impl Import<'_, '_> {
                         importer.push(bytes);
                     }
                     input.consume(length);
-                    self.read_bytes += length;
                 }
                 Err(error) => {
                     let advice =
@@ -208,27 +188,13 @@ impl Import<'_, '_> {
         importer: &Importer,
         pass: Pass,
     ) -> Result<(), Failure> {
-        self.partitions.add(&record);
-        self.oldest_ms = self.oldest_ms.into_iter().chain(record.timestamp).min();
-        if self.exported_settings.is_none() {
-            self.exported_settings = importer.topic_settings().cloned();
-        }
-
-        if pass == Pass::Write && !self.has_checked_topic {
-            self.check_topic().await?;
-            if let Some(PartitionFit::Missing(_)) = self.fit().await? {
-                eprintln!(
-                    "The exported topic has more partitions, so nothing is written before the \
-                     input ends."
-                );
-                self.held = Some(Vec::new());
+        if pass == Pass::Check {
+            self.partitions.add(&record);
+            self.sizes.add(&record);
+            self.oldest_ms = self.oldest_ms.into_iter().chain(record.timestamp).min();
+            if self.exported_settings.is_none() {
+                self.exported_settings = importer.topic_settings().cloned();
             }
-        } else if self.held.is_some() {
-            self.check_partitions().await?;
-        }
-
-        if pass == Pass::Write && !self.has_checked_ages {
-            self.check_retention(record.timestamp).await?;
         }
 
         if let Some(translator) = &mut self.translator {
@@ -245,15 +211,8 @@ impl Import<'_, '_> {
         }
 
         if pass == Pass::Write {
-            if record.key.is_some() && self.held.is_none() {
-                self.warn_of_moving_keys(false).await?;
-            }
-
             let (line, record) = (record.line, self.to_produce(record));
-            match &mut self.held {
-                Some(held) => held.push((line, record)),
-                None => self.conventions.send(self.writer, line, record).await?,
-            }
+            self.conventions.send(self.writer, line, record).await?;
         }
         Ok(())
     }
@@ -273,7 +232,6 @@ impl Import<'_, '_> {
 
     /// Creates a missing topic like the exported one, and refuses one with too few partitions.
     async fn check_topic(&mut self) -> Result<(), Failure> {
-        self.has_checked_topic = true;
         if self.partitions.last_partition().is_some() && self.writer.is_topic_missing().await? {
             self.create_topic().await?;
         }
@@ -323,33 +281,20 @@ impl Import<'_, '_> {
 
     async fn check_partitions(&mut self) -> Result<(), Failure> {
         let Some(PartitionFit::Missing(partition)) = self.fit().await? else { return Ok(()) };
-        let is_too_long = self.held.is_some() && self.read_bytes > MAX_HELD_BYTES;
-        if !is_too_long && self.partitions.fits_fewer(self.writer.partition_count(0).await?) {
+        if self.partitions.fits_fewer(self.writer.partition_count(0).await?) {
             return Ok(());
         }
 
         let topic = self.arguments.topic.name();
-        let advice =
-            if is_too_long { " A file of any size is accepted if its records fit." } else { "" };
         let problem = format!(
             "The topic {topic} has no partition {partition}, which the exported topic has. \
-             --repartition chooses partitions by key.{advice}"
+             --repartition chooses partitions by key."
         );
         self.writer.refuse(problem).await
     }
 
-    async fn finish(mut self) -> Result<(), Failure> {
-        for (line, record) in self.held.take().unwrap_or_default() {
-            self.conventions.send(self.writer, line, record).await?;
-        }
-        self.writer.flush().await?;
-        self.warn_of_moving_keys(true).await
-    }
-
-    async fn warn_of_moving_keys(&mut self, has_seen_all: bool) -> Result<(), Failure> {
-        let is_known = has_seen_all || self.partitions.declared_count().is_some();
-        let has_partitions = self.keeps_partitions() && self.partitions.last_partition().is_some();
-        if self.has_warned_of_keys || !is_known || !has_partitions {
+    async fn warn_of_moving_keys(&mut self) -> Result<(), Failure> {
+        if !self.keeps_partitions() || self.partitions.last_partition().is_none() {
             return Ok(());
         }
 
@@ -359,7 +304,6 @@ impl Import<'_, '_> {
             PartitionFit::Fits | PartitionFit::Missing(_) => return Ok(()),
         };
 
-        self.has_warned_of_keys = true;
         eprintln!(
             "Warning: the records keep their partitions. {origin}, later records with the same \
              keys go to other partitions. --repartition chooses partitions by key."
@@ -367,25 +311,39 @@ impl Import<'_, '_> {
         Ok(())
     }
 
-    /// Refuses a record with this timestamp if the next retention check could delete it.
-    async fn check_retention(&mut self, timestamp_ms: Option<i64>) -> Result<(), Failure> {
+    /// Refuses the import if the next retention check could delete some of its records.
+    async fn check_retention(&mut self) -> Result<(), Failure> {
         let given = &self.arguments.schema;
-        let is_needed = !given.new_timestamps && !given.allow_expired;
-        let Some(timestamp_ms) = timestamp_ms.filter(|_| is_needed) else { return Ok(()) };
-
-        if self.topic_settings.is_none() {
-            // This lets the broker create a missing topic.
-            self.writer.partition_count(0).await?;
-            self.topic_settings = Some(self.writer.settings().await?);
+        let is_exported = self.oldest_ms.is_some() || self.partitions.last_partition().is_some();
+        if given.allow_expired || !is_exported {
+            return Ok(());
         }
 
-        let age_ms = self.writer.now_ms() - timestamp_ms;
-        let setting = |name: &str| self.topic_settings.as_ref()?.get(name);
-        let Some(cause) = retention_refusal(age_ms, setting) else { return Ok(()) };
+        // This lets the broker create a missing topic.
+        let partition_count = self.writer.partition_count(0).await?;
+        let settings = self.writer.settings().await?;
+        let setting = |name: &str| settings.get(name);
         let topic = self.arguments.topic.name();
+
+        let oldest_ms = self.oldest_ms.filter(|_| !given.new_timestamps);
+        let age_ms = oldest_ms.map(|it| self.writer.now_ms() - it);
+        if let Some(cause) = age_ms.and_then(|it| retention_refusal(it, setting)) {
+            let advice = format!(
+                "`headwater topics config {topic} retention.ms=-1` keeps them, --new-timestamps \
+                 gives them the current time, and --allow-expired imports them as they are."
+            );
+            return self.writer.refuse(format!("{cause}\n{advice}")).await;
+        }
+
+        let bytes = match self.arguments.partition {
+            Some(_) => self.sizes.total(),
+            None if self.keeps_partitions() => self.sizes.largest(),
+            None => self.sizes.total() / u64::from(partition_count.unsigned_abs()).max(1),
+        };
+        let Some(cause) = size_refusal(bytes, setting) else { return Ok(()) };
         let advice = format!(
-            "`headwater topics config {topic} retention.ms=-1` keeps them, --new-timestamps gives \
-             them the current time, and --allow-expired imports them as they are."
+            "`headwater topics config {topic} retention.bytes=-1` keeps them, and --allow-expired \
+             imports them all the same."
         );
         self.writer.refuse(format!("{cause}\n{advice}")).await
     }

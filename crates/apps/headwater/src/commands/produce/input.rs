@@ -1,10 +1,10 @@
 //! The standard input of `produce`.
 
 use std::fs::File;
-use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read, Seek as _};
+use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read, Seek as _, Write as _};
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use headwater_text::{Charset, Lines};
 
@@ -105,6 +105,27 @@ pub fn regular_file() -> io::Result<Option<File>> {
     Ok(file.metadata()?.is_file().then_some(file))
 }
 
+/// Copies all of standard input. If that takes long, the input may be endless, so the user is told.
+fn copy_input(file: &mut File) -> io::Result<()> {
+    const PATIENCE: Duration = Duration::from_secs(10);
+
+    let mut input = buffered(Stdin::open());
+    let mut began = Some(Instant::now());
+    loop {
+        let bytes = input.fill_buf()?;
+        let length = bytes.len();
+        if length == 0 {
+            return Ok(());
+        }
+        file.write_all(bytes)?;
+        input.consume(length);
+
+        if began.take_if(|it| it.elapsed() > PATIENCE).is_some() {
+            eprintln!("The input is checked as a whole, so nothing is written before it ends.");
+        }
+    }
+}
+
 /// Copies standard input to a temporary file that has no name, and so ends with the process.
 pub fn spool() -> Result<File, Failure> {
     let nanoseconds = UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
@@ -114,7 +135,7 @@ pub fn spool() -> Result<File, Failure> {
         let mut file =
             File::options().read(true).write(true).create_new(true).mode(0o600).open(&path)?;
         std::fs::remove_file(&path)?;
-        io::copy(&mut buffered(Stdin::open()), &mut file)?;
+        copy_input(&mut file)?;
         file.rewind().map(|()| file)
     };
     copy().map_err(|error| {

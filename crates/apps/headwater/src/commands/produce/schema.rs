@@ -75,7 +75,7 @@ pub struct SchemaArguments {
     #[arg(long, requires = "input_format")]
     pub new_timestamps: bool,
     /// For an export: also import records that the topic's retention will delete at once.
-    #[arg(long, requires = "input_format", conflicts_with = "new_timestamps")]
+    #[arg(long, requires = "input_format")]
     pub allow_expired: bool,
     /// The message of a Protobuf schema. Without it, the first.
     #[arg(long, requires = "schema", value_name = "NAME")]

@@ -219,6 +219,21 @@ fn a_restore_refuses_records_that_retention_would_delete() {
 }
 
 #[test]
+fn a_restore_refuses_more_than_the_size_limit_keeps() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &["log.initial.task.delay.ms=3600000"]);
+    node.create("events", &["retention.bytes=1000", "segment.bytes=1048576"]);
+    node.send("none", [(); 3].map(|()| Record::new("events", "v".repeat(400_000))));
+    node.ok("backup saved");
+    node.ok("topics delete events");
+
+    let refusal = node.exits(1, "restore saved --execute");
+    says(&refusal, &["exceeds its retention.bytes", "--set retention.bytes=-1"]);
+    node.ok("restore saved --execute --set retention.bytes=-1");
+    assert_eq!(node.values("events").len(), 3);
+}
+
+#[test]
 fn records_that_were_purged_and_restored_in_place_are_backed_up_once() {
     let user = User::with_own_address();
     let node = Node::start(&user, 9092, &[]);

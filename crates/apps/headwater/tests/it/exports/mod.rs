@@ -157,11 +157,10 @@ fn an_import_refuses_records_that_retention_would_delete() {
     cluster.0.ok("topics create t");
     cluster.0.ok("topics create kept -c retention.ms=-1");
 
-    // A pipe is checked line by line.
-    for (reader, written) in [(Reader::File, 0), (Reader::Console, 0), (Reader::Pipe, 1)] {
+    for reader in READERS {
         let (is_ok, output) = cluster.import(reader, "t", &export);
         assert!(!is_ok && output.contains("older than the topic's retention.ms"), "{output}");
-        assert_eq!(cluster.decoded("t").len(), written, "{reader:?}");
+        assert_eq!(cluster.decoded("t").len(), 0, "{reader:?}");
 
         let (is_ok, output) = cluster.import(reader, "kept", &export);
         assert!(is_ok && !output.contains("retention"), "{output}");
@@ -172,7 +171,27 @@ fn an_import_refuses_records_that_retention_would_delete() {
     assert!(is_ok && preview.contains("use new timestamps"), "{preview}");
     assert!(cluster.http("POST", "/api/topics/t/import?new_timestamps=true", &export).0);
     cluster.produce("t --input-format export --allow-expired", &export);
-    assert_eq!(cluster.decoded("t").len(), 5);
+    assert_eq!(cluster.decoded("t").len(), 4);
+}
+
+#[test]
+fn an_import_refuses_more_than_the_size_limit_keeps() {
+    let cluster = Cluster::start();
+    let line = |partition| {
+        let record = json!({
+            "partition": partition, "offset": 0, "timestamp": crate::client::now_ms(), "key": null,
+            "value": "v".repeat(400_000), "headers": [],
+        });
+        format!("{record}\n")
+    };
+    cluster.0.ok("topics create t:2 -c retention.bytes=1000 -c segment.bytes=1048576");
+
+    let (is_ok, output) = cluster.import(Reader::File, "t", &[0, 0, 0].map(line).concat());
+    assert!(!is_ok && output.contains("exceed the topic's retention.bytes"), "{output}");
+    assert!(output.contains("Nothing was written"), "{output}");
+
+    let (is_ok, output) = cluster.import(Reader::File, "t", &[0, 0, 1].map(line).concat());
+    assert!(is_ok, "{output}");
 }
 
 #[test]

@@ -220,9 +220,7 @@ fn refuse_and_register(
     let (is_ok, output) = target.import(reader, topic, text);
     assert!(!is_ok && output.contains("register the schema"), "{topic}: {output}");
 
-    // A pipe may have delivered records before the refusal.
-    target.0.ok(&format!("topics delete {topic}"));
-    target.create(topic);
+    assert!(target.decoded(topic).is_empty(), "{topic}");
     versions.iter().for_each(|it| _ = it.register(target, topic, false));
 }
 
