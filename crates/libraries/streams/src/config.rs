@@ -217,15 +217,19 @@ impl RemainingProperties {
     }
 
     /// An application that has not asked for transactions must not fail by their timeout, whatever
-    /// its commit interval is and however slow its records are.
-    fn fit_transactions_to(&mut self, commit_interval: Duration) {
+    /// its commit interval is and however slow its records are. Returns the interval to use, because
+    /// brokers limit the timeout.
+    fn fit_transactions_to(&mut self, commit_interval: Duration) -> Duration {
         if self.0.keys().any(|key| key.contains("transaction.timeout.")) {
-            return;
+            return commit_interval;
         }
 
+        let longest = Duration::from_millis(MAX_POLL_INTERVAL_MS.unsigned_abs().into());
+        let commit_interval = commit_interval.min(longest);
         let timeout = commit_interval.as_millis() + u128::from(TRANSACTION_TIMEOUT_MS);
         self.0.insert("transaction.timeout.ms".to_owned(), timeout.to_string());
         self.0.insert("transaction.timeout.max.ms".to_owned(), MAX_POLL_INTERVAL_MS.to_string());
+        commit_interval
     }
 
     /// Consumes the optional setting `key`, and fails if it has any value other than `only`.
@@ -249,10 +253,10 @@ impl Config {
         let guarantee =
             unread.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)?;
         let exactly_once = guarantee != Some(0);
-        let commit_interval =
+        let mut commit_interval =
             unread.duration("commit.interval.ms", if exactly_once { 100 } else { 1_000 })?;
         if guarantee.is_none() {
-            unread.fit_transactions_to(commit_interval);
+            commit_interval = unread.fit_transactions_to(commit_interval);
         }
 
         let threads =

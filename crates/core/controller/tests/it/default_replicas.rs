@@ -30,7 +30,8 @@ fn create(mut world: World, replication_factor: i16) -> (i16, i32) {
 
     let created = world.run(request).answer.topics.remove(0);
     let minimum = created.configs.iter().flatten().find(|it| it.name == "min.insync.replicas");
-    (created.replication_factor, minimum.unwrap().value.as_ref().unwrap().parse().unwrap())
+    let minimum = minimum.and_then(|it| it.value.as_ref()?.parse().ok());
+    (created.replication_factor, minimum.expect("the response has the minimum"))
 }
 
 #[test]

@@ -147,6 +147,7 @@ async fn repartition_topics_are_purged_after_the_commit() {
     cluster.write_lines(&["a b c d"]).await;
     let running = cluster
         .application(word_count())
+        .at_least_once()
         .set("repartition.purge.interval.ms", 100)
         .start()
         .await
