@@ -19,7 +19,7 @@ pub(super) struct Contents {
     /// About how many of the records are older than the topic's retention time.
     expired: u64,
     retention_ms: Option<i64>,
-    /// About how many bytes the largest partition has.
+    /// The bytes of the largest partition in the backup. Restored, it has at least about as many.
     largest_bytes: u64,
     size_limit: Option<u64>,
 }

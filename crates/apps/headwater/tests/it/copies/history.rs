@@ -223,7 +223,10 @@ fn a_restore_refuses_more_than_the_size_limit_keeps() {
     let user = User::with_own_address();
     let node = Node::start(&user, 9092, &["log.initial.task.delay.ms=3600000"]);
     node.create("events", &["retention.bytes=1000", "segment.bytes=1048576"]);
-    node.send("none", [(); 3].map(|()| Record::new("events", "v".repeat(400_000))));
+    // The backup compresses records, and the check uses that size.
+    let mut random = headwater_testkit::Random::new(1);
+    let mut noise = || Vec::from_iter((0..400_000).map(|_| random.below(256) as u8));
+    node.send("none", [(); 3].map(|()| Record::new("events", noise())));
     node.ok("backup saved");
     node.ok("topics delete events");
 
