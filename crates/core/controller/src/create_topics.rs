@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::config::topic;
+use headwater_base::config::{dead_letters, topic};
 use headwater_base::{ErrorCode, NodeId, Uuid};
 use headwater_metadata::{ConfigResource, Partition};
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
@@ -187,6 +187,12 @@ impl Controller {
         quota.take(partitions.len())?;
         let replication_factor = partitions.first().map_or(0, |partition| partition.replicas.len());
         self.add_default_min_isr(&mut configs, replication_factor);
+        // A consumer's Metadata request can create this topic before the first letter does.
+        if dead_letters::is_default_topic(&topic.name) {
+            for (name, value) in dead_letters::DEFAULT_TOPIC_SETTINGS {
+                configs.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+            }
+        }
 
         let topic_id = self.fresh_topic_id(random);
         records.push(TopicRecord { name: topic.name.clone(), topic_id }.into());

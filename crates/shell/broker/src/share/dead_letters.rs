@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::config::dead_letters::is_default_topic;
+use headwater_base::config::dead_letters::{DEFAULT_TOPIC_SETTINGS, is_default_topic};
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, Principal, TopicIdPartition};
 use headwater_log::ReadMode;
 use headwater_metadata::{ConfigResource, ResourceType};
@@ -38,15 +38,6 @@ const HEADER_BYTES: usize = 256;
 /// The interval at which a read that is waiting for a remote storage download is retried, even if
 /// no completion notification arrives.
 const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
-
-/// The settings of a default dead-letter topic. Its letters stay until someone deletes them. Its
-/// size limit is high because a letter is not compressed, and its source's limit can be raised.
-const DEFAULT_TOPIC_SETTINGS: [(&str, &str); 4] = [
-    ("cleanup.policy", "delete"),
-    ("retention.ms", "-1"),
-    ("retention.bytes", "-1"),
-    ("max.message.bytes", "83886080"),
-];
 
 /// What a dead letter copies from its record.
 #[derive(Default)]

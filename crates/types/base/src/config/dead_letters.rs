@@ -11,6 +11,15 @@ const ID_PREFIX: &str = "headwater-dlq-id.";
 /// Kafka's limit on the length of a topic name.
 const MAX_NAME_LENGTH: usize = 249;
 
+/// The settings of a default dead-letter topic. Its letters stay until someone deletes them. Its
+/// size limit is high because a letter is not compressed, and its source's limit can be raised.
+pub const DEFAULT_TOPIC_SETTINGS: [(&str, &str); 4] = [
+    ("cleanup.policy", "delete"),
+    ("retention.ms", "-1"),
+    ("retention.bytes", "-1"),
+    ("max.message.bytes", "83886080"),
+];
+
 /// The default dead-letter topic for the records of a topic.
 #[must_use]
 pub fn default_topic(source: &str, source_id: Uuid) -> String {
