@@ -18,18 +18,23 @@
 pub mod acl;
 pub mod bearer;
 pub mod cidr;
+mod credentials;
 pub mod delegation;
 mod exchange;
 mod kerberos_rules;
+mod outcome;
 mod plain;
 mod principal_rules;
+mod sasl_name;
 pub mod scram;
 mod stored_credential;
 
 pub use headwater_login::{base64, gssapi};
 
-pub use exchange::{Authenticated, Credentials, Exchange, Refusal, Step, quoted};
+pub use credentials::Credentials;
+pub use exchange::{Exchange, Step};
 pub use kerberos_rules::{KerberosRules, UnmappedPrincipal};
+pub use outcome::{Authenticated, Refusal, quoted};
 pub use plain::is_same_secret;
 pub use principal_rules::{InvalidReplacement, InvalidRule, PrincipalRules};
 pub use stored_credential::StoredCredential;

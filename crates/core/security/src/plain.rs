@@ -4,7 +4,8 @@ use hmac::digest::Digest as _;
 use sha2::Sha256;
 use subtle::ConstantTimeEq as _;
 
-use crate::exchange::{Credentials, Refusal};
+use crate::credentials::Credentials;
+use crate::outcome::{Refusal, check_authorization_id};
 
 /// Verifies the client's only message and returns the user name.
 pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<String, Refusal> {
@@ -29,7 +30,7 @@ pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<Str
             Refusal::told("Authentication failed: Invalid username or password".to_owned());
         return Err(refusal.of_user(user, known.is_some()));
     }
-    crate::exchange::check_authorization_id(authorized, user)?;
+    check_authorization_id(authorized, user)?;
     Ok(user.to_owned())
 }
 

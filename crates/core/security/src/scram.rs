@@ -14,7 +14,9 @@ use headwater_login::scram::{hash, hmac};
 use headwater_metadata::scram::ScramCredential;
 use subtle::ConstantTimeEq as _;
 
-use crate::exchange::{Authenticated, Credentials, Refusal, check_authorization_id};
+use crate::credentials::Credentials;
+use crate::outcome::{Authenticated, Refusal, check_authorization_id};
+use crate::sasl_name::{is_value, name};
 
 /// The maximum iteration count (`ScramMechanism.maxIterations`).
 pub const MAX_ITERATIONS: i32 = 16_384;
@@ -192,19 +194,8 @@ fn client_final(text: &str) -> Option<(&str, &str, Vec<u8>)> {
     Some((without_proof, nonce, base64::decode(proof)?))
 }
 
-fn is_value(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| matches!(byte, 1..=0x7F))
-}
-
 fn printable(text: &str) -> Option<&str> {
     (!text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic())).then_some(text)
-}
-
-/// Validates a SCRAM user name, in which `=` may only start the escapes `=2C` and `=3D`.
-pub(crate) fn name(text: &str) -> Option<&str> {
-    let escaped =
-        text.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
-    (is_value(text) && escaped).then_some(text)
 }
 
 fn extension(field: &str) -> Option<(&str, &str)> {

@@ -8,7 +8,7 @@ mod tests;
 use headwater_base::config::node::SaslMechanism;
 use headwater_login::jwt::{UnknownGroups, WrongClaimType, is_bearer_token};
 
-use crate::{Refusal, quoted, scram};
+use crate::{Refusal, quoted, sasl_name};
 pub use claims::{check_signed, check_unsecured};
 
 /// Why a token is rejected. The message is for the log, and is not sent to the client.
@@ -90,8 +90,11 @@ impl<'a> Message<'a> {
 
     fn of_text(text: &'a str) -> Option<Self> {
         let (authorized, pairs) = text.strip_prefix("n,")?.split_once(',')?;
-        let authorized =
-            if authorized.is_empty() { "" } else { scram::name(authorized.strip_prefix("a=")?)? };
+        let authorized = if authorized.is_empty() {
+            ""
+        } else {
+            sasl_name::name(authorized.strip_prefix("a=")?)?
+        };
         let mut auth = None;
         for pair in pairs.strip_prefix('\x01')?.strip_suffix("\x01\x01")?.split('\x01') {
             let (key, value) = pair.split_once('=').filter(|(key, value)| is_pair(key, value))?;
