@@ -28,6 +28,8 @@ from user import produce, server, sql
 USERS, EVENTS_PER_PHASE, AGGREGATIONS = 30, 300, 4
 TIMEOUT_S = int(os.environ.get("TIMEOUT", "180"))
 EARLIEST = "SET 'auto.offset.reset' = 'earliest';"
+# The events have late records and NULL keys, and the users are older than all of them.
+AS_THEY_CAME = "SET 'ksql.errors.policy' = 'skip'; SET 'ksql.source.table.backfill' = 'false';"
 REFERENCE = Path(__file__).resolve().parents[3] / "docs/reference/sql/language.md"
 Row = Sequence[Any]
 
@@ -102,7 +104,7 @@ class Round:
         self.write_users()
         self.write_events()
         for number, aggregation in enumerate(self.aggregations):
-            self.execute(f"{EARLIEST} CREATE TABLE t{number} WITH (kafka_topic='t{self.seed}_{number}') AS {aggregation.ours()};")
+            self.execute(f"{AS_THEY_CAME} CREATE TABLE t{number} WITH (kafka_topic='t{self.seed}_{number}') AS {aggregation.ours()};")
         time.sleep(self.chance.uniform(0, 3))
         self.write_events()
         time.sleep(self.chance.uniform(0, 1))
@@ -117,7 +119,7 @@ class Round:
         self.load("events", self.events)
 
     def respond(self, query: str) -> Iterable[Row]:
-        body = json.dumps({"sql": query, "properties": {"auto.offset.reset": "earliest"}}).encode()
+        body = json.dumps({"sql": query, "properties": {"auto.offset.reset": "earliest", "ksql.errors.policy": "skip"}}).encode()
         request = urllib.request.Request(f"{self.service.url}/query-stream", body, {"Content-Type": "application/json"})
         with OPENER.open(request, timeout=TIMEOUT_S) as response:
             for item in map(json.loads, response):
@@ -130,7 +132,7 @@ class Round:
         compare(ours, bag(self.respond(ours)), bag(self.oracle.execute(theirs).fetchall()))
 
     def verify_push(self, aggregation: Aggregation) -> None:
-        expected = bag(self.oracle.execute(aggregation.theirs(True)).fetchall())
+        expected = bag(self.oracle.execute(aggregation.theirs(True, keeps_null_group=True)).fetchall())
         table = {}
         with contextlib.suppress(TimeoutError):
             for row in self.respond(f"{aggregation.ours()} EMIT CHANGES") if expected else []:

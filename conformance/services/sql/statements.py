@@ -38,12 +38,12 @@ class Aggregation:
         columns = f"{self.key} AS k, {'WINDOWSTART' if window else 0} AS w, {self.aggregates[0]} AS a, {self.aggregates[1]} AS b"
         return f"SELECT {columns} FROM events {self.join} {window} WHERE {self.where} GROUP BY {self.key}"
 
-    def theirs(self, is_continuous: bool) -> str:
-        """A continuous query has no NULL group, and drops a record that is late in its partition."""
+    def theirs(self, is_continuous: bool, keeps_null_group: bool = False) -> str:
+        """A continuous query skips a record that is late in its partition. Only a push query has a group for a single NULL."""
         size = self.window_hours * HOUR_MS
         where = [self.where]
         if is_continuous:
-            where += [f"{self.key} IS NOT NULL", f"t - t % {size} + {size} + 600000 > partition_time" if size else "TRUE"]
+            where += ["TRUE" if keeps_null_group else f"{self.key} IS NOT NULL", f"t - t % {size} + {size} + 600000 > partition_time" if size else "TRUE"]
         start = f"t - t % {size}" if size else "0"
         return f"SELECT {self.key}, {start}, {', '.join(self.aggregates)} FROM events {self.join} WHERE {' AND '.join(where)} GROUP BY 1, 2"
 

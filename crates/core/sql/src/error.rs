@@ -81,6 +81,8 @@ pub enum Condition {
     Unsupported,
     #[error("out of memory")]
     OutOfMemory,
+    #[error("unusable record")]
+    UnusableRecord,
 }
 
 impl Error {

@@ -98,6 +98,7 @@ impl Error {
                 Condition::TooComplex => state::STATEMENT_TOO_COMPLEX,
                 Condition::Unsupported => state::FEATURE_NOT_SUPPORTED,
                 Condition::OutOfMemory => state::OUT_OF_MEMORY,
+                Condition::UnusableRecord => state::DATA_EXCEPTION,
             });
 
         let state = match error.kind {

@@ -223,7 +223,8 @@ fn report(host: &dyn Host, record: &UnusableRecord) -> Result<()> {
     }
     let problem = record.to_string();
     let problem = problem.trim_end_matches('.');
-    Err(Error::new(format!("{problem}. To skip such records, {SKIP_IN_SESSION}")))
+    let message = format!("{problem}. To skip such records, {SKIP_IN_SESSION}");
+    Err(Error::new(message).with_cause(Condition::UnusableRecord))
 }
 
 /// Expands a row by table functions: each output row has the next element of every array, or NULL

@@ -118,7 +118,8 @@ fn a_push_query_follows_new_records_until_it_is_closed_or_its_client_leaves() {
 #[test]
 fn memory_is_limited_and_a_reader_that_does_not_read_holds_its_query_back() {
     let broker = broker().start().unwrap();
-    let server = Server::open(&options(&broker).set("headwater.sql.query.max.bytes", "8000000"));
+    let options = options(&broker).set("headwater.sql.query.max.bytes", "8000000");
+    let server = Server::open(&options.set("headwater.sql.errors.policy", "skip"));
     let client = server.client();
     client.run(ORDERS);
     produce(&broker, (0..3_000).map(|count| order("tea", count)));

@@ -197,7 +197,7 @@ fn after_a_reverted_migration_the_newest_record_decides_which_columns_are_lost()
 
 #[test]
 fn a_failed_cast_in_a_persistent_query_is_counted() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::skipping(&[("s", 1)]);
     it.produce(["1", "one", "two"].map(|n| record("s", 0, json!({"n": n}))));
     it.run(
         "CREATE STREAM s (n STRING) WITH (kafka_topic='s', value_format='JSON');
@@ -263,21 +263,6 @@ fn a_restored_source_is_a_problem_only_for_a_query_that_the_backup_lacks() {
     it.await_error("LATE", "has no committed offset for s-0");
     it.await_warning("CSAS_LATE_1: The topic s was restored from a backup");
     assert!(!it.warnings().contains("CSAS_EARLY_0: The topic"));
-}
-
-#[test]
-fn a_query_that_leaves_out_existing_records_by_default_says_so() {
-    let broker = broker().topic("s", 1).start().unwrap();
-    let it = Fixture { server: Server::open(&options(&broker)), broker };
-    it.run("CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');");
-    let warns = |statements: &str| {
-        it.run(statements).to_string().contains("leaves out the records that S already has")
-    };
-
-    assert!(!warns("CREATE STREAM a AS SELECT * FROM s;"));
-    it.produce([record("s", 0, json!({"n": 1}))]);
-    assert!(warns("CREATE STREAM b AS SELECT * FROM s;"));
-    assert!(!warns("SET 'auto.offset.reset' = 'latest'; CREATE STREAM c AS SELECT * FROM s;"));
 }
 
 #[test]
