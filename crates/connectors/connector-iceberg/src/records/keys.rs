@@ -118,6 +118,30 @@ impl Mapper {
         Ok(())
     }
 
+    /// A source writes a delete when a row's primary key changes, but knows nothing of other id
+    /// columns. The row with their former values would stay.
+    fn require_same_id(&self, record: &Record, schema: &Schema, row: &[Datum]) -> Result<()> {
+        if self.id_columns.is_empty() || self.position(schema, "before").is_some() {
+            return Ok(());
+        }
+
+        let before = Input::row(&record.value.value).get("before").and_then(Input::members);
+        let former = before.and_then(|members| self.values_in(&members, schema)?.ok());
+        let is_known = |values: &Vec<Datum>| !values.iter().any(Datum::is_null);
+        if former
+            .filter(is_known)
+            .is_none_or(|it| it.iter().eq(self.key.iter().map(|at| &row[*at])))
+        {
+            return Ok(());
+        }
+        Err(ConnectError::config(format!(
+            "An update changes the id columns of {}, so the former row would stay. Use the columns \
+             of the primary key in {ID_COLUMNS}. To keep both rows, flatten the events with \
+             ExtractNewRecordState.",
+            self.table
+        )))
+    }
+
     /// Sets the columns of a write, which include those that only the record's key has.
     pub(super) fn fill_keyed(
         &mut self,
@@ -137,6 +161,7 @@ impl Mapper {
             of_key.and_then(Result::ok)
         };
         self.fill(value, schema, row, Some(unchanged))?;
+        self.require_same_id(&record.record, schema, row)?;
 
         let applies_tombstones = self.is_plain() && self.config().on_null.is_none();
         let of_row = self.key.iter().map(|at| &row[*at]);

@@ -170,6 +170,21 @@ async fn a_tombstone_deletes_the_row_of_its_text_key_or_the_first_write_stops() 
 }
 
 #[tokio::test]
+async fn an_update_that_changes_the_id_columns_stops_the_sink() {
+    for read in READERS {
+        for (before, stops) in [(r#""a""#, true), (r#""b""#, false), ("null", false)] {
+            let json = format!(
+                r#"{{"op": "u", "before": {{"id": 1, "email": {before}}}, "after": {{"id": 1, "email": "b"}}}}"#
+            );
+            let lake = Lake::new(&[UPSERTS, (IDS, "email")]);
+            let error = lake.write(&[record(0, 1, read(&json))]).await.err();
+            let is_named = error.map(|it| it.message().contains("changes the id columns"));
+            assert_eq!(is_named, stops.then_some(true), "{before}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_tombstone_without_all_id_columns_is_refused() {
     let lake = Lake::new(&[UPSERTS, (IDS, "id,region")]);
     lake.write(&[record(0, 1, row(&[int("id", 1), int("region", 2)]))]).await.expect("a commit");
