@@ -175,8 +175,7 @@ fn a_share_group_has_members_and_lag_and_can_be_reset() {
     let mut consumer =
         SharedShareConsumer::builder(world.broker.bootstrap_servers(), ID).build().unwrap();
     block_on(consumer.subscribe(["t"])).unwrap();
-    // The share group starts at the log end offset as of its first fetch, so produce until a record
-    // arrives.
+    // Produce until the member has its assignment and a record arrives.
     let mut records = 0;
     while block_on(consumer.poll(Duration::from_millis(200))).unwrap().is_empty() {
         // Give this record an old timestamp, because the group's time lag may be measured from it:

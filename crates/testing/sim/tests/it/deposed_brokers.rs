@@ -216,7 +216,9 @@ fn with_deposed_leader(test: impl AsyncFnOnce(Clients) + 'static) {
 
     three.sim.run_until(async move {
         let admin = Admin::from_properties(&clients, &at_deposed).unwrap();
-        let consumer = Consumer::from_properties(&clients, &at_deposed).unwrap();
+        let mut resetting = at_deposed.clone();
+        resetting.insert("auto.offset.reset".to_owned(), "latest".to_owned());
+        let consumer = Consumer::from_properties(&clients, &resetting).unwrap();
         consumer.assign(vec![first_partition()]);
         assert!(consumer.poll(SECOND).await.unwrap().is_empty());
 

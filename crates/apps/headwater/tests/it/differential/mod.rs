@@ -117,6 +117,8 @@ const OVERRIDES: &[&str] = &[
     "group.streams.initial.rebalance.delay.ms=0",
     "offsets.topic.replication.factor=1",
     "group.share.assignment.interval.ms=0",
+    // If this is written, a share group that names no dead-letter topic has none, as in Kafka.
+    "errors.deadletterqueue.auto.create.topics.enable=false",
     "share.coordinator.state.topic.num.partitions=2",
     "share.coordinator.state.topic.replication.factor=1",
     "share.coordinator.state.topic.min.isr=1",
@@ -127,7 +129,6 @@ const OVERRIDES: &[&str] = &[
 /// The settings with which our node does what Kafka does by default.
 const KAFKA_DEFAULTS: &[&str] = &[
     IMMEDIATE_SEQUENCE_CHECK,
-    "errors.deadletterqueue.auto.create.topics.enable=false",
     "headwater.share.auto.offset.reset=latest",
     "headwater.share.isolation.level=read_uncommitted",
 ];
