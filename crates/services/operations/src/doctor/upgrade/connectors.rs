@@ -351,7 +351,25 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         affects: |it| it.is_plain() && it.leaves(&[ICEBERG_SINK], "behavior.on.null.values"),
         effect: "an Iceberg sink stops at a tombstone that it cannot apply, or at a key that \
                  differs from its id columns",
-        step: "To skip tombstones, set behavior.on.null.values=ignore.",
+        step: "To skip all tombstones, set behavior.on.null.values=ignore. In upsert mode, check \
+               key.converter instead.",
+    },
+    Change {
+        affects: |it| {
+            let names_ids = |name: &String| name.ends_with("id-columns");
+            it.is_of(&[ICEBERG_SINK])
+                && it.is("iceberg.tables.upsert-mode-enabled", "true")
+                && it.0.keys().any(names_ids)
+        },
+        effect: "an Iceberg sink stops at an update that changes its id columns",
+        step: "Name the columns of the primary key, or flatten the events to keep both rows.",
+    },
+    Change {
+        affects: |it| {
+            it.is_of(&[ICEBERG_SINK]) && it.is("iceberg.tables.evolve-schema-enabled", "true")
+        },
+        effect: "an Iceberg sink also adds columns for JSON without a schema",
+        step: "To leave such fields out, set iceberg.tables.evolve-schema-enabled=false.",
     },
     Change {
         affects: |it| {
