@@ -11,7 +11,7 @@ use crate::server::Server;
 
 /// The format level from which views hold their results back. Once the catalog has a command of
 /// that level, no server runs that would lose them.
-pub(crate) const HELD_RESULTS_FORMAT: u32 = 5;
+const HELD_RESULTS_FORMAT: u32 = 5;
 
 /// A query's [`Links`](headwater_sql::Links), without what can change while it runs, such as
 /// whether an upstream query is paused.

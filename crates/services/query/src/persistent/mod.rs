@@ -33,7 +33,6 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::server::Server;
 use chain::Chain;
-pub(crate) use chain::HELD_RESULTS_FORMAT;
 pub(crate) use creation::{complete, guarantee, is_exactly_once, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use launch::{closes_idle_partitions, number, staging_topic};

@@ -7,7 +7,7 @@ use headwater_client::ErrorCode;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Catalog, Change, Collection, CollectionKind, Command, ErrorKind, Host as _, PROCESSING_LOG,
+    Catalog, Change, Collection, CollectionKind, ErrorKind, Host as _, PROCESSING_LOG,
     PersistentQuery, Planned, Prepared, dead_letter_topic,
 };
 use tokio::time::Instant;
@@ -20,7 +20,7 @@ use crate::engine::registry_access;
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
-use crate::persistent::{self, HELD_RESULTS_FORMAT, cleanup, replacement};
+use crate::persistent::{self, cleanup, replacement};
 use crate::server::{Call, path_segment};
 use crate::topics::topic_settings::require_deletable;
 use crate::topics::{inherited_retention, new_topics, offsets, table_topics};
@@ -108,8 +108,6 @@ impl Execution<'_> {
                 None => None,
             };
 
-            self.raise_format_of_view(&mut prepared.command).await?;
-
             // The gate is also asked now, so that a refused statement creates nothing.
             log.admit(prepared.command.version, caller).await?;
             crate::persistent::views::check_creation(self.call, &state, &prepared, &*self.host)
@@ -169,18 +167,6 @@ impl Execution<'_> {
         }
 
         Err(contention())
-    }
-
-    /// Lets views hold their results back from now on, if all servers can. During a rolling upgrade
-    /// a view can still be created without that.
-    async fn raise_format_of_view(&self, command: &mut Command) -> Result<()> {
-        let (log, caller) = (self.call.server.catalog().await?, self.call.authorization.as_ref());
-        if command.query().is_some_and(|query| query.plan.is_view())
-            && log.admit(HELD_RESULTS_FORMAT, caller).await.is_ok()
-        {
-            command.version = command.version.max(HELD_RESULTS_FORMAT);
-        }
-        Ok(())
     }
 
     /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic

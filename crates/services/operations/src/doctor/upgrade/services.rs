@@ -52,6 +52,12 @@ const OF_PROCESSES: &[Change<BTreeSet<String>>] = &[
         step: "To keep ksqlDB's values and UTC, set headwater.sql.dialect=ksqldb and \
                headwater.sql.time.zone=UTC. Existing queries do not change.",
     },
+    Change {
+        affects: |services| services.contains("sql"),
+        effect: "a new persistent query reads its streams from their beginning, and an INSERT INTO \
+                 from a stream with records needs a named start",
+        step: "To keep starting at the end, set headwater.sql.streams.auto.offset.reset=latest.",
+    },
 ];
 
 const OF_QUERIES: &[Change<Query>] = &[
