@@ -38,6 +38,8 @@ const HEADER_BYTES: usize = 256;
 /// The interval at which a read that is waiting for a remote storage download is retried, even if
 /// no completion notification arrives.
 const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
+/// The pause between attempts to write to a topic that has just been created.
+const NEW_TOPIC_RECHECK: Duration = Duration::from_millis(50);
 
 /// What a dead letter copies from its record.
 #[derive(Default)]
@@ -118,7 +120,36 @@ struct Writer<'a> {
 }
 
 /// Writes a dead-letter record for each offset, and returns when all are committed.
+///
+/// The brokers learn of a new default topic a moment after its creation. That is no failure: it
+/// would raise a warning, and the record would be delivered again if the last consumer left.
 pub(super) async fn write(
+    source: &LeaderSharePartition,
+    topic: &DeadLetterTopic,
+    due: &[DeadLetter],
+) -> Result<(), WriteError> {
+    use ErrorCode::{NotLeaderOrFollower, UnknownTopicId, UnknownTopicOrPartition};
+
+    let server = &source.context.server;
+    let is_new = topic.is_default && server.image().topics.by_name(&topic.name).is_none();
+    let deadline = server.runtime.now() + PRODUCE_TIMEOUT;
+    loop {
+        let outcome = write_once(source, topic, due).await;
+        let is_early = match &outcome {
+            Err(WriteError::UnknownTopic) => true,
+            Err(WriteError::Produce(code)) => {
+                [NotLeaderOrFollower, UnknownTopicId, UnknownTopicOrPartition].contains(code)
+            }
+            _ => false,
+        };
+        if !(is_new && is_early) || server.runtime.now() >= deadline {
+            return outcome;
+        }
+        server.runtime.sleep(NEW_TOPIC_RECHECK).await;
+    }
+}
+
+async fn write_once(
     source: &LeaderSharePartition,
     topic: &DeadLetterTopic,
     due: &[DeadLetter],
