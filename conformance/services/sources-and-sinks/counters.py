@@ -75,8 +75,7 @@ class Counter:
 
     def freshness(self, node: Node | None = None) -> dict[str, Any]:
         [listing] = self.ask(node or self.nodes[0], "ksql", {"ksql": "SHOW VIEWS;"})
-        # A view has no state during the last step of its replacement.
-        return dict(listing["tables"][0].get("freshness", {"state": None}))
+        return dict(listing["tables"][0]["freshness"])
 
     def await_state(self, state: str) -> None:
         eventually(lambda: must((found := self.freshness())["state"] == state, f"the view is {found}"), WAIT_S, 0.5)
