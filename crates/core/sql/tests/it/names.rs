@@ -298,3 +298,15 @@ fn columns_have_their_databases_spelling_for_postgresql_and_upper_case_in_record
         }
     }
 }
+
+#[test]
+fn spellings_and_owned_topics_are_read_as_stored() {
+    let mut catalog = headwater_sql::Catalog::default();
+    for line in include_str!("../../testdata/stored-names.jsonl").lines().skip(2) {
+        catalog.apply(&serde_json::from_str(line).expect(line)).expect(line);
+    }
+
+    let spellings = &catalog.collection("ORDERS").unwrap().spellings;
+    assert_eq!(["NOTE", "ID"].map(|column| spellings.of(column)), ["Note", "id"]);
+    assert_eq!(["TOTALS", "ORDERS"].map(|key| catalog.owned_topic(key)), [Some("TOTALS"), None]);
+}
