@@ -131,7 +131,6 @@ def a_view_that_lags_behind_the_repair_of_a_gap_warns(node: Node, shop: Shop) ->
     shop.sql(f"INSERT INTO prices SELECT n, n FROM generate_series(1, {ROWS}) n")
     node.shows("SHOW SOURCES;", "are skipped")
     shop.sql("UPDATE prices SET price = -1 WHERE n = -1")
-    node.sql("ALTER SOURCE shop REPAIR;")
     eventually(lambda: must("out of date" not in node.sql("SELECT count(*) FROM prices;"), "the gap is open"), WAIT_S, 0.3)
 
     node.sql(f"RESUME {query};")

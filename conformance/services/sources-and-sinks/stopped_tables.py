@@ -110,7 +110,6 @@ def a_key_has_a_value_that_no_record_can_hold(it: Pipeline) -> None:
     it.must_be_stopped("prices", "prices.price does not fit")
 
     it.sql("UPDATE prices SET price = 3 WHERE n = 7")
-    it.node.sql("ALTER SOURCE shop REPAIR;")
     it.must_recover("prices")
 
 
