@@ -130,9 +130,14 @@ const ALLOWED: &[Allowed] = &[
         reason: "one of the words is part of the name of a Debezium setting",
     },
     Allowed {
-        path: "docs/connectors/postgresql.md",
+        path: "docs/reference/connectors/postgresql.md",
         rule: "unfinished",
-        reason: "one of the words is Debezium's term for what stands for an unchanged TOAST value",
+        reason: "one of the words is part of the name of a Debezium setting",
+    },
+    Allowed {
+        path: "crates/services/operations/src/doctor/upgrade/connectors.rs",
+        rule: "unfinished",
+        reason: "one of the words is part of the name of a Debezium setting",
     },
     Allowed {
         path: "crates/testing/streams-bench/",
