@@ -90,3 +90,23 @@ fn the_earlier_query_continues_while_the_next_one_cannot_reach_it() {
     eventually(|| has_one_running_query(&fixture), true);
     assert_eq!(fixture.rows("SELECT * FROM total;"), r#"[5,"user-0"]"#);
 }
+
+#[test]
+fn a_query_with_a_row_that_it_cannot_compute_takes_over_only_when_that_changes() {
+    let fixture = counted_clicks(1, 3);
+
+    std::thread::scope(|scope| {
+        let next = "CREATE OR REPLACE MATERIALIZED VIEW total AS
+            SELECT count(*) AS n, 6 / (count(*) / 5) AS share FROM clicks;";
+        scope.spawn(|| fixture.run(next));
+
+        let queries = || fixture.run("SHOW QUERIES EXTENDED;").to_string();
+        eventually(|| queries().contains("when they change, and TERMINATE"), true);
+        fixture.produce([click(3)]);
+        fixture.await_rows("SELECT * FROM total;", "[4]");
+        fixture.produce([click(4)]);
+    });
+
+    eventually(|| has_one_running_query(&fixture), true);
+    fixture.await_rows("SELECT * FROM total;", "[5,6]");
+}

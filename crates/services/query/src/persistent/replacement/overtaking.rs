@@ -9,13 +9,15 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_sql::{Change, PersistentQuery};
+use headwater_sql::{Change, Completeness, ErrorPolicy, PersistentQuery, ViewFailures};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{RETRY_INTERVAL, Switcher, append_if, pause};
 use crate::catalog::{Entry, State};
 use crate::failure::{Failure, Result};
+use crate::mutex::lock;
 use crate::persistent::catch_up::{CatchUp, Ends, Goal};
+use crate::persistent::failed_rows::completeness;
 use crate::persistent::lineage::Lineage;
 use crate::persistent::number;
 use crate::properties;
@@ -100,6 +102,7 @@ impl Switcher {
             _ = states.wait_for(|state| !standstill.lasts_in(state)) => return Ok(None),
         };
 
+        let has_passed = has_passed && self.has_all_rows(&state).await?;
         if !has_passed {
             tracing::info!(query = self.id, "a view's next query has not caught up; trying again");
             release(&self.server, &standstill).await?;
@@ -154,7 +157,32 @@ impl Switcher {
                 next_is_done.await.map(|()| since.elapsed())?
             }
         };
-        Ok(self.runs() && lead <= MAX_LEAD + self.commit_intervals(&state))
+        let is_level = self.runs() && lead <= MAX_LEAD + self.commit_intervals(&state);
+        Ok(is_level && self.has_all_rows(&state).await?)
+    }
+
+    /// Whether the next query can compute all its rows, or may leave them out. Otherwise the switch
+    /// would publish an incomplete result, and the query's error says so.
+    async fn has_all_rows(&self, state: &State) -> Result<bool> {
+        let skips =
+            |it: &PersistentQuery| ErrorPolicy::of_select(&it.properties) == ErrorPolicy::Skip;
+        match completeness(&self.server, &self.application).await?.0 {
+            Completeness::Failed(ViewFailures { count, example })
+                if !state.catalog.query(&self.id).is_some_and(skips) =>
+            {
+                let (id, view) = (&self.id, &self.view.name);
+                let error = format!(
+                    "The query cannot compute {example} for some rows, now {count}. It replaces \
+                     that of {view} when they change, and TERMINATE {id} cancels it."
+                );
+                lock(&self.server.switch_errors).insert(self.id.clone(), error);
+                Ok(false)
+            }
+            _ => {
+                lock(&self.server.switch_errors).remove(&self.id);
+                Ok(true)
+            }
+        }
     }
 
     /// Waits until the next query has processed the input that exists now, up to `limits`. Committed
