@@ -250,6 +250,24 @@ fn replay_stored(command: &str, recording: &str) {
     for _ in 0..2 {
         view.driver.advance_clock(Duration::from_secs(1)).expect("punctuations succeed");
     }
+    compare_records(view, recording);
+}
+
+/// The second change is held back in the changelog of the failures, beside the failed row's error.
+#[test]
+fn a_stored_view_keeps_the_format_of_its_held_changes() {
+    let world = world([], 1);
+    world.registry.is_strict.store(true, std::sync::atomic::Ordering::Relaxed);
+    let command = include_str!("../../../testdata/views/stored-large-rows-command.json");
+    let mut view = View::load_holding(&world, command.to_owned());
+
+    for (topic, value) in [("b", r#"{"k":0,"s":"x"}"#), ("a", r#"{"k":1,"s":"y"}"#)] {
+        view.send(topic, 1, Some(value));
+    }
+    compare_records(view, "stored-held-records.txt");
+}
+
+fn compare_records(mut view: View, recording: &str) {
     view.driver.commit().expect("a commit succeeds");
 
     let mut records = String::new();

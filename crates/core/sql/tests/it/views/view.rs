@@ -70,6 +70,12 @@ impl View {
         View::load_with(world, json, TestDriver::new, Tuning::default())
     }
 
+    /// Like [`View::load`], in a catalog that has reached format 5.
+    pub fn load_holding(world: &World, json: String) -> View {
+        let tuning = Tuning { holds_results: true, ..Tuning::default() };
+        View::load_with(world, json, TestDriver::new, tuning)
+    }
+
     fn load_with(world: &World, json: String, driver: NewDriver, tuning: Tuning) -> View {
         let command: Command = serde_json::from_str(&json).expect("a stored command");
         let plan = &command.query().expect("a view has a query").plan;
