@@ -1133,7 +1133,11 @@ is_protected: boolean | null,
 /**
  * The groups that have committed offsets for this topic, largest lag first.
  */
-readers: Array<Reader>, };
+readers: Array<Reader>,
+/**
+ * False if some groups could not be listed or described, so that `readers` may lack some.
+ */
+has_all_readers: boolean, };
 
 export type Reader = { group: string,
 /**

@@ -35,7 +35,10 @@
         meaning: 'without a write for a day',
       },
     ],
-    ['unread', { test: (stats: TopicStats) => !stats.readers.length, meaning: 'in which no group has offsets' }],
+    [
+      'unread',
+      { test: (stats: TopicStats) => stats.has_all_readers && !stats.readers.length, meaning: 'in which no group has offsets' },
+    ],
     ['compacted', { test: (stats: TopicStats) => stats.compacted, meaning: 'with compaction' }],
   ])
 

@@ -67,6 +67,8 @@ pub struct TopicStats {
     pub is_protected: Option<bool>,
     /// The groups that have committed offsets for this topic, largest lag first.
     pub readers: Vec<Reader>,
+    /// False if some groups could not be listed or described, so that `readers` may lack some.
+    pub has_all_readers: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]

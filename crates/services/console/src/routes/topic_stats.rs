@@ -24,6 +24,8 @@ use crate::log_bounds::LogBounds;
 
 const MAX_TOPICS: usize = 1_000;
 
+type Readers = HashMap<String, BTreeMap<String, Option<i64>>>;
+
 /// The topic statistics fetched from the brokers. Entries whose requests were rejected are missing.
 struct BrokerTopicStats {
     starts: Offsets,
@@ -32,7 +34,8 @@ struct BrokerTopicStats {
     sizes: HashMap<TopicPartition, i64>,
     settings: HashMap<String, HashMap<String, String>>,
     /// The consumer lag of each group that reads a topic, keyed by topic name and then by group id.
-    readers: HashMap<String, BTreeMap<String, Option<i64>>>,
+    readers: Readers,
+    has_all_readers: bool,
 }
 
 impl BrokerTopicStats {
@@ -57,8 +60,8 @@ impl BrokerTopicStats {
         );
         let sizes = partition_sizes(&directories);
         let settings = settings.unwrap_or_default();
-        let readers = readers.unwrap_or_default();
-        Self { starts, ends, newest, sizes, settings, readers }
+        let (readers, has_all_readers) = readers.unwrap_or_default();
+        Self { starts, ends, newest, sizes, settings, readers, has_all_readers }
     }
 
     fn stats(&self, call: &Call, topic: &TopicMetadata) -> TopicStats {
@@ -100,6 +103,7 @@ impl BrokerTopicStats {
                 )
             }),
             readers,
+            has_all_readers: self.has_all_readers,
         }
     }
 }
@@ -167,10 +171,8 @@ async fn settings(
     Ok(of_topic.collect())
 }
 
-async fn readers(
-    call: &Call,
-    topics: &[TopicMetadata],
-) -> Result<HashMap<String, BTreeMap<String, Option<i64>>>> {
+/// Also returns whether the offsets of every group could be read.
+async fn readers(call: &Call, topics: &[TopicMetadata]) -> Result<(Readers, bool)> {
     let mut readers: HashMap<_, _> =
         topics.iter().map(|topic| (name_of(topic).to_owned(), BTreeMap::new())).collect();
     let mut groups = lag::describe(&call.kafka, lag::list(&call.kafka).await?).await;
@@ -185,7 +187,7 @@ async fn readers(
             readers.entry(of_topic[0].0.topic.clone()).or_default().insert(group.id.clone(), lag);
         }
     }
-    Ok(readers)
+    Ok((readers, groups.iter().all(|group| group.error.is_none())))
 }
 
 pub(super) async fn many(

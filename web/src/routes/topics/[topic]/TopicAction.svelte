@@ -57,7 +57,10 @@
     This deletes <b>{stats.records === null ? 'all records' : `up to ${plural(stats.records, 'record')}`}</b>
     {size} in {plural(partitions, 'partition')}, and cannot be undone.
     {#if readers.length}<b>{plural(readers.length, 'group reads', 'groups read')} it:</b>
-      <Text text={readers.slice(0, 5).join(', ')} />{readers.length > 5 ? ', …' : '.'}{:else if !isInternal}No group reads it.{/if}
+      <Text text={readers.slice(0, 5).join(', ')} />{readers.length > 5
+        ? ', …'
+        : '.'}{:else if !isInternal && stats.has_all_readers}No group reads it.{/if}
+    {#if !stats.has_all_readers}<span class="warn">Some groups cannot be looked up, and may read it.</span>{/if}
   </p>
   {#if isInternal}
     <p class="bad">
