@@ -84,7 +84,7 @@ check('forms create a view and its sink, and the list has the whole pipeline', a
   await field('Query').fill(`${REVENUE}; -- by customer`)
   await inspect('views-create-view')
   await run('Create the view', `CREATE MATERIALIZED VIEW REVENUE AS ${REVENUE};`)
-  await see(state, 'The view is current', 'Rows 2', 'Reads CUSTOMERS, ORDERS')
+  await see(state, 'The view is current', /Age \d/, 'Rows 2', 'Reads CUSTOMERS, ORDERS')
   await see(rows, '125.92', MARKUP)
 
   await choose('More actions', 'Create a sink')

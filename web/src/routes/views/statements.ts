@@ -94,7 +94,7 @@ function tableList(tables: TableChoice[]): string {
 /** The choice from which an existing table has come. */
 export function choiceOf({ name, databaseTable, columns }: ManagedTable): TableChoice {
   const [, schema = '', table] = /^(?:([^.]+)\.)?([^]*)$/.exec(databaseTable)!
-  return { schema, table, alias: catalogName(table) === name ? '' : name, columns }
+  return { schema, table, alias: [table, databaseTable].map(catalogName).includes(name) ? '' : name, columns }
 }
 
 export const createSource = (name: string, url: string, tables: TableChoice[]) =>
@@ -118,7 +118,13 @@ export function parseQuery(text: string): { query: string; problem?: string } {
     : { query }
 }
 
-export const newViewHead = (name: string) => `CREATE MATERIALIZED VIEW ${typedName(name)}`
+export function newViewHead(name: string): string {
+  const parts = catalogName(name).toLowerCase().split('.')
+  return `CREATE MATERIALIZED VIEW ${parts.length === 2 ? parts.map(databaseIdentifier).join('.') : typedName(name)}`
+}
+
+/** The key under which SHOW lists a new view. It has the schema, unless that is `public`. */
+export const viewKey = (name: string) => catalogName(name).replace(/^PUBLIC\./, '')
 
 export const defineView = (head: string, query: string) => `${head} AS\n${parseQuery(query).query || '…'};`
 

@@ -7,6 +7,7 @@ import {
   choiceOf,
   createSource,
   defineView,
+  newViewHead,
   parseQuery,
   separateCredentials,
   splitDefinition,
@@ -63,6 +64,11 @@ test('the credentials of a pasted URL move to their fields, and a variable stays
 test('the SQL of a source keeps its column lists', () => {
   const table = { name: 'PEOPLE', databaseTable: 'public.users', topic: 't', columns: ['id', 'Full name'] }
   expect(addTables('SHOP', [choiceOf(table)])).toBe('ALTER SOURCE SHOP ADD TABLES (public.users (id, "Full name") AS PEOPLE);')
+})
+
+test('a name with a dot has a schema', () => {
+  expect(newViewHead(' Staging.totals')).toBe('CREATE MATERIALIZED VIEW staging.totals')
+  expect(newViewHead('totals')).toBe('CREATE MATERIALIZED VIEW TOTALS')
 })
 
 test('the query of a view is one statement', () => {

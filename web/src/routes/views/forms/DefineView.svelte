@@ -6,7 +6,7 @@
   import { sql } from '$lib/api/sql'
   import Editor from '$lib/ui/Editor.svelte'
   import type { View } from '../objects'
-  import { catalogName, defineView, newViewHead, parseQuery, splitDefinition, withLinesOfQuery } from '../statements'
+  import { defineView, newViewHead, parseQuery, splitDefinition, viewKey, withLinesOfQuery } from '../statements'
   import NameField from './NameField.svelte'
   import StatementSheet from './StatementSheet.svelte'
 
@@ -29,7 +29,7 @@
   statement={() => defineView(head, text)}
   explain={message => withLinesOfQuery(message, head, text)}
   ready={!!query && !problem && (!!view || !!name.trim())}
-  next={view ? undefined : objectAddress('view', catalogName(name))}
+  next={view ? undefined : objectAddress('view', viewKey(name))}
 >
   {#if view}
     <p class="muted">

@@ -40,6 +40,7 @@
   const subject: Subject = $derived(status ? { kind: 'connector', name: status.connector } : { kind: 'query', name })
   const problems = $derived(frame.platform.problemsOf(subject).filter(problem => isFurther(problem.kind)))
   const lag = $derived(view?.query?.lag ?? status?.lag)
+  const ageMs = $derived(view?.summary.freshness?.age_ms)
   const hasAlarm = $derived(object.warnings.some(isAlarm) || !!status?.gaps.length)
 
   const actions = $derived(actionsOf(object, context.objects, frame))
@@ -89,6 +90,12 @@
       {#if object.kind === 'source' && object.delayMs !== null}
         <dt>Delay</dt>
         <dd>{duration(object.delayMs)} <span class="note">since it was last proved to have all changes of the database</span></dd>
+      {/if}
+      {#if typeof ageMs === 'number'}
+        <dt>Age</dt>
+        <dd>
+          {duration(ageMs)} <span class="note">since its rows were last proved to have all changes of their databases</span>
+        </dd>
       {/if}
       {#if typeof lag === 'number'}
         <dt>Lag</dt>
