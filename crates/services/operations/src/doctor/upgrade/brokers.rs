@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::config::protection::{PROFILE, SECURED, SERVICE_PRINCIPALS};
+use headwater_base::config::protection::{PROFILE, SECURED};
 use headwater_client::Admin;
 use headwater_client::admin::{AclBinding, AclPermissionType, ConfigResource, ResourceType};
 
@@ -13,6 +13,8 @@ use crate::doctor::{Facts, Finding};
 /// `ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG` and `DEFAULT_CONFIG` in a DescribeConfigs response.
 const CLUSTER_WIDE: i8 = 3;
 const DEFAULT: i8 = 5;
+/// A setting that the previous release lacks.
+const NEW_SETTING: &str = "headwater.offsets.idle.groups.max";
 const MIN_IN_SYNC: &str = "min.insync.replicas";
 const CREATES_DEAD_LETTER_TOPICS: &str = "errors.deadletterqueue.auto.create.topics.enable";
 
@@ -114,11 +116,10 @@ impl EarlierBrokers {
         for (broker, entries) in
             all(ResourceType::Broker, ids.iter().map(i32::to_string).collect()).await
         {
-            // A broker does not name its release. Only Headwater has a profile, and only this release
-            // has the services' principals.
+            // A broker does not name its release, but only Headwater has a profile.
             let entries = entries.unwrap_or_default();
             let knows = |name: &str| entries.iter().any(|it| it.name == name);
-            if !knows(PROFILE) || knows(SERVICE_PRINCIPALS) {
+            if !knows(PROFILE) || knows(NEW_SETTING) {
                 continue;
             }
 
