@@ -166,7 +166,9 @@ pub(super) async fn exclude_tables(
 
     let path = || Path(name.clone());
     let changes = Bytes::from(to_sorted(&changes).to_string());
-    connectors::patch(instance.clone(), path(), Parameters(Vec::new()), changes).await?;
+    // The request comes from the connector's owner, which alone may change its tables.
+    let as_owner = Parameters(vec![("force".to_owned(), "true".to_owned())]);
+    connectors::patch(instance.clone(), path(), as_owner, changes).await?;
 
     // A task's status does not tell which settings it has. A paused task ends too, because it would
     // continue without a snapshot if the table were added again before it resumes.
