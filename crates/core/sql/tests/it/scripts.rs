@@ -530,6 +530,11 @@ fn stored_plans_of_version_3() {
 }
 
 #[test]
+fn stored_plans_of_version_5() {
+    check("stored-plans-5");
+}
+
+#[test]
 fn precision() {
     check("precision");
 }
