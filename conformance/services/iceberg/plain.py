@@ -61,7 +61,7 @@ def a_history_stops_at_a_tombstone_until_it_is_told_to_skip_it(node: Node, reade
     create_sink(node, "history", {"transforms": "cdc", "transforms.cdc.type": "DebeziumTransform"})
     eventually(has_stopped, WAIT_S, 0.3)
     node.request("PATCH", "/connect/connectors/history/config", {"behavior.on.null.values": "ignore"})
-    readers.await_rows("db.history", lambda _: [{"slug": slug} for slug in "p1 p2 p3 p4 p5 p1 p2 p4 new".split()])
+    readers.await_rows("db.history", lambda _: [{"slug": slug} for slug in ["p1", "p2", "p3", "p4", "p5", "p1", "p2", "p4", "new"]])
 
 
 def run(checks: Checks, work: Path) -> None:
