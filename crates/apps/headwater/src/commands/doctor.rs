@@ -196,7 +196,8 @@ fn outdated_query((id, OutdatedQuery { rules, replacement }): (String, OutdatedQ
         evidence: format!("It keeps the rules of an earlier release, under which {rules}."),
         advice: format!(
             "If its data can meet those rules, replace it. A rebuilt result covers only the records \
-             that the topics still have. The statements are: {replacement}"
+             that the topics still have. OR REPLACE cannot change a column's type; its error then \
+             says how to rebuild. The statements are: {replacement}"
         ),
         command: None,
     }
