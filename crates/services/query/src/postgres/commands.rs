@@ -252,11 +252,11 @@ impl Session {
 
     /// Runs one of Headwater's statements. `change` is its tag if it changes the catalog.
     async fn define(&mut self, text: &str, change: Option<&String>) -> Result<()> {
-        if let Some(tag) = change {
-            if self.executor.settings.get_mut().has_value("transaction_read_only", "on") {
-                let message = format!("{tag} cannot run in a read-only transaction.");
-                return Err(Error::new(state::READ_ONLY_SQL_TRANSACTION, message));
-            }
+        if let Some(tag) = change
+            && self.executor.settings.get_mut().has_value("transaction_read_only", "on")
+        {
+            let message = format!("{tag} cannot run in a read-only transaction.");
+            return Err(Error::new(state::READ_ONLY_SQL_TRANSACTION, message));
         }
 
         self.executor.apply_settings();
