@@ -131,6 +131,9 @@ def inherited_retention_is_known(target: Target, work: Path) -> None:
 
 def compare(targets: list[Target], expected: Facts) -> None:
     ours, theirs = (target.described() for target in targets)
+    # The tool also prints each setting's default, and Headwater has chosen another for this one.
+    default = "DEFAULT_CONFIG:share.auto.offset.reset="
+    theirs = [line.replace(default + "latest", default + "earliest") for line in theirs]
     must(ours == theirs, f"only Headwater: {[it for it in ours if it not in theirs]}; only Apache Kafka: {[it for it in theirs if it not in ours]}")
 
     found = state(theirs)
