@@ -145,17 +145,7 @@ impl Export {
             checksum: line.value_checksum,
         };
 
-        let mut headers = Vec::new();
-        for it in line.headers {
-            let content = Content {
-                name: "header",
-                json: it.value,
-                base64: it.value_base64,
-                checksum: it.value_checksum,
-            };
-            headers.push((it.name, reader.unedited(&content)?));
-        }
-
+        let headers = reader.headers(line.headers)?;
         let has_header = |name: &str| headers.iter().any(|(other, _)| other == name);
         let (key_schema, value_schema) = (&options.key_schema, &options.value_schema);
         let mut key_bytes = reader.restore(&key, key_schema.as_ref(), ErrorKind::Key)?;
@@ -262,7 +252,24 @@ struct Reader<'a> {
     warnings: &'a mut Warnings,
 }
 
+/// A header's name and value.
+type RestoredHeader = (String, Option<Vec<u8>>);
+
 impl Reader<'_> {
+    fn headers(&mut self, exported: Vec<Header<'_>>) -> Result<Vec<RestoredHeader>, ErrorKind> {
+        let mut headers = Vec::new();
+        for it in exported {
+            let content = Content {
+                name: "header",
+                json: it.value,
+                base64: it.value_base64,
+                checksum: it.value_checksum,
+            };
+            headers.push((it.name, self.unedited(&content)?));
+        }
+        Ok(headers)
+    }
+
     fn restore(
         &mut self,
         content: &Content<'_>,
