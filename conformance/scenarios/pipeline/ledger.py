@@ -43,7 +43,7 @@ class Ledger:
         database = self.shop.database
         database.sql(SCHEMA + ";".join(self.change() for _ in range(PAYMENTS)))
 
-        url = f"'postgresql://ledger:ledger-secret@{database.host}:{database.port}/postgres'"
+        url = f"'postgresql://ledger:ledger-secret@{database.host}:{database.port}/postgres?sslmode=disable'"
         self.cluster.insist("sql", "-e", f"""
             CREATE SOURCE ledger FROM {url} FOR TABLES (public.accounts, public.payments);
             CREATE MATERIALIZED VIEW IF NOT EXISTS balances AS {self.balances};

@@ -66,12 +66,12 @@ class Pipeline:
 
     def source(self) -> dict[str, str]:
         return {**GUIDE_SOURCE, "table.include.list": "public.orders,public.customers", "status.update.interval.ms": "2000",
-                "database.hostname": self.database.host, "database.port": str(self.database.port),
+                "database.hostname": self.database.host, "database.port": str(self.database.port), "database.sslmode": "disable",
                 "database.user": "pipeline", "database.password": self.database.password}
 
     def sink(self, destination: Destination) -> dict[str, str]:
         return {**GUIDE_SINK, "topics": destination.topic, "table.name.format": f"reports.{destination.name}",
-                "connection.url": f"jdbc:postgresql://{self.database.host}:{self.database.port}/postgres", "connection.user": "pipeline",
+                "connection.url": f"jdbc:postgresql://{self.database.host}:{self.database.port}/postgres?sslmode=disable", "connection.user": "pipeline",
                 "connection.password": self.database.password, "pk.fields": destination.columns.split(",")[0], "key.converter": destination.key_converter}
 
     def apply(self, configs: dict[str, dict[str, str]]) -> None:
