@@ -2,6 +2,7 @@
 //! column per function.
 
 mod direct;
+mod statistic;
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -184,6 +185,7 @@ impl Compiled {
                 aggregator
             }
             Some((name, _)) if keeps_all_values && let Some(all) = keeping_all_values(name) => all,
+            Some((name, _)) if let Some(exact) = statistic::of_decimals(name, &call.ty) => exact,
             Some((_, Body::Aggregate(prepare))) => {
                 let types: Vec<_> = call.args.iter().map(|arg| arg.ty.clone()).collect();
                 let constants: Vec<_> =

@@ -1,15 +1,12 @@
 //! The function reference: the definitions of the built-in functions, and a way to run their
 //! examples.
 
-mod reference;
-
 use std::sync::Arc;
 
 use crate::aggregation::Aggregation;
 pub use crate::builtins::{Aggregator, Binder, Body, Bound, Call, Function, all, families, find};
 use crate::dialect::Dialect;
 use crate::error::Result;
-use crate::expr::analyze::Analyzer;
 use crate::expr::eval::Program;
 use crate::expr::scope::{Entry, Origin, Scope};
 use crate::expr::standard::as_result;
@@ -17,10 +14,11 @@ use crate::expr::{Expr, Op};
 use crate::host::Host;
 use crate::parser::parse_expression;
 use crate::plan::Aggregate;
+use crate::planner::analyzer::Analyzer;
+pub use crate::reference::{Kind, Reference, ksqldb_reference, postgres_reference};
 use crate::types::Type;
 pub use crate::value::Outcome;
 use crate::value::Value;
-pub use reference::{Kind, Reference, ksqldb_reference, postgres_reference};
 
 /// The names under which the plans of materialized views call functions and operators.
 pub fn of_views() -> impl Iterator<Item = &'static str> {

@@ -41,6 +41,7 @@ mod planner;
 mod policy;
 pub mod postgres;
 mod record;
+mod reference;
 mod runtime;
 mod sortable;
 mod temporal;
@@ -104,7 +105,7 @@ pub fn evaluate(
 ) -> Result<(Value, Type), Error> {
     let parsed = parser::parse_expression(expression)?;
     let typed = planner::check_scalar(
-        expr::analyze::Analyzer::new(&Default::default(), dialect, host).expr(&parsed)?,
+        planner::analyzer::Analyzer::new(&Default::default(), dialect, host).expr(&parsed)?,
         "an expression",
     )?;
     Ok((expr::eval::Program::new(&typed, host)?.try_eval(&[])?, typed.ty))

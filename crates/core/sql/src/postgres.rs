@@ -16,11 +16,8 @@ use crate::value::Value;
 
 pub use crate::ast::view::{Parameter, SYSTEM_SCHEMAS};
 pub use crate::error::Condition;
-pub use crate::expr::postgres::session_zone::name_of as time_zone_name;
+pub use crate::expr::postgres::session_zone::{TIME_ZONE, name_of as time_zone_name};
 pub use crate::planner::{Description, GenericPlan};
-
-/// The property that has the time zone of a session's SELECTs.
-pub const TIME_ZONE: &str = "ksql.time.zone";
 
 const DAY_MICROS: i64 = DAY_MS * 1_000;
 

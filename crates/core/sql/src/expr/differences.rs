@@ -23,7 +23,7 @@ fn bigint(number: i64) -> Expr {
 }
 
 /// Adds or subtracts with a date or timestamp; `None` if the operator does not apply to the types.
-pub(super) fn arithmetic(operator: Arithmetic, left: &Expr, right: &Expr) -> Option<Expr> {
+pub(crate) fn arithmetic(operator: Arithmetic, left: &Expr, right: &Expr) -> Option<Expr> {
     let difference = || {
         let times = [left, right].map(|time| time.clone().cast(&Type::Timestamp));
         call(DIFFERENCE, Type::BigInt, times.into())
@@ -67,7 +67,7 @@ pub(crate) fn is_difference(expr: &Expr, columns: &[usize]) -> bool {
 }
 
 /// The milliseconds of an INTERVAL that is compared with a difference.
-pub(super) fn interval(months: i64, milliseconds: i64) -> Result<Expr> {
+pub(crate) fn interval(months: i64, milliseconds: i64) -> Result<Expr> {
     if months != 0 {
         return Err(Error::new(
             "Months and years have no fixed length. Add the INTERVAL to one of the timestamps.",
@@ -77,7 +77,7 @@ pub(super) fn interval(months: i64, milliseconds: i64) -> Result<Expr> {
 }
 
 /// EXTRACT from a difference, with the results that PostgreSQL gives for an interval.
-pub(super) fn extract(field: &Expr, difference: Expr) -> Result<Expr> {
+pub(crate) fn extract(field: &Expr, difference: Expr) -> Result<Expr> {
     let field = if let Op::Literal(literal) = &field.op { literal.text() } else { String::new() };
     let seconds = |ms: Expr| {
         let thousand = Expr::literal(Literal::Double(1_000.0), Type::Double);

@@ -1,9 +1,6 @@
-//! Typed expressions, as stored in query plans. `analyze` builds them from parsed expressions, and
+//! Typed expressions, as stored in query plans. The planner builds them from parsed expressions, and
 //! `eval` evaluates them.
 
-pub(crate) mod analyze;
-pub(crate) mod calls;
-mod coerce;
 pub(crate) mod differences;
 pub(crate) mod eval;
 mod operators;

@@ -8,10 +8,9 @@ use super::postgres::{Function, LOCAL_TIMESTAMP, MIN_PADDED_PLACES, QUOTIENT_PLA
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::error::{Error, Result};
-use crate::planner::{postgres_function, varying_scale};
 use crate::types::Type;
 
-pub(super) const COMPARISONS: [(Comparison, Function); 6] = [
+pub(crate) const COMPARISONS: [(Comparison, Function); 6] = [
     (Comparison::Equal, Function::Equal),
     (Comparison::NotEqual, Function::NotEqual),
     (Comparison::Less, Function::Less),
@@ -23,7 +22,7 @@ pub(super) const COMPARISONS: [(Comparison, Function); 6] = [
 /// The functions of ksqlDB that PostgreSQL has under the same name, with other results for some
 /// arguments.
 #[rustfmt::skip]
-const SHARED: &[&str] = &[
+pub(crate) const SHARED: &[&str] = &[
     "ABS", "ACOS", "ASIN", "ATAN", "ATAN2", "CBRT", "CEIL", "CHR", "COS", "DEGREES", "EXP", "FLOOR",
     "INITCAP", "LN", "LOG", "LPAD", "POWER", "RADIANS", "REGEXP_REPLACE", "REGEXP_SPLIT_TO_ARRAY",
     "REPLACE", "ROUND", "RPAD", "SIGN", "SIN", "SQRT", "SUBSTRING", "TAN", "TRUNC",
@@ -36,21 +35,12 @@ pub(crate) const RENAMED: [(&str, &str); 4] =
 /// The digits that a sum can have beyond those of its argument.
 const COUNT_DIGITS: u32 = 19;
 
-fn call(function: Function, ty: Type, args: Vec<Expr>) -> Expr {
+pub(crate) fn call(function: Function, ty: Type, args: Vec<Expr>) -> Expr {
     Expr::new(Op::Postgres(function), ty, args)
 }
 
-fn has_time(ty: &Type) -> bool {
-    ty.contains(&|it| matches!(it, Type::Time | Type::Timestamp))
-}
-
-/// Whether both planners represent the values of a type in the same way.
-fn is_plain(ty: &Type) -> bool {
-    !has_time(ty) && !ty.contains(&|it| matches!(it, Type::Postgres(_)))
-}
-
 /// Replaces the operator at the root of a checked expression.
-pub(super) fn operator(expr: Expr) -> Result<Expr> {
+pub(crate) fn operator(expr: Expr) -> Result<Expr> {
     let function = match expr.op {
         Op::Arithmetic(operator) if expr.ty.is_numeric() => return Ok(arithmetic(operator, expr)),
         Op::Compare(operator) => match COMPARISONS.iter().find(|it| it.0 == operator) {
@@ -103,13 +93,17 @@ fn element(expr: Expr) -> Result<Expr> {
 }
 
 /// A time or timestamp as the functions of views take it.
-fn in_microseconds(time: Expr) -> Expr {
+pub(crate) fn in_microseconds(time: Expr) -> Expr {
     let ty = if time.ty == Type::Time { Type::Time } else { LOCAL_TIMESTAMP };
     call(Function::InMicroseconds, ty, vec![time])
 }
 
+pub(crate) fn varying_scale() -> Error {
+    Error::new("This decimal has no fixed scale in PostgreSQL. ROUND it before it becomes text.")
+}
+
 /// An explicit cast, which the analyzer has found possible.
-pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
+pub(crate) fn cast(value: Expr, to: &Type) -> Result<Expr> {
     let is_widening = value.ty == Type::Integer && *to == Type::BigInt;
     let is_padded = value.ty.digits().is_some_and(|it| i64::from(it.1) >= MIN_PADDED_PLACES);
 
@@ -128,13 +122,13 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
 }
 
 /// Whether PostgreSQL converts between two types in its own way.
-pub(super) fn has_own_cast(from: &Type, to: &Type) -> bool {
+pub(crate) fn has_own_cast(from: &Type, to: &Type) -> bool {
     let is_simple = |ty: &Type| ty.is_numeric() || matches!(ty, Type::Boolean | Type::String);
     from != to && is_simple(from) && is_simple(to)
 }
 
 /// `||`, which converts an operand to text if the other one is text.
-pub(super) fn concatenation(args: Vec<Expr>) -> Result<Expr> {
+pub(crate) fn concatenation(args: Vec<Expr>) -> Result<Expr> {
     let has = |ty: &Type| args.iter().any(|arg| arg.ty == *ty);
     let ty = if has(&Type::Bytes) { Type::Bytes } else { Type::String };
     let is_convertible = |arg: &Expr| !arg.ty.is_nested() && crate::cast::is_castable(&arg.ty, &ty);
@@ -145,74 +139,6 @@ pub(super) fn concatenation(args: Vec<Expr>) -> Result<Expr> {
 
     let args = args.into_iter().map(|arg| if arg.ty == ty { Ok(arg) } else { cast(arg, &ty) });
     Ok(call(Function::Concatenate, ty.clone(), args.collect::<Result<_>>()?))
-}
-
-/// EXTRACT or DATE_PART, which `name` says, of a time or a timestamp.
-pub(super) fn extract(name: &str, field: Expr, time: Expr) -> Result<Expr> {
-    const EPOCH_DIGITS: u32 = 12;
-
-    let extracted = postgres_function(name, vec![field, in_microseconds(time)])?;
-    Ok(match extracted.ty {
-        Type::Decimal { scale, .. } => {
-            Expr { ty: Type::decimal(EPOCH_DIGITS + scale, scale), ..extracted }
-        }
-        _ => extracted,
-    })
-}
-
-/// The call of a function of ksqlDB, if PostgreSQL has that function for these arguments.
-pub(super) fn shared_function(name: &str, args: &[Expr]) -> Result<Option<Expr>> {
-    let renamed = RENAMED.iter().find(|it| it.0 == name).map(|it| it.1);
-    let is_simple = |arg: &Expr| is_plain(&arg.ty) && arg.ty != Type::Bytes;
-    let types = Vec::from_iter(args.iter().map(|arg| &arg.ty));
-
-    let resolved = match (name, &types[..]) {
-        ("ROUND" | "TRUNC", [number, Type::Integer]) if number.is_numeric() => {
-            return Ok(Some(with_places(name, args)));
-        }
-        ("LOG", [Type::Double, other] | [other, Type::Double]) if other.is_numeric() => {
-            let ln = |arg: &Expr| postgres_function("LN", vec![arg.clone().cast(&Type::Double)]);
-            return Ok(Some(call(
-                Function::Divide,
-                Type::Double,
-                vec![ln(&args[1])?, ln(&args[0])?],
-            )));
-        }
-        ("INSTR", [Type::String, Type::String, rest @ ..])
-            if rest.len() <= 2 && rest.iter().all(|ty| **ty == Type::Integer) =>
-        {
-            return Ok(Some(call(Function::Instr, Type::Integer, args.to_vec())));
-        }
-        _ if args.iter().all(is_simple) && (renamed.is_some() || SHARED.contains(&name)) => {
-            postgres_function(renamed.unwrap_or(name), args.to_vec())
-        }
-        _ => return Ok(None),
-    };
-
-    match resolved {
-        Ok(expr) => Ok(Some(narrowed(expr))),
-        Err(error) if error.is_undefined_function() => Ok(None),
-        Err(error) => Err(error),
-    }
-}
-
-/// The call of a function that only PostgreSQL has, if a stream can have the types involved.
-pub(super) fn further_function(name: &str, args: Vec<Expr>) -> Option<Expr> {
-    let are_plain = args.iter().all(|arg| is_plain(&arg.ty));
-    let resolved = are_plain.then(|| postgres_function(name, args).ok()).flatten()?;
-    is_plain(&resolved.ty).then_some(resolved)
-}
-
-/// A view's decimals have the largest precision. The column of a stream gets only what it needs.
-fn narrowed(expr: Expr) -> Expr {
-    use Function::{Ceil, Floor, Round, Sign, Trunc};
-
-    match (&expr.op, expr.args.first().and_then(|arg| arg.ty.digits())) {
-        (Op::Postgres(Ceil | Floor | Round | Sign | Trunc), Some((precision, scale))) => {
-            Expr { ty: Type::decimal(precision - scale + 1, 0), ..expr }
-        }
-        _ => expr,
-    }
 }
 
 /// ROUND or TRUNC with a number of places, which here need not be a constant.
@@ -235,7 +161,7 @@ pub(crate) fn with_places(name: &str, args: &[Expr]) -> Expr {
 }
 
 /// The result type of an aggregate function of integers or decimals, if it is a decimal.
-pub(super) fn exact_result(name: &str, argument: &Type) -> Option<Type> {
+pub(crate) fn exact_result(name: &str, argument: &Type) -> Option<Type> {
     let (precision, scale) = argument.digits()?;
     let whole = precision - scale;
     let (whole, scale) = match name {
@@ -248,7 +174,7 @@ pub(super) fn exact_result(name: &str, argument: &Type) -> Option<Type> {
 }
 
 /// Makes an aggregate function NULL where ksqlDB's is NaN or empty. `written` is its name.
-pub(super) fn null_if_undefined(written: &str, aggregate: Expr) -> Expr {
+pub(crate) fn null_if_undefined(written: &str, aggregate: Expr) -> Expr {
     let ty = aggregate.ty.clone();
     let undefined = match written {
         "CORR" | "CORRELATION" => Expr::literal(Literal::String("NaN".to_owned()), Type::Double),

@@ -14,7 +14,7 @@ use crate::ast::{Expr, ExprKind, Name, Query, SelectItem, Statement};
 use crate::catalog::{Catalog, Namespace};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
-use crate::expr::calls::{is_only_of_streams, is_only_of_views};
+use crate::reference::names::{is_only_of_streams, is_only_of_views};
 
 pub(super) fn statement(
     text: &str,

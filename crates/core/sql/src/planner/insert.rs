@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use headwater_topology::Part;
 
+use super::analyzer::assign;
 use super::{Insert, Planner, Prepared, query, sink};
 use crate::ast::{self, Name, Properties, Query};
 use crate::catalog::Change;
 use crate::collection::{Collection, CollectionKind, ColumnRole};
 use crate::error::{Error, Result, suggestion};
-use crate::expr::analyze::assign;
 use crate::expr::eval::Program;
 use crate::expr::scope::{ROWTIME, Scope};
 use crate::expr::{Expr, Op};

@@ -1,6 +1,7 @@
 //! Turns parsed SQL statements into catalog changes and query plans. Planning reads the catalog,
 //! the topics and the Schema Registry, and changes none of them.
 
+pub(crate) mod analyzer;
 mod bounds;
 mod captured;
 mod comma_join;
@@ -41,10 +42,10 @@ use crate::catalog::{Catalog, Change, Command, PersistentQuery};
 use crate::collection::{Collection, CollectionKind};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
-use crate::expr::analyze::Analyzer;
 use crate::expr::scope::Scope;
 use crate::host::{Host, Topics};
 use crate::value::Row;
+use analyzer::Analyzer;
 
 pub use bounds::Bounds;
 pub use captured::CapturedColumn;
@@ -56,7 +57,6 @@ pub(crate) use select::KeyPart;
 pub use select::{Input, Select};
 pub use undeclared::{PROCESSING_LOG, processing_log_collection};
 pub use view::{Description, GenericPlan};
-pub(crate) use view::{postgres_function, to_decimal, varying_scale};
 
 /// Plans the statements of one user.
 #[derive(Clone, Copy)]

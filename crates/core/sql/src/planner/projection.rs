@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::analyzer::{self, Analyzer};
 use super::from::Flow;
 use super::query::Mode;
 use crate::ast::{self, Name, SelectItem};
 use crate::error::{Error, Position, Result};
-use crate::expr::analyze::{self, Analyzer};
 use crate::expr::scope::{Entry, Origin, Scope, is_pseudo_column};
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_COLUMNS;
@@ -123,7 +123,7 @@ pub(super) fn items(
                     ));
                 };
                 for field in fields {
-                    let expr = analyze::field(typed.clone(), &field.name)?;
+                    let expr = analyzer::field(typed.clone(), &field.name)?;
                     items.push(Item { name: namer.expression(&expr), expr, position });
                 }
             }

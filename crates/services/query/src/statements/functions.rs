@@ -177,8 +177,8 @@ mod tests {
         assert_eq!(json_agg.functions[0].description, "JSON_AGG(value T) JSONB");
 
         let log = described("LOG").expect("a function").description;
-        let (ksqldb, postgres) = log.split_once("PostgreSQL's rules").expect("two parts");
-        assert!(ksqldb.contains("by default e") && postgres.contains("by default 10"), "{log}");
+        let (streams, views) = log.split_once("PostgreSQL's rules").expect("two parts");
+        assert!(streams.contains("LOG(100) is 2") && views.contains("LOG(1000) is 3"), "{log}");
 
         assert!(described("DATE_BINS").is_none());
 

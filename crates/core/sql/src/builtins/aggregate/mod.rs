@@ -2,7 +2,7 @@
 //! persist it. Changing an accumulator's layout requires a new query plan version.
 
 mod collect;
-mod decimal;
+pub(crate) mod decimal;
 mod distinct;
 pub(crate) mod exact;
 mod numeric;
@@ -17,7 +17,7 @@ use crate::error::ValueError;
 use crate::types::{Field, Type};
 use crate::value::Value;
 use collect::{Attribute, ByOffset, Capacity, Collect, Histogram, TopK};
-use decimal::{DecimalStatistic, WideSum};
+use decimal::WideSum;
 use distinct::CountDistinct;
 use numeric::{Count, Extreme, Moments, Statistic, Sum};
 use ordered::{JoinedText, ValueOfExtreme};
@@ -76,7 +76,7 @@ fn boxed(aggregator: impl Aggregator + 'static) -> Result<Box<dyn Aggregator>, V
 }
 
 /// The elements of a state that is an array or a struct.
-fn items(state: &mut Value) -> &mut Vec<Value> {
+pub(crate) fn items(state: &mut Value) -> &mut Vec<Value> {
     let (Value::Array(items) | Value::Struct(items)) = state else {
         unreachable!("the state is a list")
     };
@@ -120,10 +120,7 @@ pub(super) const ROWS: &[Function] = &[
         NUMBER,
         "The mean of the values that are not NULL.",
         ("AVG(x * 3)", "7"),
-        Body::Aggregate(|call| match call.result {
-            Type::Double => boxed(Moments(Statistic::Mean)),
-            ty => boxed(DecimalStatistic::Mean(ty.clone())),
-        }),
+        Body::Aggregate(|_| boxed(Moments(Statistic::Mean))),
     ),
     Function::new(
         "COLLECT_LIST",
@@ -252,10 +249,7 @@ pub(super) const ROWS: &[Function] = &[
         NUMBER,
         "The sample standard deviation of the values that are not NULL.",
         ("STDDEV_SAMPLE(x * 3)", "3.4641016151377546"),
-        Body::Aggregate(|call| match call.result {
-            Type::Double => boxed(Moments(Statistic::Deviation)),
-            ty => boxed(DecimalStatistic::Deviation(ty.clone())),
-        }),
+        Body::Aggregate(|_| boxed(Moments(Statistic::Deviation))),
     ),
     Function::new(
         "STRING_AGG",

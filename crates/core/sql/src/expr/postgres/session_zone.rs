@@ -5,6 +5,9 @@ use jiff::tz::{Offset, TimeZone};
 use super::interval::Interval;
 use super::time::{SECOND, parse_clock};
 
+/// The property that has the time zone of a session's SELECTs.
+pub const TIME_ZONE: &str = "ksql.time.zone";
+
 /// What precedes a session's zone in a plan, unless it is a name with a slash. AT TIME ZONE gives
 /// other names another meaning: `CET` is then an abbreviation, without daylight saving time.
 pub(super) const PREFIX: char = ':';

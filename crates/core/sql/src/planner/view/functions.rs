@@ -11,9 +11,9 @@ use crate::catalog::{Change, SqlFunction};
 use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::expr::postgres::{ENUM, REAL, TEXTUAL, TIMESTAMPTZ, is_number, is_timestamp};
-use crate::functions::postgres_reference;
 use crate::parser::parse;
 use crate::planner::{Planner, Prepared};
+use crate::reference::postgres_reference;
 use crate::types::Type;
 
 /// The words that look like calls, and are not in the reference of the functions.

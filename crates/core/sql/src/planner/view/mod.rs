@@ -67,11 +67,11 @@ use crate::plan::view::View;
 use crate::plan::{Options, Pipeline, Plan, Step};
 use crate::types::{Field, Type};
 use binder::{Binder, Bound};
-pub(crate) use calls::function as postgres_function;
+pub(super) use calls::function as postgres_function;
 pub use describe::Description;
 pub use generic::GenericPlan;
 use precision::Columns;
-pub(crate) use types::{to_decimal, varying_scale};
+pub(super) use types::to_decimal;
 
 /// The key column of every view.
 const KEY_COLUMN: &str = "ROWID";

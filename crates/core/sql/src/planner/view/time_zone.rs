@@ -11,11 +11,11 @@ use super::types::{self, call, constant_text, text, unsupported};
 use crate::catalog::Catalog;
 use crate::collection::Collection;
 use crate::error::{Error, Result};
+use crate::expr::postgres::session_zone::TIME_ZONE;
 use crate::expr::postgres::{Function, LOCAL_TIMESTAMP, TIMESTAMPTZ, session_zone, zoned};
 use crate::expr::{Expr, Op};
 use crate::plan::Plan;
 use crate::planner::Planner;
-use crate::postgres::TIME_ZONE;
 use crate::types::Type;
 
 /// The name of a time zone in any of PostgreSQL's spellings; `None` for UTC.

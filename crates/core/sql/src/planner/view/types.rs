@@ -14,6 +14,7 @@ use crate::expr::postgres::{
     CHAR, CITEXT, ENUM, Function, INTERVAL, JSONB, LOCAL_TIMESTAMP, MYSQL_ENUM, OPAQUE, REAL,
     TIMESTAMPTZ, UUID, is_number, is_timestamp, refusal,
 };
+pub(super) use crate::expr::standard::varying_scale;
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
 use crate::types::{Field, Type};
@@ -162,10 +163,6 @@ fn is_unconstrained(ty: &Type) -> bool {
 /// Whether PostgreSQL may show another number of trailing zeros for each value.
 pub(super) fn has_varying_scale(ty: &Type) -> bool {
     is_unconstrained(ty) && scale(ty) > 0
-}
-
-pub(crate) fn varying_scale() -> Error {
-    Error::new("This decimal has no fixed scale in PostgreSQL. ROUND it before it becomes text.")
 }
 
 /// Whether a value is a CASE or COALESCE of numbers with different scales.

@@ -1,35 +1,15 @@
 //! Type-checks SQL function calls, including those with lambda arguments.
 
-use super::analyze::{Analyzer, boolean};
-use super::{Expr, Op, differences, eval, standard};
+use super::{Analyzer, boolean, shared};
 use crate::ast::{self, ExprKind, Literal};
 use crate::builtins::signature::{self, Argument};
 use crate::builtins::{self, Body, Call, Function};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result, ValueError, suggestion};
-use crate::functions::postgres_reference;
+use crate::expr::{Expr, Op, differences, eval, standard};
+use crate::reference::names::{is_only_of_views, own_name};
 use crate::temporal;
 use crate::types::Type;
-
-/// The names that other dialects have for some functions.
-const SYNONYMS: [(&str, &str); 16] = [
-    ("ARG_MAX", "MAX_BY"),
-    ("ARG_MIN", "MIN_BY"),
-    ("ARRAY_AGG", "COLLECT_LIST"),
-    ("BOOL_AND", "MIN"),
-    ("BOOL_OR", "MAX"),
-    ("CEILING", "CEIL"),
-    ("CHAR_LENGTH", "LEN"),
-    ("CORR", "CORRELATION"),
-    ("LENGTH", "LEN"),
-    ("LOWER", "LCASE"),
-    ("POW", "POWER"),
-    ("QUANTILE_CONT", "PERCENTILE_CONT"),
-    ("QUANTILE_DISC", "PERCENTILE_DISC"),
-    ("STDDEV", "STDDEV_SAMPLE"),
-    ("SUBSTR", "SUBSTRING"),
-    ("UPPER", "UCASE"),
-];
 
 /// Converts an argument of a calendar function to TIMESTAMP from a DATE, a STRING, or epoch
 /// milliseconds such as ROWTIME.
@@ -43,31 +23,6 @@ fn as_timestamp(expr: Expr) -> Expr {
     }
 }
 
-/// The name in the table of built-in functions.
-fn own_name(written: &str) -> &str {
-    match written {
-        "||" => "CONCAT",
-        "EXTRACT" => "DATE_PART",
-        _ => SYNONYMS.iter().find(|it| it.0 == written).map_or(written, |it| it.1),
-    }
-}
-
-fn is_of_postgres(name: &str) -> bool {
-    postgres_reference().iter().any(|function| function.names.contains(&name))
-}
-
-/// Whether PostgreSQL has a function that ksqlDB lacks.
-pub(crate) fn is_only_of_views(name: &str) -> bool {
-    name != "MOD" && builtins::find(own_name(name)).is_none() && is_of_postgres(name)
-}
-
-/// Whether ksqlDB has a function that views lack.
-pub(crate) fn is_only_of_streams(name: &str) -> bool {
-    let is_shared = ["||", "COUNT_DISTINCT", "IFNULL"].contains(&name)
-        || standard::RENAMED.iter().any(|it| it.0 == name);
-    !is_shared && !is_of_postgres(name)
-}
-
 impl Analyzer<'_> {
     pub(super) fn call(&mut self, written: &str, args: &[ast::Expr]) -> Result<Expr> {
         let is_standard = self.dialect == Dialect::Postgres;
@@ -78,7 +33,7 @@ impl Analyzer<'_> {
 
         let Some(function) = builtins::find(name) else {
             let further = (is_standard && is_only_of_views(name)).then(|| self.all(args));
-            let resolved = further.transpose()?.and_then(|it| standard::further_function(name, it));
+            let resolved = further.transpose()?.and_then(|it| shared::further_function(name, it));
             return resolved.ok_or_else(|| {
                 let hint = match is_only_of_views(name) {
                     true => " A materialized view has it.".to_owned(),
@@ -105,7 +60,7 @@ impl Analyzer<'_> {
             _ if !is_standard => self.resolve(function, typed, &arguments),
             _ if written == "||" => standard::concatenation(typed),
             ("DATE_PART", [field, time @ Expr { ty: Type::Time | Type::Timestamp, .. }]) => {
-                standard::extract(written, field.clone(), time.clone())
+                shared::extract(written, field.clone(), time.clone())
             }
             (_, [value]) if let Some(ty) = standard::exact_result(name, &value.ty) => {
                 Ok(Expr::new(Op::Call(name.to_owned()), ty, typed))
@@ -114,7 +69,7 @@ impl Analyzer<'_> {
                 let args = vec![value.clone().cast(&Type::BigInt)];
                 Ok(Expr::new(Op::Call(name.to_owned()), Type::BigInt, args))
             }
-            _ if let Some(shared) = standard::shared_function(name, &typed)? => Ok(shared),
+            _ if let Some(call) = shared::shared_function(name, &typed)? => Ok(call),
             _ => {
                 Ok(standard::null_if_undefined(written, self.resolve(function, typed, &arguments)?))
             }

@@ -3,10 +3,10 @@
 
 use bigdecimal::ToPrimitive;
 
-use super::{Expr, Op};
 use crate::ast::Literal;
 use crate::cast;
 use crate::error::{Error, Result};
+use crate::expr::{Expr, Op};
 use crate::types::Type;
 
 /// The common type to which both `target` and the expression `expr` can be coerced, if there is

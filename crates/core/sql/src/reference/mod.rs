@@ -1,5 +1,7 @@
 //! What `DESCRIBE FUNCTION` and the manual say about the functions of both dialects.
 
+pub(crate) mod names;
+
 use crate::builtins::{self, Body};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,25 +1,29 @@
 //! Resolves the names of an expression and checks its types.
 
+mod calls;
+mod coerce;
+mod shared;
+
 use std::sync::Arc;
 
-use super::coerce::unify;
-use super::scope::{ROWTIME, Scope, WINDOWEND, WINDOWSTART};
-use super::{Expr, Op, differences, standard};
+use super::view::to_decimal;
 use crate::ast::{self, Arithmetic, Comparison, ExprKind, Literal};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result, suggestion};
+use crate::expr::scope::{ROWTIME, Scope, WINDOWEND, WINDOWSTART};
+use crate::expr::{Expr, Op, differences, standard};
 use crate::host::Host;
 use crate::limits::MAX_OPERATORS;
-use crate::planner::to_decimal;
 use crate::types::{Field, Type};
 use crate::{cast, temporal};
+use coerce::unify;
 
-pub(crate) use super::coerce::assign;
+pub(crate) use coerce::assign;
 
 pub(crate) struct Analyzer<'a> {
     pub scope: &'a Scope,
     pub host: &'a Arc<dyn Host>,
-    pub(super) dialect: Dialect,
+    dialect: Dialect,
     /// Whether SUM returns a wider type with ksqlDB's dialect too, in which it otherwise returns the
     /// type of its argument.
     pub widens_sums: bool,
@@ -28,7 +32,7 @@ pub(crate) struct Analyzer<'a> {
     /// The number of expression nodes copied so far by expanding column aliases.
     copied_nodes: usize,
     /// The parameters of the enclosing lambdas.
-    pub(super) variables: Vec<(String, Type)>,
+    variables: Vec<(String, Type)>,
 }
 
 impl<'a> Analyzer<'a> {
@@ -102,7 +106,7 @@ impl<'a> Analyzer<'a> {
         }
     }
 
-    pub(super) fn all(&mut self, exprs: &[ast::Expr]) -> Result<Vec<Expr>> {
+    fn all(&mut self, exprs: &[ast::Expr]) -> Result<Vec<Expr>> {
         let mut typed = Vec::with_capacity(exprs.len());
         for expr in exprs {
             typed.push(self.expr(expr)?);
@@ -110,7 +114,7 @@ impl<'a> Analyzer<'a> {
         Ok(typed)
     }
 
-    pub(super) fn is_difference(&self, expr: &Expr) -> bool {
+    fn is_difference(&self, expr: &Expr) -> bool {
         differences::is_difference(expr, &self.scope.differences)
     }
 
@@ -300,7 +304,7 @@ fn literal(literal: &Literal) -> Result<Expr> {
     Ok(Expr::literal(literal.clone(), ty))
 }
 
-pub(super) fn boolean(expr: Expr, user: &str) -> Result<Expr> {
+fn boolean(expr: Expr, user: &str) -> Result<Expr> {
     match expr.ty {
         Type::Boolean | Type::Null => Ok(expr.cast(&Type::Boolean)),
         _ => Err(Error::new(format!("{user} needs a condition, but {expr} is {}.", expr.ty))),
