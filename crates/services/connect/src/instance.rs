@@ -74,7 +74,7 @@ impl Instance {
         });
 
         let worker = watch::Sender::new(Err(Unavailable::Starting));
-        let java = java::is_enabled(&config).then(|| JavaWorker::new(context.clone()));
+        let java = config.has_java_worker().then(|| JavaWorker::new(context.clone()));
         if java.is_none() && !config.settings.list("plugin.path").is_empty() {
             tracing::warn!("plugin.path has no effect without headwater.connect.kafka.libs");
         }

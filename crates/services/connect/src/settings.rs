@@ -159,6 +159,10 @@ impl WorkerConfig {
         self.files != FileAccess::Unrestricted
     }
 
+    pub(crate) fn has_java_worker(&self) -> bool {
+        !self.settings.list("plugin.path").is_empty() && !self.text("kafka.libs").is_empty()
+    }
+
     /// Whether the worker runs in distributed mode, in which connector configurations and statuses
     /// are stored in Kafka topics.
     pub(crate) fn is_distributed(&self) -> bool {

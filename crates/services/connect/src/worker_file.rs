@@ -67,7 +67,7 @@ pub fn run_standalone(
     OffsetStore::in_file(config.text("offset.storage.file.filename").into())?;
     for (index, connector) in connectors.iter().enumerate() {
         let name = &connector.name;
-        if !java::is_enabled(&config) || java::foreign_class(&config, &connector.config).is_none() {
+        if !config.has_java_worker() || java::foreign_class(&config, &connector.config).is_none() {
             ConnectorConfig::read(&config, &connector.config).map_err(|error| {
                 error.context(format_args!("Failed to create connector {name}"))
             })?;
@@ -108,7 +108,7 @@ fn check(plugins: &'static [Plugin], options: &Options, mode: Mode) -> Result<Wo
     let settings = Settings::parse(ROWS, "", &options.settings)
         .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
     let config = WorkerConfig::new(mode, settings, plugins, None);
-    let has_java = java::is_enabled(&config);
+    let has_java = config.has_java_worker();
     if has_java {
         java::class_path(&config)?;
     }

@@ -39,7 +39,7 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String>
     }
     let texts = provider_settings(worker);
     // The Java worker can have further providers.
-    if worker.mode == Mode::Service && !crate::java::is_enabled(worker) {
+    if worker.mode == Mode::Service && !worker.has_java_worker() {
         require_providers(&texts, value)?;
     }
     let value = if worker.is_restricted() {

@@ -120,8 +120,7 @@ const SUBSTITUTE_URL: &str = "jdbc:postgresql://database.invalid/unused";
 /// Whether Apache's Iceberg sink is installed. It ran the connectors of its class before that class
 /// was built in, and has catalogs and stores that the native one lacks.
 pub(super) fn prefers_installed_plugin(worker: &WorkerConfig, plugin: Plugin) -> bool {
-    if !plugin.connector().class().starts_with("org.apache.iceberg.") || !super::is_enabled(worker)
-    {
+    if !plugin.connector().class().starts_with("org.apache.iceberg.") || !worker.has_java_worker() {
         return false;
     }
 

@@ -39,7 +39,7 @@ use crate::store::{self, State, Table};
 use crate::worker::{Assignment, Worker};
 use error::{RunError, Unavailable};
 use process::{Endpoint, Process};
-pub(crate) use settings::{class_path, is_enabled};
+pub(crate) use settings::class_path;
 
 /// How long a request waits for the Java worker to start. It is shorter than the HTTP request
 /// timeout, so that the error response can name the cause.

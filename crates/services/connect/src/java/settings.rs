@@ -37,10 +37,6 @@ const SHARED: [&str; 20] = [
     "offset.storage.topic",
 ];
 
-pub(crate) fn is_enabled(config: &WorkerConfig) -> bool {
-    !config.settings.list("plugin.path").is_empty() && !config.text("kafka.libs").is_empty()
-}
-
 /// The name of the Java worker's group, config topic, status topic or offsets file: the
 /// `java.worker.` override of `setting`, or else the native worker's value with the suffix `-java`.
 pub(super) fn own_name(config: &WorkerConfig, setting: &str) -> String {
