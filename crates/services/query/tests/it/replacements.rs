@@ -71,7 +71,7 @@ fn the_earlier_query_continues_while_the_next_one_cannot_reach_it() {
     fixture.run("CREATE MATERIALIZED VIEW users AS SELECT \"USER\" FROM clicks;");
     fixture.await_rows("SELECT count(*) FROM users;", "[3]");
     let upstream = fixture.query("USERS")["id"].as_str().unwrap().to_owned();
-    fixture.stop(&format!("PAUSE {upstream};"), &format!("query=\"{upstream}\""));
+    fixture.stop(&format!("PAUSE {upstream};"), &upstream);
     fixture.produce([click(3)]);
     fixture.await_rows("SELECT n FROM total;", "[4]");
 

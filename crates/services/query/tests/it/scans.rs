@@ -33,7 +33,7 @@ fn records_that_several_threads_decode_keep_the_order_of_their_timestamps() {
 
 #[test]
 fn a_row_has_no_values_of_earlier_records() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::skipping(&[("s", 1)]);
     // Test records, in order: accepted, filtered out, without a timestamp, invalid after its first
     // fields, and null.
     let earlier = [

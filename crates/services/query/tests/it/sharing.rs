@@ -14,7 +14,8 @@ const COUNT: &str = "CREATE TABLE counts AS SELECT item, COUNT(*) n FROM orders 
 
 #[test]
 fn a_query_continues_when_others_on_its_thread_fail_or_end() {
-    let it = Fixture::with_settings(&[], &[ONE_THREAD]);
+    // With ksqlDB's values, the sum of INTEGERs is one too, and so overflows.
+    let it = Fixture::with_settings(&[], &[ONE_THREAD, KSQLDB]);
     it.run(&format!(
         "{ORDERS} {COUNT} CREATE TABLE sums AS SELECT item, SUM(count) n FROM orders GROUP BY item;"
     ));

@@ -46,7 +46,7 @@ fn a_topic_is_queried_without_a_stream_and_conditions_narrow_the_scan() {
         &broker,
         (0..6).map(|n| sale(n % 2, start + i64::from(n), json!({"shop": n % 3, "sum": n}))),
     );
-    let server = Server::open(&options(&broker));
+    let server = Server::open(&options(&broker).set("headwater.sql.errors.policy", "skip"));
     let client = server.client();
     assert_eq!(
         client.rows("SELECT sum FROM sales LIMIT 4;"),
