@@ -103,7 +103,7 @@ fn warnings_and_the_skipped_count_outlast_a_restart_with_restored_offsets() {
 
 #[test]
 fn a_history_query_warns_of_a_cast_that_does_not_round() {
-    let it = Fixture::start(&[]);
+    let it = Fixture::with_settings(&[], &[KSQLDB]);
     for (number, warns) in [("2.5", true), ("2.4", false), ("2.7E0", true), ("TRUNC(2.5)", false)] {
         let response =
             it.server.client().post("/sql/query", &format!("SELECT CAST({number} AS INT);"));
