@@ -81,7 +81,11 @@ fn the_earlier_query_continues_while_the_next_one_cannot_reach_it() {
         scope.spawn(|| fixture.run(next));
 
         let cause = "Its query continues until the query that replaces it has caught up.";
-        eventually(|| freshness(&fixture), json!({"state": "CURRENT", "cause": cause}));
+        let state_and_cause = || {
+            let freshness = freshness(&fixture);
+            json!([freshness["state"], freshness["cause"]])
+        };
+        eventually(state_and_cause, json!(["CURRENT", cause]));
         fixture.produce([click(4)]);
         fixture.await_rows("SELECT n FROM total;", "[5]");
         fixture.run(&format!("RESUME {upstream};"));
