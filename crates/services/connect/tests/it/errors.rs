@@ -61,14 +61,14 @@ fn a_sink_commits_what_it_has_buffered_before_a_record_that_cannot_be_converted(
     let worker = Worker::open(&options(&broker));
     produce(&broker, "t", &[r#""a""#, r#""b""#, "{", r#""c""#]);
     let json = json!({"value.converter": "JsonConverter", "value.converter.schemas.enable": false});
-    worker.put_sink("buffering", "t", json);
+    worker.put_sink("converting", "t", json);
 
     for starts in 1..=2 {
-        eventually(|| with("buffering", |system| system.starts), starts);
-        worker.await_states("buffering", &["FAILED"]);
-        assert_eq!(worker.first_offset("buffering"), json!({"kafka_offset": 2}));
-        assert_eq!(with("buffering", |system| system.stored.clone()), ["a", "b"]);
-        worker.ask("POST /connectors/buffering/restart?includeTasks=true&onlyFailed=true");
+        eventually(|| with("converting", |system| system.starts), starts);
+        worker.await_states("converting", &["FAILED"]);
+        assert_eq!(worker.first_offset("converting"), json!({"kafka_offset": 2}));
+        assert_eq!(with("converting", |system| system.stored.clone()), ["a", "b"]);
+        worker.ask("POST /connectors/converting/restart?includeTasks=true&onlyFailed=true");
     }
 }
 
