@@ -75,7 +75,8 @@ async fn uncommitted_state_beyond_its_limit_is_committed_early() {
     let application = cluster.application(word_count()).commit_interval(Duration::from_secs(3_600));
     let application =
         application.cache_bytes(4_096).set("statestore.uncommitted.max.bytes", 16_384);
-    let running = application.start().await.unwrap();
+    // In a transaction, the repartitioned records would reach the store only after a commit.
+    let running = application.at_least_once().start().await.unwrap();
     eventually(Some(1), async || count_of(&running, "w0").await).await;
 }
 
