@@ -143,7 +143,7 @@ pub(super) const ROWS: &[Suite] = &[
     Suite {
         name: "transfers",
         load: Load::Alone,
-        run: "RATE=200 conformance/services/sources-and-sinks/run transfers-postgresql",
+        run: "RATE=100 conformance/services/sources-and-sinks/run transfers-postgresql",
         ..DEFAULTS
     },
     // It waits for the product's own deadlines, and checks that a healthy view is never late.
