@@ -46,8 +46,8 @@ broker_start() {
   export BOOTSTRAP=127.0.0.1:$port
 }
 
-# Kafka's defaults where ours differ, for the suites that expect Kafka's behaviour.
-kafka_defaults=(default.replication.factor=1 min.insync.replicas=1 offsets.retention.minutes=10080
+# Kafka's defaults where ours differ on a single broker, for the suites that expect Kafka's behaviour.
+kafka_defaults=(offsets.retention.minutes=10080
   errors.deadletterqueue.auto.create.topics.enable=false headwater.share.auto.offset.reset=latest headwater.share.isolation.level=read_uncommitted)
 
 # broker_stop DIR: SIGTERM, then SIGKILL after 30 s. Says when the second was needed.
