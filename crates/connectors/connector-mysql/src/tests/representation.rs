@@ -37,6 +37,12 @@ const LOSSES: [(&str, &str, &str, &str, &str); 8] = [
 async fn a_value_that_would_change_stops_only_its_table_unless_a_setting_accepts_it() {
     for (column_type, kept, changed, acceptance, accepted) in LOSSES {
         let mut database = Database::create("changed").await;
+        // Only MariaDB stores an encoded surrogate. MySQL truncates the text before it.
+        if changed == "x'EDA080'" && !database.is_mariadb().await {
+            database.run("DROP DATABASE changed").await;
+            continue;
+        }
+
         database.append(0..1).await;
         database.read(&[], 1).await.expect("a snapshot");
         database.run(&format!("CREATE TABLE u (id int PRIMARY KEY, v {column_type})")).await;
