@@ -214,6 +214,14 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "To copy them, set source.consumer.isolation.level=read_uncommitted.",
     },
     Change {
+        affects: |it| {
+            let is_sink = !it.is_of(&[MIRROR]) && (it.has("topics") || it.has("topics.regex"));
+            is_sink && it.is_plain() && it.lacks("consumer.override.isolation.level")
+        },
+        effect: "a sink gets no aborted records, and waits for open transactions",
+        step: "To get them at once, set consumer.override.isolation.level=read_uncommitted.",
+    },
+    Change {
         affects: |it| it.is_of(&[MIRROR]),
         effect: "no pattern makes a mirror copy the services' state",
         step: "Delete the copies ALIAS._headwater-*, and change the secrets that they have. To go \

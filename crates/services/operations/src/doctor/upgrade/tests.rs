@@ -20,7 +20,7 @@ fn a_connector_is_listed_until_it_names_the_setting_that_keeps_its_behaviour() {
         ("full", "connector.class=io.confluent.connect.jdbc.JdbcSinkConnector"),
         ("short", "connector.class=JdbcSink delete.enabled=false"),
         ("upserts", "connector.class=JdbcSinkConnector insert.mode=upsert"),
-        ("archive", "connector.class=S3SinkConnector"),
+        ("archive", "connector.class=S3SinkConnector topics=orders"),
         ("keyless", "connector.class=S3SinkConnector store.kafka.keys=false"),
         ("other", "connector.class=com.example.JdbcSinkConnector"),
     ];
@@ -31,6 +31,7 @@ fn a_connector_is_listed_until_it_names_the_setting_that_keeps_its_behaviour() {
     assert_eq!(affected(&findings, "insert.mode=insert"), "connectors full, short.");
     assert_eq!(affected(&findings, "delete.enabled=false"), "connectors full, upserts.");
     assert_eq!(affected(&findings, "store.kafka.keys=false"), "connector archive.");
+    assert_eq!(affected(&findings, "override.isolation.level"), "connector archive.");
     assert_eq!(affected(&findings, "gaps.auto.repair"), "");
 }
 
