@@ -1,4 +1,4 @@
-//! The replication factor and `min.insync.replicas` of a new topic, if nobody has chosen them.
+//! The replication factor and `min.insync.replicas` of a new topic, if no setting names them.
 //!
 //! Kafka's defaults are 1 and 1, with which one lost disk loses acknowledged records. Here a topic
 //! gets up to three replicas, and with three it needs two in sync. That minimum is stored as the

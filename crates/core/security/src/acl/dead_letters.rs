@@ -8,7 +8,7 @@ use super::Rule;
 
 /// Authorizes `operation` with `decide`, which applies the ACLs of one resource.
 ///
-/// Reading a default dead-letter topic needs READ on its source and no further ACL. Whoever may
+/// Reading a default dead-letter topic needs READ on its source and no further ACL. A user who may
 /// describe the source may describe it too. A DENY on the topic itself always applies.
 pub(super) fn following_source<'a>(
     operation: AclOperation,

@@ -73,7 +73,7 @@ fn a_letter_that_cannot_be_written_blocks_no_other_job() {
         let (name, value) = ("max.message.bytes".to_owned(), Some("1".to_owned()));
         too_small.topics[0].configs.push(CreatableTopicConfig { name, value });
         queue.admin.ask(7, &too_small).await;
-        // The topic keeps its letters, whoever has created it.
+        // The topic keeps its letters, also if a client has created it.
         let letters = ConfigResource::topic(LETTERS);
         assert_eq!(queue.broker.image().configs.value(&letters, "retention.ms"), Some("-1"));
 
