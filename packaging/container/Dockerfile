@@ -17,5 +17,6 @@ RUN --mount=type=bind,source=packaging/container,target=/image \
 USER appuser
 EXPOSE 9092
 VOLUME ["/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config"]
-HEALTHCHECK --start-period=60s --start-interval=1s CMD ["/etc/kafka/docker/health"]
+# Podman and Docker before 25 refuse --start-interval, so a short interval reports a start early.
+HEALTHCHECK --start-period=60s --interval=10s --retries=9 CMD ["/etc/kafka/docker/health"]
 CMD ["/etc/kafka/docker/run"]
