@@ -18,6 +18,8 @@ application_classes=$HEADWATER_CACHE/applications-$(source_hash "$conformance"/s
 go_checks=$HEADWATER_CACHE/go-$(source_hash "$conformance"/clients/*/*.go "$conformance"/clients/*/go.sum "$conformance"/lib/frame/*.go)
 serializers=$HEADWATER_CACHE/serializers-$(source_hash "$conformance"/services/registry/requirements.txt)
 monitoring=$HEADWATER_CACHE/monitoring-$(source_hash "$conformance"/scenarios/packages/monitoring/*)
+actionlint_version=1.7.12
+actionlint=$HEADWATER_CACHE/actionlint-$actionlint_version/actionlint
 headwater_binary=${HEADWATER_BINARY:-${CARGO_TARGET_DIR:-$repository/target}/release/headwater}
 
 say() { printf '%s\n' "$*" >&2; }

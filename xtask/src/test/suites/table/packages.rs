@@ -12,15 +12,14 @@ pub(super) const ROWS: &[Suite] = &[
         full: &[
             Area {
                 name: "manual",
-                what: "the generated reference pages, the site, the release workflow, the \
-                       PostgreSQL guide, and the examples of views in PostgreSQL; needs mdbook \
-                       and actionlint",
+                what: "the generated reference pages, the site, the PostgreSQL guide, and the \
+                       examples of views in PostgreSQL; needs mdbook",
                 build: &[RELEASE],
                 parts: Parts::Named {
                     names: &["all"],
                     run: "conformance/scenarios/docs/reference.py --check && \
-                          packaging/manual_site.py && actionlint && conformance/lib/install \
-                          postgresql && conformance/scenarios/docs/run --postgresql && \
+                          packaging/manual_site.py && conformance/lib/install postgresql && \
+                          conformance/scenarios/docs/run --postgresql && \
                           conformance/scenarios/docs/run docs/process/postgresql-to-sink.md \
                           docs/process/slow-query.md",
                 },

@@ -9,8 +9,8 @@ pub(super) const ROWS: &[Suite] = &[
         after: &[],
         crates: Crates::Programs(&[]),
         run: "conformance/lib/install nextest kafka kcat python go node java applications \
-              valgrind linters postgresql && conformance/services/console/install && web/run \
-              install",
+              valgrind linters actionlint postgresql && conformance/services/console/install && \
+              web/run install",
         ..DEFAULTS
     },
     Suite {
