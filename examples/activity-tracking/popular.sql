@@ -1,6 +1,3 @@
-SET 'auto.offset.reset' = 'earliest';
-SET 'processing.guarantee' = 'exactly_once_v2';
-
 -- The columns come from the registered schema.
 CREATE STREAM page_views WITH (kafka_topic='page-views', value_format='AVRO');
 

@@ -7,5 +7,4 @@ spec:
   replicas: 3
   config:
     retention.ms: 2592000000
-    min.insync.replicas: 2
     headwater.delete.protection: true

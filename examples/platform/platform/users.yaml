@@ -21,4 +21,4 @@ metadata:
   name: billing-invoices
 spec:
   config:
-    share.auto.offset.reset: earliest
+    share.delivery.count.limit: 3
