@@ -1,4 +1,5 @@
 """Results as Markdown: medians, spread, ratio, and for the developers targets."""
+import re
 import statistics
 from collections.abc import Iterable
 
@@ -125,7 +126,8 @@ def manual_table(results: dict) -> str:
         note = " (the JVM's CPU time had not settled)" if results["kafka"].get("settled", {}).get(row_id) is False else ""
         out.append(f"| {words} | {bold}{number(ours)} {unit}{bold} | {number(theirs)} {unit}{note} | `{row_id}` |")
 
-    runs = sorted({run_of(results, row_id) for row_id in row_ids})
+    # A reader needs the day and the machine. `bench/measured.json` keeps each run's time and rounds.
+    runs = sorted({re.sub(r" \d\d:\d\d UTC| \(\d+ rounds?\)", "", run_of(results, row_id)) for row_id in row_ids})
     return "\n".join([*out, "", f"Measured {', and '.join(runs)}.", ""])
 
 
