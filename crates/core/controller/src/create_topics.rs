@@ -302,7 +302,14 @@ impl Controller {
             let message = format!("Unable to replicate the partition {factor} time(s): {why}");
             invalid(ErrorCode::InvalidReplicationFactor, message)
         };
-        let placed = placement::place(count, factor, self.usable_brokers(), random)
+        let mut brokers = Vec::from_iter(self.usable_brokers());
+        if requested_factor == DEFAULT
+            && self.derives_replication_factor()
+            && usize::try_from(factor).is_ok_and(|factor| factor > brokers.len())
+        {
+            brokers = self.lasting_brokers().collect();
+        }
+        let placed = placement::place(count, factor, brokers.into_iter(), random)
             .map_err(|error| unable(&error.to_string()))?;
         let none_active = || unable("All brokers are currently fenced or in controlled shutdown.");
         placed.iter().map(|replicas| self.new_partition(replicas).ok_or_else(none_active)).collect()

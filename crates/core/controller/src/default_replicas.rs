@@ -10,6 +10,7 @@ use headwater_base::config::topic;
 use headwater_metadata::ConfigResource;
 
 use crate::effective_config::ConfigSource;
+use crate::placement::UsableBroker;
 use crate::state::Controller;
 
 const FACTOR: &str = "default.replication.factor";
@@ -19,13 +20,27 @@ const REPLICAS: usize = 3;
 impl Controller {
     /// `default.replication.factor`. A dynamic cluster default overrides the configuration file.
     pub(crate) fn default_replication_factor(&self) -> i16 {
-        let factor =
-            if self.has_managed_defaults() || self.config.static_config.contains_key(FACTOR) {
-                self.cluster_number(FACTOR, 1)
-            } else {
-                self.usable_brokers().count().clamp(1, REPLICAS) as i64
-            };
+        let factor = match self.derives_replication_factor() {
+            true => self.lasting_brokers().count().clamp(1, REPLICAS) as i64,
+            false => self.cluster_number(FACTOR, 1),
+        };
         i16::try_from(factor).unwrap_or(1)
+    }
+
+    /// The brokers that can get the replicas of a topic with the default factor. One that is shutting
+    /// down counts as fenced, as it will be in a moment, so that a restart costs no topic a replica.
+    pub(crate) fn lasting_brokers(&self) -> impl Iterator<Item = UsableBroker> {
+        let brokers = self.state.image.cluster.brokers();
+        brokers.filter(|broker| broker.has_uncordoned_directory()).map(|broker| UsableBroker {
+            id: broker.id,
+            rack: broker.rack.clone(),
+            fenced: broker.fenced || broker.in_controlled_shutdown,
+        })
+    }
+
+    /// Whether no setting names the replication factor of a new topic.
+    pub(crate) fn derives_replication_factor(&self) -> bool {
+        !self.has_managed_defaults() && !self.config.static_config.contains_key(FACTOR)
     }
 
     /// Adds `min.insync.replicas=2` to the settings of a new topic that has enough replicas for it,

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use headwater_base::config::node::cluster_level_defaults;
 use headwater_controller::Bootstrap;
 use headwater_metadata::MetadataVersion;
+use headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest;
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 
-use crate::world::{World, config};
+use crate::world::{World, config, registration};
 
 const ELIGIBLE_LEADERS: &str = "eligible.leader.replicas.version";
 
@@ -69,4 +70,31 @@ fn a_cluster_of_headwater_start_keeps_its_defaults_until_it_is_grown() {
     }
 
     assert_eq!(create(world, -1), (1, 1));
+}
+
+#[test]
+fn a_broker_that_is_shutting_down_costs_a_new_topic_no_replica() {
+    let mut world = cluster(2, &[], 1);
+    let broker_epoch = world.run(registration(3, 1, &[3])).answer.broker_epoch;
+    let heartbeat = |world: &mut World, want_shut_down| {
+        let current_metadata_offset = world.end().0;
+        let request = BrokerHeartbeatRequest {
+            broker_id: 3,
+            broker_epoch,
+            current_metadata_offset,
+            want_shut_down,
+            ..Default::default()
+        };
+        world.run(request).answer
+    };
+    heartbeat(&mut world, false);
+
+    // A broker that leads no partition would be fenced at once.
+    let name = "led".to_owned();
+    let led =
+        CreatableTopic { name, num_partitions: 3, replication_factor: 3, ..Default::default() };
+    world.run(CreateTopicsRequest { topics: vec![led], ..Default::default() });
+    assert!(!heartbeat(&mut world, true).is_fenced);
+
+    assert_eq!(create(world, -1), (3, 2));
 }
