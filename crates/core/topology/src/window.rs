@@ -64,6 +64,7 @@ pub struct TimeWindows {
     pub(crate) size_ms: i64,
     pub(crate) advance_ms: i64,
     pub(crate) grace_ms: i64,
+    pub(crate) has_grace: bool,
 }
 
 impl TimeWindows {
@@ -75,13 +76,19 @@ impl TimeWindows {
     /// Defines hopping windows of length `size`. A new window starts every `advance`, so windows
     /// overlap.
     pub fn hopping(size: Duration, advance: Duration) -> Self {
-        TimeWindows { size_ms: to_ms(size), advance_ms: to_ms(advance), grace_ms: 0 }
+        TimeWindows {
+            size_ms: to_ms(size),
+            advance_ms: to_ms(advance),
+            grace_ms: 0,
+            has_grace: false,
+        }
     }
 
-    /// How long after its end a window accepts late records. The default is zero.
+    /// How long after its end a window accepts late records. Later ones are dropped.
+    /// Without this call, the first late record fails its task.
     #[must_use]
     pub fn grace(self, grace: Duration) -> Self {
-        TimeWindows { grace_ms: to_ms(grace), ..self }
+        TimeWindows { grace_ms: to_ms(grace), has_grace: true, ..self }
     }
 
     /// The windows that contain a timestamp, earliest first.
@@ -99,19 +106,21 @@ impl TimeWindows {
 pub struct SlidingWindows {
     pub(crate) difference_ms: i64,
     pub(crate) grace_ms: i64,
+    pub(crate) has_grace: bool,
 }
 
 impl SlidingWindows {
     /// Creates sliding windows without a grace period. `difference` is the maximum time difference
     /// between two records of one window.
     pub fn of(difference: Duration) -> Self {
-        SlidingWindows { difference_ms: to_ms(difference), grace_ms: 0 }
+        SlidingWindows { difference_ms: to_ms(difference), grace_ms: 0, has_grace: false }
     }
 
-    /// How long after its end a window accepts late records. The default is zero.
+    /// How long after its end a window accepts late records. Later ones are dropped.
+    /// Without this call, the first late record fails its task.
     #[must_use]
     pub fn grace(self, grace: Duration) -> Self {
-        SlidingWindows { grace_ms: to_ms(grace), ..self }
+        SlidingWindows { grace_ms: to_ms(grace), has_grace: true, ..self }
     }
 }
 
@@ -120,20 +129,21 @@ impl SlidingWindows {
 pub struct SessionWindows {
     pub(crate) gap_ms: i64,
     pub(crate) grace_ms: i64,
+    pub(crate) has_grace: bool,
 }
 
 impl SessionWindows {
     /// Defines session windows in which a session ends when its key has had no record for longer
     /// than `gap`.
     pub fn with_gap(gap: Duration) -> Self {
-        SessionWindows { gap_ms: to_ms(gap), grace_ms: 0 }
+        SessionWindows { gap_ms: to_ms(gap), grace_ms: 0, has_grace: false }
     }
 
     /// Sets the grace period: how long a session still accepts late records after its end plus the
-    /// inactivity gap. The default is zero.
+    /// inactivity gap. Later ones are dropped. Without this call, the first one fails its task.
     #[must_use]
     pub fn grace(self, grace: Duration) -> Self {
-        SessionWindows { grace_ms: to_ms(grace), ..self }
+        SessionWindows { grace_ms: to_ms(grace), has_grace: true, ..self }
     }
 }
 
@@ -165,6 +175,7 @@ pub struct Within {
     pub(crate) before_ms: i64,
     pub(crate) after_ms: i64,
     pub(crate) grace_ms: i64,
+    pub(crate) has_grace: bool,
     pub(crate) eager: bool,
 }
 
@@ -172,7 +183,13 @@ impl Within {
     /// A join window in which the right stream's record is at most `before` earlier or `after`
     /// later than the left stream's.
     pub fn new(before: Duration, after: Duration) -> Self {
-        Within { before_ms: to_ms(before), after_ms: to_ms(after), grace_ms: 0, eager: false }
+        Within {
+            before_ms: to_ms(before),
+            after_ms: to_ms(after),
+            grace_ms: 0,
+            has_grace: false,
+            eager: false,
+        }
     }
 
     /// A join window in which the two records' timestamps differ by at most `difference`.
@@ -192,10 +209,11 @@ impl Within {
         Within::new(before, Duration::ZERO)
     }
 
-    /// How long after its end the window accepts late records. The default is zero.
+    /// How long after its end the window accepts late records. Later ones are dropped.
+    /// Without this call, the first late record fails its task.
     #[must_use]
     pub fn grace(self, grace: Duration) -> Self {
-        Within { grace_ms: to_ms(grace), ..self }
+        Within { grace_ms: to_ms(grace), has_grace: true, ..self }
     }
 
     /// Left and outer joins emit an unmatched record at once, even if a match arrives later (Java's

@@ -94,7 +94,7 @@ fn large_state(rows: Stream<'_, i64, Vec<u8>>, output: &str) {
 }
 
 fn prices<'a>(bids: Stream<'a, i64, Bid>, store: &str) -> Table<'a, Windowed<i64>, Prices> {
-    bids.group_by_key().windowed_by(TimeWindows::tumbling(seconds(10))).aggregate(
+    bids.group_by_key().windowed_by(TimeWindows::tumbling(seconds(10)).grace(seconds(0))).aggregate(
         store,
         Json,
         Prices::default,
@@ -160,7 +160,7 @@ fn bid_query(bids: Stream<'_, i64, Bid>, name: &str, output: &str) -> Outcome {
         "q5" => {
             let counts = bids
                 .group_by_key()
-                .windowed_by(TimeWindows::hopping(seconds(10), seconds(2)))
+                .windowed_by(TimeWindows::hopping(seconds(10), seconds(2)).grace(seconds(0)))
                 .count("q5-counts");
             best_of_each_window(counts, name, output);
         }
@@ -169,7 +169,7 @@ fn bid_query(bids: Stream<'_, i64, Bid>, name: &str, output: &str) -> Outcome {
             let prices = bids
                 .map_values(|bid| bid.price)
                 .group_by_key()
-                .windowed_by(TimeWindows::tumbling(seconds(10)));
+                .windowed_by(TimeWindows::tumbling(seconds(10)).grace(seconds(0)));
             best_of_each_window(
                 prices.reduce("q7-prices", |max, price| *max = *price.max(max)),
                 name,

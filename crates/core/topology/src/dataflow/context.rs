@@ -192,13 +192,23 @@ impl Context<'_> {
         }
     }
 
-    /// Reports a late record. `time` is the stream time that made it late.
-    pub fn report_late(&mut self, record: &AnyRecord, time: i64) {
-        self.task.late_records += 1;
+    /// Reports a late record. `time` is the stream time that made it late. That fails the task unless
+    /// the application has chosen a grace period, or receives the records that cannot be used.
+    pub fn report_late(&mut self, record: &AnyRecord, time: i64, has_grace: bool) -> Result<()> {
         let delay_ms = time - record.timestamp;
-        self.report(record, Cause::Late, || {
-            format!("It is {delay_ms} ms late, and its window has closed.")
-        });
+        let reason = || format!("It is {delay_ms} ms late, and its window has closed.");
+        if !has_grace && self.task.unusable.is_none() {
+            return Err(Error::Processor(format!(
+                "{} The window has no grace period. To drop such records, call \
+                 grace(Duration::ZERO) on it. To include them, give it a longer one, and reset the \
+                 application.",
+                self.describe(record, Cause::Late, reason())
+            )));
+        }
+
+        self.task.late_records += 1;
+        self.report(record, Cause::Late, reason);
+        Ok(())
     }
 
     /// Returns an accumulator's new aggregate. If the accumulator rejected the record with a

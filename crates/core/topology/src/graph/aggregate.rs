@@ -127,7 +127,7 @@ impl Graph {
                     flaw,
                 )
             }
-            Windowing::Sessions(SessionWindows { gap_ms, grace_ms }, _) => (
+            Windowing::Sessions(SessionWindows { gap_ms, grace_ms, .. }, _) => (
                 None,
                 gap_ms + grace_ms,
                 gap_ms + grace_ms,

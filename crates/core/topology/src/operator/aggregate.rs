@@ -191,7 +191,7 @@ impl Operator for WindowAggregate {
             let close_time = time - self.windows.grace_ms;
             for window in self.windows.containing(record.timestamp) {
                 if window.end <= close_time {
-                    cx.report_late(&record, time);
+                    cx.report_late(&record, time, self.windows.has_grace)?;
                     cx.drop_record()?;
                     continue;
                 }
@@ -228,7 +228,7 @@ pub(crate) struct SessionAggregate {
 
 impl Operator for SessionAggregate {
     fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
-        let SessionWindows { gap_ms, grace_ms } = self.windows;
+        let SessionWindows { gap_ms, grace_ms, has_grace } = self.windows;
         let time = record.timestamp;
         self.aggregator.with_key(cx, &record, |cx, table, key| {
             let close_time = cx.observe_windowed(node.id, &record) - grace_ms - gap_ms;
@@ -249,7 +249,7 @@ impl Operator for SessionAggregate {
                 end: merged.end.max(session.end),
             });
             if merged.end < close_time {
-                cx.report_late(&record, close_time + grace_ms + gap_ms);
+                cx.report_late(&record, close_time + grace_ms + gap_ms, has_grace)?;
                 cx.drop_record()?;
                 return self.aggregator.after_record(cx, node, &record, close_time, 1);
             }

@@ -26,7 +26,8 @@ impl Operator for SlidingAggregate {
             let time = record.timestamp;
             let close_time = cx.observe_windowed(node.id, &record) - self.windows.grace_ms;
             if time < close_time - size_ms || time == i64::MAX {
-                cx.report_late(&record, close_time + self.windows.grace_ms);
+                let SlidingWindows { grace_ms, has_grace, .. } = self.windows;
+                cx.report_late(&record, close_time + grace_ms, has_grace)?;
                 return cx.drop_record();
             }
             let stored = cx.store(table.table_store()).fetch(key, time - 2 * size_ms..=time + 1)?;

@@ -128,7 +128,7 @@ impl StreamJoin {
     ) -> Result<()> {
         if record.value.is_some() {
             if !self.is_open(record.timestamp, side, stream_time) {
-                cx.report_late(record, stream_time);
+                cx.report_late(record, stream_time, self.within.has_grace)?;
             } else if record.timestamp >= stream_time && cx.task.watermark.is_none() {
                 self.emit_unmatched(cx, side, record, stream_time)?;
             }

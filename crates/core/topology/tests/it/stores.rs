@@ -326,11 +326,19 @@ fn task_with_all_layouts(timestamps: impl IntoIterator<Item = i64>) -> (Task, To
         let stream = app.stream(&topic("in"));
         stream.to_table("key-value");
         stream.to_table(Materialized::new("versioned").versioned(minutes(1)));
-        let windowed = stream.group_by_key().windowed_by(TimeWindows::tumbling(seconds(10)));
+        let windowed =
+            stream.group_by_key().windowed_by(TimeWindows::tumbling(seconds(10)).grace(millis(0)));
         windowed.count("window");
         windowed.emit_on_close().count("indexed");
-        stream.group_by_key().sessions(SessionWindows::with_gap(seconds(1))).count("session");
-        stream.left_join("join", stream.filter(|_, _| false), Within::of(seconds(5)));
+        stream
+            .group_by_key()
+            .sessions(SessionWindows::with_gap(seconds(1)).grace(millis(0)))
+            .count("session");
+        stream.left_join(
+            "join",
+            stream.filter(|_, _| false),
+            Within::of(seconds(5)).grace(millis(0)),
+        );
         _ = stream.to_table("held").suppress("suppressed", Suppressed::until_time_limit(hours(1)));
     };
     let mut task = task_of(TaskConfig { emit_interval_ms: 0, ..TaskConfig::default() }, define);

@@ -248,3 +248,43 @@ Subtopology 1
     assert_eq!(topology.to_string(), description);
     assert_eq!(topology.written_topics(), ["app-both-repartition", "app-COGROUP-0003-changelog"]);
 }
+
+#[test]
+fn a_late_record_fails_its_task_unless_a_grace_period_is_chosen() {
+    macro_rules! windows {
+        ($is_chosen:expr, $windows:expr) => {
+            if $is_chosen { $windows.grace(millis(0)) } else { $windows }
+        };
+    }
+
+    for (kind, is_chosen) in (0..4).flat_map(|kind| [(kind, false), (kind, true)]) {
+        let mut task = task_of(TaskConfig::default(), |app| {
+            let (stream, size) = (app.stream(&topic("in")), millis(10));
+            let keys = || stream.group_by_key();
+            match kind {
+                0 => {
+                    _ = keys()
+                        .windowed_by(windows!(is_chosen, TimeWindows::tumbling(size)))
+                        .count("c")
+                }
+                1 => {
+                    _ = keys().windowed_by(windows!(is_chosen, SlidingWindows::of(size))).count("c")
+                }
+                2 => {
+                    _ = keys()
+                        .sessions(windows!(is_chosen, SessionWindows::with_gap(size)))
+                        .count("c")
+                }
+                _ => _ = stream.join("j", stream, windows!(is_chosen, Within::of(size))),
+            }
+        });
+        add(&mut task, 0, 0, 100, b"a");
+        assert!(task.process(at(0), 1).is_ok());
+
+        add(&mut task, 0, 1, 1, b"b");
+        match task.process(at(0), 1) {
+            Ok(_) => assert!(is_chosen && task.late_records() > 0, "{kind}"),
+            Err(error) => assert!(!is_chosen && error.to_string().contains("grace("), "{error}"),
+        }
+    }
+}

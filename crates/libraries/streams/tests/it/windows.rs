@@ -16,7 +16,7 @@ async fn a_changelog_is_purged_by_stream_time_and_late_records_are_counted() {
     let store = Materialized::new("daily").retention(days(3)).purge_changelog();
     app.stream(&text_topic("lines"))
         .group_by_key()
-        .windowed_by(TimeWindows::tumbling(days(1)))
+        .windowed_by(TimeWindows::tumbling(days(1)).grace(days(0)))
         .count(store);
 
     let cluster = Cluster::start(&[("lines", 1)]);

@@ -110,7 +110,7 @@ fn the_partition_of_a_deposed_leader_does_not_count_as_idle() {
     app.use_watermarks();
     app.stream(&text_topic("lines"))
         .group_by("by-word", Text, |_, word| word.clone())
-        .windowed_by(TimeWindows::tumbling(seconds(1)))
+        .windowed_by(TimeWindows::tumbling(seconds(1)).grace(seconds(0)))
         .count("words");
     let world = World::with_first_leader(app.build().unwrap(), &["lines"]);
     world.start_instance(0);
