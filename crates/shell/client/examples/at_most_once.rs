@@ -19,7 +19,6 @@ async fn read(
             ("bootstrap.servers", bootstrap.as_str()),
             ("group.id", group.as_str()),
             ("enable.auto.commit", "false"),
-            ("auto.offset.reset", "earliest"),
         ]),
     )?;
     consumer.subscribe(&[topic])?;

@@ -38,8 +38,6 @@ impl Copy {
                 // replaces.
                 ("group.instance.id", self.group.as_str()),
                 ("enable.auto.commit", "false"),
-                ("isolation.level", "read_committed"),
-                ("auto.offset.reset", "earliest"),
             ]),
         )?;
         consumer.subscribe(&[&self.from])?;

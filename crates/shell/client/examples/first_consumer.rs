@@ -11,7 +11,7 @@ use headwater_client::{
 async fn read(runtime: Runtime, bootstrap: String, topic: String) -> Result<(), Error> {
     let consumer = Consumer::from_properties(
         &runtime,
-        &properties([("bootstrap.servers", bootstrap.as_str()), ("auto.offset.reset", "earliest")]),
+        &properties([("bootstrap.servers", bootstrap.as_str())]),
     )?;
     // Assign all partitions manually, without a group.
     let partitions = consumer.partitions_for(&topic).await?.partitions;

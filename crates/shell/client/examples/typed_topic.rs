@@ -38,11 +38,7 @@ async fn run(
 
     let consumer = Consumer::from_properties(
         &runtime,
-        &properties([
-            ("bootstrap.servers", bootstrap.as_str()),
-            ("group.id", group.as_str()),
-            ("auto.offset.reset", "earliest"),
-        ]),
+        &properties([("bootstrap.servers", bootstrap.as_str()), ("group.id", group.as_str())]),
     )?;
     consumer.subscribe(&[orders.name()])?;
     let mut stream = orders.into_stream(consumer);
