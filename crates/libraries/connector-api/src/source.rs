@@ -42,6 +42,18 @@ pub trait SourceConnector: Connector {
         false
     }
 
+    /// Whether each change event with a key has the whole state of its row or document, so that its
+    /// topic can be compacted.
+    fn writes_whole_rows(&self, _properties: &Properties) -> bool {
+        self.tables().is_some()
+    }
+
+    /// Whether the connector restores records with their original timestamps, so that the worker
+    /// must fail the task before one that its topic's retention would delete at once.
+    fn refuses_expired_records(&self, _properties: &Properties) -> bool {
+        false
+    }
+
     /// Whether the external system keeps its log until this connector has read it, also while no
     /// task runs. The worker then calls [`Self::retained_bytes`] whenever there is no active task.
     fn retains_log(&self, _properties: &Properties) -> bool {

@@ -109,6 +109,12 @@ pub trait SourceTables: Sync {
     fn captures_existing_rows(&self, _properties: &Properties, _context: &Context) -> bool {
         true
     }
+
+    /// Whether a repair can make up for a skipped change of any table with a key. If so, a record
+    /// that a converter cannot represent stops only its table, and otherwise it fails the task.
+    fn can_repair_skipped_changes(&self, _properties: &Properties, _context: &Context) -> bool {
+        false
+    }
 }
 
 /// The result of [`SourceTables::list_at`].

@@ -101,7 +101,7 @@ kinds! {
     FOREIGN_RECORDS = "foreign-records", ALL, Event;
     /// A sink reads a restored or mirrored copy of its topic.
     TOPIC_RESTORED = "topic-restored", ALL, Event;
-    /// Records were deleted before a sink read them.
+    /// Records were deleted before a sink or a mirror read them.
     RECORDS_DELETED = "records-deleted", ALL, Event;
     /// A sink's offset is after the end of its partition.
     OFFSET_BEYOND_END = "offset-beyond-end", ALL, Event;
