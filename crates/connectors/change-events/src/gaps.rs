@@ -84,7 +84,8 @@ pub fn unread(table: &impl Display) -> Gap {
 pub fn never_delivered(table: &impl Display) -> Gap {
     let cause = format!("The new table {table} is not published, so its rows have no events.");
     gap(table, LATE_TABLE, cause, Repair::Manual).with_remedy(
-        "Exclude it, or publish it as the task's warning describes. A snapshot then reads it.",
+        "Exclude it, or give it a primary key and publish it as the task's warning describes. A \
+         snapshot then reads it. Without a key, only its later changes can be captured.",
     )
 }
 

@@ -37,7 +37,8 @@ pub struct CommonSettings {
     /// `None` if a value that cannot be converted stops its table.
     pub conversion_failures: Option<FailureMode>,
     /// Whether a row that its event would change may be skipped, because a repair can make up for
-    /// it. That needs a stream and snapshots, and no router. A verification's scan fails instead.
+    /// it. That needs a stream and snapshots, and rows that are no events, as they are in an outbox.
+    /// A verification's scan fails instead.
     pub skips_rows: bool,
 }
 
@@ -90,6 +91,11 @@ impl CommonSettings {
     pub fn may_read_whole(&self, table: &str) -> bool {
         (self.snapshot_tables.is_empty() || self.snapshot_tables.matches(table))
             && !self.snapshot_queries.contains_key(table)
+    }
+
+    /// Whether a repair can make up for a skipped change of any table that has a key.
+    pub fn can_repair_every_table(&self) -> bool {
+        self.skips_rows && self.snapshot_tables.is_empty() && self.snapshot_queries.is_empty()
     }
 
     /// Whether any setting leaves out, masks or truncates a column.

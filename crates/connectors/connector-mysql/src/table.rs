@@ -33,6 +33,8 @@ pub struct Table {
     value: Projection,
     /// The columns of the key that the value lacks.
     only_in_key: Vec<usize>,
+    /// The included columns for whose types events have no field, unless a setting accepts that.
+    unknown: Vec<usize>,
     /// Selects the key columns of the table's own definition, ignoring any `message.key.columns`
     /// override.
     identity: Projection,
@@ -107,6 +109,11 @@ impl Table {
             rules: &rules,
             session,
         };
+        let is_unknown = |index: &usize| {
+            !common.accepts_failures()
+                && Kind::of(&definition.columns[*index], &settings.modes).is_none()
+        };
+        let unknown = included.iter().chain(&key).copied().filter(is_unknown).collect();
         let only_in_key = key.iter().copied().filter(|it| !included.contains(it)).collect();
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
         let identity: Vec<_> =
@@ -129,6 +136,7 @@ impl Table {
             key: Some(key).filter(|key| !key.fields.is_empty()),
             value,
             only_in_key,
+            unknown,
             hides_columns,
             context: session.context.clone(),
             topic: topic.into(),
@@ -137,13 +145,10 @@ impl Table {
         })
     }
 
-    /// Whether the column appears in the key or value of the table's change events.
+    /// Whether the conversion of a row needs this column.
     pub fn uses(&self, column: usize) -> bool {
-        self.key
-            .iter()
-            .chain([&self.value])
-            .flat_map(|it| &it.fields)
-            .any(|field| field.column == column)
+        let mut fields = self.key.iter().chain([&self.value]).flat_map(|it| &it.fields);
+        fields.any(|field| field.column == column) || self.unknown.contains(&column)
     }
 
     /// How events represent a column's values; `None` if they leave it out.
@@ -171,6 +176,11 @@ impl Table {
 
     /// Fails if an event would change one of the row's values, unless a setting accepts that.
     pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
+        if let Some(index) = self.unknown.iter().find(|index| row[**index] != Cell::Null) {
+            let name = &self.definition.columns[*index].name;
+            return Err(self.changed.refuse(name, Loss::UnknownType.description()));
+        }
+
         let is_only_in_key = |field: &&Field| self.only_in_key.contains(&field.column);
         let key_fields = self.key.iter().flat_map(|key| &key.fields).filter(is_only_in_key);
         for field in self.value.fields.iter().chain(key_fields) {
@@ -309,10 +319,12 @@ impl Builder<'_> {
         for &index in indexes {
             let column @ Column { name, type_name, .. } = &self.columns[index];
             let Some(kind) = Kind::of(column, &settings.modes) else {
-                context.warn(format!(
-                    "The column {id}.{name} is left out, because its type {type_name} has no \
-                     Connect schema."
-                ));
+                if settings.common.accepts_failures() {
+                    context.warn(format!(
+                        "The column {id}.{name} is left out, because its type {type_name} has no \
+                         Connect schema."
+                    ));
+                }
                 continue;
             };
             let (schema, field) = self.field(index, kind, is_value)?;

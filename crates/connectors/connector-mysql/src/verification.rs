@@ -154,6 +154,11 @@ impl SourceTables for BinlogConnector {
     fn captures_existing_rows(&self, properties: &Properties, context: &Context) -> bool {
         Settings::parse(*self, properties, context).is_ok_and(|settings| settings.reads_rows())
     }
+
+    fn can_repair_skipped_changes(&self, properties: &Properties, context: &Context) -> bool {
+        let settings = Settings::parse(*self, properties, context);
+        settings.is_ok_and(|it| it.common.can_repair_every_table())
+    }
 }
 
 /// Describes the `wanted` tables, or all captured ones.

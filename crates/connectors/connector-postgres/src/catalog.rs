@@ -82,8 +82,13 @@ pub struct TableDefinition {
     /// index, or else of the first unique index that is not partial.
     pub key: Vec<String>,
     pub has_primary_key: bool,
+    /// Whether several rows can have one key until their transaction ends.
+    pub has_deferrable_key: bool,
+    pub is_partitioned: bool,
     /// Empty until the caller has [read](Relatives::read) them.
     pub relatives: Relatives,
+    /// Empty until the caller has [read](crate::publication::unstreamed_columns) them.
+    pub unstreamed: Vec<String>,
 }
 
 /// The tables that share rows with a table, by their qualified names.
@@ -242,7 +247,7 @@ impl Catalog {
         }
 
         let sql = format!(
-            "SELECT attname, indisprimary FROM (SELECT indisprimary, indkey, indnkeyatts FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+            "SELECT attname, indisprimary, NOT indimmediate FROM (SELECT indisprimary, indimmediate, indkey, indnkeyatts FROM pg_index JOIN pg_class c ON c.oid = indexrelid
                  WHERE indrelid = {oid} AND indisunique AND indexprs IS NULL AND indpred IS NULL AND (indisvalid OR indisprimary)
                  ORDER BY indisprimary DESC, indisreplident DESC, relname LIMIT 1) AS i,
                unnest(indkey) WITH ORDINALITY AS k(number, place), pg_attribute
@@ -251,12 +256,17 @@ impl Catalog {
         let rows = self.connection.query(&sql).await?;
         let key = rows.iter().map(|row| row.text(0).to_owned()).collect();
 
+        let sql =
+            format!("SELECT EXISTS (SELECT FROM pg_partitioned_table WHERE partrelid = {oid})");
         Ok(TableDefinition {
             id,
             columns,
             key,
             has_primary_key: rows.iter().any(|row| row.flag(1)),
+            has_deferrable_key: rows.iter().any(|row| row.flag(2)),
+            is_partitioned: self.connection.query_one(&sql).await?.flag(0),
             relatives: Relatives::default(),
+            unstreamed: Vec::new(),
         })
     }
 
@@ -347,6 +357,12 @@ impl Catalog {
                         enum_oids: rows.iter().map(|row| row.parse(1)).collect::<Result<_>>()?,
                         ..resolved
                     });
+                }
+                "b" if row.text(0) == "money" => {
+                    let scale =
+                        self.connection.query_one("SELECT scale(0::money::numeric)").await?;
+                    let currency_digits = Some(scale.parse(0)?);
+                    return Ok(PgType { name: "money".to_owned(), currency_digits, ..resolved });
                 }
                 "b" | "r" => return Ok(PgType { name: row.text(0).to_owned(), ..resolved }),
                 _ => return Ok(resolved),

@@ -54,7 +54,7 @@ impl ChunkQuery<'_> {
         let mut sql = format!(
             "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE ({condition})",
             table.quoted_columns(0..table.columns.len()),
-            table.id.quoted()
+            table.rows_sql
         );
 
         if let Some(key) = self.after {

@@ -21,30 +21,17 @@ const PADDED_COLUMNS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE a
 /// Checks for tables that cannot be captured reliably. Each entry has the connector setting to
 /// report, a query for the affected table OIDs and optionally column names, and the message that
 /// precedes their list.
-const CHECKS: [(&str, &str, &str); 4] = [
+const CHECKS: [(&str, &str, &str); 2] = [
     (
         "database.user",
         "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
         "Unless the user has BYPASSRLS, snapshots fail on tables with row-level security",
     ),
     (
-        "message.key.columns",
-        "SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate",
-        "Two rows can share a deferrable primary key within a transaction, and a consumer then loses one \
- of them, in",
-    ),
-    (
         "column.exclude.list",
         PADDED_COLUMNS,
         "Events have the trailing spaces that PostgreSQL ignores in a shorter char(n) value, so a consumer \
  must trim them before it compares",
-    ),
-    (
-        "table.include.list",
-        "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = \
-                        inhparent WHERE relkind = 'r'",
-        "Rows of child tables are in the snapshot of their parent, but their changes go only to their own \
- topics, for",
     ),
 ];
 
@@ -144,7 +131,13 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
         checks.push((
             "column.exclude.list",
             sql,
-            "Generated columns are in snapshots, but by default PostgreSQL does not stream them",
+            match settings.stops_at_unstreamed_columns() {
+                false => "Generated columns are in snapshots, but PostgreSQL does not stream them",
+                true => {
+                    "Generated columns stop their tables unless they are excluded, because \
+                     PostgreSQL does not stream them"
+                }
+            },
         ));
     }
 
@@ -156,11 +149,49 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
         );
     }
 
+    problems.extend(uncaptured_children(catalog, setup).await?);
     if settings.streams() {
         problems.extend(failover_warning(catalog, settings).await?);
     }
 
     Ok(problems)
+}
+
+/// Refuses a table without the tables that inherit from it, because a query of it has their rows
+/// and its topic does not.
+async fn uncaptured_children(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Option<Problem>> {
+    let settings = setup.settings;
+    if settings.config.accepts_uncaptured_children {
+        return Ok(None);
+    }
+
+    let sql = "SELECT inhparent, inhrelid FROM pg_inherits JOIN pg_class c ON c.oid = inhparent \
+               WHERE relkind = 'r'";
+    let tables = BTreeMap::from_iter(setup.tables.iter().map(|table| (table.id.oid, &table.id)));
+    let uncaptured_child = |row: &Row| {
+        let table = |index| tables.get(&row.parse(index).ok()?);
+        let (parent, child) = (table(0)?, table(1)?);
+        (settings.captures(parent) && !settings.captures(child)).then(|| child.to_string())
+    };
+    let mut children =
+        Vec::from_iter(catalog.connection.query(sql).await?.iter().filter_map(uncaptured_child));
+    children.sort();
+    if children.is_empty() {
+        return Ok(None);
+    }
+
+    let message = format!(
+        "These tables inherit from a captured table, whose topic lacks their rows: {}. Capture \
+         them too",
+        list(&children)
+    );
+    Ok(Some(match settings.common.is_owned {
+        true => Problem::warning("table.include.list", format!("{message}.")),
+        false => Problem::error(
+            "table.include.list",
+            format!("{message}, or set headwater.accept.uncaptured.children=true."),
+        ),
+    }))
 }
 
 async fn failover_warning(catalog: &mut Catalog, settings: &Settings) -> Result<Option<Problem>> {

@@ -96,6 +96,7 @@ pub fn warn_of_relatives(table: &TableDefinition, settings: &Settings, context: 
             ));
         }
         if let Some(child) = hiding(&relatives.descendants)
+            && table.is_partitioned
             && hiding(&relatives.origins).is_none()
         {
             context.warn(format!(

@@ -185,6 +185,31 @@ impl Publication {
     }
 }
 
+/// The generated columns that stop a table unless they are excluded, because its snapshots would
+/// have them and its changes would not. A publication's column list applies to both.
+pub async fn unstreamed_columns(
+    catalog: &mut Catalog,
+    settings: &Settings,
+    id: &TableId,
+) -> Result<Vec<String>> {
+    if !settings.stops_at_unstreamed_columns() {
+        return Ok(Vec::new());
+    }
+
+    // Older servers lack the columns that are read through `to_jsonb`.
+    let sql = format!(
+        "SELECT attname FROM pg_attribute LEFT JOIN pg_publication p ON pubname = {}
+         WHERE attrelid = {} AND NOT attisdropped
+           AND (attgenerated = 'v' OR attgenerated = 's' AND to_jsonb(p) ->> 'pubgencols' IS DISTINCT FROM 's')
+           AND NOT EXISTS (SELECT FROM pg_publication_rel r
+             WHERE prpubid = p.oid AND prrelid = attrelid AND to_jsonb(r) ->> 'prattrs' IS NOT NULL)",
+        literal(&settings.publication),
+        id.oid
+    );
+    let rows = catalog.connection.query(&sql).await?;
+    Ok(rows.iter().map(|row| row.text(0).to_owned()).collect())
+}
+
 /// Reads a table's definition, without the columns that the PostgreSQL publication omits. Also
 /// returns the publication's row filter as a SQL condition.
 pub async fn published_part(
@@ -194,6 +219,7 @@ pub async fn published_part(
 ) -> Result<(TableDefinition, String)> {
     let mut definition = catalog.define(id.clone()).await?;
     definition.relatives = Relatives::read(catalog, settings, id).await?;
+    definition.unstreamed = unstreamed_columns(catalog, settings, id).await?;
 
     let mut rows = Vec::new();
     if settings.streams() && catalog.connection.major_version() >= 15 {

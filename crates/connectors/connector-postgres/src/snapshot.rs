@@ -306,7 +306,7 @@ impl Snapshot {
         }
 
         let columns = table.quoted_columns(0..table.columns.len());
-        let name = entry.id.quoted();
+        let name = &table.rows_sql;
         let sql = match (own_query, self.cursor.row) {
             (Some(query), _) => query.clone(),
             _ if !has_addresses => format!("SELECT {columns} FROM {name} WHERE {filter}"),

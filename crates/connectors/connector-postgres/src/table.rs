@@ -34,12 +34,17 @@ pub struct Table {
     /// key.
     pub unique_columns: Vec<usize>,
     pub envelope: Schema,
+    /// What follows FROM in a query of the table's rows. Those of a table that inherits from it are
+    /// left out, because their changes arrive under that table's name.
+    pub rows_sql: String,
     key: Option<Projection>,
     value: Projection,
     /// The columns of the key and the value that have values which events would change.
     lossy: Vec<LossyColumn>,
     /// The nullable columns of the key, unless the user has chosen it.
     nullable_key: Vec<usize>,
+    /// A generated column of the events that the stream lacks, so that no row has an event.
+    unstreamed: Option<String>,
     changed: ChangedValues,
     /// Whether the table belongs to a source of SQL, whose user cannot change a setting.
     is_owned: bool,
@@ -85,7 +90,8 @@ impl Table {
         context: &Context,
     ) -> Result<Self> {
         warn_of_relatives(&definition, settings, context);
-        let TableDefinition { id, mut columns, key, relatives, .. } = definition;
+        let TableDefinition { id, mut columns, key, relatives, unstreamed, is_partitioned, .. } =
+            definition;
         let names: Vec<_> = columns.iter().map(|column| column.name.as_str()).collect();
         let rules = ColumnRules::new(&settings.common, &id, &relatives.origins, &names);
         let is_included = |column: &ColumnDefinition| {
@@ -147,6 +153,8 @@ impl Table {
             nullable_key: Vec::from_iter(
                 indexes(&key).into_iter().filter(|it| has_own_key && !columns[*it].is_required),
             ),
+            unstreamed: unstreamed.into_iter().find(|name| rules.includes(name)),
+            rows_sql: format!("{}{}", if is_partitioned { "" } else { "ONLY " }, id.quoted()),
             lossy: written.filter_map(|index| builder.lossy(index)).collect(),
             changed: ChangedValues::new(
                 &id,
@@ -218,6 +226,10 @@ impl Table {
     /// A row's key and value. The key is null for a table without one. Fails if an event would
     /// change one of the row's values, unless a setting accepts that.
     pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
+        if let Some(name) = &self.unstreamed {
+            return Err(self.changed.refuse(name, Loss::Unstreamed.description()));
+        }
+
         for LossyColumn { index, loss, is_accepted } in &self.lossy {
             if row[*index].text().is_some_and(|text| loss.affects(text)) {
                 let name = &self.columns[*index].name;

@@ -109,6 +109,10 @@ impl SourceTables for PostgresConnector {
         Settings::parse(properties, context)
             .is_ok_and(|settings| settings.config.snapshot_mode != SnapshotMode::NoData)
     }
+
+    fn can_repair_skipped_changes(&self, properties: &Properties, context: &Context) -> bool {
+        Settings::parse(properties, context).is_ok_and(|it| it.common.can_repair_every_table())
+    }
 }
 
 /// Describes the `wanted` tables, or all captured ones.

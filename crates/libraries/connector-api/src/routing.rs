@@ -1,7 +1,7 @@
 //! What a source's transforms do to the topics of its records, which decides whether a captured
 //! table's changes can be read again.
 
-use headwater_connect_data::{Properties, transforms};
+use headwater_connect_data::{Properties, Record, SchemaAndValue, predicates, transforms};
 
 /// The class of each listed transform, and whether it routes records by one of their fields.
 fn listed(properties: &Properties) -> impl Iterator<Item = (&'static str, bool)> {
@@ -23,10 +23,29 @@ pub fn makes_events_of_rows(properties: &Properties) -> bool {
     })
 }
 
-/// Whether a transform can change a record's topic. A repair may be unable to write deletes there.
+/// Whether `EventRouter` gets the change events of this topic. Their table is then an outbox, whose
+/// rows are removed once they are sent.
 #[must_use]
-pub fn routes_records(properties: &Properties) -> bool {
-    listed(properties).any(|(class, routes_by_field)| routes_by_field || class.ends_with("Router"))
+pub fn is_outbox(properties: &Properties, topic: &str) -> bool {
+    let text = |name: String| properties.get(&name).map_or("", |value| value.trim());
+    let selects_topic = |predicate: &str| {
+        let prefix = format!("predicates.{predicate}.");
+        let settings = properties.iter().filter_map(|(name, value)| {
+            Some((name.strip_prefix(&prefix)?.to_owned(), value.clone()))
+        });
+        let class = predicates::find(text(format!("{prefix}type")))?;
+        let record = Record::new(topic, SchemaAndValue::NULL, SchemaAndValue::NULL);
+        let is_by_topic = class.class.ends_with(".TopicNameMatches");
+        class.create(&settings.collect()).ok()?.test(&record).ok().filter(|_| is_by_topic)
+    };
+
+    text("transforms".to_owned()).split(',').map(str::trim).any(|alias| {
+        let setting = |name: &str| text(format!("transforms.{alias}.{name}"));
+        let is_selected = Some(!setting("negate").eq_ignore_ascii_case("true"));
+        transforms::find(setting("type")).is_some_and(|it| it.class.ends_with(".EventRouter"))
+            && (setting("predicate").is_empty()
+                || selects_topic(setting("predicate")) == is_selected)
+    })
 }
 
 #[cfg(test)]
@@ -34,22 +53,44 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_router_routes_and_only_some_make_events() {
+    fn only_some_routers_make_events() {
         for (setting, value, expected) in [
-            ("a.type", "io.debezium.transforms.ExtractNewRecordState", (false, false)),
-            ("a.type", "org.apache.kafka.connect.transforms.RegexRouter", (true, false)),
-            ("a.type", "io.debezium.transforms.ByLogicalTableRouter", (true, false)),
-            ("a.type", "org.apache.kafka.connect.transforms.TimestampRouter", (true, true)),
-            ("a.type", "io.debezium.transforms.outbox.EventRouter", (true, true)),
-            ("a.route.by.field", "kind", (true, true)),
-            ("unlisted.type", "io.debezium.transforms.outbox.EventRouter", (false, false)),
+            ("a.type", "io.debezium.transforms.ExtractNewRecordState", false),
+            ("a.type", "org.apache.kafka.connect.transforms.RegexRouter", false),
+            ("a.type", "io.debezium.transforms.ByLogicalTableRouter", false),
+            ("a.type", "org.apache.kafka.connect.transforms.TimestampRouter", true),
+            ("a.type", "io.debezium.transforms.outbox.EventRouter", true),
+            ("a.route.by.field", "kind", true),
+            ("unlisted.type", "io.debezium.transforms.outbox.EventRouter", false),
         ] {
             let given = Properties::from([
                 ("transforms".to_owned(), "a".to_owned()),
                 (format!("transforms.{setting}"), value.to_owned()),
             ]);
-            let found = (routes_records(&given), makes_events_of_rows(&given));
-            assert_eq!(found, expected, "{setting}={value}");
+            assert_eq!(makes_events_of_rows(&given), expected, "{setting}={value}");
         }
+    }
+
+    #[test]
+    fn an_outbox_is_a_topic_that_the_event_router_gets() {
+        let mut given = Properties::new();
+        let mut outboxes_with = |settings: &[(&str, &str)]| {
+            given.extend(settings.iter().map(|(name, value)| ((*name).into(), (*value).into())));
+            ["p.outbox", "p.orders"].map(|topic| is_outbox(&given, topic))
+        };
+
+        let router = ("transforms.a.type", "io.debezium.transforms.outbox.EventRouter");
+        assert_eq!(outboxes_with(&[router]), [false, false]);
+        assert_eq!(outboxes_with(&[("transforms", "a")]), [true, true]);
+        let predicate = [
+            ("transforms.a.predicate", "b"),
+            (
+                "predicates.b.type",
+                "org.apache.kafka.connect.transforms.predicates.TopicNameMatches",
+            ),
+            ("predicates.b.pattern", ".*outbox"),
+        ];
+        assert_eq!(outboxes_with(&predicate), [true, false]);
+        assert_eq!(outboxes_with(&[("transforms.a.negate", "true")]), [false, true]);
     }
 }

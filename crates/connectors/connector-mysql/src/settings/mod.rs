@@ -6,7 +6,7 @@ use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::provisioning::OWNER;
-use headwater_connector_api::routing::routes_records;
+use headwater_connector_api::routing::makes_events_of_rows;
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
@@ -143,7 +143,7 @@ fn common(config: &BinlogConfig) -> Result<CommonSettings, ConfigProblem> {
         isolates_tables: config.properties.contains_key(OWNER),
         is_owned: config.properties.contains_key(OWNER),
         conversion_failures: config.conversion_failures,
-        skips_rows: !routes_records(&config.properties)
+        skips_rows: !makes_events_of_rows(&config.properties)
             && !matches!(
                 config.snapshot_mode,
                 SnapshotMode::InitialOnly | SnapshotMode::NoData | SnapshotMode::Recovery

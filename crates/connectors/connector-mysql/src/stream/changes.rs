@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_change_events::{Batch, Change, Operation, Truncation, gaps, transaction_block};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use headwater_connector_api::gaps::kinds;
+use headwater_connector_api::routing::is_outbox;
 use mysql_async::binlog::events::Event;
 
 use super::incremental::Incremental;
@@ -292,8 +293,10 @@ impl Changes {
     }
 
     fn truncate(&mut self, id: &TableId, schemas: &Schemas, batch: &mut Batch) -> Result<()> {
-        let truncation = self.session.settings.common.truncation(&self.session.context);
-        if truncation == Truncation::Gap {
+        let Session { settings, context, .. } = &*self.session;
+        let truncation = settings.common.truncation(context);
+        let topic = settings.common.topic(&[&settings.common.prefix, &id.database, &id.name]);
+        if truncation == Truncation::Gap && !is_outbox(&settings.config.properties, &topic) {
             self.reporter().report(gaps::truncated(id));
         }
         // Use an empty table definition if none is known: a truncate event has no row data, so it

@@ -15,6 +15,8 @@ pub enum Loss {
     Real,
     Unsigned,
     InvalidText,
+    /// Events have no field for the column.
+    UnknownType,
 }
 
 impl Loss {
@@ -53,6 +55,11 @@ impl Loss {
             Self::InvalidText => (
                 "have bytes that are no characters of their character set, which an event replaces",
                 "Update those rows, or declare the column as binary.",
+                ACCEPT_FAILURES,
+            ),
+            Self::UnknownType => (
+                "have a type for which events have no field",
+                "Declare the column with another type, or leave it out.",
                 ACCEPT_FAILURES,
             ),
         };

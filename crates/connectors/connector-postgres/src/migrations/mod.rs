@@ -143,7 +143,7 @@ impl Migrations {
                 report(gaps::keys_moved(&rows.id), session).await?;
             }
             let unstreamed = state.unstreamed(&rows);
-            if !unstreamed.is_empty() {
+            if !unstreamed.is_empty() && !session.settings.stops_at_unstreamed_columns() {
                 session.context.report_gap(gaps::unstreamed_columns(&rows.id, &unstreamed));
             }
             report_changes(&rows.id, &state.changes_around(&rows), session).await?;

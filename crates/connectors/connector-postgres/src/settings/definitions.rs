@@ -142,8 +142,9 @@ settings! {
             .low();
         /// How change events represent the values of hstore columns.
         hstore_mode: HstoreMode = string("hstore.handling.mode").default("json").low();
-        /// The number of decimal places in columns of PostgreSQL's money type.
-        money_digits: i32 = short("money.fraction.digits").default(2).low().between(0, 10);
+        /// The number of decimal places in columns of PostgreSQL's money type. Unless this is given,
+        /// a value with more stops its table.
+        money_digits: Named<i32> = short("money.fraction.digits").default(2).low().between(0, 10);
         /// Whether to include columns whose data type the connector does not support. Their values
         /// are the bytes of PostgreSQL's text representation. Unless this is given, such a value
         /// stops its table.
@@ -161,6 +162,11 @@ settings! {
         /// What happens if a column value cannot be converted to its schema's type: it becomes
         /// null, or the task fails. If this is not given, the value stops its table.
         conversion_failures: Option<FailureMode> = string("event.converting.failure.handling.mode")
+            .low();
+        /// Whether a table may be captured without the tables that inherit from it, whose rows its
+        /// topic lacks.
+        accepts_uncaptured_children: bool = boolean("headwater.accept.uncaptured.children")
+            .default(false)
             .low();
         mappers: Mappers = Mappers::declaration();
         kafka_signals: KafkaSignalConfig = KafkaSignalConfig::declaration();

@@ -6,7 +6,7 @@ use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::provisioning::OWNER;
-use headwater_connector_api::routing::routes_records;
+use headwater_connector_api::routing::makes_events_of_rows;
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
@@ -80,6 +80,7 @@ impl Settings {
     pub fn accepts(&self, loss: Loss) -> bool {
         match loss {
             Loss::Months => self.config.interval_mode.is_set,
+            Loss::Money(_) => self.config.money_digits.is_set,
             _ => self.common.accepts_failures(),
         }
     }
@@ -89,6 +90,12 @@ impl Settings {
     pub fn omits_unknown(&self) -> bool {
         let setting = &self.config.includes_unknown;
         self.common.is_owned || (setting.is_set && !setting.value)
+    }
+
+    /// Whether a generated column that the stream lacks stops its table. A source of SQL leaves
+    /// such a column out instead.
+    pub fn stops_at_unstreamed_columns(&self) -> bool {
+        self.streams() && !self.common.is_owned && !self.accepts(Loss::Unstreamed)
     }
 
     /// Whether every unchanged TOAST value is read from its table.
@@ -158,7 +165,7 @@ fn modes(config: &PostgresConfig) -> Modes {
         binary: config.binary_mode,
         interval_as_string: config.interval_mode.value == IntervalMode::String,
         hstore_as_map: config.hstore_mode == HstoreMode::Map,
-        money_digits: config.money_digits,
+        money_digits: config.money_digits.value,
         includes_unknown: config.includes_unknown.value,
         unknown_as_text: config.properties.contains_key(OWNER),
     }
@@ -182,7 +189,7 @@ fn common(config: &PostgresConfig) -> Result<CommonSettings, ConfigProblem> {
         isolates_tables: config.properties.contains_key(OWNER),
         is_owned: config.properties.contains_key(OWNER),
         conversion_failures: config.conversion_failures,
-        skips_rows: !routes_records(&config.properties)
+        skips_rows: !makes_events_of_rows(&config.properties)
             && !matches!(config.snapshot_mode, SnapshotMode::InitialOnly | SnapshotMode::NoData),
     })
 }

@@ -9,14 +9,17 @@ use headwater_change_events::{Batch, Change, Operation, Truncation, gaps};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, StructTemplate, Value};
 use headwater_connector_api::gaps::GapSubject;
 use headwater_connector_api::now_us;
+use headwater_connector_api::routing::is_outbox;
 
 use super::rows::{changes_key, complete_from_old, reread_unchanged};
+use super::shared_keys::{Remainder, SharedKeys};
 use crate::catalog::{Relatives, TableDefinition, TableId, showing_wait};
 use crate::events::transaction_block;
 use crate::incremental::Incremental;
 use crate::listed_columns::uncertain_column;
 use crate::migrations::{StreamedColumns, StreamedPartition};
 use crate::offset::{Position, Step, Transaction};
+use crate::publication::unstreamed_columns;
 use crate::session::Session;
 use crate::settings::Settings;
 use crate::source::Source;
@@ -100,6 +103,7 @@ pub struct Changes {
     /// The position of the current transaction's last replication message, whether its event was
     /// emitted in this run or before a restart.
     step: Step,
+    shared_keys: SharedKeys,
     source: Source,
     recent_xids: VecDeque<u32>,
     has_metadata: bool,
@@ -121,6 +125,7 @@ impl Changes {
             relations: BTreeMap::new(),
             stopped: BTreeMap::new(),
             step: Step::default(),
+            shared_keys: SharedKeys::default(),
             recent_xids: VecDeque::new(),
             has_metadata: settings.common.events.has_transaction_metadata,
         }
@@ -159,6 +164,7 @@ impl Changes {
                 batch.records.extend(
                     transaction.map(|it| session.events.end(&it, end, self.source.time_us)),
                 );
+                self.shared_keys = SharedKeys::default();
                 self.complete(end);
             }
             Message::Origin { name, lsn } => self.source.origin = Some((name.into(), lsn)),
@@ -301,7 +307,9 @@ impl Changes {
             let relatives = Relatives::read(&mut session.catalog, &session.settings, &id).await?;
             let query = session.catalog.define_relation(id.clone(), relation);
             let definition = showing_wait(query, &id, &session.context).await?;
-            let definition = TableDefinition { relatives, ..definition };
+            let unstreamed =
+                unstreamed_columns(&mut session.catalog, &session.settings, &id).await?;
+            let definition = TableDefinition { relatives, unstreamed, ..definition };
             let table =
                 Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
 
@@ -393,6 +401,7 @@ impl Changes {
         let captured = self.captured(oid)?;
         self.report_if_stopped(oid, session);
         let Some(captured) = captured else { return Ok(()) };
+        self.shared_keys.truncate(oid);
         self.step = self.step.next_row(lsn);
         if !self.advance("TRUNCATE")? {
             return Ok(());
@@ -404,6 +413,8 @@ impl Changes {
         match session.settings.common.truncation(&session.context) {
             Truncation::Event => self.send(&captured, change, session, batch),
             Truncation::Deletes => self.push(&captured, change, Value::Null, session, batch),
+            Truncation::Gap
+                if is_outbox(&session.settings.config.properties, &captured.table.topic) => {}
             Truncation::Gap => {
                 let gap = gaps::truncated(&captured.table.id);
                 session.context.report_gap(gap.at(format_args!("LSN {lsn}")));
@@ -420,11 +431,76 @@ impl Changes {
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<()> {
-        let RowChange { relation, operation, old, new } = change;
         self.step = self.step.next_row(lsn);
-        let is_new = self.advance(["INSERT", "UPDATE", "DELETE"][operation as usize])?;
-        self.report_if_stopped(relation, session);
-        let Some(mut captured) = self.captured(relation)?.filter(|_| is_new) else { return Ok(()) };
+        let is_new = self.advance(["INSERT", "UPDATE", "DELETE"][change.operation as usize])?;
+        self.report_if_stopped(change.relation, session);
+        let Some(captured) = self.captured(change.relation)? else { return Ok(()) };
+
+        let (table, relation) = (&captured.table, change.relation);
+        if change.old.iter().chain(&change.new).any(|row| row.len() != table.columns.len()) {
+            return Err(ConnectError::fatal(format!(
+                "PostgreSQL sent a row of {} with the wrong number of columns.",
+                table.id
+            )));
+        }
+
+        // The rows that were sent before a restart can share a key with the later ones too.
+        let remainder = match captured.definition.has_deferrable_key && captured.has_full_identity {
+            true => self.shared_keys.apply(table, change.old.as_deref(), change.new.as_deref()),
+            false => Remainder::Nothing,
+        };
+        if !is_new {
+            return Ok(());
+        }
+
+        self.new_row(lsn, change, captured, session, batch).await?;
+        self.restore_shared_key(relation, remainder, session, batch)
+    }
+
+    /// Sends the row again that still has the key which the last event has deleted.
+    fn restore_shared_key(
+        &mut self,
+        relation: u32,
+        remainder: Remainder,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) -> Result<()> {
+        if matches!(remainder, Remainder::Nothing) || session.settings.common.skips('d') {
+            return Ok(());
+        }
+        let Some(captured) = self.captured(relation)? else { return Ok(()) };
+
+        match remainder {
+            Remainder::Row(row) if row.len() == captured.table.columns.len() => {
+                let row = row.iter().map(|text| text.as_deref().map_or(Cell::Null, Cell::Text));
+                let row = Vec::from_iter(row);
+                if let Some((key, value)) = captured.table.convert_or_skip(&row)? {
+                    let change = Change::new(Operation::Update, key, value.clone(), value);
+                    self.send(&captured, change, session, batch);
+                }
+            }
+            _ => {
+                let id = &captured.table.id;
+                let cause = format!(
+                    "A transaction has deleted a deferrable key of {id} that another row may have."
+                );
+                let xid = self.source.xid.unwrap_or_default();
+                let gap = gaps::missed_changes(id, cause).at(format_args!("transaction {xid}"));
+                session.context.report_gap(gap);
+            }
+        }
+        Ok(())
+    }
+
+    async fn new_row(
+        &mut self,
+        lsn: Lsn,
+        change: RowChange<'_>,
+        mut captured: Arc<CapturedRelation>,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) -> Result<()> {
+        let RowChange { relation, operation, old, new } = change;
         if captured.skips(lsn, session) {
             return Ok(());
         }
@@ -435,13 +511,6 @@ impl Changes {
         }
 
         let table = &captured.table;
-        if old.iter().chain(&new).any(|row| row.len() != table.columns.len()) {
-            return Err(ConnectError::fatal(format!(
-                "PostgreSQL sent a row of {} with the wrong number of columns.",
-                table.id
-            )));
-        }
-
         if let Some(types) = self.described.remove(&relation) {
             self.streamed.push(StreamedColumns {
                 id: table.id.clone(),

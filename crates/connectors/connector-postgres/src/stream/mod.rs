@@ -2,6 +2,7 @@
 
 mod changes;
 mod rows;
+mod shared_keys;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

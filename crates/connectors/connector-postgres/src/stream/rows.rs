@@ -51,7 +51,7 @@ pub async fn reread_unchanged(
     let sql = format!(
         "SELECT {} FROM {} WHERE ({}) = ({}) LIMIT 1",
         table.quoted_columns(wanted.iter().copied()),
-        table.id.quoted(),
+        table.rows_sql,
         table.quoted_columns(table.unique_columns.iter().copied()),
         key.join(", ")
     );

@@ -11,6 +11,10 @@ pub enum Loss {
     Months,
     LeadingZeros,
     LowerBound,
+    /// Events lack this many decimal places of a `money` value.
+    Money(usize),
+    /// The column is generated, and the stream lacks it.
+    Unstreamed,
     /// Events have no field for the column.
     UnknownType,
     /// The same, even with `include.unknown.datatypes=true`.
@@ -24,6 +28,7 @@ impl Loss {
             Kind::Temporal(Temporal::Interval { as_string: false }) => Some(Self::Months),
             Kind::Bits { .. } if pg_type.name == "varbit" => Some(Self::LeadingZeros),
             Kind::Array { .. } => Some(Self::LowerBound),
+            Kind::Numeric(it) if it.lost_digits() > 0 => Some(Self::Money(it.lost_digits())),
             _ => None,
         }
     }
@@ -34,7 +39,10 @@ impl Loss {
             Self::Months => !has_exact_duration(text),
             Self::LeadingZeros => text.starts_with('0'),
             Self::LowerBound => text.starts_with('['),
-            Self::UnknownType | Self::UnsupportedArray => true,
+            Self::Money(places) => {
+                text.bytes().rev().filter(u8::is_ascii_digit).take(places).any(|it| it != b'0')
+            }
+            Self::Unstreamed | Self::UnknownType | Self::UnsupportedArray => true,
         }
     }
 
@@ -53,6 +61,16 @@ impl Loss {
             Self::LowerBound => (
                 "do not begin at the index 1, as every array in an event does",
                 "Assign the slice [:] of the column to it, or leave it out.",
+                ACCEPT_FAILURES,
+            ),
+            Self::Money(_) => (
+                "have more decimal places than money.fraction.digits, so an event rounds them",
+                "Set money.fraction.digits to the decimal places of the currency.",
+                "money.fraction.digits=2",
+            ),
+            Self::Unstreamed => (
+                "are generated, and PostgreSQL does not stream them",
+                "Add the column to column.exclude.list, and let the destination generate it.",
                 ACCEPT_FAILURES,
             ),
             Self::UnknownType => (

@@ -37,6 +37,8 @@ pub struct PgType {
     pub enum_oids: Vec<u32>,
     /// The element delimiter, if the type is an array.
     pub array_delimiter: Option<char>,
+    /// For `money`, the decimal places of the session's `lc_monetary`.
+    pub currency_digits: Option<usize>,
 }
 
 /// The settings that determine how PostgreSQL types, such as decimals, times and binary data, are
@@ -127,7 +129,7 @@ impl Kind {
             "float4" => Self::Float32,
             "float8" => Self::Float64,
             "numeric" => Self::Numeric(Numeric::decimal(modifier, modes.decimal)),
-            "money" => Self::Numeric(Numeric::money(modes.money_digits, modes.decimal)),
+            "money" => Self::Numeric(Numeric::money(pg_type, modes)),
             "text" | "varchar" | "bpchar" | "char" | "name" | "citext" | "isbn" | "inet"
             | "cidr" | "macaddr" | "macaddr8" | "int4range" | "int8range" | "numrange"
             | "tsrange" | "tstzrange" | "daterange" => Self::Text(None),

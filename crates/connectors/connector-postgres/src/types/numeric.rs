@@ -6,13 +6,16 @@ use std::borrow::Cow;
 use headwater_change_events::values::{DecimalMode, decimal, named, with_scale};
 use headwater_connect_data::{Schema, SchemaBuilder, SchemaType, Struct, Value, decimal_to_bytes};
 
+use super::{Modes, PgType};
+
 #[derive(Clone, Copy, Debug)]
 pub struct Numeric {
     mode: DecimalMode,
     precision: Option<i32>,
     /// The column's scale; `None` if each value has its own scale.
     scale: Option<i32>,
-    is_money: bool,
+    /// For `money`, the decimal places in a value's text.
+    currency_digits: Option<usize>,
 }
 
 /// The precision and scale in the modifier of `numeric`. The scale has 11 bits, and can be negative
@@ -25,11 +28,23 @@ pub fn precision_and_scale(modifier: i32) -> Option<(i32, i32)> {
 impl Numeric {
     pub fn decimal(modifier: i32, mode: DecimalMode) -> Self {
         let (precision, scale) = precision_and_scale(modifier).unzip();
-        Self { mode, precision, scale, is_money: false }
+        Self { mode, precision, scale, currency_digits: None }
     }
 
-    pub fn money(digits: i32, mode: DecimalMode) -> Self {
-        Self { mode, precision: None, scale: Some(digits), is_money: true }
+    pub fn money(pg_type: &PgType, modes: &Modes) -> Self {
+        let currency_digits = pg_type.currency_digits.or(Some(2));
+        let scale = Some(modes.money_digits);
+        Self { mode: modes.decimal, precision: None, scale, currency_digits }
+    }
+
+    /// For `money`, how many decimal places of the currency an event lacks.
+    pub fn lost_digits(self) -> usize {
+        match (self.mode, self.currency_digits.zip(self.scale)) {
+            (DecimalMode::Precise, Some((digits, scale))) => {
+                digits.saturating_sub(scale.max(0) as usize)
+            }
+            _ => 0,
+        }
     }
 
     pub fn schema(self) -> SchemaBuilder {
@@ -46,8 +61,10 @@ impl Numeric {
     }
 
     pub fn parse(self, text: &str, schema: &Schema) -> Option<Value> {
-        let text =
-            if self.is_money { Cow::Owned(self.plain_money(text)) } else { Cow::Borrowed(text) };
+        let text = match self.currency_digits {
+            Some(digits) => Cow::Owned(plain_money(text, digits)),
+            None => Cow::Borrowed(text),
+        };
         Some(match (self.mode, self.scale, &*text) {
             (DecimalMode::Double, ..) => Value::Float64(text.parse().ok()?),
             (DecimalMode::String, _, "NaN") => "NAN".into(),
@@ -70,20 +87,16 @@ impl Numeric {
             }
         })
     }
+}
 
-    /// Converts a PostgreSQL `money` string to a plain decimal, removing the `lc_monetary`
-    /// formatting. A separator followed by three digits is a thousands separator, unless the
-    /// currency has three decimals.
-    fn plain_money(self, text: &str) -> String {
-        let digits = |part: &str| part.chars().filter(char::is_ascii_digit).collect::<String>();
-        let sign = if text.contains(['-', '(']) { "-" } else { "" };
-        let number = text.trim_matches(|c: char| !c.is_ascii_digit());
-        match number.rsplit_once(['.', ',']) {
-            Some((whole, fraction)) if fraction.len() != 3 || self.scale == Some(3) => {
-                format!("{sign}{}.{fraction}", digits(whole))
-            }
-            _ => format!("{sign}{}", digits(number)),
-        }
+/// Converts the text of a `money` value to a plain decimal. Its separators depend on the locale,
+/// but it always has all decimal `places` of the currency.
+fn plain_money(text: &str, places: usize) -> String {
+    let sign = if text.contains(['-', '(']) { "-" } else { "" };
+    let digits = String::from_iter(text.chars().filter(char::is_ascii_digit));
+    match digits.split_at(digits.len().saturating_sub(places)) {
+        (whole, "") => format!("{sign}{whole}"),
+        (whole, fraction) => format!("{sign}{whole}.{fraction}"),
     }
 }
 

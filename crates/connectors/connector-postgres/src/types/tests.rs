@@ -192,13 +192,15 @@ fn decimals_keep_every_digit() {
 #[test]
 fn money_is_read_in_any_locale() {
     let modes = Modes { decimal: DecimalMode::Double, ..MODES };
-    for (text, amount) in [
-        ("-$1,234.56", -1234.56),
-        ("1.234,56 €", 1234.56),
-        ("(Rs. 1,00,000.50)", -100_000.5),
-        ("￥1,234", 1234.0),
+    for (text, digits, amount) in [
+        ("-$1,234.56", 2, -1234.56),
+        ("1.234,56 €", 2, 1234.56),
+        ("(Rs. 1,00,000.50)", 2, -100_000.5),
+        ("￥1,234", 0, 1234.0),
+        ("د.ك. 1.234", 3, 1.234),
     ] {
-        assert_eq!(parse_as(&pg_type("money", -1), &modes, text), Some(amount.into()), "{text}");
+        let money = PgType { currency_digits: Some(digits), ..pg_type("money", -1) };
+        assert_eq!(parse_as(&money, &modes, text), Some(amount.into()), "{text}");
     }
 }
 
@@ -240,4 +242,17 @@ fn types_of_extensions_that_a_stock_server_lacks() {
     let sparse = parse("sparsevec", "{3:1.5}/5").expect("a vector");
     assert_eq!(sparse.get("dimensions"), Some(&Value::Int16(5)));
     assert_eq!(sparse.get("vector"), Some(&Value::Map(vec![(3i16.into(), 1.5f64.into())])));
+}
+
+#[test]
+fn money_with_more_decimal_places_than_its_field_has_a_loss() {
+    let loss = |digits, modes: &Modes| {
+        let money = PgType { currency_digits: Some(digits), ..pg_type("money", -1) };
+        Loss::possible(&Kind::of(&money, modes)?, &money)
+    };
+    assert_eq!(loss(2, &MODES), None);
+    assert_eq!(loss(3, &Modes { money_digits: 3, ..MODES }), None);
+
+    let loss = loss(3, &MODES).expect("a loss");
+    assert_eq!(["KD 1,000.230", "1,234 KD"].map(|text| loss.affects(text)), [false, true]);
 }

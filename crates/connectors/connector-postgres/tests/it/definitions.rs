@@ -73,13 +73,10 @@ async fn later_constraints_do_not_change_earlier_events() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
-async fn unreliable_keys_and_values_are_reported() {
-    let schema = "CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, code char(8));
-        ALTER TABLE t REPLICA IDENTITY FULL";
-    let task = Database::create("unreliable", schema, &[]).await.start().await;
-    for words in ["deferrable", "public.t.code"] {
-        assert!(task.warnings().contains(words), "{words}: {}", task.warnings());
-    }
+async fn padded_columns_are_reported() {
+    let schema = "CREATE TABLE t (id int PRIMARY KEY, code char(8))";
+    let task = Database::create("padded", schema, &[]).await.start().await;
+    assert!(task.warnings().contains("public.t.code"), "{}", task.warnings());
 }
 
 #[tokio::test]

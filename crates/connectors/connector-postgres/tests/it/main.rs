@@ -7,6 +7,7 @@ mod database;
 mod definitions;
 mod migrations;
 mod settings;
+mod shared_rows;
 mod slots;
 mod snapshots;
 mod streams;

@@ -24,7 +24,7 @@ const CASES: [(&str, &str); 30] = [
     ("UPDATE $ SET n = NULL; ALTER TABLE $ ALTER n SET DEFAULT 3", ""),
     (
         "ALTER TABLE $ ADD c int GENERATED ALWAYS AS (n * 2) STORED; UPDATE $ SET n = 2",
-        "altered generated-columns",
+        "altered stopped-table",
     ),
     ("ALTER TABLE $ ALTER n SET NOT NULL, ALTER n SET DEFAULT 1, ALTER n SET STATISTICS 5", ""),
     ("ALTER TABLE $ ALTER v TYPE text, DROP n", ""),

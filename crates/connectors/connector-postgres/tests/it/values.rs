@@ -119,6 +119,14 @@ async fn a_snapshot_skips_such_a_row_only_if_a_repair_can_read_it_again() {
     assert_eq!(task.gaps(), ["stopped-table public.t"]);
     drop(task);
 
+    database.offsets = SourceOffsets::new();
+    database.set("transforms", "a");
+    database.set("transforms.a.type", "org.apache.kafka.connect.transforms.RegexRouter");
+    let mut task = database.start().await;
+    assert_eq!(task.catch_up(&mut database).await.len(), 1);
+    assert_eq!(task.gaps(), ["stopped-table public.t"]);
+    drop(task);
+
     for (settings, statement) in [
         (&[("transforms", "a"), ("transforms.a.type", OUTBOX)][..], ""),
         (&[("snapshot.mode", "initial_only")], ""),
@@ -188,4 +196,36 @@ async fn a_value_that_its_mask_cannot_hide_is_not_sent() {
     database.set("column.exclude.list", "public.t.pin");
     let records = database.start().await.catch_up(&mut database).await;
     assert_eq!(field(&records[0], "after").to_string(), "Struct{id=1}");
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_generated_column_that_is_not_streamed_stops_its_table_until_a_setting_decides() {
+    const SCHEMA: &str = "CREATE TABLE other (id serial PRIMARY KEY);
+        CREATE TABLE t (id serial PRIMARY KEY, twice int GENERATED ALWAYS AS (id * 2) STORED);
+        INSERT INTO t DEFAULT VALUES; CREATE PUBLICATION dbz_publication FOR ALL TABLES";
+    const INSERTS: &str = "INSERT INTO t DEFAULT VALUES; INSERT INTO other DEFAULT VALUES";
+    let mut database = Database::create("generated", SCHEMA, &[]).await;
+    let defaults = database.properties.clone();
+
+    let mut task = database.start().await;
+    let mut records = task.catch_up(&mut database).await;
+    database.sql(INSERTS).await;
+    records.extend(task.catch_up(&mut database).await);
+    assert_eq!(Vec::from_iter(records.iter().map(|it| &*it.topic)), ["p.public.other"]);
+    assert_eq!(task.gaps(), ["stopped-table public.t"]);
+    assert!(task.context.open_gaps()[0].gap.cause.contains("public.t.twice are generated"));
+    drop(task);
+
+    for (setting, gaps) in
+        [(WARN, &["generated-columns public.t"][..]), ("column.exclude.list=.*twice", &[])]
+    {
+        let (name, value) = setting.split_once('=').expect("a setting");
+        database.properties.clone_from(&defaults);
+        database.set(name, value);
+        let mut task = database.start().await;
+        database.sql(INSERTS).await;
+        assert_eq!(task.catch_up(&mut database).await.len(), 2);
+        assert_eq!(task.gaps(), gaps);
+    }
 }
