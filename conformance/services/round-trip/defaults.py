@@ -228,4 +228,35 @@ def stopped(schema: CapturedSchema) -> None:
     schema.await_equal("items")
 
 
-CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived, routed, appended, stopped)
+def unconverted(schema: CapturedSchema) -> None:
+    """A row that its converter or its size keeps from being a record stops only its table, also behind a router, until a setting admits it."""
+    for table in "items", "large", "other":
+        schema.create(table, 3)
+    schema.sql(f"ALTER TABLE $.large ADD body {'text' if schema.is_postgres else 'longtext'} NOT NULL DEFAULT ('')")
+    settings = transforms(rename=regex_router(r"(.*)\.items", "$1.elsewhere"))
+    settings |= {"value.converter": "io.confluent.connect.protobuf.ProtobufConverter", "value.converter.schema.registry.url": schema.servers.registry,
+                 "value.converter.allow.incompatible.schemas": "true", "topic.creation.default.max.message.bytes": "3000000"} | topic_creation({})
+    schema.capture(settings)
+
+    def must_have(**counts: int) -> None:
+        found = {table: len(schema.servers.read(schema.topic(table), "%o")) for table in counts}
+        must(found == counts, f"the topics have {found} records")
+
+    def must_be_stopped(*expected: str) -> None:
+        causes = sorted(gap["cause"] for gap in schema.gaps() if gap["kind"] == "stopped-table" and gap["state"] != "REPAIRED")
+        must(len(causes) == len(expected) and all(words in cause for words, cause in zip(expected, causes)), f"the gaps are {schema.gaps()}")
+
+    schema.eventually(lambda: must_have(elsewhere=3, large=3, other=3))
+    schema.sql("INSERT INTO $.items VALUES (7, NULL)", "INSERT INTO $.large VALUES (7, 7, repeat('x', 1500000))", "INSERT INTO $.other VALUES (7, 7)")
+    schema.eventually(lambda: must_have(elsewhere=3, large=3, other=4))
+    schema.eventually(lambda: must(all(gap["repair_error"] for gap in schema.gaps()), f"a repair is due: {schema.gaps()}"))
+    must_be_stopped("optional.for.nullables", "max.request.size")
+    must_have(elsewhere=3, large=3, other=4)
+    schema.worker.must_not_have_failed(schema.name)
+
+    schema.capture(settings | {"value.converter.optional.for.nullables": "true", "producer.override.max.request.size": "3000000"})
+    schema.eventually(must_be_stopped)
+    schema.eventually(lambda: must_have(elsewhere=4, large=4, other=4))
+
+
+CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived, routed, appended, stopped, unconverted)

@@ -72,7 +72,15 @@ fn defaults(connector: &ConnectorConfig, role: &str) -> Properties {
     match role {
         // Use large producer batches, because each Produce request waits for an fsync and small
         // batches would limit throughput.
-        "producer" => properties([("batch.size", "262144"), ("buffer.memory", "16777216")]),
+        "producer" => {
+            let mut settings =
+                properties([("batch.size", "262144"), ("buffer.memory", "16777216")]);
+            // A mirror's topics have the size limits of their sources.
+            if connector.plugin.connector().class().ends_with(".MirrorSourceConnector") {
+                settings.insert("max.request.size".to_owned(), "16777216".to_owned());
+            }
+            settings
+        }
         "consumer" => properties([
             ("group.id", format!("connect-{}", connector.name()).as_str()),
             ("auto.offset.reset", "earliest"),

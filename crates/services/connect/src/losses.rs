@@ -1,5 +1,5 @@
 //! Turns the losses that a task's transforms and value converter report into errors, gaps and
-//! warnings. A null that would be read as a value fails the task before it is written. A shortened
+//! warnings. A null that would be read as a value is refused before it is written. A shortened
 //! key or a dropped truncate event is a gap, because a copy of its table then differs.
 
 use std::collections::HashSet;

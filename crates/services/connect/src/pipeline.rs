@@ -71,6 +71,8 @@ pub(crate) struct Pipeline {
     /// Whether the last decoded record was the change event of an update before the transforms, or
     /// a row that a repair has repeated.
     has_decoded_update: bool,
+    /// See [`Self::take_refused_topic`].
+    refused_topic: Option<Arc<str>>,
 }
 
 type StageResult<T> = std::result::Result<T, StageError>;
@@ -86,6 +88,7 @@ impl Pipeline {
             losses: None,
             event_topics: None,
             has_decoded_update: false,
+            refused_topic: None,
         })
     }
 
@@ -134,8 +137,10 @@ impl Pipeline {
 
         if let Some(losses) = &mut self.losses {
             let (stage, class) = (self.value.part.stage(), self.value.class);
-            let outcome = losses.check_write(&self.value, &record);
-            outcome.map_err(|error| StageError { stage, class, error })?;
+            if let Err(error) = losses.check_write(&self.value, &record) {
+                self.refused_topic = Some(record.topic);
+                return Err(StageError { stage, class, error });
+            }
         }
 
         let topic = record.topic;
@@ -150,8 +155,13 @@ impl Pipeline {
             out.last_headers = (record.headers, start..out.headers.len());
         }
         let headers = out.last_headers.1.clone();
-        let key = serialize(&mut self.key, &topic, &record.key, bytes).await?;
-        let value = serialize(&mut self.value, &topic, &record.value, bytes).await?;
+        let mut note_refusal = |failure: &StageError| {
+            self.refused_topic = failure.is_fault_of_record().then(|| Arc::clone(&topic));
+        };
+        let key = serialize(&mut self.key, &topic, &record.key, bytes).await;
+        let key = key.inspect_err(&mut note_refusal)?;
+        let value = serialize(&mut self.value, &topic, &record.value, bytes).await;
+        let value = value.inspect_err(note_refusal)?;
 
         let (partition, timestamp_ms) = (record.partition, record.timestamp_ms);
         out.records.push(EncodedRecord {
@@ -165,6 +175,12 @@ impl Pipeline {
             headers,
         });
         Ok(())
+    }
+
+    /// After an error of [`Self::encode`], the topic to which the transforms have routed the record,
+    /// if a converter cannot represent its key or value.
+    pub(crate) fn take_refused_topic(&mut self) -> Option<Arc<str>> {
+        self.refused_topic.take()
     }
 
     /// Deserializes and transforms a consumed record for a sink; `None` if a transform drops it.

@@ -220,7 +220,16 @@ impl RegistryConverter {
                 return self.select(topic, &unnamed).await.map_err(failure);
             }
         }
-        selected.map_err(failure)
+        selected.map_err(|error| match error {
+            headwater_serdes::Error::Refused { status: 409, .. } => {
+                let part = if self.is_key { "key" } else { "value" };
+                failure(error).context(format_args!(
+                    "The record has a new schema. To register it although it is incompatible, set \
+                     {part}.converter.allow.incompatible.schemas=true"
+                ))
+            }
+            error => failure(error),
+        })
     }
 
     async fn register(&self, subject: &str, schema: &SchemaText) -> headwater_serdes::Result<i32> {

@@ -9,8 +9,10 @@ use crate::connection::Namespace;
 /// of each collection.
 pub const COLLECTION_OPERATIONS: [&str; 2] = ["drop", "rename"];
 
-const COPY_AGAIN: &str = "To copy the present documents, empty the destination, stop the connector \
-                          and reset its offsets.";
+const COPY_AGAIN: &str = "To copy the present documents, stop the connector, and let it read \
+    existing documents at its start: MongoDB's class needs startup.mode=copy_existing, and \
+    Debezium's another snapshot.mode than no_data. Then empty the destination, reset the offsets, \
+    and resume the connector.";
 
 /// The gap of each collection that an event drops, renames or replaces.
 pub fn of_collections(event: &RawDocument) -> Vec<(Namespace, Gap)> {

@@ -97,7 +97,8 @@ async fn check(source: Source) -> Vec<Problem> {
 }
 
 macro_rules! source_connector {
-    ($connector:ty, $flavor:ident, $class:literal, $task_class:literal $(, $implied:path)?) => {
+    ($connector:ty, $flavor:ident, $class:literal, $task_class:literal
+        $(, $implied:path, $whole_rows:path)?) => {
         #[async_trait]
         impl Connector for $connector {
             fn class(&self) -> &'static str {
@@ -145,6 +146,10 @@ macro_rules! source_connector {
             fn supports_exactly_once(&self, properties: &Properties) -> bool {
                 $flavor::supports_exactly_once(properties)
             }
+
+            $(fn writes_whole_rows(&self, properties: &Properties) -> bool {
+                $whole_rows(properties)
+            })?
         }
     };
 }
@@ -154,7 +159,8 @@ source_connector!(
     debezium,
     "io.debezium.connector.mongodb.MongoDbConnector",
     "io.debezium.connector.mongodb.MongoDbConnectorTask",
-    debezium::implied_settings
+    debezium::implied_settings,
+    debezium::writes_whole_documents
 );
 source_connector!(
     MongoSource,

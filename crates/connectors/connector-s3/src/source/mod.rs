@@ -75,4 +75,8 @@ impl SourceConnector for S3Source {
     fn supports_exactly_once(&self, _: &Properties) -> bool {
         true
     }
+
+    fn refuses_expired_records(&self, properties: &Properties) -> bool {
+        SourceConfig::declaration().parse(properties).is_ok_and(|config| !config.allows_expired)
+    }
 }

@@ -33,6 +33,9 @@ settings! {
         /// What happens if a file is missing or damaged: either the task fails, or it skips the
         /// remaining records that the sink committed together with that file.
         on_error: OnError = string("behavior.on.error").default("fail");
+        /// Whether records are restored although their topic's retention deletes them at once.
+        /// Otherwise the task fails before the first one.
+        allows_expired: bool = boolean("headwater.allow.expired").default(false).low();
         task_index: Option<i64> = external(TASK_INDEX);
         task_count: Option<i64> = external(TASK_COUNT);
         .define(

@@ -30,7 +30,7 @@ pub(super) fn problems(plugin: Plugin, properties: &Properties) -> Vec<Problem> 
     if text("value.converter").ends_with("AvroConverter") && text(setting).is_empty() {
         let message = format!(
             "By default the registry refuses a table's schema after many migrations, such as SET NOT \
-             NULL, and all tables then stop. Set {setting}=true, or false to keep that check."
+             NULL, and the table then stops. Set {setting}=true, or false to keep that check."
         );
         problems.push(Problem::warning("value.converter", message));
     }

@@ -96,10 +96,10 @@ pub(super) fn worker_file(
         ("scheduled.rebalance.max.delay.ms", "0"),
     ]));
 
+    // Use `read_committed`, as native sinks do. Kafka's default would deliver aborted records.
+    file.insert("consumer.isolation.level".to_owned(), "read_committed".to_owned());
+
     if config.is_exactly_once() {
-        // Use `read_committed`, as native sinks do. Kafka's default would deliver the aborted
-        // records of exactly-once sources.
-        file.insert("consumer.isolation.level".to_owned(), "read_committed".to_owned());
         // Raise the transaction timeout: with `transaction.boundary=interval`, a transaction lasts
         // 60 s by default, which equals the producer's default timeout.
         file.insert("producer.transaction.timeout.ms".to_owned(), "120000".to_owned());

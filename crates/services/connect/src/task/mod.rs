@@ -10,7 +10,8 @@
 //! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
 //! | `recreated_topics.rs` | reports a gap if a topic of the task gets a new id |
 //! | `table_topics.rs` | the gaps that the topics of captured tables cause by their earlier records or their compaction |
-//! | `stopped_tables.rs` | skips the changes of a source of SQL that cannot become records |
+//! | `stopped_tables.rs` | skips the changes of a captured table that cannot become records |
+//! | `expiry.rs` | refuses restored records that the retention would delete at once |
 //! | `truncation.rs` | the tombstones that replace a truncate event |
 //! | `ownership.rs` | pauses a connector of another cluster, and has a sink create its own table |
 //! | `signals.rs` | reads a source's signal topic |
@@ -22,6 +23,7 @@ mod bulk;
 mod cuts;
 mod deleted_rows;
 mod epoch;
+mod expiry;
 mod foreign_records;
 mod gaps;
 mod ownership;

@@ -13,11 +13,12 @@ use headwater_client::admin::NewTopic;
 use headwater_client::config::properties;
 use headwater_client::shared::SharedAdmin;
 use headwater_connect_data::{Properties, Result};
-use headwater_connector_api::Context;
+use headwater_connector_api::{Context, SourceConnector};
 use tokio::time::Instant;
 
 use super::Attempt;
 use super::table_topics::{CLEANUP_POLICY, topic_settings};
+use super::topic_creation::planned_settings;
 use crate::capture::{Capture, TOMBSTONE_RETENTION_MS, has_truncate_events};
 use crate::clients::{connect_error, ensure_topic};
 
@@ -40,11 +41,11 @@ pub(super) struct RowTopics {
 }
 
 impl RowTopics {
-    /// `None` unless the task captures tables, may create topics, and writes no truncate events,
+    /// `None` unless the task writes whole rows, may create topics, and writes no truncate events,
     /// which a compacted topic cannot hold.
-    pub(super) fn new(attempt: &Attempt<'_>) -> Result<Option<Self>> {
+    pub(super) fn new(attempt: &Attempt<'_>, source: &dyn SourceConnector) -> Result<Option<Self>> {
         let (worker, connector) = (&attempt.task.worker, attempt.connector);
-        if !attempt.has_tables()
+        if !source.writes_whole_rows(connector.properties())
             || !worker.config.settings.boolean("topic.creation.enable")
             || has_truncate_events(connector.properties())
         {
@@ -95,19 +96,9 @@ impl RowTopics {
             outcome => return outcome.map(drop).map_err(connect_error),
         }
 
-        // The response to a validation has the settings that the topic would get.
-        let request = vec![topic.clone()];
-        let validation =
-            self.admin.run(async move |admin| admin.create_topics(request, true).await);
-        let inherited = match validation.await.flatten().map_err(connect_error)?.pop() {
-            Some((_, Err(error))) if error.is(ErrorCode::TopicAlreadyExists) => return Ok(()),
-            Some((_, outcome)) => outcome.map_err(connect_error)?.configs.unwrap_or_default(),
-            None => Vec::new(),
+        let Some(inherited) = planned_settings(&self.admin, topic.clone()).await? else {
+            return Ok(());
         };
-        let inherited = Properties::from_iter(
-            inherited.into_iter().filter_map(|it| Some((it.name, it.value?))),
-        );
-
         if inherited.is_empty() {
             self.context.warn(format!(
                 "The topic {} keeps all records for ever, because the connector lacks \

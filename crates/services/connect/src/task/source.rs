@@ -14,11 +14,13 @@ use headwater_connector_api::{
 use tokio::time::{Instant, sleep, timeout};
 
 use super::cuts::CutWatch;
+use super::expiry::Expiry;
 use super::foreign_records::ForeignRecords;
 use super::ownership::request_snapshots_of_returned_tables;
 use super::recreated_topics::TopicWatch;
 use super::row_topics::RowTopics;
 use super::signals::Signals;
+use super::stopped_tables::StoppedTables;
 use super::topic_creation::TopicCreation;
 use super::topic_ends::EndListing;
 use super::truncation::LiveKeys;
@@ -47,8 +49,9 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     let worker = &attempt.task.worker;
     let pipeline = Pipeline::of_task(&worker.config, attempt.connector, &task.status.context)?;
     let topics = TopicCreation::new(worker, attempt.connector)?;
-    let row_topics = RowTopics::new(attempt)?;
-
+    let row_topics = RowTopics::new(attempt, connector)?;
+    let stopped_tables = StoppedTables::new(attempt)?;
+    let expiry = Expiry::new(attempt, connector)?;
     let mut end_listing = EndListing::new(attempt)?;
 
     let start = async {
@@ -113,6 +116,8 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         pipeline,
         topics,
         row_topics,
+        stopped_tables,
+        expiry,
         topic_watch,
         writer,
         offsets,
@@ -203,6 +208,8 @@ struct Running<'a, 'b> {
     pipeline: Pipeline,
     topics: TopicCreation,
     row_topics: Option<RowTopics>,
+    stopped_tables: Option<StoppedTables>,
+    expiry: Option<Expiry>,
     topic_watch: TopicWatch,
     writer: Writer,
     offsets: Arc<ConnectorOffsets>,
@@ -358,7 +365,6 @@ impl Running<'_, '_> {
 
         let is_idle = records.is_empty() && offsets.is_empty() && !confirm;
         let has_tables = self.attempt.has_tables();
-        let size_limit = self.attempt.size_limit_of_isolated_tables();
         self.create_row_topics(&records).await?;
         if has_tables && !confirm && records.iter().any(|it| it.key.value.is_null()) {
             records = self.replace_truncates(records).await?;
@@ -383,27 +389,28 @@ impl Running<'_, '_> {
                 continue;
             }
 
-            match self.pipeline.encode(index, record, &mut encoded).await {
-                Ok(()) => {
-                    if let Some(limit) = size_limit {
-                        self.attempt.withdraw_oversized_change(index, limit, &mut encoded);
-                    }
-                    if let Some(table) = truncated {
-                        self.withdraw_refused_truncate(table, index, &mut encoded).await?;
-                    } else if may_truncate {
-                        self.withdraw_keyless_change(index, &mut encoded).await?;
-                    }
+            let stops_table = self.stopped_tables.as_ref().filter(|it| it.may_skip(&record));
+            if let Err(failure) = self.pipeline.encode(index, record, &mut encoded).await {
+                let routed = self.pipeline.take_refused_topic();
+                if stops_table.is_some_and(|it| it.skip_failed_change(&failure, &topic, routed)) {
+                    continue;
+                } else if !failure.is_fault_of_record() {
+                    return Err(failure.error);
+                } else if confirm {
+                    failures.push(RecordFailure { index, message: failure.error.to_string() });
+                } else {
+                    self.attempt.tolerate(&failure, &format!("a record for topic {topic}"))?;
                 }
-                Err(failure) if !failure.is_fault_of_record() => return Err(failure.error),
-                Err(failure) if size_limit.is_some() => {
-                    self.attempt.stop_table(&topic, &failure.error)
-                }
-                Err(failure) if confirm => {
-                    failures.push(RecordFailure { index, message: failure.error.to_string() })
-                }
-                Err(failure) => {
-                    self.attempt.tolerate(&failure, &format!("a record for topic {topic}"))?
-                }
+                continue;
+            }
+
+            if let Some(tables) = stops_table {
+                tables.withdraw_oversized_change(index, &mut encoded);
+            }
+            if let Some(table) = truncated {
+                self.withdraw_refused_truncate(table, index, &mut encoded).await?;
+            } else if may_truncate {
+                self.withdraw_keyless_change(index, &mut encoded).await?;
             }
         }
 
@@ -617,6 +624,10 @@ impl Running<'_, '_> {
     /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the
     /// records that Kafka rejected.
     async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
+        if let Some(expiry) = &mut self.expiry {
+            let check = Box::pin(expiry.require_retained(&batch.encoded, &self.topics));
+            self.source.wait(check).await??;
+        }
         for run in batch.encoded.records.chunk_by(EncodedRecord::has_topic_of) {
             self.attempt.task.status.note_topic(&run[0].topic);
             match run.iter().any(|record| record.key.is_some() && record.partition.is_none()) {

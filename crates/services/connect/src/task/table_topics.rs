@@ -110,7 +110,7 @@ pub(super) fn report_truncate(attempt: &Attempt<'_>, table: String, topic: &str,
     let context = &attempt.task.status.context;
     let is_default = context.replaces_truncates();
     let mut cause = match is_default {
-        true => format!("The table {table} was truncated, and {topic} gets no event for that."),
+        true => format!("The table {table} was truncated, and its topic gets no event for that."),
         false => format!(
             "The table {table} was truncated, and the compacted topic {topic} cannot hold that event."
         ),

@@ -2,11 +2,12 @@
 
 use std::collections::HashSet;
 
+use headwater_client::ErrorCode;
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedAdmin;
-use headwater_connect_data::{Result, java};
+use headwater_connect_data::{Properties, Result, java};
 
-use crate::clients::ensure_topic;
+use crate::clients::{connect_error, ensure_topic};
 use crate::config::ConnectorConfig;
 use crate::config::common::TopicGroup;
 use crate::worker::Worker;
@@ -50,6 +51,21 @@ impl TopicCreation {
         }
         Ok(())
     }
+}
+
+/// All settings that a new topic would get; `None` if it exists. They are empty if `admin` may not
+/// describe them.
+pub(super) async fn planned_settings(
+    admin: &SharedAdmin,
+    topic: NewTopic,
+) -> Result<Option<Properties>> {
+    let validation = admin.run(async move |admin| admin.create_topics(vec![topic], true).await);
+    let settings = match validation.await.flatten().map_err(connect_error)?.pop() {
+        Some((_, Err(error))) if error.is(ErrorCode::TopicAlreadyExists) => return Ok(None),
+        Some((_, outcome)) => outcome.map_err(connect_error)?.configs.unwrap_or_default(),
+        None => Vec::new(),
+    };
+    Ok(Some(settings.into_iter().filter_map(|it| Some((it.name, it.value?))).collect()))
 }
 
 /// Builds a new topic's settings from the first matching topic creation group. Only the partition

@@ -146,6 +146,10 @@ impl SourceConnector for Numbers {
     fn defines_transactions(&self, _: &Properties) -> bool {
         true
     }
+
+    fn refuses_expired_records(&self, properties: &Properties) -> bool {
+        properties.contains_key("restores")
+    }
 }
 
 struct NumbersTask {

@@ -2,6 +2,7 @@
 
 use headwater_client::admin::IsolationLevel;
 use headwater_connect_data::{Header, Record, SchemaAndValue};
+use headwater_connector_api::now_ms;
 use headwater_records::partitioner::partition_for_key;
 use headwater_testkit::Random;
 use serde_json::{Value, json};
@@ -96,4 +97,37 @@ fn a_large_batch_follows_the_partitioner_and_the_error_tolerance() {
     let others = in_first_partition(keyed_records("skips-one"));
     eventually(|| committed_values(&broker, "skips-one"), values(&others));
     worker.await_states("fails-at-one", &["FAILED"]);
+}
+
+#[test]
+fn a_restore_stops_before_a_record_that_the_retention_would_delete() {
+    const DAY_MS: i64 = 86_400_000;
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+
+    for (name, age_days, retention_ms, is_kept) in [
+        ("young", 1, None, true),
+        ("expired", 20, None, false),
+        ("unlimited", 20, Some(-1), true),
+        ("brief", 2, Some(DAY_MS), false),
+    ] {
+        let record = Record {
+            timestamp_ms: Some(now_ms() - age_days * DAY_MS),
+            partition: Some(0),
+            ..Record::new(name, SchemaAndValue::NULL, SchemaAndValue::string("old"))
+        };
+        let mut settings = json!({"restores": true});
+        if let Some(ms) = retention_ms {
+            settings["topic.creation.default.retention.ms"] = ms.into();
+        }
+        start(&worker, name, vec![record], settings);
+
+        if is_kept {
+            eventually(|| committed_values(&broker, name), vec!["old".to_owned()]);
+        } else {
+            worker.await_states(name, &["FAILED"]);
+            assert!(worker.tasks(name, "trace").to_string().contains("retention.ms=-1"));
+            assert_eq!(committed_values(&broker, name), [""; 0]);
+        }
+    }
 }

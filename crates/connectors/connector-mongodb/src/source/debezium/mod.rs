@@ -37,6 +37,12 @@ struct Selection {
     fields: FieldRules,
 }
 
+/// Whether the event of an update has its document, and not only the changed fields.
+pub fn writes_whole_documents(properties: &Properties) -> bool {
+    let config = SourceConfig::declaration().parse(properties);
+    config.is_ok_and(|config| config.capture_mode.has_after())
+}
+
 pub fn supports_exactly_once(properties: &Properties) -> bool {
     !SourceConfig::declaration()
         .parse(properties)
