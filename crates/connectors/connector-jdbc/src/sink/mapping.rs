@@ -14,7 +14,7 @@ use super::catalog::{ColumnDefinition, Definition, Triggers};
 use super::coercion::{is_coerced, is_coerced_text, is_uuid_text};
 use super::event::is_change_event;
 use super::settings::{InsertMode, KeyMode, Settings};
-use super::types::{LogicalType, loses_precision, sql_type};
+use super::types::{LogicalType, sql_type};
 use super::values::{Encoder, Refusal};
 use super::widening::{Capacity, Misfit};
 
@@ -379,37 +379,26 @@ impl Mapping {
         })
     }
 
-    /// Warns about destination columns that will not store the source's values exactly, for example
-    /// because they are less precise.
-    pub(super) fn warn(&self, record: &Record, settings: &Settings, context: &Context) {
-        let warn = |message: &str, applies: fn(&Binding) -> bool| {
-            let columns = self.columns.iter().filter(|it| applies(it));
-            let names: Vec<_> =
-                columns.map(|it| format!("{}.{}", self.layout.table, it.column.name)).collect();
-            if !names.is_empty() {
-                context.warn(format!("{message}: {}.", list(&names)));
-            }
-        };
-        if settings.dialect() != Dialect::Sqlite && !self.may_widen && settings.owned.is_none() {
-            warn(
-                "The database rounds values in columns that are less precise than their fields",
-                |it| loses_precision(&it.field.schema, it.column.column_type),
-            );
-        }
-
+    /// Warns of key columns whose collation takes different keys of the source for one.
+    pub(super) fn warn(&self, record: &Record, context: &Context) {
         // A MySQL source usually has the same collation as its copy.
         let connector = record.value.value.get("source").and_then(|it| it.get("connector"));
-        if connector.and_then(Value::as_str) == Some("postgresql") {
-            warn(
+        if connector.and_then(Value::as_str) != Some("postgresql") {
+            return;
+        }
+
+        let merging = self.columns.iter().filter(|it| {
+            it.field.is_key && it.meaning == LogicalType::Plain && it.definition.merges_texts
+        });
+        let names = merging.map(|it| format!("{}.{}", self.layout.table, it.column.name));
+        let names = Vec::from_iter(names);
+        if !names.is_empty() {
+            context.warn(format!(
                 "Rows overwrite each other if their keys differ only in case, accents or trailing \
                  spaces, unless these columns get the collation utf8mb4_0900_bin or \
-                 utf8mb4_nopad_bin",
-                |it| {
-                    it.field.is_key
-                        && it.meaning == LogicalType::Plain
-                        && it.definition.merges_texts
-                },
-            );
+                 utf8mb4_nopad_bin: {}.",
+                list(&names)
+            ));
         }
     }
 

@@ -108,6 +108,11 @@ settings! {
         deletes: Named<bool> = boolean("delete.enabled").default(false);
         /// Whether truncate events empty tables. If it is not set, the task stops at the first one.
         truncates: Named<bool> = boolean("truncate.enabled").default(false);
+        /// Whether a value is written although its column rounds it, or stores it as another kind
+        /// of value. Otherwise its record is refused.
+        accepts_changed_values: bool = boolean("headwater.accept.changed.values")
+            .default(false)
+            .low();
         /// The marker that a change event carries in place of an unavailable value. A field with
         /// this value leaves its column unchanged.
         placeholder: Option<String> = string("unavailable.value.placeholder").default(UNAVAILABLE).low();
@@ -194,6 +199,7 @@ pub(super) struct Settings {
     pub time_zone: TimeZone,
     pub insert_mode: InsertMode,
     pub has_chosen_insert_mode: bool,
+    pub accepts_changed_values: bool,
     pub key_mode: KeyMode,
     pub key_fields: Vec<String>,
     pub deletes: bool,
@@ -282,6 +288,7 @@ impl Settings {
             time_zone: time_zone.0.clone(),
             insert_mode: *config.insert_mode,
             has_chosen_insert_mode: config.insert_mode.is_set,
+            accepts_changed_values: config.accepts_changed_values,
             key_mode: config.key_mode,
             key_fields: config.key_fields.clone(),
             deletes: *config.deletes,

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use headwater_connect_data::{ConnectError, Result, Schema, SchemaType, Value};
+use headwater_connect_data::{ConnectError, Result, Schema, SchemaType};
 use headwater_connector_api::Context;
 use headwater_database::{Cell, ColumnType, Connection, Dialect, ErrorKind, Table, TableName};
 use tracing::info;
@@ -101,36 +101,6 @@ impl Tables {
                     table.column(&field.name).is_some()
                 })
                 .await?;
-
-            let is_filled_at_source =
-                !field.schema.is_optional() || field.schema.default_value().is_some();
-            if is_filled_at_source && default_literal(&field.schema, settings).is_none() {
-                self.context.warn(format!(
-                    "The new column {:?} of {name} is NULL in existing rows, because its field has \
-                     no constant default, until a repair or a snapshot of the source writes them.",
-                    field.name
-                ));
-            } else if field.schema.default_value().is_some_and(may_be_computed) {
-                self.context.warn(format!(
-                    "The new column {:?} of {name} is zero or empty in existing rows. If its \
-                     default is computed at the source, snapshot the table again.",
-                    field.name
-                ));
-            } else if has_unwritten_column(&table, fields) {
-                self.context.warn(format!(
-                    "The new column {:?} of {name} has no source values in existing rows. If it is \
-                     a renamed column and the source has repaired no gap for it, snapshot the \
-                     source table again.",
-                    field.name
-                ));
-            } else if is_filled_at_source {
-                self.context.warn(format!(
-                    "The new column {:?} of {name} has its field's default in existing rows. If \
-                     those have another value at the source and it has repaired no gap for them, \
-                     snapshot the source table again.",
-                    field.name
-                ));
-            }
         }
 
         Ok(table)
@@ -227,18 +197,6 @@ impl Tables {
     }
 }
 
-/// Whether the table has a column that no record field writes. If the record also has a new field,
-/// a source column may have been renamed; change events give no other indication of that.
-fn has_unwritten_column(table: &Table, fields: &[Field]) -> bool {
-    let is_written = |name: &str| {
-        fields
-            .iter()
-            .filter_map(|field| table.column(&field.name))
-            .any(|column| column.name == name)
-    };
-    table.columns.iter().any(|column| !column.is_generated && !is_written(&column.name))
-}
-
 /// The DDL of a column: its name, type and default.
 fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
     let dialect = settings.dialect();
@@ -254,17 +212,6 @@ fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
             None => String::new(),
         };
     format!("{} {column_type}{default}", dialect.quote(&field.name))
-}
-
-/// Whether a column default is zero or empty, and so may be a substitute for an expression:
-/// Debezium reports the same value for `nextval()` and for `DEFAULT 0`.
-fn may_be_computed(default: &Value) -> bool {
-    match default {
-        Value::Float32(number) => *number == 0.0,
-        Value::Float64(number) => *number == 0.0,
-        Value::Decimal(number) => number.to_plain_string().trim_matches(['0', '.']).is_empty(),
-        _ => default.as_i64() == Some(0) || matches!(default.as_str(), Some("" | "{}")),
-    }
 }
 
 /// Formats a schema's default value as a SQL literal. Returns `None` if there is no default, or if

@@ -205,7 +205,7 @@ impl Target {
         }
 
         let mapping = Mapping::new(record, row, fields, &table, &self.definition, settings)?;
-        mapping.warn(record, settings, context);
+        mapping.warn(record, context);
         self.mappings.truncate(MAX_SCHEMAS - 1);
         self.mappings.insert(0, mapping);
         Ok(())

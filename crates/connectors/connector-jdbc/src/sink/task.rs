@@ -169,6 +169,12 @@ impl Task {
                 }
                 Ok(None) => {}
                 Err(error) if error.kind() == ErrorKind::Data => {
+                    // The task is about to fail, and a restart must not repeat the earlier records.
+                    // A view's sink would show a part of a transaction.
+                    if !batch.is_tolerant && self.settings.owned.is_none() {
+                        self.apply(&std::mem::take(&mut changes), put, false).await?;
+                        put.acknowledge(if self.deferral.is_empty() { index } else { 0 });
+                    }
                     put.report(index, error.message())?
                 }
                 Err(error) => return Err(error),
@@ -336,7 +342,7 @@ impl Task {
             change = mapping.change(index, source, row, settings)?;
         }
 
-        batch.count_changed_values(mapping, &change, row, settings, context);
+        batch.check_changed_values(mapping, &change, row, settings, context)?;
 
         let relaxed = mapping.columns_to_relax(&change);
         if !relaxed.is_empty() {
@@ -430,17 +436,38 @@ struct Batch<'a> {
 }
 
 impl Batch<'_> {
-    fn count_changed_values(
+    /// Refuses a change whose values the database would alter, or counts them if that is accepted.
+    /// A sink of SQL accepts it, because its user cannot skip a record.
+    fn check_changed_values(
         &mut self,
         mapping: &Mapping,
         change: &Change,
         row: Option<&Struct>,
         settings: &Settings,
         context: &Context,
-    ) {
+    ) -> Result<()> {
+        let rounded = mapping.rounded_columns(change, settings.dialect());
+        let coerced = mapping.coerced_columns(change, settings.dialect());
+        if !settings.accepts_changed_values && settings.owned.is_none() {
+            let refusal = |column: &str, problem: &str| {
+                Err(ConnectError::data(format!(
+                    "The column {column:?} of {} would {problem}. To accept such values, set \
+                     headwater.accept.changed.values=true.",
+                    change.layout.table
+                )))
+            };
+            if let Some((column, sql_type)) = coerced.first() {
+                let problem = format!("store another kind of value. Change its type to {sql_type}");
+                return refusal(column, &problem);
+            }
+            if let Some(column) = rounded.first() {
+                return refusal(column, "round a value. Widen it");
+            }
+        }
+
         self.losses.replaced_nulls +=
             i64::from(row.is_some_and(|row| mapping.replaces_null(row, settings)));
-        for column in mapping.rounded_columns(change, settings.dialect()) {
+        for column in rounded {
             self.losses.rounded_values += 1;
             context.report_gap(rounded_values(&change.layout.table, &column));
         }
@@ -448,10 +475,11 @@ impl Batch<'_> {
             self.losses.coerced_values += 1;
             context.report_gap(nulled_values(&change.layout.table, column, reason));
         }
-        for (column, sql_type) in mapping.coerced_columns(change, settings.dialect()) {
+        for (column, sql_type) in coerced {
             self.losses.coerced_values += 1;
             context.report_gap(coerced_values(&change.layout.table, &column, &sql_type));
         }
+        Ok(())
     }
 }
 

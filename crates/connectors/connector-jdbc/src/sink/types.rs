@@ -2,7 +2,7 @@
 //! column type to create for it.
 
 use headwater_connect_data::{Logical, Schema, SchemaType};
-use headwater_database::{ColumnType, Dialect};
+use headwater_database::Dialect;
 
 use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
@@ -123,23 +123,4 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
 fn is_geometry(schema: &Schema) -> bool {
     schema.name().is_some_and(|name| name.starts_with("io.debezium.data.geometry."))
         && schema.field("wkb").is_some()
-}
-
-/// Whether the database would round or truncate values of this schema without an error.
-pub(super) fn loses_precision(schema: &Schema, column: ColumnType) -> bool {
-    match (LogicalType::of(schema), column) {
-        (
-            LogicalType::LocalTimestamp(_) | LogicalType::Instant | LogicalType::ZonedTimestamp,
-            ColumnType::Date | ColumnType::Time,
-        ) => true,
-        (LogicalType::Decimal { scale }, ColumnType::Decimal(Some((_, kept)))) => {
-            scale > kept.into()
-        }
-        (LogicalType::Decimal { scale }, ColumnType::Integer(_)) => scale > 0,
-        (_, ColumnType::Float(32)) => schema.schema_type() == SchemaType::Float64,
-        (_, ColumnType::Integer(_)) => {
-            matches!(schema.schema_type(), SchemaType::Float32 | SchemaType::Float64)
-        }
-        _ => false,
-    }
 }

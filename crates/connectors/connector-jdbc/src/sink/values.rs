@@ -234,7 +234,7 @@ impl Encoder<'_> {
             _ => return Err(MISMATCH),
         };
 
-        text.map(Cell::Text).ok_or("the date is beyond the year 9999")
+        text.map(Cell::Text).ok_or("the date is infinite, or beyond the year 9999")
     }
 
     /// Formats a Connect array as a PostgreSQL array literal.

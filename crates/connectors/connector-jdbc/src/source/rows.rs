@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use headwater_change_events::values::named;
 use headwater_connect_data::{
     BigDecimal, ConnectError, Result, Schema, SchemaBuilder, SchemaType, Struct, Value,
 };
@@ -53,6 +54,9 @@ fn field(column: ColumnType, settings: &Settings) -> SchemaBuilder {
         (ColumnType::Bytes, _) => SchemaType::Bytes,
         (ColumnType::Date, _) => return SchemaBuilder::date(),
         (ColumnType::Time, _) => return SchemaBuilder::time(),
+        (ColumnType::Timestamp | ColumnType::Instant, _) if settings.has_micro_timestamps => {
+            return named(SchemaType::Int64, "time.MicroTimestamp");
+        }
         (ColumnType::Timestamp | ColumnType::Instant, _) if settings.timestamp_unit.is_some() => {
             SchemaType::Int64
         }
@@ -89,10 +93,10 @@ impl ChangedValues {
             return Ok(());
         } else if column.column_type == ColumnType::Time {
             "has a fraction of a millisecond. Cast the column to text in a query. To accept times \
-             that are cut, set timestamp.granularity=connect_logical"
+             that are cut, set headwater.accept.changed.values=true"
         } else {
-            "has a fraction of a millisecond. Set timestamp.granularity=micros_long. To accept \
-             times that are cut, set it to connect_logical"
+            "has a fraction of a millisecond. Set timestamp.granularity=micros_timestamp, or \
+             micros_long for a plain integer. To accept times that are cut, set it to connect_logical"
         };
         Err(ConnectError::fatal(format!("a value of the column {:?} {problem}", column.name)))
     }
@@ -112,8 +116,8 @@ impl ChangedValues {
             context.add_to_gauge("truncated_times", truncated_times);
             context.warn(format!(
                 "Times of {subject} are cut to milliseconds. The gauge truncated_times counts them. \
-                 Set timestamp.granularity=micros_long for timestamps, or cast the column to text \
-                 in a query."
+                 Set timestamp.granularity=micros_timestamp for timestamps, or cast the column to \
+                 text in a query."
             ));
         }
     }
@@ -191,7 +195,7 @@ fn date_or_timestamp(
     changed: &mut ChangedValues,
 ) -> Option<Value> {
     let is_date = column.column_type == ColumnType::Date;
-    let is_local = column.column_type == ColumnType::Timestamp;
+    let is_local = column.column_type == ColumnType::Timestamp && !settings.has_micro_timestamps;
     let nanos = match cell {
         // Read an integer timestamp as epoch milliseconds, which is how SQLite's JDBC driver stores
         // it.

@@ -101,9 +101,14 @@ settings! {
         /// An older setting. Setting it to true is equivalent to numeric.mapping=precision_only.
         maps_by_precision: bool = boolean("numeric.precision.mapping").default(false).low();
         /// How timestamps are represented. Unless this is given, the task fails at a time with a
-        /// fraction of a millisecond.
+        /// fraction of a millisecond. Only micros_timestamp keeps both microseconds and a type that
+        /// sinks write as a timestamp.
         granularity: Named<Granularity> = string("timestamp.granularity")
             .default("connect_logical")
+            .low();
+        /// Whether a time is cut to milliseconds where no granularity keeps it, as in a TIME column.
+        accepts_changed_values: bool = boolean("headwater.accept.changed.values")
+            .default(false)
             .low();
         /// The transaction isolation level. It has no effect: at every accepted level, each poll
         /// reads one snapshot of committed rows.
@@ -156,6 +161,7 @@ choices! {
         Logical = "connect_logical",
         Micros = "micros_long",
         Nanos = "nanos_long",
+        MicroTimestamp = "micros_timestamp",
     }
 }
 
@@ -215,7 +221,10 @@ pub(super) struct Settings {
     /// If set, timestamps are produced as plain numbers in this time unit, instead of as Kafka
     /// Connect's Timestamp type.
     pub timestamp_unit: Option<Nanos>,
-    /// Whether the user has chosen the precision of times, which are then cut to it.
+    /// Whether those numbers have the type of Debezium's MicroTimestamp, which sinks and SQL read as
+    /// a timestamp. One without a time zone is then not shifted to UTC.
+    pub has_micro_timestamps: bool,
+    /// Whether the user has chosen milliseconds as the precision of times.
     pub cuts_times: bool,
 }
 
@@ -247,10 +256,12 @@ impl Settings {
             },
             timestamp_unit: match config.granularity.value {
                 Granularity::Logical => None,
-                Granularity::Micros => Some(MICROSECOND),
+                Granularity::Micros | Granularity::MicroTimestamp => Some(MICROSECOND),
                 Granularity::Nanos => Some(1),
             },
-            cuts_times: config.granularity.is_set,
+            has_micro_timestamps: config.granularity.value == Granularity::MicroTimestamp,
+            cuts_times: config.accepts_changed_values
+                || (config.granularity.is_set && config.granularity.value == Granularity::Logical),
             tables: config.tables,
         };
 

@@ -4,12 +4,16 @@ use headwater_connect_data::{Record, Schema, SchemaBuilder, SchemaType, Value};
 use headwater_connector_api::tables::Effect;
 use headwater_database::Dialect;
 
-use super::evolution::{at, event, gap_kinds, required, servers, start, write};
-use super::sink::{DEBEZIUM, put, row, typed};
+use super::evolution::{at, event, gap_kinds, must_refuse, required, servers, start, write};
+use super::sink::{ACCEPTS_CHANGES, DEBEZIUM, put, row, typed};
 use super::verification::{effects, open, scan};
 
+fn accepting() -> String {
+    format!("{DEBEZIUM}; {ACCEPTS_CHANGES}")
+}
+
 #[tokio::test]
-async fn a_value_in_a_column_of_its_former_type_is_a_gap_and_a_difference() {
+async fn a_value_in_a_column_of_its_former_type_is_refused_or_a_gap_and_a_difference() {
     let timestamp = SchemaBuilder::timestamp().build();
     let cases = [
         ("INTEGER", Schema::string(), Value::from("00501"), true),
@@ -26,7 +30,12 @@ async fn a_value_in_a_column_of_its_former_type_is_a_gap_and_a_difference() {
             let table = format!("CREATE TABLE coerced (id BIGINT PRIMARY KEY, v {column})");
             database.run(&table).await;
             let record = event("coerced", "c", 1, vec![("v", schema.clone(), value.clone())]);
-            let (mut task, context) = start(&database, DEBEZIUM).await;
+            if is_coerced {
+                must_refuse(&mut database, DEBEZIUM, &record, "coerced").await;
+            }
+
+            let settings = if is_coerced { accepting() } else { DEBEZIUM.to_owned() };
+            let (mut task, context) = start(&database, &settings).await;
             put(&mut *task, vec![record.clone()]).await;
             let expected = Vec::from_iter(is_coerced.then_some("coerced-values"));
             assert_eq!(gap_kinds(&context), expected, "{value} in {column}");
@@ -112,7 +121,7 @@ async fn a_key_becomes_text_after_a_change_of_its_type_or_in_place_of_a_failure(
         for mut database in servers("retyped").await {
             database.run("CREATE TABLE retyped (id INTEGER PRIMARY KEY, v TEXT)").await;
             let earlier = has_changed.then(|| event("retyped", "c", 1, vec![required("v", "")]));
-            let (mut task, context) = start(&database, DEBEZIUM).await;
+            let (mut task, context) = start(&database, &accepting()).await;
             let records = earlier.into_iter().chain(inserts("retyped", &[key]));
             write(&mut *task, at(0, 0, records.collect())).await;
 
@@ -123,7 +132,7 @@ async fn a_key_becomes_text_after_a_change_of_its_type_or_in_place_of_a_failure(
 }
 
 #[tokio::test]
-async fn a_key_that_cannot_become_text_is_a_gap_and_stops_no_task() {
+async fn a_key_that_cannot_become_text_is_a_gap_if_a_setting_accepts_it() {
     for mut database in servers("pinned").await {
         let generated = match database.dialect {
             Dialect::MySql => "AUTO_INCREMENT",
@@ -132,7 +141,7 @@ async fn a_key_that_cannot_become_text_is_a_gap_and_stops_no_task() {
         database
             .run(&format!("CREATE TABLE pinned (id INT {generated} PRIMARY KEY, v TEXT)"))
             .await;
-        let (mut task, context) = start(&database, DEBEZIUM).await;
+        let (mut task, context) = start(&database, &accepting()).await;
         put(&mut *task, vec![event("pinned", "c", 1, vec![required("v", "")])]).await;
         put(&mut *task, inserts("pinned", &["007"])).await;
 
@@ -146,7 +155,7 @@ async fn a_coerced_key_is_not_compared_with_the_row_of_another() {
     for mut database in servers("padded").await {
         database.run("CREATE TABLE padded (id INTEGER PRIMARY KEY, v TEXT)").await;
         let records = inserts("padded", &["007", "7"]);
-        put(&mut *start(&database, DEBEZIUM).await.0, records.clone()).await;
+        put(&mut *start(&database, &accepting()).await.0, records.clone()).await;
 
         let effects = effects(&mut *open(&database).await, &records).await;
         let [Effect::Write(padded), Effect::Write(plain)] = &effects[..] else {

@@ -14,7 +14,7 @@ use headwater_connector_jdbc::DebeziumJdbcSink;
 use headwater_database::Dialect;
 use headwater_database::testing::TestDatabase;
 
-use super::sink::{DEBEZIUM, put, row, typed};
+use super::sink::{ACCEPTS_CHANGES, DEBEZIUM, put, row, try_put, typed};
 use super::{context, databases, properties};
 
 pub const BY_SOURCE: &str = "collection.name.format=${source.table}";
@@ -230,7 +230,7 @@ async fn a_column_that_got_a_later_default_than_its_first_is_a_gap() {
             write(&mut *task, at(0, 0, vec![older, insert(2, "a", 20)])).await;
             write(&mut *task, at(1, 0, vec![insert(3, "b", other_timestamp_ms)])).await;
             assert_eq!(gap_kinds(&context).len(), expected);
-            assert!(context.report().warnings.concat().contains("default in existing rows"));
+            assert_eq!(context.report().warnings.len(), expected);
         }
     }
 }
@@ -388,20 +388,51 @@ async fn a_column_is_widened_for_a_value_that_it_cannot_hold() {
 }
 
 #[tokio::test]
-async fn without_schema_evolution_a_rounded_value_is_a_gap() {
+async fn without_schema_evolution_a_rounded_value_is_refused_or_an_accepted_gap() {
     for (column, schema, value, _) in wide_values().into_iter().take(4) {
         for mut database in servers("rounded").await {
             database
                 .run(&format!("CREATE TABLE rounded (id BIGINT PRIMARY KEY, v {column})"))
                 .await;
-            let (mut task, context) = start(&database, "primary.key.mode=record_key").await;
-            let field = ("v", schema.clone(), value.clone());
-            put(&mut *task, vec![event("rounded", "c", 1, vec![field])]).await;
+            let record = event("rounded", "c", 1, vec![("v", schema.clone(), value.clone())]);
+            must_refuse(&mut database, "primary.key.mode=record_key", &record, "rounded").await;
 
+            let settings = format!("primary.key.mode=record_key; {ACCEPTS_CHANGES}");
+            let (mut task, context) = start(&database, &settings).await;
+            put(&mut *task, vec![record]).await;
             assert_eq!(gap_kinds(&context), ["rounded-values"], "{column}");
             assert_eq!(context.report().gauges.get("rounded_values"), Some(&1));
         }
     }
+}
+
+#[tokio::test]
+async fn the_rows_before_a_refused_value_are_written_and_acknowledged() {
+    for mut database in servers("earlier").await {
+        database.run("CREATE TABLE earlier (id BIGINT PRIMARY KEY, v DECIMAL(6,1))").await;
+        let (mut task, _) = start(&database, "primary.key.mode=record_key").await;
+        let rows = [(1, "1.5"), (2, "2.55"), (3, "3.5")];
+        let records = rows.map(|(id, v)| event("earlier", "c", id, vec![required("v", v)]));
+
+        let mut context = PutContext::new(false);
+        assert!(task.put(&at(0, 0, records.into()), &mut context).await.is_err());
+        assert_eq!(database.rows("SELECT id FROM earlier").await, ["1"]);
+        assert_eq!(context.acknowledged(), 1);
+    }
+}
+
+/// Checks that a sink does not write a record whose value the empty `table` would change.
+pub async fn must_refuse(
+    database: &mut TestDatabase,
+    settings: &str,
+    record: &Record,
+    table: &str,
+) {
+    let (mut task, context) = start(database, settings).await;
+    let refused = try_put(&mut *task, vec![record.clone()]).await.expect("a put");
+    assert!(matches!(&refused[..], [(0, why)] if why.contains(ACCEPTS_CHANGES)), "{refused:?}");
+    assert_eq!(database.rows(&format!("SELECT count(*) FROM {table}")).await, ["0"]);
+    assert_eq!(gap_kinds(&context), [""; 0]);
 }
 
 /// The databases whose columns have a precision.

@@ -7,7 +7,7 @@ use headwater_connector_jdbc::{DebeziumJdbcSink, JdbcSink};
 use headwater_database::Dialect;
 use headwater_database::testing::TestDatabase;
 
-use super::sink::{DEBEZIUM, UPSERT, keyed, named, put, row, start, typed};
+use super::sink::{DEBEZIUM, UPSERT, keyed, named, put, row, start, try_put, typed};
 use super::{context, databases, properties};
 
 async fn only(dialect: Dialect, table: &str) -> impl Iterator<Item = TestDatabase> {
@@ -129,7 +129,7 @@ async fn the_newer_record_wins_where_the_database_takes_two_keys_for_equal() {
 }
 
 #[tokio::test]
-async fn a_narrow_column_is_reported_and_gets_whole_values_once_it_is_widened() {
+async fn a_narrow_column_refuses_a_value_and_gets_whole_values_once_it_is_widened() {
     for mut database in
         databases("dates").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite)
     {
@@ -149,6 +149,8 @@ async fn a_narrow_column_is_reported_and_gets_whole_values_once_it_is_widened() 
             )
         };
         put(&mut *task, vec![at(0)]).await;
+        let refused = try_put(&mut *task, vec![at(1000)]).await.expect("a put");
+        assert!(refused[0].1.contains("would round a value"), "{refused:?}");
 
         let widen = [
             "ALTER TABLE dates ALTER at TYPE timestamp",
@@ -159,7 +161,6 @@ async fn a_narrow_column_is_reported_and_gets_whole_values_once_it_is_widened() 
         put(&mut *task, vec![at(1000)]).await;
 
         assert_eq!(database.rows("SELECT at FROM dates").await, ["1970-01-01 00:00:01"]);
-        assert!(context.report().warnings.concat().contains("less precise"));
     }
 }
 
@@ -210,26 +211,7 @@ async fn existing_rows_get_the_default_of_a_new_column_unless_it_is_computed() {
         let found =
             database.rows("SELECT status, note, due, created FROM defaulted WHERE is_open").await;
         assert_eq!(found, ["it's é\\|it's é|1970-01-02|Null"; 2]);
-        assert!(context.report().warnings.concat().contains("\"created\""));
-        assert!(context.report().warnings.concat().contains("\"ticket\""));
-    }
-}
-
-#[tokio::test]
-async fn a_new_column_that_may_be_a_renamed_one_is_a_warning() {
-    for database in databases("relabeled").await {
-        let context = context();
-        let mut task = DebeziumJdbcSink
-            .start(&properties(&database, DEBEZIUM), context.clone())
-            .await
-            .expect("a task");
-        let record = |second: &str| {
-            keyed("relabeled", 1, Some(row(&[("name", "a".into()), (second, "b".into())])))
-        };
-        put(&mut *task, vec![named("relabeled", 1, "a"), record("note")]).await;
-        assert!(!context.report().warnings.concat().contains("renamed column"));
-        put(&mut *task, vec![record("remark")]).await;
-        assert!(context.report().warnings.concat().contains("renamed column"));
+        assert!(!context.report().warnings.concat().contains("new column"));
     }
 }
 

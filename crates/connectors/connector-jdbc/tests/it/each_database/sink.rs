@@ -15,6 +15,8 @@ pub const UPSERT: &str = "insert.mode=upsert; pk.mode=record_key; delete.enabled
 pub const DEBEZIUM: &str = "insert.mode=upsert; primary.key.mode=record_key; delete.enabled=true; \
     truncate.enabled=true; schema.evolution=basic";
 
+pub const ACCEPTS_CHANGES: &str = "headwater.accept.changed.values=true";
+
 pub fn typed(name: &str, fields: Vec<(&str, Schema, Value)>) -> Struct {
     let builder = SchemaBuilder::structure().name(name);
     let schema = fields
@@ -62,7 +64,10 @@ fn with_offsets(records: Vec<Record>) -> Vec<SinkRecord> {
 
 /// Passes records to the sink task with error tolerance enabled, and returns the index and error
 /// message of each record that it rejects.
-async fn try_put(task: &mut dyn SinkTask, records: Vec<Record>) -> Result<Vec<(usize, String)>> {
+pub async fn try_put(
+    task: &mut dyn SinkTask,
+    records: Vec<Record>,
+) -> Result<Vec<(usize, String)>> {
     let mut bad = PutContext::new(true);
     task.put(&with_offsets(records), &mut bad).await?;
     Ok(bad.iter().map(|(index, message)| (index, message.to_owned())).collect())

@@ -7,7 +7,7 @@ use headwater_database::testing::TestDatabase;
 use tokio::sync::mpsc;
 
 use super::evolution::{BY_SOURCE, TOAST, at, event, required, servers, tombstone, wide_values};
-use super::sink::{DEBEZIUM, keyed, put, row, start};
+use super::sink::{ACCEPTS_CHANGES, DEBEZIUM, keyed, put, row, start};
 use super::{context, databases, properties};
 
 #[tokio::test]
@@ -140,7 +140,7 @@ async fn a_rounded_value_differs_from_its_record() {
                 .run(&format!("CREATE TABLE inexact (id BIGINT PRIMARY KEY, v {column})"))
                 .await;
             let record = event("inexact", "c", 1, vec![("v", schema.clone(), value.clone())]);
-            let settings = format!("primary.key.mode=record_key; {BY_SOURCE}");
+            let settings = format!("primary.key.mode=record_key; {BY_SOURCE}; {ACCEPTS_CHANGES}");
             let mut task = start(&DebeziumJdbcSink, &database, &settings).await;
             put(&mut *task, vec![record.clone()]).await;
 

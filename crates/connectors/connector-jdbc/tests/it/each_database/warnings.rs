@@ -39,15 +39,28 @@ async fn the_source_changes_zero_dates_and_cuts_times_only_if_settings_accept_th
         }
     };
 
-    for (column, setting) in [
-        ("a", "zeroDateTimeBehavior=convertToNull"),
-        ("c", "timestamp.granularity=micros_long"),
-        ("d", "timestamp.granularity=connect_logical"),
+    for (column, given, setting) in [
+        ("a", "", "zeroDateTimeBehavior=convertToNull"),
+        ("c", "", "timestamp.granularity=micros_timestamp"),
+        ("d", "", "headwater.accept.changed.values=true"),
+        ("d", "; timestamp.granularity=micros_long", "headwater.accept.changed.values=true"),
     ] {
-        let settings = format!("query=SELECT {column} FROM zeros; topic.prefix=t; mode=bulk");
+        let settings =
+            format!("query=SELECT {column} FROM zeros; topic.prefix=t; mode=bulk{given}");
         let error = poll(properties(&database, &settings)).await.expect_err(column);
         assert!(!error.is_retriable() && error.message().contains(setting), "{error}");
     }
+
+    // A sink writes these microseconds as the timestamp that they were.
+    let settings = "query=SELECT 1 AS id, c FROM zeros; topic.prefix=t; mode=bulk; \
+                    timestamp.granularity=micros_timestamp; db.timezone=Asia/Tokyo";
+    let row = poll(properties(&database, settings)).await.expect("a row");
+    let row = row.as_struct().expect("a struct");
+    let (field, value) = row.iter().last().expect("a field");
+    let mut copy = server(Dialect::Postgres, "exact").await;
+    let record = event("exact", "c", 1, vec![("c", field.schema.clone(), value.clone())]);
+    put(&mut *start(&copy, DEBEZIUM).await.0, vec![record]).await;
+    assert_eq!(copy.rows("SELECT c FROM exact").await, ["2024-01-01 10:00:00.000001"]);
 
     let settings = "table.whitelist=zeros; mode=bulk; timestamp.granularity=connect_logical";
     let mut accepting = properties(&database, settings);
