@@ -9,9 +9,9 @@ use serde_json::value::RawValue;
 use super::seen::{MAX_HASHES, SeenRecords};
 use super::settings::{Mode, Settings};
 
-const SKIPPED_CHANGES: &str = "A repeated record has changed, and is not written because its key \
-    already was. The gauge skipped_changes counts such records. To write them, set \
-    http.key.changes.enable=true.";
+const CHANGED_RECORD: &str = "A repeated record has changed, and http.key.changes.enable is not \
+    set. Set it to true to write such a record again, or to false to skip it, as for a field that \
+    differs in each response.";
 
 /// The position from which polling of an API entity resumes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -86,7 +86,8 @@ impl Page {
             ));
         }
 
-        let key_pointer = settings.key_pointer.as_deref().filter(|_| !settings.writes_changes);
+        let key_pointer =
+            settings.key_pointer.as_deref().filter(|_| settings.writes_changes != Some(true));
         let (new, mut next) = match &settings.mode {
             Mode::Count => {
                 let count = position
@@ -116,7 +117,9 @@ impl Page {
 
         let skipped_changes = position.seen.count_changed(&items, &new);
         if skipped_changes > 0 {
-            warnings.push(SKIPPED_CHANGES.to_owned());
+            if settings.writes_changes.is_none() {
+                return Err(ConnectError::fatal(CHANGED_RECORD));
+            }
             if next.seen == position.seen {
                 next.seen.note_texts(&items);
             }

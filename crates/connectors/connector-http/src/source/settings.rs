@@ -75,8 +75,9 @@ settings! {
             .checked_by(check_pointer);
         /// A JSON pointer to the field of each record that becomes its Kafka record key.
         key_pointer: Option<String> = string("http.key.json.pointer").checked_by(check_pointer);
-        /// Whether a repeated record is written again if a field other than its key has changed.
-        writes_changes: bool = boolean("http.key.changes.enable").default(false).low();
+        /// Whether a repeated record is written again if a field other than its key has changed. If
+        /// it is not set, the task stops at the first such record.
+        writes_changes: Option<bool> = boolean("http.key.changes.enable").low();
         /// Whether a number that does not fit into 64 bits is rounded, instead of failing the task.
         rounds_numbers: bool = boolean("headwater.round.numbers").default(false).low();
         endpoint: EndpointConfig = EndpointConfig::declaration();
@@ -111,7 +112,7 @@ pub(super) struct Settings {
     pub mode: Mode,
     pub data_pointer: String,
     pub key_pointer: Option<String>,
-    pub writes_changes: bool,
+    pub writes_changes: Option<bool>,
     pub rounds_numbers: bool,
     pub interval: Duration,
 }

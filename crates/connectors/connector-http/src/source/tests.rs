@@ -184,7 +184,7 @@ fn a_record_with_a_key_is_not_repeated_when_another_field_changes() {
 }
 
 #[tokio::test]
-async fn a_change_of_a_repeated_key_is_counted_once_or_written() -> Result<()> {
+async fn a_change_of_a_repeated_key_is_counted_once_or_written_as_a_setting_says() -> Result<()> {
     let cases = ["CURSOR_PAGINATION", "CHAINING"].map(|it| [(it, false, 1, 2), (it, true, 3, 0)]);
     for (mode, writes_changes, written, skipped) in cases.concat() {
         let server = TestServer::start(0, |price, _| {
@@ -202,7 +202,8 @@ async fn a_change_of_a_repeated_key_is_counted_once_or_written() -> Result<()> {
             ("http.key.json.pointer", "/id"),
             ("http.key.changes.enable", if writes_changes { "true" } else { "false" }),
         ];
-        let properties = settings.map(|(name, value)| (name.into(), value.into())).into();
+        let mut properties =
+            Properties::from(settings.map(|(name, value)| (name.into(), value.into())));
         let context = Context::new("test", 0, FileAccess::Unrestricted);
 
         let mut offsets = SourceOffsets::new();
@@ -218,7 +219,21 @@ async fn a_change_of_a_repeated_key_is_counted_once_or_written() -> Result<()> {
         let report = context.report();
         let counted = report.gauges.get("skipped_changes").copied().unwrap_or(0);
         assert_eq!((records, counted), (written, skipped), "{mode}");
-        assert_eq!(report.warnings.concat().contains("http.key.changes.enable"), !writes_changes);
+
+        // Without the setting, the task stops at the next change.
+        properties.remove("http.key.changes.enable");
+        let mut offsets = SourceOffsets::new();
+        for (price, stops) in [(5, false), (5, false), (6, true)] {
+            *server.state() = price;
+            let mut task = HttpSource.start(&properties, &offsets, context.clone()).await?;
+            match task.poll().await {
+                Ok(batch) if !stops => offsets.merge(batch.offsets),
+                Err(error) if stops && !error.is_retriable() => {
+                    assert!(error.message().contains("http.key.changes.enable"), "{error}");
+                }
+                outcome => panic!("{mode} at {price}: {outcome:?}"),
+            }
+        }
     }
     Ok(())
 }
