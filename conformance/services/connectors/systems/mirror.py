@@ -130,6 +130,7 @@ def run(connect: Connect) -> None:
     source.create("orders", {"retention.ms": "-1", "segment.bytes": "12345678"})
     original, copy = connect.check("each record arrives once and unchanged despite kills of worker and source", records, connect, broker, source)
     connect.check("group offsets, new partitions, changed settings and heartbeats follow", the_rest, connect, source, target, original, copy)
+    connect.check("a large record is copied, and records that the source has deleted are a gap", extremes, connect, source)
     for name in list(connect.connectors):
         connect.delete(name)
     connect.check("headwater mirror keeps names and says when consumers can switch", command, source, target, original)
@@ -167,6 +168,33 @@ def the_rest(connect: Connect, source: Cluster, target: Cluster, original: list[
     connect.until(lambda: must([target.config("a.orders")[name] for name in ("segment.bytes", "segment.ms")] == ["12345678", "7654321"], "the settings differ"), 60)
     connect.until(lambda: must(len(AdminClient(target.settings).list_topics("a.orders", 60).topics["a.orders"].partitions) == PARTITIONS + 1, "no new partition"), 60)
     must(target.read("heartbeats", 1)[0].key() == b"\0\1a\0\1b", "the heartbeat has another key")
+
+
+def extremes(connect: Connect, source: Cluster) -> None:
+    source.create("large", {"max.message.bytes": "5000000"})
+    producer = Producer(source.settings | {"message.max.bytes": 5_000_000})
+
+    def write(value: bytes) -> None:
+        producer.produce("large", value, partition=0)
+        must(producer.flush(60) == 0, "the source lacks a record")
+    write(b"x" * 2_000_000)
+    reader = connect.reader("a.large")
+    connect.wait_beyond(lambda: len(reader.read()), 0)
+
+    connect.until(lambda: must('"large"' in json.dumps(connect.worker.request("GET", "/connectors/mirror-source/offsets")), "no offset is stored"), 60)
+    connect.worker.stop_connector("mirror-source")
+    write(b"lost")
+    write(b"kept")
+    admin = AdminClient(source.settings)
+    for done in admin.delete_records([TopicPartition("large", 0, 2)]).values():
+        done.result(60)
+    connect.worker.request("PUT", "/connectors/mirror-source/resume")
+    connect.wait_beyond(lambda: len(reader.read()), 1)
+
+    gaps = connect.worker.request("GET", "/connectors/mirror-source/gaps")["gaps"]
+    must([(it["kind"], it["subject"]) for it in gaps] == [("records-deleted", "large")], f"the gaps are {gaps}")
+    for done in admin.delete_topics(["large"]).values():
+        done.result(60)
 
 
 def command(source: Cluster, target: Cluster, original: list[Any]) -> None:

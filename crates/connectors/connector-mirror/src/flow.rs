@@ -11,6 +11,7 @@ use headwater_client::admin::{IsolationLevel, NewTopic, OffsetSpec};
 use headwater_client::shared::{BaseConfig, SharedAdmin};
 use headwater_client::{Error, ErrorCode, TopicPartition};
 use headwater_connect_data::{Named, Record, Schema, SchemaAndValue, SchemaType};
+use headwater_connector_api::gaps::Gap;
 use headwater_connector_api::{ConnectError, Context, Problem, Properties, Result};
 use headwater_operations::broker_lists;
 use tokio::time::{Instant, sleep_until};
@@ -181,17 +182,37 @@ impl Flow {
         }
     }
 
+    pub(crate) fn report_gap(&self, gap: Gap) {
+        match self.config.topics.is_migration {
+            // `headwater mirror` has no way to acknowledge a gap.
+            true => self.context.warn(gap.message()),
+            false => self.context.report_gap(gap),
+        }
+    }
+
     /// The replication factor that `setting` gives to a new topic; `None` is the brokers' default.
     pub(crate) async fn replicas(
         &self,
         setting: &Named<i16>,
+        topic: &str,
         admin: &SharedAdmin,
     ) -> Result<Option<i16>, Error> {
-        let brokers = match setting.is_set {
-            true => usize::MAX,
-            false => admin.describe_cluster().await?.brokers.len(),
-        };
-        Ok(usize::try_from(setting.value).ok().map(|wanted| wanted.min(brokers) as i16))
+        if setting.is_set {
+            return Ok(Some(setting.value).filter(|factor| *factor >= 0));
+        }
+
+        // A broker that is down is not listed, but it can get a replica, as a validation shows.
+        let listed = admin.describe_cluster().await?.brokers.len();
+        let least = setting.value.min(listed.try_into().unwrap_or(i16::MAX));
+        for factor in (least + 1..=setting.value).rev() {
+            let topic = NewTopic { replication_factor: Some(factor), ..NewTopic::new(topic) };
+            let validate =
+                admin.run(async move |admin| admin.create_topics(vec![topic], true).await);
+            if validate.await.flatten()?.pop().is_some_and(|(_, outcome)| outcome.is_ok()) {
+                return Ok(Some(factor));
+            }
+        }
+        Ok(Some(least))
     }
 
     /// Creates a compacted single-partition topic if it is missing. The topic is described first,
@@ -210,7 +231,7 @@ impl Flow {
                 outcome => return outcome.map(drop),
             }
 
-            let replication_factor = self.replicas(replicas_setting, &admin).await?;
+            let replication_factor = self.replicas(replicas_setting, name, &admin).await?;
             let configs = vec![("cleanup.policy".to_owned(), Some("compact".to_owned()))];
             admin
                 .create_topic(NewTopic {

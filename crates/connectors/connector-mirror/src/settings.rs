@@ -36,7 +36,7 @@ settings! {
     pub(crate) struct SourceConfig {
         flow: FlowConfig = FlowConfig::declaration(true);
         .group("Topics");
-        replicas: Named<i16> = replicas("replication.factor", 2);
+        replicas: Named<i16> = replicas("replication.factor", 3);
         sync_replicas: Named<i16> = replicas("offset-syncs.topic.replication.factor", 3);
         /// The most records between two offset syncs.
         max_sync_lag: i64 = long("offset.lag.max").default(100).at_least(0);

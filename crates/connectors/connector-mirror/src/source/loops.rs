@@ -107,9 +107,5 @@ fn report(topic: &str, flow: &Flow) {
     );
 
     flow.context.add_to_gauge("looping_partitions", 1);
-    match flow.config.topics.is_migration {
-        // `headwater mirror` has no way to acknowledge a gap.
-        true => flow.context.warn(gap.message()),
-        false => flow.context.report_gap(gap),
-    }
+    flow.report_gap(gap);
 }

@@ -9,6 +9,7 @@ use headwater_client::consumer::{Discontinuity, DiscontinuityKind};
 use headwater_client::shared::SharedConsumer;
 use headwater_client::{ConsumedRecord, TopicPartition};
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaType};
+use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{
     ConnectError, Context, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver,
     async_trait, now_ms,
@@ -321,11 +322,7 @@ impl MirrorTask {
 
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
         if self.update(&discontinuity.partition).resume_after(discontinuity) {
-            let consequence = match discontinuity.kind {
-                DiscontinuityKind::RecordsDeleted => "The copy lacks them.",
-                _ => "The source's new records are appended to the copy.",
-            };
-            self.flow.context.warn(format!("{discontinuity}. {consequence}"));
+            self.flow.report_gap(gap_of(discontinuity));
         }
         self.consumer.resume_after(discontinuity).await.map_err(source_error)
     }
@@ -528,4 +525,19 @@ fn copy_settings_and_acls(
 
     tasks.spawn(copy.in_current_span());
     tasks
+}
+
+/// The gap of records that the source has lost before they were copied, or afterwards.
+fn gap_of(discontinuity: &Discontinuity) -> Gap {
+    const APPENDED: &str = "The source's new records are appended to the copy.";
+    let (kind, consequence) = match discontinuity.kind {
+        DiscontinuityKind::RecordsDeleted => (kinds::RECORDS_DELETED, "The copy lacks them."),
+        DiscontinuityKind::TopicRecreated => (kinds::TOPIC_RECREATED, APPENDED),
+        _ => (kinds::LOG_TRUNCATED, APPENDED),
+    };
+
+    let Discontinuity { partition, .. } = discontinuity;
+    let subject = GapSubject::Topic(partition.topic.clone());
+    Gap::new(subject, kind, format!("{discontinuity}. {consequence}"))
+        .at(format_args!("{partition} at time {} ms", now_ms()))
 }

@@ -192,7 +192,7 @@ async fn create(
     admin: &SharedAdmin,
     mut topic: NewTopic,
 ) -> Result<(), Error> {
-    topic.replication_factor = flow.replicas(&config.replicas, admin).await?;
+    topic.replication_factor = flow.replicas(&config.replicas, &topic.name, admin).await?;
     let mut outcome = admin.create_topic(topic.clone()).await;
 
     if outcome.as_ref().is_err_and(topic_settings::is_refusal) {

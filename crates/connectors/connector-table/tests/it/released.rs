@@ -36,6 +36,7 @@ const CHANGED_DEFAULTS: &[(&str, &str)] = &[
     ("ignore.default.for.nullables", "null"),
     ("publication.autocreate.mode", "null"),
     ("replace.null.with.default", "null"),
+    ("replication.factor", "\"3\""),
     ("schema.history.internal.store.only.captured.databases.ddl", "null"),
     ("schema.history.internal.store.only.captured.tables.ddl", "null"),
 ];
