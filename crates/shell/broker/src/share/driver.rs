@@ -1,10 +1,11 @@
 //! The background task of one share partition: loads its state, performs its share state writes,
 //! produces its dead letters, and runs its timers.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, planted};
+use headwater_base::{ErrorCode, Offset, planted};
 use headwater_runtime::sync::{Either, Either3, select2, select3};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Tick};
 use headwater_share::state::{ReadStateSummary, WriteState};
@@ -12,7 +13,7 @@ use headwater_share::{DeadLetter, StateWrite, client_error};
 
 use super::dead_letters::DeadLetterError;
 use super::load::{Stored, load};
-use super::settings::DeadLetterTopic;
+use super::settings::{DeadLetterTopic, ShareSettings};
 use super::{LeaderSharePartition, dead_letters};
 
 /// How long a share partition delays deliveries while it asks the share coordinator whether the
@@ -27,6 +28,8 @@ struct Driver<'a> {
     stored: &'a Cell<Stored>,
     write: Option<LocalBoxFuture<'a, Result<(), ErrorCode>>>,
     dead_letters: Option<LocalBoxFuture<'a, Result<(), DeadLetterError>>>,
+    /// The letters whose content is kept already, while the group's own topic refuses them.
+    kept_letters: Rc<RefCell<Vec<DeadLetter>>>,
     lines: LineLimit,
     was_full: bool,
 }
@@ -41,6 +44,7 @@ pub(super) async fn run(partition: &LeaderSharePartition) -> ErrorCode {
             stored: &stored,
             write: None,
             dead_letters: None,
+            kept_letters: Rc::default(),
             lines: LineLimit::new(),
             was_full: false,
         };
@@ -162,10 +166,10 @@ impl<'a> Driver<'a> {
             let kept = active.timer_ms.filter(|timer_ms| *timer_ms > now.monotonic_ms);
             active.timer_ms = active.machine.next_deadline_ms(now).into_iter().chain(kept).min();
 
-            let letters = active
-                .dead_letters
-                .take()
-                .map(|letters| (active.settings.dead_letters.clone(), letters));
+            let letters = active.dead_letters.take().map(|letters| {
+                let ShareSettings { dead_letters, content_letters, .. } = &active.settings;
+                (dead_letters.clone(), content_letters.clone(), letters)
+            });
             let is_full = active.machine.records_can_wait() && active.machine.stats().window_full;
             ((active.write.take(), letters, active.timer_ms, is_full), is_due)
         })?;
@@ -174,8 +178,8 @@ impl<'a> Driver<'a> {
         if let Some(write) = write {
             self.write = Some(self.write_state(write));
         }
-        if let Some((topic, letters)) = letters {
-            self.dead_letters = Some(self.write_dead_letters(topic, letters));
+        if let Some((topic, content_topic, letters)) = letters {
+            self.dead_letters = Some(self.write_dead_letters(topic, content_topic, letters));
         }
 
         if !std::mem::replace(&mut self.was_full, is_full) && is_full {
@@ -226,11 +230,21 @@ impl<'a> Driver<'a> {
     fn write_dead_letters(
         &self,
         topic: Option<DeadLetterTopic>,
+        content_topic: Option<DeadLetterTopic>,
         letters: Vec<DeadLetter>,
     ) -> LocalBoxFuture<'a, Result<(), DeadLetterError>> {
-        let partition = self.partition;
+        let (partition, kept) = (self.partition, Rc::clone(&self.kept_letters));
         Box::pin(async move {
             let Some(topic) = topic else { return Ok(()) };
+            if let Some(topic) = content_topic {
+                let new = unkept(&letters, &kept.borrow());
+                if !new.is_empty() {
+                    let written = dead_letters::write(partition, &topic, &new).await;
+                    written.map_err(|cause| DeadLetterError { topic: topic.name, cause })?;
+                }
+                kept.replace(letters.clone());
+            }
+
             let written = dead_letters::write(partition, &topic, &letters).await;
             planted!(
                 partition.context.server.runtime.planted(),
@@ -245,9 +259,12 @@ impl<'a> Driver<'a> {
         &mut self,
         outcome: &Result<(), DeadLetterError>,
     ) -> Result<(), ErrorCode> {
-        if let Err(why) = outcome {
-            self.partition.context.metrics.dead_letter_failures.add_shared(1);
-            self.warn("cannot write dead letters; their records wait", &why.to_string());
+        match outcome {
+            Ok(()) => self.kept_letters.borrow_mut().clear(),
+            Err(why) => {
+                self.partition.context.metrics.dead_letter_failures.add_shared(1);
+                self.warn("cannot write dead letters; their records wait", &why.to_string());
+            }
         }
         self.partition.step(|active, now| {
             (active.machine.dead_letters_completed(now, outcome.is_ok()), true)
@@ -264,10 +281,48 @@ impl<'a> Driver<'a> {
     }
 }
 
+/// The parts of `letters` that are not among the `kept` ones. Both are ordered by offset, and a
+/// later attempt can have longer ranges than an earlier one.
+fn unkept(letters: &[DeadLetter], kept: &[DeadLetter]) -> Vec<DeadLetter> {
+    let mut parts = Vec::new();
+    for mut rest in letters.iter().copied() {
+        let first = kept.partition_point(|it| it.last_offset < rest.first_offset);
+        let last_offset = rest.last_offset;
+        for done in kept[first..].iter().take_while(|it| it.first_offset <= last_offset) {
+            if rest.first_offset < done.first_offset {
+                parts.push(DeadLetter { last_offset: Offset(done.first_offset.0 - 1), ..rest });
+            }
+            rest.first_offset = Offset(done.last_offset.0 + 1);
+        }
+        parts.extend((rest.first_offset <= last_offset).then_some(rest));
+    }
+    parts
+}
+
 /// Awaits the future in `slot`, then clears the slot. Never completes if the slot is empty.
 async fn completion<T>(slot: &mut Option<LocalBoxFuture<'_, T>>) -> T {
     let Some(future) = slot else { return std::future::pending().await };
     let output = future.await;
     *slot = None;
     output
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_share::DeadLetterCause;
+
+    use super::*;
+
+    #[test]
+    fn only_the_offsets_without_a_kept_letter_remain() {
+        let letter = |(first, last)| DeadLetter {
+            first_offset: Offset(first),
+            last_offset: Offset(last),
+            delivery_count: 1,
+            cause: DeadLetterCause::Rejected,
+        };
+        let kept = [(2, 3), (5, 5), (9, 12)].map(letter);
+        let remaining = unkept(&[(0, 7), (9, 10), (12, 13)].map(letter), &kept);
+        assert_eq!(remaining, [(0, 1), (4, 4), (6, 7), (13, 13)].map(letter));
+    }
 }

@@ -38,8 +38,15 @@ pub(super) struct DeadLetterTopic {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Destination {
     Nowhere,
-    Default { copies_records: bool },
-    Named(DeadLetterTopic),
+    Default {
+        copies_records: bool,
+    },
+    /// With `keeps_content`, the default topic also gets a letter, because those of the named one
+    /// have only an offset, whose record the retention deletes.
+    Named {
+        topic: DeadLetterTopic,
+        keeps_content: bool,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -52,6 +59,8 @@ pub(crate) struct ShareSettings {
     pub(super) names_earliest: bool,
     /// Set by [`ShareSettings::for_topic`].
     pub(super) dead_letters: Option<DeadLetterTopic>,
+    /// The topic that gets the records' content if `dead_letters` does not. It is set likewise.
+    pub(super) content_letters: Option<DeadLetterTopic>,
     destination: Destination,
 }
 
@@ -60,13 +69,17 @@ impl ShareSettings {
     pub(super) fn for_topic(mut self, source: &str, source_id: Uuid) -> Self {
         // A record that is already in a dead-letter topic gets no further letter. A group that reads
         // its own would reject the copy too, in an endless loop.
-        self.dead_letters = match &self.destination {
-            Destination::Named(topic) if topic.name != source => Some(topic.clone()),
-            &Destination::Default { copies_records } if !dead_letters::is_default_topic(source) => {
-                let name = dead_letters::default_topic(source, source_id);
-                Some(DeadLetterTopic { name, copies_records, owner: None, is_default: true })
+        let default = |copies_records| {
+            let name = dead_letters::default_topic(source, source_id);
+            let topic = DeadLetterTopic { name, copies_records, owner: None, is_default: true };
+            (!dead_letters::is_default_topic(source)).then_some(topic)
+        };
+        (self.dead_letters, self.content_letters) = match &self.destination {
+            Destination::Named { topic, keeps_content } if topic.name != source => {
+                (Some(topic.clone()), default(true).filter(|_| *keeps_content))
             }
-            _ => None,
+            Destination::Default { copies_records } => (default(*copies_records), None),
+            _ => (None, None),
         };
         self.partition.dead_letters = self.dead_letters.is_some();
         self
@@ -98,12 +111,16 @@ impl ShareSettings {
             }
             None | Some("") => Destination::Nowhere,
             // This topic can have other readers than the source, so copies need the setting.
-            Some(name) => Destination::Named(DeadLetterTopic {
-                name: name.to_owned(),
-                copies_records: copies_records.unwrap_or(false),
-                owner: configs.and_then(|it| DeadLetterOwner::decode(it.get(DEAD_LETTER_OWNER)?)),
-                is_default: false,
-            }),
+            Some(name) => Destination::Named {
+                topic: DeadLetterTopic {
+                    name: name.to_owned(),
+                    copies_records: copies_records.unwrap_or(false),
+                    owner: configs
+                        .and_then(|it| DeadLetterOwner::decode(it.get(DEAD_LETTER_OWNER)?)),
+                    is_default: false,
+                },
+                keeps_content: copies_records.is_none() && broker.has_default_dead_letters,
+            },
         };
 
         let limit = bounded("share.delivery.count.limit", broker.delivery_count_limit);
@@ -134,6 +151,7 @@ impl ShareSettings {
             reset: offset_reset(reset.unwrap_or(&broker.auto_offset_reset)),
             names_earliest: reset == Some("earliest"),
             dead_letters: None,
+            content_letters: None,
             destination,
         }
     }

@@ -113,3 +113,32 @@ fn kafkas_written_values_mean_no_dead_letters() {
         });
     }
 }
+
+#[test]
+fn a_group_that_names_its_topic_also_keeps_the_content_unless_it_has_chosen() {
+    const NAMED: &str = "dlq.named";
+    for (copies, expected) in [(None, &[true][..]), (Some("false"), &[])] {
+        with_node(move |broker| async move {
+            let copies = copies.map(|it| ("errors.deadletterqueue.copy.record.enable", it));
+            let group = [("errors.deadletterqueue.topic.name", NAMED)].into_iter().chain(copies);
+            let queue = Queue::new(broker, &Vec::from_iter(group)).await;
+            queue.produce(&["a"], b"v", &[]).await;
+            let mut consumer = queue.consumer("first");
+            consumer.fetch(1_000).await;
+            assert_eq!(consumer.acknowledge(0, 0, Reject).await, ErrorCode::None);
+
+            // The attempts that fail for lack of the named topic copy the content only once.
+            queue.sleep(5_000).await;
+            queue.admin.ask(7, &creation(NAMED)).await;
+            let consent = [("errors.deadletterqueue.group.enable", "true")];
+            queue.configure(ResourceType::TOPIC, NAMED, &consent).await;
+            queue.sleep(2_000).await;
+
+            assert_eq!(queue.log(NAMED, |it| it.value.is_none()), [true]);
+            let has_letters = queue.broker.image().topics.id_of(LETTERS).is_some();
+            let kept = has_letters.then(|| queue.log(LETTERS, |it| it.value == Some(b"v")));
+            assert_eq!(kept.unwrap_or_default(), expected);
+            assert_eq!(queue.progress().await.1, 0, "no lag");
+        });
+    }
+}
