@@ -128,6 +128,16 @@ pub(super) const ROWS: &[Suite] = &[
         ..DEFAULTS
     },
     Suite {
+        name: "public-addresses",
+        subjects: &[
+            "crates/connectors/database",
+            "crates/connectors/connector-mongodb",
+            "crates/connectors/connector-redis",
+        ],
+        run: "conformance/services/public-addresses/run",
+        ..DEFAULTS
+    },
+    Suite {
         name: "postgres",
         after: WITH_TESTS,
         crates: Crates::Tests(&["crates/connectors/connector-postgres"]),
@@ -201,7 +211,8 @@ pub(super) const ROWS: &[Suite] = &[
         // ExtractNewRecordState with compaction and TRUNCATE.
         run: "conformance/services/round-trip/run postgresql --from 2 --seeds 2 --planted \
               --repairs locks archive expired resets sums cancelled pruned failover retained \
-              unkeyed migrated inherited corrected withheld truncated routed appended stopped && \
+              unkeyed migrated inherited corrected withheld truncated routed appended stopped \
+              unconverted && \
               conformance/services/round-trip/run mariadb --from 13 --seeds 1 --repairs locks",
         full: &[
             Area {
