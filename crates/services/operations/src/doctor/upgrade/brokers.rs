@@ -82,6 +82,16 @@ const OF_SHARE_GROUPS: &[Change<ShareGroup>] = &[
         step: "To discard them, set errors.deadletterqueue.auto.create.topics.enable=false on the \
                brokers.",
     },
+    Change {
+        affects: |it| {
+            !it.settings.get("errors.deadletterqueue.topic.name").is_empty()
+                && it.settings.lacks("errors.deadletterqueue.copy.record.enable")
+                && !it.broker.is(CREATES_DEAD_LETTER_TOPICS, "false")
+        },
+        effect: "a share group with its own dead-letter topic keeps the content of failed jobs",
+        step: "To keep only their offsets, set errors.deadletterqueue.copy.record.enable=false for \
+               the group.",
+    },
 ];
 
 const OF_WILDCARD_PRINCIPALS: &[Change<()>] = &[Change {

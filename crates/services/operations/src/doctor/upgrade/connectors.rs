@@ -9,6 +9,7 @@ const DEBEZIUM_JDBC_SINK: &str = "io.debezium.connector.jdbc.JdbcSinkConnector";
 const HTTP_SINK: &str = "io.confluent.connect.http.HttpSinkConnector";
 const OPENSEARCH_SINK: &str = "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector";
 const S3_SINK: &str = "io.confluent.connect.s3.S3SinkConnector";
+const S3_SOURCE: &str = "io.confluent.connect.s3.source.S3SourceConnector";
 const ICEBERG_SINK: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
 const MIRROR: &str = "org.apache.kafka.connect.mirror.MirrorSourceConnector";
 const POSTGRESQL: &str = "io.debezium.connector.postgresql.PostgresConnector";
@@ -161,7 +162,10 @@ pub(super) const CHANGES: &[Change<Written>] = &[
     },
     Change {
         affects: |it| {
-            it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "topic.creation.default.cleanup.policy")
+            it.leaves(
+                &[POSTGRESQL, MYSQL, MARIADB, MONGODB],
+                "topic.creation.default.cleanup.policy",
+            )
         },
         effect: "the new topic of a captured table with a key is compacted",
         step: "To let its records expire, set topic.creation.default.cleanup.policy=delete, with \
@@ -220,6 +224,11 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         },
         effect: "a sink gets no aborted records, and waits for open transactions",
         step: "To get them at once, set consumer.override.isolation.level=read_uncommitted.",
+    },
+    Change {
+        affects: |it| it.leaves(&[MIRROR], "replication.factor"),
+        effect: "a new topic of a mirror gets three replicas where the brokers allow it",
+        step: "To keep two, set replication.factor=2.",
     },
     Change {
         affects: |it| it.is_of(&[MIRROR]),
@@ -354,6 +363,65 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         affects: |it| it.leaves(&[FILE_SOURCE], "headwater.replace.invalid.bytes"),
         effect: "a file source stops at a line that is not UTF-8",
         step: "To keep replacing such bytes, set headwater.replace.invalid.bytes=true.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain()
+                && it.leaves(
+                    &[CONFLUENT_JDBC_SINK, DEBEZIUM_JDBC_SINK],
+                    "headwater.accept.changed.values",
+                )
+        },
+        effect: "a JDBC sink stops at a value that its column would round or store as another kind",
+        step: "Change the column's type, or keep such values with \
+               headwater.accept.changed.values=true.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[JDBC_SOURCE], "headwater.accept.changed.values")
+                && it.has("timestamp.granularity")
+                && !it.is("timestamp.granularity", "connect_logical")
+        },
+        effect: "a JDBC source with a fine granularity stops at a TIME that it would cut",
+        step: "To keep cutting it to milliseconds, set headwater.accept.changed.values=true.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain() && it.leaves(&[POSTGRESQL], "event.converting.failure.handling.mode")
+        },
+        effect: "a generated column that PostgreSQL does not stream stops its table",
+        step: "Add it to column.exclude.list, or keep it only in snapshots with \
+               event.converting.failure.handling.mode=warn.",
+    },
+    Change {
+        affects: |it| it.leaves(&[POSTGRESQL], "money.fraction.digits"),
+        effect: "a money value with three decimal places stops its table",
+        step: "If lc_monetary has such a currency, set money.fraction.digits=3, and run verify \
+               --repair.",
+    },
+    Change {
+        affects: |it| {
+            it.is_plain() && it.leaves(&[POSTGRESQL], "headwater.accept.uncaptured.children")
+        },
+        effect: "the snapshot of a table lacks the rows of the tables that inherit from it",
+        step: "Capture those tables too, or set headwater.accept.uncaptured.children=true.",
+    },
+    Change {
+        affects: |it| it.is_plain() && it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "errors.tolerance"),
+        effect: "a change that its converter or its size limit refuses stops only its table",
+        step: "To keep failing the task, set errors.tolerance=none.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[HTTP_SOURCE], "http.key.changes.enable") && it.has("http.key.json.pointer")
+        },
+        effect: "an HTTP source stops at a repeated record that has changed",
+        step: "Set http.key.changes.enable=true, or keep skipping it with false.",
+    },
+    Change {
+        affects: |it| it.leaves(&[S3_SOURCE], "headwater.allow.expired"),
+        effect: "an S3 source stops at a record that its topic's retention would delete at once",
+        step: "Raise the retention, or keep restoring it with headwater.allow.expired=true.",
     },
     Change {
         affects: |it| it.is_plain() && it.leaves(&[ICEBERG_SINK], "behavior.on.null.values"),
