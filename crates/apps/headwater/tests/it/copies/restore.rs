@@ -108,7 +108,8 @@ fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     source.fill("dlq.jobs", 0..3);
     source.delete_before("dlq.jobs", 3);
     source.ok("kafka-configs --alter --group workers --add-config \
-               errors.deadletterqueue.topic.name=dlq.jobs,share.auto.offset.reset=earliest");
+               errors.deadletterqueue.topic.name=dlq.jobs,share.auto.offset.reset=earliest,\
+               errors.deadletterqueue.copy.record.enable=false");
     source.fill("jobs", 0..12);
     source.delete_before("jobs", 10);
     source.ok(&format!("{work} 2 --reject"));
