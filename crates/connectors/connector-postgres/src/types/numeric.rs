@@ -89,14 +89,18 @@ impl Numeric {
     }
 }
 
-/// Converts the text of a `money` value to a plain decimal. Its separators depend on the locale,
-/// but it always has all decimal `places` of the currency.
+/// Converts the text of a `money` value to a plain decimal, removing the `lc_monetary` formatting.
+/// A separator followed by three digits is a thousands separator, unless the currency has three
+/// decimal `places`. A column's default can be a plain number, with any count of them.
 fn plain_money(text: &str, places: usize) -> String {
+    let digits = |part: &str| part.chars().filter(char::is_ascii_digit).collect::<String>();
     let sign = if text.contains(['-', '(']) { "-" } else { "" };
-    let digits = String::from_iter(text.chars().filter(char::is_ascii_digit));
-    match digits.split_at(digits.len().saturating_sub(places)) {
-        (whole, "") => format!("{sign}{whole}"),
-        (whole, fraction) => format!("{sign}{whole}.{fraction}"),
+    let number = text.trim_matches(|c: char| !c.is_ascii_digit());
+    match number.rsplit_once(['.', ',']) {
+        Some((whole, fraction)) if fraction.len() != 3 || places == 3 => {
+            format!("{sign}{}.{fraction}", digits(whole))
+        }
+        _ => format!("{sign}{}", digits(number)),
     }
 }
 

@@ -197,6 +197,7 @@ fn money_is_read_in_any_locale() {
         ("1.234,56 €", 2, 1234.56),
         ("(Rs. 1,00,000.50)", 2, -100_000.5),
         ("￥1,234", 0, 1234.0),
+        ("12.5", 2, 12.5),
         ("د.ك. 1.234", 3, 1.234),
     ] {
         let money = PgType { currency_digits: Some(digits), ..pg_type("money", -1) };
