@@ -101,6 +101,12 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["keys", "client", "serdes"],
         others: &[],
     },
+    // A copy's pages have CRC-32C sums, and `rustix` tells the free space of its file system.
+    Row {
+        folder: "crates/services/table-copy",
+        ours: &["streams-formats"],
+        others: &["bytes", "crc-fast", "rustix", "serde", "serde_json"],
+    },
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",
@@ -490,7 +496,9 @@ pub(super) const ROWS: &[Row] = &[
             "host",
             "serdes",
             "streams",
+            "streams-formats",
             "service-client",
+            "table-copy",
             "topic-profile",
         ],
         others: &[

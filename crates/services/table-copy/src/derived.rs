@@ -1,0 +1,146 @@
+//! The indexes and the columns of a run. They are computed at their first use, and kept in
+//! temporary files for as long as the run.
+//!
+//! An index is a run too. Its keys are the index key and then the row's key, and its records have
+//! the length of the index key. It has an entry for each version, and nothing is ever deleted from
+//! it: a reader checks whether the version is the one in its snapshot.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use bytes::Bytes;
+
+use crate::cursor::Cursors;
+use crate::run::{Changes, Run, RunWriter};
+use crate::space::{DataFile, Span};
+use crate::{Error, Result, lock};
+
+/// The entries of an index that are sorted in memory at a time.
+const SORT_BYTES: usize = 16 << 20;
+const MAX_COLUMNS: usize = 1_024;
+
+type KeyError = Box<dyn std::error::Error + Send + Sync>;
+type KeyFunction = dyn Fn(&[u8]) -> std::result::Result<Vec<u8>, KeyError> + Send + Sync;
+
+/// The definition of an index.
+#[derive(Clone)]
+pub struct Index {
+    pub id: u64,
+    /// Computes the index key from a record.
+    pub key: Arc<KeyFunction>,
+}
+
+/// Names a column, and the rules by which it is computed from records.
+pub type ColumnId = (u64, usize);
+
+/// The lock is held during the build, so that there is only one.
+type IndexRun = Arc<Mutex<Option<Arc<Run>>>>;
+
+#[derive(Default)]
+struct Columns {
+    file: Option<Arc<DataFile>>,
+    /// The chunk of each block.
+    chunks: BTreeMap<ColumnId, Vec<Option<Span>>>,
+}
+
+/// A run with what has been derived from it.
+pub(crate) struct Part {
+    pub run: Arc<Run>,
+    indexes: Mutex<Vec<(Index, IndexRun)>>,
+    columns: Mutex<Columns>,
+}
+
+impl Part {
+    pub fn new(run: Run) -> Arc<Part> {
+        Arc::new(Part { run: run.into(), indexes: Mutex::default(), columns: Mutex::default() })
+    }
+
+    pub fn indexes(&self) -> Vec<Index> {
+        lock(&self.indexes).iter().map(|(index, _)| index.clone()).collect()
+    }
+
+    pub fn retain_indexes(&self, is_wanted: impl Fn(u64) -> bool) {
+        lock(&self.indexes).retain(|(index, _)| is_wanted(index.id));
+    }
+
+    pub fn index(&self, index: &Index) -> Result<Arc<Run>> {
+        let slot = {
+            let mut indexes = lock(&self.indexes);
+            let position = indexes.iter().position(|(known, _)| known.id == index.id);
+            let position = position.unwrap_or_else(|| {
+                indexes.push((index.clone(), IndexRun::default()));
+                indexes.len() - 1
+            });
+            Arc::clone(&indexes[position].1)
+        };
+
+        match &mut *lock(&slot) {
+            Some(run) => Ok(Arc::clone(run)),
+            none => Ok(Arc::clone(none.insert(self.build_index(index)?))),
+        }
+    }
+
+    fn writer(&self) -> Result<RunWriter> {
+        let file = self.run.file().map(|_| DataFile::temporary(&self.run.home)).transpose()?;
+        Ok(RunWriter::new(&self.run.home, file))
+    }
+
+    fn build_index(&self, index: &Index) -> Result<Arc<Run>> {
+        let (mut sorted, mut entries) = (Vec::new(), Changes::default());
+        let mut versions = Cursors::seek([&self.run], &[], false)?;
+        while let Some(cursor) = versions.current() {
+            let (entry, record) = cursor.with_record()?;
+            if !entry.is_deletion {
+                let mut key = (index.key)(record).map_err(Error::IndexKey)?;
+                let length = (key.len() as u32).to_le_bytes();
+                key.extend_from_slice(entry.key);
+                entries.push(entry.offset, &key, Some(&length));
+            }
+            if entries.byte_size() >= SORT_BYTES {
+                sorted.push(Arc::new(std::mem::take(&mut entries).into_run(self.writer()?)?));
+            }
+            versions.step()?;
+        }
+
+        let last = Arc::new(entries.into_run(self.writer()?)?);
+        if sorted.is_empty() {
+            return Ok(last);
+        }
+
+        let mut writer = self.writer()?;
+        let mut entries = Cursors::seek(sorted.iter().chain([&last]), &[], false)?;
+        while let Some(cursor) = entries.current() {
+            let (entry, record) = cursor.with_record()?;
+            writer.push(entry, record)?;
+            entries.step()?;
+        }
+        writer.finish().map(Arc::new)
+    }
+
+    pub fn column(&self, id: ColumnId, block: usize) -> Result<Option<Bytes>> {
+        let columns = lock(&self.columns);
+        let found = columns.file.clone().zip(columns.chunks.get(&id).and_then(|it| it[block]));
+        drop(columns);
+        found.map(|(file, span)| file.read(span)).transpose()
+    }
+
+    /// Columns only save time, so they take none of the last quarter of the space.
+    pub fn keep_column(&self, id: ColumnId, block: usize, chunk: &[u8]) -> Result<()> {
+        let space = &self.run.home.space;
+        let Columns { file, chunks } = &mut *lock(&self.columns);
+        if self.run.file().is_none()
+            || space.disk_bytes() > space.limits.max_disk_bytes / 4 * 3
+            || chunks.get(&id).map_or(chunks.len() >= MAX_COLUMNS, |it| it[block].is_some())
+        {
+            return Ok(());
+        }
+
+        let file = match file {
+            Some(file) => file,
+            none => none.insert(Arc::new(DataFile::temporary(&self.run.home)?)),
+        };
+        let span = file.append(chunk)?;
+        chunks.entry(id).or_insert_with(|| vec![None; self.run.block_count()])[block] = Some(span);
+        Ok(())
+    }
+}

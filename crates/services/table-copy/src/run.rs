@@ -1,0 +1,263 @@
+//! An immutable list of versions, sorted by their keys and then from the newest to the oldest.
+//!
+//! A block has a page of keys and a page of records, so that a reader of columns needs no records.
+//! An item of the first is a key and 8 bytes: twice the offset, plus 1 for a deletion. The run ends
+//! with a directory, which has the first key and the two spans of each block.
+
+use std::cmp::Reverse;
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use bytes::{Buf as _, BufMut as _, Bytes};
+use serde::{Deserialize, Serialize};
+
+use crate::page::{Page, PageBuilder};
+use crate::space::{DataFile, Home, Span};
+use crate::{Error, Result};
+
+/// A lookup reads one block, and a scan of columns one chunk for each block and column.
+const BLOCK_BYTES: usize = 32 << 10;
+const SPAN_BYTES: usize = 16;
+
+/// A version of a row, without its record.
+#[derive(Clone, Copy)]
+pub(crate) struct Entry<'a> {
+    pub key: &'a [u8],
+    pub offset: i64,
+    pub is_deletion: bool,
+}
+
+impl<'a> Entry<'a> {
+    #[inline]
+    pub fn decode(item: &'a [u8]) -> Entry<'a> {
+        let (key, tag) = item.split_last_chunk().expect("an entry has an offset");
+        let tag = i64::from_le_bytes(*tag);
+        Entry { key, offset: tag >> 1, is_deletion: tag & 1 == 1 }
+    }
+
+    #[inline]
+    pub fn order(self) -> (&'a [u8], Reverse<i64>) {
+        (self.key, Reverse(self.offset))
+    }
+}
+
+fn read_span(mut bytes: &[u8]) -> Span {
+    Span { position: bytes.get_u64(), length: bytes.get_u32(), checksum: bytes.get_u32() }
+}
+
+/// What the manifest has of a run.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Summary {
+    directory: Span,
+    pub versions: u64,
+}
+
+enum Storage {
+    Memory(Bytes),
+    File(DataFile),
+}
+
+pub(crate) struct Run {
+    storage: Storage,
+    directory: Page,
+    pub summary: Summary,
+    pub home: Arc<Home>,
+}
+
+impl Run {
+    /// Opens a run, and verifies all its pages, since none of them was synced.
+    pub fn open(home: &Arc<Home>, name: &str, summary: Summary) -> Result<Run> {
+        let file = DataFile::open(home, name)?;
+        let directory = Page::new(file.read(summary.directory)?);
+
+        let storage = Storage::File(file);
+        let run = Run { storage, directory, summary, home: Arc::clone(home) };
+        for block in 0..run.block_count() {
+            run.keys(block)?;
+            run.records(block)?;
+        }
+        Ok(run)
+    }
+
+    pub fn file(&self) -> Option<&DataFile> {
+        if let Storage::File(file) = &self.storage { Some(file) } else { None }
+    }
+
+    pub fn byte_size(&self) -> u64 {
+        self.summary.directory.position + u64::from(self.summary.directory.length)
+    }
+
+    pub fn block_count(&self) -> usize {
+        self.directory.count()
+    }
+
+    /// The number of blocks whose first key is below `key`.
+    pub fn blocks_before(&self, key: &[u8]) -> usize {
+        self.directory.partition_point(|item| &item[2 * SPAN_BYTES..] < key)
+    }
+
+    pub fn block_bytes(&self, block: usize) -> usize {
+        let spans = self.directory.get(block)[..2 * SPAN_BYTES].chunks(SPAN_BYTES);
+        spans.map(|span| read_span(span).length as usize).sum()
+    }
+
+    pub fn keys(&self, block: usize) -> Result<Page> {
+        self.page(self.directory.get(block))
+    }
+
+    pub fn records(&self, block: usize) -> Result<Page> {
+        self.page(&self.directory.get(block)[SPAN_BYTES..])
+    }
+
+    fn page(&self, span: &[u8]) -> Result<Page> {
+        let span @ Span { position, length, .. } = read_span(span);
+        Ok(Page::new(match &self.storage {
+            Storage::Memory(bytes) => bytes.slice(position as usize..).slice(..length as usize),
+            Storage::File(file) => file.read(span)?,
+        }))
+    }
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        if let Storage::Memory(_) = self.storage {
+            self.home.space.memory_bytes.fetch_sub(self.byte_size(), Ordering::Relaxed);
+        }
+    }
+}
+
+pub(crate) struct RunWriter {
+    home: Arc<Home>,
+    /// Without a file, the run is written to `memory`.
+    file: Option<DataFile>,
+    memory: Vec<u8>,
+    directory: PageBuilder,
+    first_key: Vec<u8>,
+    keys: PageBuilder,
+    records: PageBuilder,
+    versions: u64,
+}
+
+impl RunWriter {
+    pub fn new(home: &Arc<Home>, file: Option<DataFile>) -> RunWriter {
+        let (memory, first_key, versions) = Default::default();
+        let [directory, keys, records] = Default::default();
+        RunWriter {
+            home: Arc::clone(home),
+            file,
+            memory,
+            directory,
+            first_key,
+            keys,
+            records,
+            versions,
+        }
+    }
+
+    /// Adds a version, which must not sort before the last one.
+    pub fn push(&mut self, entry: Entry<'_>, record: &[u8]) -> Result<()> {
+        if self.keys.is_empty() {
+            entry.key.clone_into(&mut self.first_key);
+        }
+        let tag = entry.offset << 1 | i64::from(entry.is_deletion);
+        self.keys.push(&[entry.key, &tag.to_le_bytes()]);
+        self.records.push(&[record]);
+        self.versions += 1;
+
+        let is_full = self.keys.byte_size() + self.records.byte_size() >= BLOCK_BYTES;
+        if is_full { self.end_block() } else { Ok(()) }
+    }
+
+    fn end_block(&mut self) -> Result<()> {
+        if self.file.is_some() && self.home.is_closed.load(Ordering::Relaxed) {
+            return Err(Error::Closed);
+        }
+
+        let mut spans = Vec::with_capacity(2 * SPAN_BYTES);
+        for page in [self.keys.take(), self.records.take()] {
+            let span = self.write(&page)?;
+            spans.put_u64(span.position);
+            spans.put_u32(span.length);
+            spans.put_u32(span.checksum);
+        }
+        self.directory.push(&[&spans, &self.first_key]);
+        Ok(())
+    }
+
+    fn write(&mut self, page: &[u8]) -> Result<Span> {
+        if let Some(file) = &self.file {
+            return file.append(page);
+        }
+        let position = self.memory.len() as u64;
+        self.memory.extend_from_slice(page);
+        Ok(Span { position, length: page.len() as u32, checksum: 0 })
+    }
+
+    pub fn finish(mut self) -> Result<Run> {
+        if !self.keys.is_empty() {
+            self.end_block()?;
+        }
+        let directory = self.directory.take();
+        let summary = Summary { directory: self.write(&directory)?, versions: self.versions };
+
+        self.home.space.memory_bytes.fetch_add(self.memory.len() as u64, Ordering::Relaxed);
+        let in_memory = || Storage::Memory(self.memory.into_boxed_slice().into());
+        let storage = self.file.map_or_else(in_memory, Storage::File);
+        Ok(Run { storage, directory: Page::new(directory.into()), summary, home: self.home })
+    }
+}
+
+/// Records of a topic, in the order of their offsets.
+#[derive(Default)]
+pub struct Changes {
+    bytes: Vec<u8>,
+    changes: Vec<Change>,
+    pub(crate) offsets: Vec<i64>,
+}
+
+struct Change {
+    offset: i64,
+    key: Range<usize>,
+    record: Option<Range<usize>>,
+}
+
+impl Changes {
+    /// Replaces the row of a key; `None` deletes it.
+    pub fn push(&mut self, offset: i64, key: &[u8], record: Option<&[u8]>) {
+        let mut store = |bytes: &[u8]| {
+            self.bytes.extend_from_slice(bytes);
+            self.bytes.len() - bytes.len()..self.bytes.len()
+        };
+        self.changes.push(Change { offset, key: store(key), record: record.map(store) });
+        self.offsets.push(offset);
+    }
+
+    /// Notes a record that changes no row, so that its offset is not taken for a gap.
+    pub fn skip(&mut self, offset: i64) {
+        self.offsets.push(offset);
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.changes.is_empty()
+    }
+
+    pub(crate) fn byte_size(&self) -> usize {
+        self.bytes.len() + self.changes.len() * size_of::<Change>()
+    }
+
+    pub(crate) fn into_run(self, mut writer: RunWriter) -> Result<Run> {
+        let Changes { bytes, mut changes, .. } = self;
+        let entry = |it: &Change| Entry {
+            key: &bytes[it.key.clone()],
+            offset: it.offset,
+            is_deletion: it.record.is_none(),
+        };
+
+        changes.sort_unstable_by(|a, b| entry(a).order().cmp(&entry(b).order()));
+        for change in &changes {
+            writer.push(entry(change), &bytes[change.record.clone().unwrap_or_default()])?;
+        }
+        writer.finish()
+    }
+}

@@ -1,0 +1,225 @@
+//! Reads the rows of a copy as of one offset.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use crate::Result;
+use crate::cursor::Cursors;
+use crate::derived::{ColumnId, Index, Part};
+use crate::gaps::Progress;
+use crate::page::Page;
+use crate::run::Entry;
+
+/// A [`Batch`] ends once its blocks have this size.
+const BATCH_BYTES: usize = 1 << 20;
+
+/// A copy at one moment, from which the states at recent offsets can be read.
+#[derive(Clone)]
+pub struct Version {
+    /// From the oldest offsets to the newest.
+    pub(crate) parts: Arc<[Arc<Part>]>,
+    pub(crate) progress: Arc<Progress>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unreadable {
+    /// A later version may have the state.
+    NotYet,
+    /// A merge or the topic's compaction has removed rows of the state, or may have.
+    Expired,
+}
+
+impl Version {
+    /// The next offset that the copy will read.
+    pub fn position(&self) -> i64 {
+        self.progress.position
+    }
+
+    /// The state after the records before `end`. `is_marker` tells whether a transaction is known
+    /// to have ended with the record before an offset.
+    pub fn at(
+        &self,
+        end: i64,
+        is_marker: impl Fn(i64) -> bool,
+    ) -> std::result::Result<Snapshot, Unreadable> {
+        match self.progress.spoiled_until(end, is_marker) {
+            _ if end < self.progress.kept_from => Err(Unreadable::Expired),
+            Some(until) if until <= self.position() => Err(Unreadable::Expired),
+            None if end <= self.position() => Ok(Snapshot { parts: self.parts.clone(), end }),
+            _ => Err(Unreadable::NotYet),
+        }
+    }
+}
+
+/// One state of a table. It keeps its runs, whatever happens to the copy.
+#[derive(Clone)]
+pub struct Snapshot {
+    parts: Arc<[Arc<Part>]>,
+    end: i64,
+}
+
+impl Snapshot {
+    /// The number of versions from which the state is read, which is at least that of its rows.
+    pub fn version_count(&self) -> u64 {
+        self.parts.iter().map(|part| part.run.summary.versions).sum()
+    }
+
+    /// Whether a row can have a key below `key`. This reads no block.
+    pub fn may_have_key_below(&self, key: &[u8]) -> bool {
+        self.parts.iter().any(|part| part.run.blocks_before(key) > 0)
+    }
+
+    /// The record of a row.
+    pub fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
+        Ok(self.find(key)?.map(|(_, record)| record))
+    }
+
+    fn find(&self, key: &[u8]) -> Result<Option<(i64, Vec<u8>)>> {
+        for part in self.parts.iter().rev() {
+            let mut versions = Cursors::seek([&part.run], key, false)?;
+            while let Some(cursor) = versions.current().filter(|it| it.entry().key == key) {
+                match cursor.entry() {
+                    Entry { offset, .. } if offset >= self.end => versions.step()?,
+                    Entry { is_deletion: true, .. } => return Ok(None),
+                    Entry { offset, .. } => {
+                        return Ok(Some((offset, cursor.with_record()?.1.to_vec())));
+                    }
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reads all rows in the order of their keys.
+    pub fn scan(&self) -> Result<Scan> {
+        let versions = Cursors::seek(self.parts.iter().map(|part| &part.run), &[], false)?;
+        Ok(Scan { snapshot: self.clone(), versions, last_key: None })
+    }
+
+    /// Reads the rows whose index keys are from `from` and before `to`, in the order of those keys.
+    /// The first use of an index builds it.
+    pub fn index_range(
+        &self,
+        index: &Index,
+        (from, to): (&[u8], &[u8]),
+        is_reversed: bool,
+    ) -> Result<IndexRange> {
+        let runs = self.parts.iter().map(|part| part.index(index)).collect::<Result<Vec<_>>>()?;
+        let entries = Cursors::seek(&runs, if is_reversed { to } else { from }, is_reversed)?;
+        Ok(IndexRange { snapshot: self.clone(), entries, keys: from.to_vec()..to.to_vec() })
+    }
+}
+
+pub struct Scan {
+    snapshot: Snapshot,
+    versions: Cursors,
+    /// The last key whose version in the snapshot has been passed.
+    last_key: Option<Vec<u8>>,
+}
+
+/// Some rows of a scan. It has read only keys, so other threads can read the records or columns.
+#[derive(Default)]
+pub struct Batch {
+    pub blocks: Vec<Block>,
+    /// For each row, the index of its block and its position there.
+    pub rows: Vec<(usize, usize)>,
+}
+
+impl Scan {
+    /// Returns `None` at the end.
+    pub fn next_batch(&mut self) -> Result<Option<Batch>> {
+        let (mut batch, mut bytes) = (Batch::default(), 0);
+        // For each run, the index of its latest block in the batch.
+        let mut latest = vec![None::<usize>; self.snapshot.parts.len()];
+
+        while let Some(cursor) = self.versions.current() {
+            let Entry { key, offset, is_deletion } = cursor.entry();
+            if offset < self.snapshot.end && self.last_key.as_deref() != Some(key) {
+                if !is_deletion {
+                    let known = latest[cursor.source];
+                    let index = known.filter(|it| batch.blocks[*it].number == cursor.block);
+                    if index.is_none() && bytes >= BATCH_BYTES {
+                        break;
+                    }
+
+                    let index = index.unwrap_or_else(|| {
+                        let part = Arc::clone(&self.snapshot.parts[cursor.source]);
+                        bytes += part.run.block_bytes(cursor.block);
+                        batch.blocks.push(Block { part, number: cursor.block });
+                        batch.blocks.len() - 1
+                    });
+                    latest[cursor.source] = Some(index);
+                    batch.rows.push((index, cursor.row));
+                }
+                key.clone_into(self.last_key.get_or_insert_default());
+            }
+            self.versions.step()?;
+        }
+        Ok((!batch.rows.is_empty()).then_some(batch))
+    }
+}
+
+/// Some versions of rows, which never change.
+pub struct Block {
+    part: Arc<Part>,
+    number: usize,
+}
+
+impl Block {
+    /// The record at each position, which is empty for a deletion.
+    pub fn records(&self) -> Result<Page> {
+        self.part.run.records(self.number)
+    }
+
+    /// Whether the block is on disk. A block in memory is soon replaced, and keeps no columns.
+    pub fn keeps_columns(&self) -> bool {
+        self.part.run.file().is_some()
+    }
+
+    /// The chunk that a reader has given to [`Block::keep_column`].
+    pub fn column(&self, id: ColumnId) -> Result<Option<Bytes>> {
+        self.part.column(id, self.number)
+    }
+
+    /// Keeps the values that a column has in this block's records, if there is room.
+    pub fn keep_column(&self, id: ColumnId, chunk: &[u8]) {
+        // The next reader decodes the records again, and the writer reports a lack of space.
+        let _ = self.part.keep_column(id, self.number, chunk);
+    }
+}
+
+pub struct IndexRange {
+    snapshot: Snapshot,
+    entries: Cursors,
+    keys: std::ops::Range<Vec<u8>>,
+}
+
+pub struct IndexEntry {
+    pub index_key: Vec<u8>,
+    pub record: Vec<u8>,
+}
+
+impl IndexRange {
+    /// Returns `None` at the end.
+    pub fn next_row(&mut self) -> Result<Option<IndexEntry>> {
+        while let Some(cursor) = self.entries.current() {
+            let (Entry { key, offset, .. }, length) = cursor.with_record()?;
+            if key < &self.keys.start[..] || key >= &self.keys.end[..] {
+                break;
+            }
+
+            let length = u32::from_le_bytes(length.try_into().expect("an entry has a length"));
+            let (index_key, key) = key.split_at(length as usize);
+            let found = if offset < self.snapshot.end { self.snapshot.find(key)? } else { None };
+            let row = found.filter(|(current, _)| *current == offset);
+            let row = row.map(|(_, record)| IndexEntry { index_key: index_key.to_vec(), record });
+
+            self.entries.step()?;
+            if row.is_some() {
+                return Ok(row);
+            }
+        }
+        Ok(None)
+    }
+}

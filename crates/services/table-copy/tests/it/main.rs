@@ -1,0 +1,238 @@
+//! Compares copies with the log from which they are built.
+
+#![allow(clippy::unwrap_used)]
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use headwater_table_copy::{Changes, Error, Index, Limits, Snapshot, Space, TableCopy, Unreadable};
+use headwater_testkit::{Random, TempDir, seeds};
+
+const LIMITS: Limits =
+    Limits { max_disk_bytes: u64::MAX, reserve_bytes: Some(0), max_memory_bytes: 64 << 20 };
+const HOUR_MS: i64 = 3_600_000;
+
+type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
+/// The offset, the key and the value of a record.
+type Record = (i64, Vec<u8>, Option<Vec<u8>>);
+
+fn open(directory: &Path, space: &Arc<Space>) -> TableCopy {
+    TableCopy::open(directory, space, ("table", 0), (0, 0)).unwrap()
+}
+
+fn changes(records: &[Record]) -> Changes {
+    let mut changes = Changes::default();
+    records.iter().for_each(|(offset, key, value)| changes.push(*offset, key, value.as_deref()));
+    changes
+}
+
+fn record(offset: i64, key: &str, value: &str) -> Record {
+    (offset, key.into(), (!value.is_empty()).then(|| value.into()))
+}
+
+fn rows_at(log: &[Record], end: i64) -> Rows {
+    let latest = log.iter().filter(|it| it.0 < end).map(|(_, key, value)| (key, value));
+    let latest = BTreeMap::from_iter(latest).into_iter();
+    latest.filter_map(|(key, value)| Some((key.clone(), value.clone()?))).collect()
+}
+
+fn scanned(snapshot: &Snapshot) -> Vec<Vec<u8>> {
+    let (mut scan, mut records) = (snapshot.scan().unwrap(), Vec::new());
+    while let Some(batch) = scan.next_batch().unwrap() {
+        let pages = Vec::from_iter(batch.blocks.iter().map(|block| block.records().unwrap()));
+        records.extend(batch.rows.iter().map(|&(block, row)| pages[block].get(row).to_vec()));
+    }
+    records
+}
+
+fn run_files(directory: &Path) -> Vec<PathBuf> {
+    let paths = std::fs::read_dir(directory).unwrap().map(|it| it.unwrap().path());
+    paths.filter(|path| path.extension().is_some_and(|it| it == "run")).collect()
+}
+
+fn assert_has(snapshot: &Snapshot, rows: &Rows, random: &mut Random, seed: u64) {
+    assert!(scanned(snapshot).iter().eq(rows.values()), "seed {seed}");
+    for key in (0..10).map(|_| random.below(300).to_string().into_bytes()) {
+        assert_eq!(snapshot.get(&key).unwrap().as_ref(), rows.get(&key), "seed {seed}");
+    }
+
+    let index = Index { id: 1, key: Arc::new(|record| Ok(vec![record[0]])) };
+    let (from, is_reversed) = (random.below(8) as u8, random.one_in(2));
+    let mut expected = Vec::from_iter(rows.values().filter(|it| (from..from + 3).contains(&it[0])));
+    expected.sort_by_key(|record| record[0]);
+    if is_reversed {
+        expected.reverse();
+    }
+    let mut range = snapshot.index_range(&index, (&[from], &[from + 3]), is_reversed).unwrap();
+    let found = std::iter::from_fn(|| range.next_row().unwrap()).map(|row| row.record);
+    assert!(found.eq(expected.into_iter().cloned()), "seed {seed}");
+}
+
+#[test]
+fn every_kept_state_equals_the_log_through_merges_and_restarts() {
+    for seed in seeds(3) {
+        let (mut random, directory) = (Random::new(seed), TempDir::new("copy"));
+        let space = Space::new(LIMITS);
+        let (mut copy, mut log) = (open(&directory, &space), Vec::<Record>::new());
+        let (mut keep_from, mut merge, mut held) = (0, None, Vec::new());
+
+        for round in 0..60 {
+            for _ in 0..random.below(60) {
+                let value = vec![random.below(10) as u8; 1 + random.below(6_000)];
+                let key = random.below(300).to_string().into_bytes();
+                log.push((log.len() as i64, key, (!random.one_in(5)).then_some(value)));
+            }
+            let end = log.len() as i64;
+            copy.append(changes(&log[copy.position() as usize..]), end, end).unwrap();
+
+            let at = random.below(log.len() + 1) as i64;
+            for at in [at, keep_from, end] {
+                match copy.version().at(at, |_| false) {
+                    Ok(snapshot) => assert_has(&snapshot, &rows_at(&log, at), &mut random, seed),
+                    Err(why) => assert!(why == Unreadable::Expired && at < keep_from, "{seed}"),
+                }
+            }
+
+            match random.below(12) {
+                0..3 => copy.flush().unwrap(),
+                3..5 => keep_from = keep_from.max(at),
+                5 => held.push((copy.version().at(end, |_| false).unwrap(), end)),
+                6 => (merge, copy) = (None, open(&directory, &space)),
+                _ => match merge.take() {
+                    Some(merged) => copy.complete(merged, 0).unwrap(),
+                    None => merge = copy.next_merge(round * 80_000).map(|it| it.run().unwrap()),
+                },
+            }
+            copy.keep_from(keep_from);
+        }
+
+        for (snapshot, end) in held {
+            assert_has(&snapshot, &rows_at(&log, end), &mut random, seed);
+        }
+        drop((copy, merge));
+        assert_eq!(space.disk_bytes(), 0);
+    }
+}
+
+#[test]
+fn a_state_is_refused_if_compaction_may_have_removed_one_of_its_rows() {
+    let directory = TempDir::new("copy");
+    let mut copy = open(&directory, &Space::new(LIMITS));
+    let at = |copy: &TableCopy, end, markers: &[i64]| {
+        copy.version().at(end, |it| markers.contains(&it)).map(|it| scanned(&it).concat())
+    };
+
+    // The offset 1 is missing, and the records up to 5 were stable then.
+    copy.append(changes(&[record(0, "a", "1"), record(2, "b", "2")]), 3, 6).unwrap();
+    assert_eq!(at(&copy, 1, &[]), Ok(b"1".into()));
+    assert_eq!(at(&copy, 3, &[]), Err(Unreadable::NotYet));
+    assert_eq!(at(&copy, 3, &[1]), Ok(b"12".into()));
+
+    copy.append(changes(&[record(4, "c", "3")]), 6, 6).unwrap();
+    assert_eq!(at(&copy, 3, &[]), Err(Unreadable::Expired));
+    assert_eq!(at(&copy, 5, &[]), Ok(b"123".into()));
+
+    // Neither a gap that follows no record nor a longer one is a marker.
+    copy.append(changes(&[record(7, "a", "4"), record(8, "b", "5")]), 9, 9).unwrap();
+    copy.append(changes(&[record(11, "a", "6"), record(12, "b", "")]), 13, 13).unwrap();
+    assert_eq!(at(&copy, 5, &[]), Ok(b"123".into()));
+    assert_eq!(at(&copy, 8, &[6]), Err(Unreadable::Expired));
+    assert_eq!(at(&copy, 12, &[9]), Err(Unreadable::Expired));
+    assert_eq!(at(&copy, 13, &[]), Ok(b"63".into()));
+    assert_eq!(at(&copy, 14, &[]), Err(Unreadable::NotYet));
+}
+
+#[test]
+fn a_copy_begins_again_if_it_is_damaged_outdated_or_of_another_table() {
+    let (directory, space) = (TempDir::new("copy"), Space::new(LIMITS));
+    let stored = || {
+        TableCopy::delete(&directory).unwrap();
+        let mut copy = open(&directory, &space);
+        copy.append(changes(&[record(0, "a", "1")]), 1, 1).unwrap();
+        copy.note_current(100);
+        copy.flush().unwrap();
+        copy
+    };
+    let reopened = |identity, min_current_ms| {
+        let copy = TableCopy::open(&directory, &space, (identity, 0), (min_current_ms, 200));
+        (copy.unwrap().position(), run_files(&directory).len())
+    };
+
+    for (identity, min_current_ms, kept) in [("table", 100, 1), ("other", 0, 0), ("table", 101, 0)]
+    {
+        drop(stored());
+        assert_eq!(reopened(identity, min_current_ms), (kept, kept as usize));
+    }
+
+    for (is_run, position) in (0..60).flat_map(|it| [(true, it), (false, it * 3)]) {
+        drop(stored());
+        let path =
+            if is_run { run_files(&directory).remove(0) } else { directory.join("manifest") };
+        let mut bytes = std::fs::read(&path).unwrap();
+        bytes[position] ^= 1;
+        std::fs::write(path, bytes).unwrap();
+        assert_eq!(reopened("table", 0), (0, 0), "{is_run} {position}");
+    }
+
+    let copy = stored();
+    std::fs::write(&run_files(&directory)[0], [0; 100]).unwrap();
+    let found = copy.version().at(1, |_| false).unwrap().get(b"a");
+    assert!(matches!(found, Err(Error::Damaged)) && copy.is_damaged());
+}
+
+#[test]
+fn a_deleted_row_leaves_the_disk_with_the_next_purge() {
+    let (directory, space) = (TempDir::new("copy"), Space::new(LIMITS));
+    let mut copy = open(&directory, &space);
+    let large = "x".repeat(1_000);
+    copy.append(changes(&[record(0, "a", "secret"), record(1, "b", &large)]), 2, 2).unwrap();
+    copy.flush().unwrap();
+    copy.append(changes(&[record(2, "a", "")]), 3, 3).unwrap();
+    copy.flush().unwrap();
+    copy.keep_from(3);
+    let has_secret = || {
+        let mut files = run_files(&directory).into_iter().map(|it| std::fs::read(it).unwrap());
+        files.any(|bytes| bytes.windows(6).any(|it| it == b"secret"))
+    };
+
+    assert!(has_secret() && copy.next_merge(HOUR_MS - 1).is_none());
+    copy.complete(copy.next_merge(HOUR_MS).unwrap().run().unwrap(), HOUR_MS).unwrap();
+    assert!(!has_secret() && copy.next_merge(9 * HOUR_MS).is_none());
+}
+
+#[test]
+fn a_copy_stays_within_the_limits_of_memory_and_disk() {
+    let append = |limits| {
+        let (directory, space) = (TempDir::new("copy"), Space::new(limits));
+        let records = [record(0, "a", &"x".repeat(5_000))];
+        open(&directory, &space).append(changes(&records), 1, 1)?;
+        Ok(run_files(&directory).len())
+    };
+    let short = Limits { max_memory_bytes: 4_000, ..LIMITS };
+
+    assert!(matches!(append(LIMITS), Ok(0)));
+    assert!(matches!(append(short), Ok(1)));
+    assert!(matches!(append(Limits { max_disk_bytes: 4_000, ..short }), Err(Error::OverLimit(_))));
+    let reserve_bytes = Some(u64::MAX);
+    assert!(matches!(append(Limits { reserve_bytes, ..short }), Err(Error::DiskFull(_))));
+}
+
+#[test]
+fn a_large_index_is_sorted_in_parts_and_a_block_keeps_its_columns() {
+    let directory = TempDir::new("copy");
+    let mut copy = open(&directory, &Space::new(LIMITS));
+    let log = Vec::from_iter((0..40).map(|it| (it, vec![it as u8], Some(vec![99 - it as u8]))));
+    copy.append(changes(&log), 40, 40).unwrap();
+    copy.flush().unwrap();
+    let snapshot = copy.version().at(40, |_| false).unwrap();
+
+    let index = Index { id: 1, key: Arc::new(|record| Ok(vec![record[0]; 500_000])) };
+    let mut range = snapshot.index_range(&index, (&[0], &[255]), false).unwrap();
+    assert!(std::iter::from_fn(|| range.next_row().unwrap()).map(|it| it.record[0]).eq(60..100));
+
+    let block = || snapshot.scan().unwrap().next_batch().unwrap().unwrap().blocks.remove(0);
+    block().keep_column((7, 0), b"chunk");
+    assert_eq!(block().column((7, 0)).unwrap().unwrap(), &b"chunk"[..]);
+    assert_eq!(block().column((7, 1)).unwrap(), None);
+}
