@@ -93,6 +93,9 @@ pub use runtime::{
     Built, Completeness, Decoded, IndexKeys, InitialRows, InputDecoder, Interrupter, LeftOut, Next,
     RangeCutoff, ResultRow, Run, TableStore, ViewFailures, WriteLimits,
 };
+pub use runtime::{
+    ColumnEncoder, CopiedIndexKeys, CopiedRow, RowKeys, UsedColumns, copied_record, write_copied,
+};
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};
 pub use warning::{Severity, Warning, WarningCode};

@@ -12,6 +12,7 @@
 //! | `statements/definition/` | compares the scripts of `headwater apply` with the catalog, and exports it |
 //! | `transient/` | push, pull and history queries, and PRINT; they write to an entrance's `RowSink` |
 //! | `health/` | what keeps a pipeline from being current and exact: facts, findings, and their words at each entrance |
+//! | `copies/` | keeps the local copies of a source's tables and views, and reads their cuts |
 //! | `sink_denials.rs` | pauses a sink while a DENY applies to its owner |
 //! | `persistent/` | the life cycle of persistent queries and views: their checks, instances of the Streams library, builds, indexes, replacement and cleanup |
 //! | `topics/` | creates topics, inspects their settings and offsets, and reads and samples ranges |
@@ -26,14 +27,15 @@
 //! **Invariants.** A SQL command takes effect only on the catalog version against which it was
 //! planned and authorized, and is written only if all running servers and Connect workers read its
 //! version. A transient query reads with its caller's credentials, and no faster
-//! than the client reads the response. Only persistent queries access users' topics as the
-//! services' principal. No topic or group is created before the first command. When hosted with other
+//! than the client reads the response. Only persistent queries and local copies access users'
+//! topics as the services' principal. No topic or group is created before the first command. When hosted with other
 //! services, the SQL service starts no connection or thread before its first request.
 //!
 //! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka
 //! client.
 
 mod catalog;
+mod copies;
 mod diagnostics;
 mod engine;
 mod failure;
@@ -111,6 +113,7 @@ fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
     server
         .context
         .spawn("conversion", |stop| conversion::run(Arc::clone(server), log.subscribe(), stop));
+    server.context.spawn("stored-copies", |_| copies::resume(Arc::clone(server)));
     server.context.spawn("builds", |stop| builds::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
 }

@@ -1,4 +1,4 @@
-//! The indexes of views (decision 153).
+//! The indexes of views (decision 153) and of captured tables (decision 180).
 //!
 //! An index changes no result, topic or plan. So it is no [`Command`](super::Command), and a
 //! server that does not know indexes skips its record.
@@ -19,6 +19,7 @@ pub struct Index {
     pub name: String,
     /// A random number that tells the index from an earlier one with the same name.
     pub id: u64,
+    /// The view or the captured table.
     pub view: String,
     pub columns: Vec<IndexColumn>,
     /// Whether the columns include the view's unique key, which a replacement must then keep.
@@ -66,6 +67,12 @@ impl Catalog {
         self.indexes.clone()
     }
 
+    /// Whether `table` is a captured table that a SELECT reads from a local copy, at a cut.
+    pub fn has_copied_table(&self, table: &str) -> bool {
+        self.capturer(table).is_some_and(|source| source.writes_cuts)
+            && self.collection(table).is_some_and(|table| table.keeps_rows())
+    }
+
     pub fn indexes_of<'a>(&'a self, view: &'a str) -> impl Iterator<Item = &'a Index> {
         self.indexes().filter(move |index| index.view == view)
     }
@@ -88,7 +95,7 @@ impl Catalog {
         let problem = if self.indexes.contains_key(name) {
             format!("The index {name} exists already. Use IF NOT EXISTS, or DROP it.")
         } else if self.indexes_of(view).count() >= MAX_INDEXES {
-            format!("A view can have at most {MAX_INDEXES} indexes.")
+            format!("A view or table can have at most {MAX_INDEXES} indexes.")
         } else if !self.has_columns_of(index) {
             format!("The view {view} does not have the columns of the index {name}.")
         } else {
@@ -98,12 +105,12 @@ impl Catalog {
     }
 
     fn has_columns_of(&self, index: &Index) -> bool {
-        let view = self.collection(&index.view).filter(|source| source.is_view);
+        let view = self.collection(&index.view).filter(|it| it.is_view || it.capture.is_some());
         view.is_some_and(|view| index.columns.iter().all(|it| view.column(&it.name).is_some()))
     }
 
-    /// Removes the indexes of dropped views, and those whose column is gone because a server that
-    /// knows no indexes has replaced their view.
+    /// Removes the indexes of dropped relations, and those whose column is gone, because its
+    /// database has dropped it, or a server that knows no indexes has replaced their view.
     pub(super) fn drop_orphaned_indexes(&mut self) {
         let mut indexes = std::mem::take(&mut self.indexes);
         Arc::make_mut(&mut indexes).retain(|_, index| self.has_columns_of(index));

@@ -16,7 +16,7 @@ use crate::expr::Expr;
 pub(crate) const MAX_KEY_BYTES: usize = 2_048;
 
 /// One column of an index.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct KeyColumn {
     /// The position of the column in the view's rows.
     pub position: usize,
@@ -37,6 +37,7 @@ pub struct IndexScan {
     pub ranges: Vec<KeyRange>,
     /// Whether each range is read from its end.
     pub is_reversed: bool,
+    pub(crate) columns: Vec<KeyColumn>,
     pub(crate) limit: Option<RangeLimit>,
 }
 

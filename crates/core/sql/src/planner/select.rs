@@ -76,7 +76,7 @@ pub struct Input {
     pub reads_positions: bool,
     /// The part of an index that has the rows, if the query does not look up keys.
     pub index: Option<IndexScan>,
-    /// Whether a persistent query has the source's rows in a state store.
+    /// Whether a persistent query has the source's rows in a state store, or a local copy has them.
     has_state: bool,
 }
 
@@ -167,10 +167,10 @@ impl Planner<'_> {
             reads_positions: used[source.columns.len()..][1..3].contains(&true),
             index: None,
             has_state: source.kind == CollectionKind::Table
-                && self
-                    .catalog
-                    .materializer(&source.name)
-                    .is_some_and(|it| it.plan.serves_pull_queries()),
+                && self.catalog.materializer(&source.name).map_or_else(
+                    || self.catalog.has_copied_table(&source.name),
+                    |it| it.plan.serves_pull_queries(),
+                ),
         }
     }
 

@@ -28,7 +28,10 @@ use history::History;
 use push::Push;
 
 pub use counts::LeftOut;
-pub use history::{Decoded, InputDecoder};
+pub use history::{
+    ColumnEncoder, CopiedIndexKeys, CopiedRow, Decoded, InputDecoder, RowKeys, UsedColumns,
+    copied_record, write_copied,
+};
 pub use index::{IndexKeys, RangeCutoff};
 pub use push_results::InitialRows;
 pub use sink::{TableStore, WriteLimits};

@@ -321,6 +321,7 @@ impl Host for QueryHost {
         Ok(Box::new(TemporaryFile::create(
             &path,
             context.settings().size("query.max.spill.bytes"),
+            self.server.copies.limits,
         )?))
     }
 

@@ -6,21 +6,27 @@ use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::Path;
 
 use headwater_sql::SpillFile;
+use headwater_table_copy::Limits;
 
 pub(crate) struct TemporaryFile {
     file: File,
     length: usize,
     max_bytes: usize,
+    limits: Limits,
 }
 
 impl TemporaryFile {
     /// Creates a spill file and unlinks it immediately, so that its space is freed even if the
     /// process is killed.
-    pub(crate) fn create(path: &Path, max_bytes: usize) -> io::Result<TemporaryFile> {
+    pub(crate) fn create(
+        path: &Path,
+        max_bytes: usize,
+        limits: Limits,
+    ) -> io::Result<TemporaryFile> {
         let file =
             File::options().read(true).write(true).create_new(true).mode(0o600).open(path)?;
         std::fs::remove_file(path)?;
-        Ok(TemporaryFile { file, length: 0, max_bytes })
+        Ok(TemporaryFile { file, length: 0, max_bytes, limits })
     }
 }
 
@@ -34,6 +40,10 @@ impl SpillFile for TemporaryFile {
             );
             return Err(io::Error::new(io::ErrorKind::QuotaExceeded, message));
         }
+        self.limits.require_free(&self.file, bytes.len() as u64).map_err(|error| {
+            let message = format!("{error} (headwater.sql.query.disk.reserve.bytes).");
+            io::Error::new(io::ErrorKind::StorageFull, message)
+        })?;
         self.file.write_all(bytes)
     }
 

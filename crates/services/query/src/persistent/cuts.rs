@@ -31,12 +31,12 @@ pub(super) struct CutLinks {
     output: Option<(String, String)>,
 }
 
-fn of_source(source: &SourceOrSink) -> String {
+pub(crate) fn of_source(source: &SourceOrSink) -> String {
     format!("cuts-{}", source.token)
 }
 
 /// It is deleted with the other topics of the query.
-fn of_query(state: &State, query: &PersistentQuery) -> String {
+pub(crate) fn of_query(state: &State, query: &PersistentQuery) -> String {
     format!("{}-cuts", state.application(&query.id))
 }
 

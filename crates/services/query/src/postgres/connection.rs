@@ -63,6 +63,7 @@ impl Connection<'_> {
             recent: None,
             plans: Default::default(),
             pinned: None,
+            seen_states: Default::default(),
             zone_sequence: None,
         };
         let (transaction, portals) = Default::default();

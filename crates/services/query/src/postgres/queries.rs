@@ -24,7 +24,7 @@ use crate::properties::{self, Properties};
 use crate::server::recent::RecentChecks;
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Plans, Session, describe, execute_parsed};
-use crate::transient::{self, PinnedReads};
+use crate::transient::{self, PinnedReads, SeenStates};
 
 /// Who runs the statements of a connection, and with which settings.
 pub(super) struct Executor {
@@ -39,6 +39,7 @@ pub(super) struct Executor {
     pub plans: Plans,
     /// Set in a transaction with REPEATABLE READ.
     pub pinned: Option<PinnedReads>,
+    pub seen_states: SeenStates,
     /// The version of the catalog from which the settings have their default time zone.
     pub zone_sequence: Option<u64>,
 }
@@ -355,6 +356,7 @@ impl Executor {
             call.extensions.insert(recent.checks.clone());
             call.extensions.insert(recent.schemas.clone());
         }
+        call.extensions.insert(self.seen_states.clone());
         if let Some(pinned) = &self.pinned {
             call.extensions.insert(pinned.clone());
         }

@@ -1,5 +1,6 @@
 //! The state that all requests share, and what a handler knows of its request.
 
+pub(crate) mod copies;
 mod instances;
 pub(crate) mod peers;
 pub(crate) mod recent;
@@ -29,6 +30,7 @@ use crate::catalog::owners::acls::Denials;
 use crate::catalog::{CatalogLog, State};
 use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
+use copies::Copies;
 use instances::Instances;
 use recent::RecentChecks;
 use snapshots::Leases;
@@ -60,6 +62,7 @@ pub(crate) struct Server {
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
     pub leases: Leases,
+    pub copies: Copies,
     /// What `health` keeps between requests. Its type is private to that module.
     pub health: OnceLock<Box<dyn Any + Send + Sync>>,
 }
@@ -95,6 +98,7 @@ impl Server {
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
             leases: Leases::default(),
+            copies: Copies::new(context.settings()),
             health: OnceLock::new(),
             service_id,
             context,
@@ -249,6 +253,12 @@ impl Server {
             Kind::Gauge,
             "Snapshots of local state that queries on other servers are reading.",
             self.leases.count(),
+        );
+        text.single(
+            "headwater_sql_copy_bytes",
+            Kind::Gauge,
+            "Disk space of the local copies of tables and views.",
+            self.copies.space.disk_bytes(),
         );
         text.family(LOOKUPS, Kind::Counter, "Keys of pull queries, by where they were read.");
         let Lookups { local, forwarded, scanned, indexed_rows, scanned_rows } = &self.lookups;

@@ -17,6 +17,8 @@ use crate::ksql::{CommandStatus, SUCCESS};
 use crate::server::Call;
 use crate::transient::pull::index::is_built;
 
+/// The format level from which on servers accept an index of a captured table.
+const TABLE_INDEX_LEVEL: u32 = 5;
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long CREATE INDEX waits for a view whose state is not available, as just after its creation.
 const UNAVAILABLE_WAIT: Duration = Duration::from_secs(10);
@@ -34,6 +36,12 @@ async fn state_of(call: &Call, state: &State, index: &Index) -> Result<Option<In
     let Some(view) = state.catalog.collection(&index.view) else { return Ok(None) };
     if call.may_on_listed_topics(AclOperation::Read, &[&view.topic]).await? != [true] {
         return Ok(None);
+    }
+
+    // Each server builds the index of a table for the first query that uses it.
+    if !view.is_view {
+        let has_copies = call.server.copies.are_enabled();
+        return Ok(Some(if has_copies { IndexState::Ready } else { IndexState::Unavailable }));
     }
 
     let is_running = state.catalog.materializer(&view.name).is_some_and(|query| !query.paused);
@@ -72,6 +80,10 @@ impl Execution<'_> {
             }
 
             let index = self.plan_index(&state, create)?;
+            if state.catalog.has_copied_table(&index.view) {
+                let caller = self.call.authorization.as_ref();
+                self.call.server.context.require_format_level(TABLE_INDEX_LEVEL, caller).await?;
+            }
             if self.change_index(&state, IndexChange::Create(index.clone())).await? {
                 let mut message = format!("Created the index {} of {}", index.name, index.view);
                 if !self.await_index(&index).await? {

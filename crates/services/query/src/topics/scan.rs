@@ -123,12 +123,12 @@ struct Fetched {
 
 /// Copies of the records of one poll.
 #[derive(Default)]
-struct Polled {
-    blocks: Vec<(TopicPartition, RecordBlock)>,
+pub(crate) struct Polled {
+    pub blocks: Vec<(TopicPartition, RecordBlock)>,
 }
 
 impl Polled {
-    fn add(&mut self, topic: &str, index: i32, records: RecordViews<'_>) {
+    pub(crate) fn add(&mut self, topic: &str, index: i32, records: RecordViews<'_>) {
         let mut block = self.open_block(topic, index);
         for record in records {
             if block.is_full() {

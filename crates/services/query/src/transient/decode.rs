@@ -2,7 +2,7 @@
 //! order.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use headwater_sql::{Decoded, InputDecoder, RecordQueue};
 use tokio::task::JoinHandle;
@@ -13,6 +13,11 @@ use crate::server::cores;
 /// The maximum number of record decoding threads per query. More would only wait for the single
 /// thread that merges the partitions and runs the query's other stages.
 const MAX_THREADS: usize = 8;
+
+pub(super) fn thread_count() -> usize {
+    static COUNT: LazyLock<usize> = LazyLock::new(|| cores().min(MAX_THREADS));
+    *COUNT
+}
 
 /// A decoding task. It returns the rows decoded from a chunk, and the records left over once the
 /// memory limit was reached.
@@ -26,7 +31,7 @@ pub(super) struct ParallelDecoder {
 
 impl ParallelDecoder {
     pub(super) fn new(decoder: Arc<InputDecoder>) -> ParallelDecoder {
-        ParallelDecoder { decoder, jobs: VecDeque::new(), threads: cores().min(MAX_THREADS) }
+        ParallelDecoder { decoder, jobs: VecDeque::new(), threads: thread_count() }
     }
 
     /// Whether to call [`ParallelDecoder::pop`] before adding more records: all decoder threads are

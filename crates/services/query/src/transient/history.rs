@@ -10,13 +10,16 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_sql::{
-    Bounds, CollectionKind, ErrorKind, Host as _, Input, Next, ResultRow, Run, Select, WarningCode,
+    Bounds, CollectionKind, Decoded, ErrorKind, Host as _, Input, Next, ResultRow, Run, Select,
+    WarningCode,
 };
 use headwater_streams::topology::{InputRecord, RawRecord};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
+use super::copied::CopyRead;
 use super::decode::ParallelDecoder;
+use super::one_state::{self, PinnedStates};
 use super::pull::Table;
 use super::pull::index::IndexRead;
 use super::pull::snapshot::StoreScan;
@@ -52,6 +55,7 @@ pub(super) enum Read {
     Found(Vec<(i32, RawRecord)>),
     Store(Box<StoreScan>),
     Index(Box<IndexRead>),
+    Copy(Box<CopyRead>),
 }
 
 /// An input that has the rows of both `first` and `second`, which read the same table. Each use of
@@ -74,15 +78,24 @@ fn combined(mut first: Input, second: &Input) -> Input {
 }
 
 impl Read {
-    /// Chooses the records of each input. All uses of one table get the same state of it.
+    /// Chooses the records of each input. All uses of one table get the same state of it, and
+    /// all relations of one source the same state of that.
     pub(super) async fn choose_all(
         call: &Call,
         state: &State,
         inputs: &[Input],
+        pinned: Option<&PinnedStates>,
         host: &Arc<QueryHost>,
     ) -> Result<Vec<Read>> {
+        let copies = one_state::choose(call, state, inputs, pinned, host).await?;
         let mut reads = Vec::<Read>::new();
         for (index, input) in inputs.iter().enumerate() {
+            if let Some(copy) = copies.get(&input.source.name) {
+                readers::check_input(call, state, input, &**host).await?;
+                reads.push(Read::Copy(Box::new(copy.clone())).narrowed(call, input, host).await?);
+                continue;
+            }
+
             let is_same_table = |other: &&Input| {
                 input.source.kind == CollectionKind::Table && other.source.name == input.source.name
             };
@@ -191,6 +204,10 @@ impl Read {
         input: &Input,
         host: &Arc<QueryHost>,
     ) -> Result<Read> {
+        if let Read::Copy(whole) = self {
+            return Ok(Read::Copy(Box::new(whole.narrowed(call, input, host)?)));
+        }
+
         let Read::Store(whole) = &self else { return Ok(self) };
         if let Some(records) = whole.find(call, input).await {
             return Ok(Read::Found(records));
@@ -206,7 +223,7 @@ impl Read {
         match self {
             Read::Store(scan) => scan.next(call).await,
             Read::Index(read) => read.next(call).await,
-            Read::Topic(..) | Read::Found(_) => Ok(None),
+            Read::Topic(..) | Read::Found(_) | Read::Copy(_) => Ok(None),
         }
     }
 
@@ -226,6 +243,7 @@ impl History {
     pub(super) fn is_lookup(&self) -> bool {
         let counts = self.reads.iter().map(|read| match read {
             Read::Found(records) => Some(records.len()),
+            Read::Copy(read) => read.found_count(),
             _ => None,
         });
         let most_rows = counts.collect::<Option<Vec<_>>>().and_then(|it| self.select.max_rows(&it));
@@ -331,6 +349,16 @@ impl History {
                     response.rows(Vec::new()).await?;
                 }
             }
+            Read::Copy(read) => {
+                let decoder = steps.run().decoder().expect("the run has asked for this input");
+                let mut reader = read.open(decoder, response.host)?;
+                while !steps.run().is_done()
+                    && let Some(rows) = reader.next(call).await?
+                {
+                    feed_decoded(rows, steps, response).await?;
+                    response.rows(Vec::new()).await?;
+                }
+            }
             Read::Topic(ranges, table_scans) => {
                 let [before, total] = [&self.reads[..input], &self.reads]
                     .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
@@ -351,15 +379,9 @@ impl History {
 
                     while (decoder.is_due() || !has_more)
                         && !steps.run().is_done()
-                        && let Some(mut records) = decoder.pop().await?
+                        && let Some(records) = decoder.pop().await?
                     {
-                        while !records.is_empty() && !steps.run().is_done() {
-                            let feed = move |run: &mut Run| {
-                                run.feed_decoded(&mut records).map(|()| records)
-                            };
-                            records = steps.take(feed).await?;
-                            response.rows(steps.run().take_rows()).await?;
-                        }
+                        feed_decoded(records, steps, response).await?;
                     }
                     response.output.progress(total.min(before + scan.offsets_read()), total);
                     response.rows(Vec::new()).await?;
@@ -374,6 +396,19 @@ impl History {
 
         Ok(())
     }
+}
+
+async fn feed_decoded(
+    mut records: Decoded,
+    steps: &mut Steps,
+    response: &mut Response<'_>,
+) -> Result<()> {
+    while !records.is_empty() && !steps.run().is_done() {
+        let feed = move |run: &mut Run| run.feed_decoded(&mut records).map(|()| records);
+        records = steps.take(feed).await?;
+        response.rows(steps.run().take_rows()).await?;
+    }
+    Ok(())
 }
 
 /// Feeds a table's rows, each with its partition. The query emits none while it reads a table.
@@ -394,7 +429,7 @@ fn is_misfit(failure: &Failure) -> bool {
 
 struct Response<'a> {
     select: &'a Select,
-    host: &'a QueryHost,
+    host: &'a Arc<QueryHost>,
     output: &'a mut dyn RowSink,
     is_provisional: bool,
     /// The rows that are held back until the response header is sent; `None` afterwards.

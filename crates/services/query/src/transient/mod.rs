@@ -4,8 +4,10 @@
 //! [`Query::select`] and [`Query::print`] validate a query and determine the offsets to read before
 //! the response starts, so that a rejected query gets an HTTP error status.
 
+mod copied;
 mod decode;
 mod history;
+mod one_state;
 mod pinned;
 pub(crate) mod pull;
 mod push;
@@ -36,6 +38,7 @@ use crate::server::transient_queries::{QueryKind, Registration};
 use crate::topics::offsets::{self, Range};
 use crate::topics::scan::Scan;
 use history::{History, Read};
+pub(crate) use one_state::SeenStates;
 pub(crate) use pinned::PinnedReads;
 use push::Push;
 pub(crate) use sink::{Header, RowSink};
@@ -91,7 +94,7 @@ impl Query {
             lock(&host.diagnostics).warns_of_nonstandard_results = true;
             let reads = match call.extensions.get::<PinnedReads>() {
                 Some(pinned) => Box::pin(pinned.choose(call, state, &select.inputs, &host)).await?,
-                None => Read::choose_all(call, state, &select.inputs, &host).await?,
+                None => Read::choose_all(call, state, &select.inputs, None, &host).await?,
             };
             let history = History { select, reads, survey };
             let kind = if history.is_lookup() { QueryKind::Lookup } else { QueryKind::Scan };

@@ -1,7 +1,8 @@
 //! Lets all queries of a transaction read each relation as the first of them did.
 //!
-//! A table's state is pinned by a snapshot, and a topic by its offsets. Each relation is pinned when
-//! it is first read, so two of them can be of different times.
+//! A table's state is pinned by a snapshot, and a topic by its offsets. The first query of a source
+//! pins the state of all its tables and of the views over them. Any other relation is pinned when it
+//! is first read.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -9,6 +10,7 @@ use std::sync::{Arc, Mutex};
 use headwater_sql::{Bounds, Collection, CollectionKind, Input};
 
 use super::history::Read;
+use super::one_state::PinnedStates;
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result, SNAPSHOT_LOST};
@@ -18,9 +20,12 @@ use crate::topics::offsets::{self, Range};
 
 const MAX_RELATIONS: usize = 256;
 
-/// By the name and topic of each relation, its definition and its records.
 #[derive(Clone, Default)]
-pub(crate) struct PinnedReads(Arc<Mutex<BTreeMap<(String, String), Pinned>>>);
+pub(crate) struct PinnedReads {
+    /// By the name and topic of each relation, its definition and its records.
+    relations: Arc<Mutex<BTreeMap<(String, String), Pinned>>>,
+    states: Arc<PinnedStates>,
+}
 
 #[derive(Clone)]
 struct Pinned {
@@ -50,7 +55,7 @@ fn ends(ranges: &[Range]) -> Vec<i64> {
 
 impl PinnedReads {
     pub(crate) fn is_empty(&self) -> bool {
-        lock(&self.0).is_empty()
+        lock(&self.relations).is_empty()
     }
 
     pub(super) async fn choose(
@@ -60,23 +65,33 @@ impl PinnedReads {
         inputs: &[Input],
         host: &Arc<QueryHost>,
     ) -> Result<Vec<Read>> {
-        let mut reads = Vec::new();
+        let key = |input: &Input| (input.source.name.clone(), input.source.topic.clone());
+        let mut new = BTreeMap::<_, Input>::new();
         for input in inputs {
-            let key = (input.source.name.clone(), input.source.topic.clone());
-            let known = lock(&self.0).get(&key).cloned();
+            let known = lock(&self.relations).get(&key(input)).cloned();
             if let Some(pinned) = known {
                 pinned.check(call, state, input).await?;
-                reads.push(pinned.read.narrowed(call, input, host).await?);
-                continue;
-            } else if lock(&self.0).len() >= MAX_RELATIONS {
-                return Err(Failure::statement(format!(
-                    "A transaction with REPEATABLE READ can read at most {MAX_RELATIONS} relations."
-                )));
+            } else {
+                let whole = new.entry(key(input)).or_insert_with(|| unbounded(input));
+                whole.reads_positions |= input.reads_positions;
             }
+        }
+        if lock(&self.relations).len() + new.len() > MAX_RELATIONS {
+            return Err(Failure::statement(format!(
+                "A transaction with REPEATABLE READ can read at most {MAX_RELATIONS} relations."
+            )));
+        }
 
-            let read = Read::choose_all(call, state, &[unbounded(input)], host).await?.remove(0);
-            lock(&self.0).insert(key, Pinned { source: input.source.clone(), read: read.clone() });
-            reads.push(read.narrowed(call, input, host).await?);
+        let new = Vec::from_iter(new.into_values());
+        let chosen = Read::choose_all(call, state, &new, Some(&self.states), host).await?;
+        for (input, read) in new.into_iter().zip(chosen) {
+            lock(&self.relations).insert(key(&input), Pinned { source: input.source, read });
+        }
+
+        let mut reads = Vec::new();
+        for input in inputs {
+            let whole = lock(&self.relations)[&key(input)].read.clone();
+            reads.push(whole.narrowed(call, input, host).await?);
         }
         Ok(reads)
     }

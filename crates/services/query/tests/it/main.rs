@@ -4,14 +4,17 @@
 
 mod assumptions;
 mod backlog;
+mod bank;
 mod chains;
 mod compaction;
 mod connectors;
+mod copies;
 mod damaged_topics;
 mod event_time;
 mod freshness;
 mod indexes;
 mod lost_input;
+mod one_state;
 mod persistent;
 mod policies;
 mod postgres;

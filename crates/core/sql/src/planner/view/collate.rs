@@ -124,13 +124,18 @@ fn key_of_text(value: Expr, (locale, keys): (&str, &Keys), has_text: bool) -> Ex
     call(if has_text { Function::SortKey } else { Function::CollationKey }, Type::Bytes, args)
 }
 
-/// The value by which a reader of `view` sorts `value`, which is the column at `position`. An enum
-/// stays its label, because the view can get labels that it has no rank for.
-pub(super) fn ordered_column(value: Expr, view: &View, position: usize) -> Expr {
-    let collation = match view.column_orders.get(&position) {
+/// The value by which a reader sorts `value`, which is a column with this `order` in a relation
+/// with this `default` collation. An enum stays its label, because the relation can get labels that
+/// it has no rank for.
+pub(super) fn ordered_column(
+    value: Expr,
+    order: Option<&ColumnOrder>,
+    default: Option<&Collation>,
+) -> Expr {
+    let collation = match order {
         Some(ColumnOrder::Collation(own)) => Some(own),
         Some(_) => None,
-        None => view.default_collation.as_ref(),
+        None => default,
     };
 
     match collation.filter(|it| value.ty == Type::String && !it.is_bytewise()) {

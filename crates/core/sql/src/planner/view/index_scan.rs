@@ -172,9 +172,8 @@ impl Planner<'_> {
     /// The best index for reading the selected rows of `input`, if any helps.
     pub(super) fn index_scan(&self, input: &Pipeline, selection: &Selection) -> Option<IndexScan> {
         let name = &input.source.name;
-        let plan = &self.catalog.materializer(name)?.plan;
         let candidates = self.catalog.indexes_of(name).filter_map(|index| {
-            self.candidate(index, &index.key_columns(plan).ok()?, input, selection)
+            self.candidate(index, &self.key_columns(index).ok()?, input, selection)
         });
         candidates.max_by(|a, b| a.0.cmp(&b.0)).map(|(_, scan)| scan)
     }
@@ -228,6 +227,7 @@ impl Planner<'_> {
             name: index.name.clone(),
             id: index.id,
             ranges,
+            columns: columns.to_vec(),
             is_reversed: order.as_ref().is_some_and(|order| order.is_reversed),
             limit: first_rows.zip(order).map(|(rows, order)| RangeLimit {
                 rows: rows.count,

@@ -6,6 +6,8 @@ use std::vec::IntoIter;
 use headwater_topology::{BadRecord, Cause, FormatError, InputRecord, UnusableRecord};
 
 use super::Memory;
+use super::columns::UsedColumns;
+use super::copied::read_copied;
 use super::table::Table;
 use super::version::{TableKey, Version, write_version};
 use crate::collection::CollectionKind;
@@ -72,6 +74,15 @@ pub struct InputDecoder {
     /// problem.
     filter: Option<Program>,
     migrations: Option<MigrationCheck>,
+    columns: Option<UsedColumns>,
+}
+
+/// A row of a table's copy.
+pub enum CopiedRow<'a> {
+    /// As [`write_copied`](super::write_copied) has written it.
+    Record(&'a [u8]),
+    /// The chunks of its block in the order of [`UsedColumns::ids`], and its position in them.
+    Columns(&'a [&'a [u8]], usize),
 }
 
 /// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
@@ -103,9 +114,31 @@ struct DecodedBuilder {
     /// The row that is being read. It has only NULLs between two records.
     row: Row,
     dictionaries: Dictionaries,
+    /// Whether each record of a table is the last one of its key.
+    has_latest_records: bool,
 }
 
 impl DecodedBuilder {
+    /// Adds the row that has been read, and takes its values.
+    #[inline(always)]
+    fn push_row(&mut self, columns: &[usize], timestamp: i64, is_accepted: bool) {
+        self.items.push(Item::Row { timestamp, is_accepted });
+        self.byte_size += size_of::<Item>();
+        for &index in columns {
+            self.byte_size += self.row[index].byte_size();
+            self.values.push(std::mem::take(&mut self.row[index]));
+        }
+    }
+
+    #[inline(always)]
+    fn clear_row(&mut self, columns: &[usize]) {
+        for &index in columns {
+            if let Some(value) = self.row.get_mut(index) {
+                value.set(Value::Null);
+            }
+        }
+    }
+
     fn push_event(&mut self, event: Event) {
         self.byte_size += event.byte_size();
         self.items.push(Item::Event);
@@ -204,6 +237,39 @@ impl InputDecoder {
         decoded.finish()
     }
 
+    /// `None` if the query needs records, because it reads them by ksqlDB's rules.
+    pub fn columns(&self) -> Option<&UsedColumns> {
+        self.columns.as_ref()
+    }
+
+    /// Decodes rows of a table's copy. The query takes them like those of a stream, since no later
+    /// record can replace one.
+    pub fn decode_copied<'a>(&self, rows: impl IntoIterator<Item = CopiedRow<'a>>) -> Decoded {
+        let mut decoded = DecodedBuilder { has_latest_records: true, ..DecodedBuilder::default() };
+        for row in rows {
+            match row {
+                CopiedRow::Record(record) => self.add(0, &read_copied(record), &mut decoded),
+                CopiedRow::Columns(chunks, index) => self.add_columns(chunks, index, &mut decoded),
+            }
+        }
+        decoded.finish()
+    }
+
+    /// Reads the columns that the filter does not need only if the row passes it.
+    #[inline]
+    fn add_columns(&self, chunks: &[&[u8]], index: usize, decoded: &mut DecodedBuilder) {
+        let columns = self.columns().expect("the chunks are those of the query's columns");
+        columns.load(chunks, index, true, &mut decoded.row);
+
+        let verdict = self.filter.as_ref().and_then(|it| it.is_true_without_effects(&decoded.row));
+        if verdict == Some(false) {
+            return decoded.clear_row(&self.used_columns);
+        }
+        columns.load(chunks, index, false, &mut decoded.row);
+        // PostgreSQL's operators have a record's time only as a column.
+        decoded.push_row(&self.used_columns, 0, verdict.is_some());
+    }
+
     pub(crate) fn decode_one(&self, partition: i32, record: &InputRecord<'_>) -> Decoded {
         let mut decoded = DecodedBuilder::default();
         self.add(partition, record, &mut decoded);
@@ -259,33 +325,22 @@ impl InputDecoder {
         let verdict = self.filter.as_ref().and_then(|filter| filter.is_true_without_effects(row?));
         let row = row.filter(|_| verdict != Some(false));
 
-        if !self.is_table && row.is_some() {
-            decoded.items.push(Item::Row { timestamp, is_accepted: verdict.is_some() });
-            decoded.byte_size += size_of::<Item>();
-            for &index in &self.used_columns {
-                decoded.byte_size += decoded.row[index].byte_size();
-                decoded.values.push(std::mem::take(&mut decoded.row[index]));
-            }
-            return Ok(());
-        }
-
-        // Emit a table update even if the filter rejected the row, because the record still
-        // replaces the earlier row of its key.
-        if self.is_table && (text_key.is_some() || !is_null_key(&key.0)) {
+        if self.is_table && text_key.is_none() && is_null_key(&key.0) {
+            let record = self.bad_record(partition, record, NULL_PRIMARY_KEY.to_owned());
+            decoded.push_event(Event::Unusable(Cause::NullKey, record));
+        } else if self.is_table && !decoded.has_latest_records {
+            // Emit a table update even if the filter rejected the row, because the record still
+            // replaces the earlier row of its key.
             let key = text_key.map_or(TableKey::Columns(&key.0, key.1), TableKey::Text);
             let row = row.map(|row| (&row[..], timestamp));
             let start = decoded.versions.len();
             write_version(key, row, &self.used_columns, &mut decoded.versions);
             decoded.push_update(start);
-        } else if self.is_table {
-            let record = self.bad_record(partition, record, NULL_PRIMARY_KEY.to_owned());
-            decoded.push_event(Event::Unusable(Cause::NullKey, record));
+        } else if row.is_some() {
+            decoded.push_row(&self.used_columns, timestamp, verdict.is_some());
+            return Ok(());
         }
-        for &index in &self.used_columns {
-            if let Some(value) = decoded.row.get_mut(index) {
-                value.set(Value::Null);
-            }
-        }
+        decoded.clear_row(&self.used_columns);
         Ok(())
     }
 
@@ -324,7 +379,7 @@ impl TopicInput {
     pub fn new(
         pipeline: &Pipeline,
         mut formats: [TopicFormat; 2],
-        filter: Option<Program>,
+        (filter, columns): (Option<Program>, Option<UsedColumns>),
         limit: Option<usize>,
         shared: &mut Shared<'_>,
     ) -> Result<TopicInput> {
@@ -350,6 +405,7 @@ impl TopicInput {
                 wanted_keys: shared.root.inputs[index].bounds.keys.clone(),
                 filter,
                 migrations,
+                columns,
             }),
             row: vec![Value::Null; pipeline.used.len()],
             host: shared.host.clone(),

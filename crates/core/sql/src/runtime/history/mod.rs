@@ -4,6 +4,8 @@
 //! Event-time order does not affect a query over existing records: no record is dropped as late,
 //! and a table contains the last value of each key.
 
+mod columns;
+mod copied;
 mod groups;
 mod input;
 mod join;
@@ -32,8 +34,10 @@ use crate::plan::view::Operator;
 use crate::plan::{ComparedColumns, Join, Pipeline, Step};
 use crate::planner::{Select, own_conditions};
 use crate::value::{Row, Value};
+pub use columns::{ColumnEncoder, UsedColumns};
+pub use copied::{CopiedIndexKeys, RowKeys, copied_record, write_copied};
 use groups::Groups;
-pub use input::{Decoded, InputDecoder};
+pub use input::{CopiedRow, Decoded, InputDecoder};
 use input::{Progress, Shared, StreamRow, TopicInput};
 use join::Lookup;
 pub(super) use latest_rows::LatestRows;
@@ -188,7 +192,7 @@ impl History {
                     Input::Topic(Box::new(TopicInput::new(
                         pipeline,
                         TopicFormat::of_source(pipeline, &compared, host)?,
-                        filter,
+                        (filter, None),
                         input_limit(select),
                         shared,
                     )?))

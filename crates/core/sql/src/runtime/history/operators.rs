@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use std::mem::take;
 use std::sync::Arc;
 
+use super::columns::UsedColumns;
 use super::input::{Decoded, InputDecoder, Progress, Shared, TopicInput};
 use super::output::Output;
 use crate::error::{Error, Result};
@@ -261,11 +262,12 @@ fn open(
     let Operator::Read(input) = view.operators[index] else { return Ok(None) };
     let pipeline = view.checked_input(select.pipeline.all().nth(input).expect("the input exists"));
     let formats = TopicFormat::with_microseconds(&pipeline, shared.host)?;
-    let filter =
-        Operator::filter_of(&view.operators, index).map(|it| Program::new(it, shared.host));
+    let condition = Operator::filter_of(&view.operators, index);
+    let filter = condition.map(|it| Program::new(it, shared.host)).transpose()?;
+    let columns = UsedColumns::new(pipeline.clone(), condition, shared.host);
 
     shared.next_input = input;
-    TopicInput::new(&pipeline, formats, filter.transpose()?, super::input_limit(select), shared)
+    TopicInput::new(&pipeline, formats, (filter, Some(columns)), super::input_limit(select), shared)
         .map(Some)
 }
 

@@ -88,7 +88,7 @@ pub(super) fn write_version(
 }
 
 /// Unlike the keys of state stores, these have NULL first, also inside a value.
-fn write_key(value: &Value, out: &mut Vec<u8>) {
+pub(super) fn write_key(value: &Value, out: &mut Vec<u8>) {
     let items: &mut dyn Iterator<Item = &Value> = match value {
         Value::Null => return out.push(0),
         Value::Array(items) | Value::Struct(items) => &mut items.iter(),

@@ -1,0 +1,211 @@
+//! How the records of a table's topic are stored in its local copy, and their keys there.
+//!
+//! A copy is built again when this encoding changes, so it needs no compatibility.
+
+use std::sync::Arc;
+
+use headwater_schema::binary::avro::{write_bytes, write_long};
+use headwater_topology::{FormatError, InputRecord, Part, RawRecord};
+
+use super::version::write_key;
+use crate::collection::Collection;
+use crate::error::{Error, Result, ValueError};
+use crate::expr::eval::Program;
+use crate::format::dictionary::Dictionaries;
+use crate::format::internal::Input;
+use crate::host::Host;
+use crate::plan::Pipeline;
+use crate::plan::index::{IndexScan, KeyColumn, MAX_KEY_BYTES};
+use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
+use crate::runtime::decoder::Decoder;
+use crate::runtime::source::{TopicFormat, is_null_key};
+use crate::sortable;
+use crate::value::{Row, Value};
+
+/// The first byte of the key of a record whose own key cannot be used. Every query reads these
+/// records, and reports them as it would in the topic.
+const UNUSABLE: u8 = 0;
+const USABLE: u8 = 1;
+
+/// Appends a record in the form in which a copy has it.
+pub fn write_copied(record: &InputRecord<'_>, out: &mut Vec<u8>) {
+    let optional = |bytes: Option<&[u8]>, out: &mut Vec<u8>| match bytes {
+        Some(bytes) => write_bytes(out, bytes),
+        None => write_long(out, -1),
+    };
+
+    write_long(out, record.offset);
+    write_long(out, record.timestamp);
+    optional(record.key, out);
+    optional(record.value, out);
+    for (name, value) in &record.headers {
+        write_bytes(out, name.as_bytes());
+        optional(value.as_deref(), out);
+    }
+}
+
+pub(super) fn read_copied(bytes: &[u8]) -> InputRecord<'_> {
+    fn optional<'a>(input: &mut Input<'a>) -> Result<Option<&'a [u8]>, ValueError> {
+        usize::try_from(input.long()?).ok().map(|length| input.take(length)).transpose()
+    }
+
+    let read = || {
+        let input = &mut Input(bytes);
+        let (offset, timestamp) = (input.long()?, input.long()?);
+        let (key, value) = (optional(input)?, optional(input)?);
+
+        let mut headers = Vec::new();
+        while !input.0.is_empty() {
+            let name = String::from_utf8_lossy(input.bytes()?).into_owned();
+            headers.push((name, optional(input)?.map(<[u8]>::to_vec)));
+        }
+        Ok::<_, ValueError>(InputRecord { offset, timestamp, key, value, headers })
+    };
+    read().expect("a copied record has passed its checksum")
+}
+
+/// The record that [`write_copied`] has written.
+pub fn copied_record(bytes: &[u8]) -> RawRecord {
+    let InputRecord { timestamp, key, value, headers, .. } = read_copied(bytes);
+    RawRecord { key: key.map(<[u8]>::to_vec), value: value.map(<[u8]>::to_vec), timestamp, headers }
+}
+
+/// Computes the key of each record in a copy. Rows sort by it as they do after a scan of the topic.
+pub struct RowKeys {
+    decoder: Decoder,
+    migrations: Option<MigrationCheck>,
+}
+
+impl RowKeys {
+    /// All keys of rows are at or above this one.
+    pub const FIRST_USABLE: &[u8] = &[USABLE];
+
+    pub fn new(table: &Collection, host: &Arc<dyn Host>) -> Result<RowKeys> {
+        let used = vec![false; table.columns.len()];
+        RowKeys::of(&Pipeline { source: table.clone(), used, steps: Vec::new() }, host)
+    }
+
+    pub(super) fn of(input: &Pipeline, host: &Arc<dyn Host>) -> Result<RowKeys> {
+        let mut formats = TopicFormat::with_microseconds(input, host)?;
+        let migrations = MigrationCheck::new(&input.source);
+        formats[0].reader.notes_migrations = migrations.is_some();
+        TopicFormat::note_changed_types(&mut formats, &input.source);
+        Ok(RowKeys { decoder: Decoder::new(input, formats, false)?, migrations })
+    }
+
+    /// Everything in a table's definition on which its keys depend.
+    pub fn identity(table: &Collection) -> String {
+        let Collection { topic, key_format, capture, .. } = table;
+        format!("1 {topic} {key_format:?} {:?} {capture:?}", table.fields(Part::Key))
+    }
+
+    /// Replaces `out` with a record's key. Returns false if the record changes no row.
+    pub fn write(&self, record: &InputRecord<'_>, out: &mut Vec<u8>) -> Result<bool> {
+        out.clear();
+        match self.usable_key(record) {
+            Ok(None) => return Ok(false),
+            Ok(Some(key)) => write_usable(&key, out),
+            Err(FormatError::Invalid(_)) => {
+                out.push(UNUSABLE);
+                out.extend_from_slice(record.key.unwrap_or_default());
+            }
+            Err(FormatError::Unavailable(reason)) => return Err(Error::unavailable(reason)),
+        }
+        Ok(true)
+    }
+
+    fn usable_key(&self, record: &InputRecord<'_>) -> Result<Option<Row>, FormatError> {
+        let (key, _) = self.decoder.key(record)?;
+        if let Some(migrations) = &self.migrations {
+            let mut value = record.value.map(|_| Row::new());
+            match migrations.check(record.offset, &key, value.as_mut()) {
+                _ if value.is_none() && removes_former_key(&record.headers) => return Ok(None),
+                Verdict::Use => {}
+                Verdict::Skip => return Ok(None),
+                Verdict::Stop(reason) => return Err(FormatError::Invalid(reason)),
+            }
+        }
+        if is_null_key(&key) { Err(FormatError::Invalid(String::new())) } else { Ok(Some(key)) }
+    }
+
+    /// Reads the used columns of a row into `row`, which must have only NULLs. Returns false if a
+    /// query would get no row from the record.
+    pub(super) fn read_row(&self, record: &[u8], row: &mut Row) -> Result<bool> {
+        let record = read_copied(record);
+        let mut read = || {
+            let Some(key) = self.usable_key(&record)? else { return Ok(false) };
+            let dictionaries = &mut Dictionaries::default();
+            Ok(self.decoder.row(&(key, None), 0, &record, row, dictionaries)?.0.is_some())
+        };
+        match read() {
+            Ok(has_row) => Ok(has_row),
+            Err(FormatError::Invalid(_)) => Ok(false),
+            Err(FormatError::Unavailable(reason)) => Err(Error::unavailable(reason)),
+        }
+    }
+
+    /// The sorted keys of the only rows that a query needs of an input, if it lists them.
+    pub fn listed(input: &crate::planner::Input) -> Option<Vec<Vec<u8>>> {
+        let keys = input.bounds.keys.as_ref()?;
+        // The two planners have times in different units, and a double has two zeros.
+        let is_ambiguous =
+            |it: &Value| matches!(it, Value::Time(_) | Value::Timestamp(_) | Value::Double(_));
+        let is_plain = |it: &Value| !is_ambiguous(it) && it.as_slice().is_none();
+        if !keys.iter().flatten().all(is_plain) {
+            return None;
+        }
+
+        let mut encoded = vec![Vec::new(); keys.len()];
+        keys.iter().zip(&mut encoded).for_each(|(key, out)| write_usable(key, out));
+        encoded.sort();
+        encoded.dedup();
+        Some(encoded)
+    }
+}
+
+fn write_usable(key: &[Value], out: &mut Vec<u8>) {
+    out.push(USABLE);
+    key.iter().for_each(|value| write_key(value, out));
+}
+
+/// Computes the key of each record of a copy in one index.
+pub struct CopiedIndexKeys {
+    table: Collection,
+    rows: RowKeys,
+    columns: Vec<(KeyColumn, Program)>,
+}
+
+impl CopiedIndexKeys {
+    /// The key of the records that cannot be read, which is above all others. Every query reads
+    /// them, and reports them as it would in a scan.
+    pub const UNREADABLE: &[u8] = &[u8::MAX];
+
+    pub fn new(table: &Collection, scan: &IndexScan, host: &Arc<dyn Host>) -> Result<Self> {
+        let is_indexed = |position| scan.columns.iter().any(|it| it.position == position);
+        let used = (0..table.columns.len()).map(is_indexed).collect();
+        let input = Pipeline { source: table.clone(), used, steps: Vec::new() };
+
+        let compiled = |it: &KeyColumn| Ok((it.clone(), Program::new(&it.value, host)?));
+        let columns = scan.columns.iter().map(compiled).collect::<Result<_>>()?;
+        Ok(CopiedIndexKeys { rows: RowKeys::of(&input, host)?, table: input.source, columns })
+    }
+
+    /// Whether the keys are those that the planner of `scan` expects.
+    pub fn fits(&self, table: &Collection, scan: &IndexScan) -> bool {
+        self.table == *table && self.columns.iter().map(|(column, _)| column).eq(&scan.columns)
+    }
+
+    pub fn key(&self, record: &[u8]) -> Result<Vec<u8>> {
+        let (mut row, mut key) = (Row::new(), Vec::new());
+        if !self.rows.read_row(record, &mut row)? {
+            return Ok(Self::UNREADABLE.to_vec());
+        }
+
+        for (column, compared) in &self.columns {
+            let Ok(value) = compared.try_eval(&row) else { return Ok(Self::UNREADABLE.to_vec()) };
+            sortable::write(&value, column.direction, &mut key);
+        }
+        key.truncate(MAX_KEY_BYTES);
+        Ok(key)
+    }
+}

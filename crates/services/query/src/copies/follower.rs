@@ -1,0 +1,365 @@
+//! Keeps one copy equal to its topic.
+
+use std::convert::Infallible;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_host::{CancellationToken, TaskResult};
+use headwater_sql::{Collection, RecordQueue, RowKeys, write_copied};
+use headwater_table_copy::{Changes, Error, Merged, Relation, TableCopy};
+use jiff::Timestamp;
+use tokio::task::{JoinHandle, block_in_place, spawn_blocking};
+use tokio::time::{Instant, sleep};
+
+use super::tail::Tail;
+use super::{IDLE_TIMEOUT, Origin, directory, evict_one, name_of};
+use crate::catalog::State;
+use crate::engine::QueryHost;
+use crate::failure::Failure;
+use crate::mutex::lock;
+use crate::server::copies::{LocalCopy, Status};
+use crate::server::{Call, Server};
+use crate::topics::offsets;
+use crate::topics::topic_settings::TopicSettings;
+
+const POLL_TIMEOUT: Duration = Duration::from_millis(500);
+/// How often the topic's id and first offset are checked, which a fetch does not report.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+const FLUSH_INTERVAL: Duration = Duration::from_secs(30);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause after a lack of space, since each attempt reads much of the topic.
+const SPACE_RETRY_INTERVAL: Duration = Duration::from_secs(60);
+/// Kafka's default of `delete.retention.ms`, for a topic whose settings cannot be read.
+const DEFAULT_TOMBSTONE_RETENTION_MS: i64 = 86_400_000;
+
+/// Why a copy has stopped following its topic.
+enum Interruption {
+    /// The copy may differ from the topic, for this reason.
+    Outdated(&'static str),
+    Partitioned,
+    Storage(Error),
+    Other(Failure),
+}
+
+impl From<Error> for Interruption {
+    fn from(error: Error) -> Interruption {
+        match error {
+            Error::Damaged => Interruption::Outdated("a file is damaged"),
+            error => Interruption::Storage(error),
+        }
+    }
+}
+
+impl From<Failure> for Interruption {
+    fn from(failure: Failure) -> Interruption {
+        Interruption::Other(failure)
+    }
+}
+
+type Result<T> = std::result::Result<T, Interruption>;
+
+fn now_ms() -> i64 {
+    Timestamp::now().as_millisecond()
+}
+
+pub(super) async fn run(
+    server: Arc<Server>,
+    name: String,
+    local: Arc<LocalCopy>,
+    stop: CancellationToken,
+) -> TaskResult {
+    let has_ended = tokio::select! {
+        () = keep_following(&server, &name, &local) => true,
+        () = until_unneeded(&server, &name, &local) => true,
+        () = local.evict.cancelled() => true,
+        () = stop.cancelled() => false,
+    };
+
+    publish(&local, Status::Failed("it has been deleted. Try again".to_owned()));
+    if has_ended && let Some((directory, _)) = server.copies.directory.get() {
+        delete(&directory.join(&name));
+    }
+    lock(&server.copies.tables).remove(&name);
+    Ok(())
+}
+
+fn publish(local: &LocalCopy, status: Status) {
+    *lock(&local.status) = status;
+    local.cuts.changed.notify_waiters();
+}
+
+fn delete(directory: &Path) {
+    if let Err(error) = block_in_place(|| TableCopy::delete(directory)) {
+        tracing::warn!(%error, "cannot delete an unused copy of a table");
+    }
+}
+
+/// The present definition of the copy's relation, unless it has been dropped or has other keys.
+fn definition<'a>(
+    server: &Server,
+    state: &'a State,
+    name: &str,
+    local: &LocalCopy,
+) -> Option<(&'a Collection, Origin<'a>)> {
+    let table = state.catalog.collections().find(|table| {
+        table.topic == local.table.topic && {
+            Origin::of(server, state, table)
+                .is_some_and(|it| name_of(table, &it.source.token) == name)
+        }
+    })?;
+    Some((table, Origin::of(server, state, table)?))
+}
+
+async fn until_unneeded(server: &Arc<Server>, name: &str, local: &LocalCopy) {
+    let Ok(mut states) = server.catalog().await.map(|log| log.subscribe()) else { return };
+    loop {
+        let state = Arc::clone(&states.borrow_and_update());
+        let idle_time = lock(&local.read_at).elapsed();
+        if idle_time >= IDLE_TIMEOUT || definition(server, &state, name, local).is_none() {
+            return;
+        }
+
+        // The catalog closes only at the shutdown, after which the copy is needed again.
+        if let Ok(Err(_)) = tokio::time::timeout(IDLE_TIMEOUT - idle_time, states.changed()).await {
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+async fn keep_following(server: &Arc<Server>, name: &str, local: &LocalCopy) {
+    let table = &local.table.name;
+    loop {
+        let directory = match directory::open(server).await {
+            Ok(directory) => directory.join(name),
+            Err(error) => {
+                publish(local, Status::Failed(error.to_string()));
+                sleep(RETRY_INTERVAL).await;
+                continue;
+            }
+        };
+
+        let Err(interruption) = follow(server, name, local, &directory).await;
+        let (status, pause) = match interruption {
+            Interruption::Outdated(reason) => {
+                tracing::info!(table, reason, "building the local copy of a table again");
+                delete(&directory);
+                (Status::Building, RETRY_INTERVAL / 10)
+            }
+            Interruption::Partitioned => {
+                delete(&directory);
+                (Status::Partitioned, SPACE_RETRY_INTERVAL)
+            }
+            Interruption::Storage(Error::OverLimit(_) | Error::DiskFull(_))
+                if evict_one(server) =>
+            {
+                (Status::Building, RETRY_INTERVAL)
+            }
+            Interruption::Storage(error) => {
+                tracing::warn!(table, %error, "cannot keep a local copy of a table");
+                delete(&directory);
+                (Status::Failed(explain(&error)), SPACE_RETRY_INTERVAL)
+            }
+            Interruption::Other(failure) => {
+                tracing::debug!(table, error = failure.message, "cannot follow a table's topic");
+                (Status::Failed(failure.message), RETRY_INTERVAL)
+            }
+        };
+        publish(local, status);
+        sleep(pause).await;
+    }
+}
+
+/// The text of an error, with the setting that has caused it.
+pub(crate) fn explain(error: &Error) -> String {
+    match error {
+        Error::OverLimit(_) => format!("{error} (headwater.sql.query.copies.max.bytes)"),
+        Error::DiskFull(_) => format!("{error} (headwater.sql.query.disk.reserve.bytes)"),
+        _ => error.to_string(),
+    }
+}
+
+/// A topic's id and its offsets.
+struct Log {
+    id: [u8; 16],
+    start: i64,
+    stable_end: i64,
+    /// A time before the offsets were listed.
+    listed_at_ms: i64,
+}
+
+async fn describe(server: &Arc<Server>, table: &Collection) -> Result<Log> {
+    let (call, listed_at_ms) = (Call::of_services(server), now_ms());
+    let state = server.catalog().await?.current();
+    let [range] = &offsets::of_source(&call, &state, table).await?[..] else {
+        return Err(Interruption::Partitioned);
+    };
+
+    let described = async { server.context.clients().admin()?.describe_topic(&table.topic).await };
+    let id = described.await.map_err(Failure::from)?.id.to_bytes();
+    Ok(Log { id, start: range.start, stable_end: range.end, listed_at_ms })
+}
+
+fn changes(keys: &RowKeys, records: &RecordQueue) -> Result<Changes> {
+    let (mut changes, mut key, mut copied) = (Changes::default(), Vec::new(), Vec::new());
+    for record in records.iter().map(|record| record.to_input()) {
+        if !keys.write(&record, &mut key).map_err(Failure::from)? {
+            changes.skip(record.offset);
+            continue;
+        }
+
+        copied.clear();
+        write_copied(&record, &mut copied);
+        changes.push(record.offset, &key, record.value.map(|_| &copied[..]));
+    }
+    Ok(changes)
+}
+
+struct Follower<'a> {
+    server: &'a Arc<Server>,
+    name: &'a str,
+    local: &'a LocalCopy,
+    copy: TableCopy,
+    /// The topic as it was at the last check that the copy has not caught up with, or at the last.
+    log: Log,
+    tombstone_retention_ms: i64,
+    is_ready: bool,
+    /// The cut topic of a view, and the version of the catalog that has named it.
+    cut_topic: (Option<String>, Option<u64>),
+    merge: Option<JoinHandle<std::result::Result<Merged, Error>>>,
+    checked_at: Instant,
+    flushed_at: Instant,
+}
+
+async fn follow(
+    server: &Arc<Server>,
+    name: &str,
+    local: &LocalCopy,
+    directory: &Path,
+) -> Result<Infallible> {
+    let table = &local.table;
+    let log = describe(server, table).await?;
+    let tombstone_retention_ms = match TopicSettings::read(server, &table.topic).await? {
+        Some(settings) => settings.tombstone_retention_ms().unwrap_or(i64::MAX),
+        None => DEFAULT_TOMBSTONE_RETENTION_MS,
+    };
+    publish(local, Status::Building);
+
+    // A stored copy could have missed a deletion whose tombstone has been removed since.
+    let times = (log.listed_at_ms - tombstone_retention_ms / 2, log.listed_at_ms);
+    let identity = format!("{:x?} {} {}", log.id, log.start, RowKeys::identity(table));
+    let space = &server.copies.space;
+    let copy = block_in_place(|| TableCopy::open(directory, space, (&identity, log.start), times))?;
+
+    let host = QueryHost::new(server, "copy", None).as_host();
+    let keys = block_in_place(|| RowKeys::new(table, &host)).map_err(Failure::from)?;
+    let mut tail = Tail::open(server, &[(table.topic.clone(), copy.position())]).await?;
+    let mut follower = Follower {
+        server,
+        name,
+        local,
+        copy,
+        log,
+        tombstone_retention_ms,
+        is_ready: false,
+        cut_topic: (None, None),
+        merge: None,
+        checked_at: Instant::now(),
+        flushed_at: Instant::now(),
+    };
+
+    loop {
+        follower.maintain().await?;
+        let polled =
+            tail.poll(POLL_TIMEOUT).await.map_err(|error| match error.discontinuity() {
+                Some(_) => Interruption::Outdated("its topic has been truncated or recreated"),
+                None => Interruption::Other(error.into()),
+            })?;
+
+        for fetched in polled {
+            if fetched.position > follower.copy.position() {
+                follower.require_tombstones()?;
+                block_in_place(|| -> Result<()> {
+                    let changes = changes(&keys, &fetched.records)?;
+                    Ok(follower.copy.append(changes, fetched.position, fetched.stable_end)?)
+                })?;
+            }
+        }
+    }
+}
+
+impl Follower<'_> {
+    /// Fails if the copy has been behind for so long that it may have missed a deletion.
+    fn require_tombstones(&self) -> Result<()> {
+        let limit_ms = self.tombstone_retention_ms.max(3 * CHECK_INTERVAL.as_millis() as i64);
+        match self.is_ready && now_ms() - self.copy.current_at_ms() > limit_ms {
+            true => Err(Interruption::Outdated("it has lagged for longer than tombstones stay")),
+            false => Ok(()),
+        }
+    }
+
+    /// Publishes the copy, and does what is due between two polls.
+    async fn maintain(&mut self) -> Result<()> {
+        if self.copy.is_damaged() {
+            return Err(Error::Damaged.into());
+        }
+        let has_caught_up = self.copy.position() >= self.log.stable_end;
+        if has_caught_up {
+            self.copy.note_current(self.log.listed_at_ms);
+        }
+        self.release_old_states().await?;
+
+        // A build is stored at once, because only blocks on disk keep their columns.
+        if has_caught_up && !self.is_ready || self.flushed_at.elapsed() > FLUSH_INTERVAL {
+            block_in_place(|| self.copy.flush())?;
+            (self.is_ready, self.flushed_at) = (self.is_ready || has_caught_up, Instant::now());
+        }
+        if let Some(merge) = self.merge.take_if(|merge| merge.is_finished()) {
+            let merged = merge.await.map_err(|_| Error::Closed)??;
+            block_in_place(|| self.copy.complete(merged, now_ms()))?;
+        }
+        if self.merge.is_none() {
+            self.merge = self.copy.next_merge(now_ms()).map(|it| spawn_blocking(|| it.run()));
+        }
+
+        if self.is_ready {
+            let version = self.copy.version();
+            publish(self.local, Status::Ready { topic_id: self.log.id, version });
+        }
+        if has_caught_up && self.checked_at.elapsed() > CHECK_INTERVAL {
+            self.check_topic().await?;
+        }
+        Ok(())
+    }
+
+    async fn check_topic(&mut self) -> Result<()> {
+        let log = describe(self.server, &self.local.table).await?;
+        if (log.id, log.start) != (self.log.id, self.log.start) {
+            return Err(Interruption::Outdated("its topic has lost records or been recreated"));
+        }
+        (self.log, self.checked_at) = (log, Instant::now());
+
+        let state = self.server.catalog().await?.current();
+        let mut indexes = lock(&self.local.indexes);
+        indexes.retain(|id, _| state.catalog.indexes().any(|index| index.id == *id));
+        self.copy.retain_indexes(|id| indexes.values().any(|(_, index)| index.id == id));
+        Ok(())
+    }
+
+    /// Lets merges remove the versions that no state of the timeline has.
+    async fn release_old_states(&mut self) -> Result<()> {
+        let state = self.server.catalog().await?.current();
+        if self.cut_topic.1 != Some(state.sequence()) {
+            let found = definition(self.server, &state, self.name, self.local);
+            let cut_topic = found.and_then(|(_, origin)| origin.cut_topic);
+            self.cut_topic = (cut_topic, Some(state.sequence()));
+        }
+
+        let relation = Relation { topic_id: self.log.id, cut_topic: self.cut_topic.0.as_deref() };
+        let oldest = lock(&self.local.cuts.timeline).as_ref().map(|it| it.ends(relation).next());
+        // The first cuts may be about to arrive, and have an earlier end than the copy.
+        let without_cuts = if self.local.began.elapsed() > FLUSH_INTERVAL { i64::MAX } else { 0 };
+        self.copy.keep_from(oldest.flatten().unwrap_or(without_cuts));
+        Ok(())
+    }
+}

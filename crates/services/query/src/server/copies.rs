@@ -1,0 +1,91 @@
+//! The local copies of tables and views on this server, and the cuts of their sources. The tasks
+//! that keep them current are in `copies/`.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::PathBuf;
+use std::sync::atomic::AtomicI64;
+use std::sync::{Arc, Mutex};
+
+use headwater_host::{CancellationToken, Settings};
+use headwater_sql::{Collection, CopiedIndexKeys};
+use headwater_table_copy::{Index, Limits, Space, Timeline, Version};
+use tokio::sync::{Notify, OnceCell};
+use tokio::time::Instant;
+
+pub(crate) struct Copies {
+    pub limits: Limits,
+    pub space: Arc<Space>,
+    /// The directory of this server's copies, and the file whose lock keeps other servers out.
+    pub directory: OnceCell<(PathBuf, File)>,
+    /// By the name of each one's directory.
+    pub tables: Mutex<BTreeMap<String, Arc<LocalCopy>>>,
+    /// By the source's token.
+    pub sources: Mutex<BTreeMap<String, Arc<SourceCuts>>>,
+    /// The origin of the times in timelines.
+    began: Instant,
+}
+
+impl Copies {
+    pub(super) fn new(settings: &Settings) -> Copies {
+        let limits = Limits {
+            max_disk_bytes: settings.size("query.copies.max.bytes") as u64,
+            reserve_bytes: settings.value("query.disk.reserve.bytes").to_string().parse().ok(),
+            max_memory_bytes: 64 << 20,
+        };
+        Copies {
+            limits,
+            space: Space::new(limits),
+            directory: OnceCell::new(),
+            tables: Mutex::default(),
+            sources: Mutex::default(),
+            began: Instant::now(),
+        }
+    }
+
+    pub(crate) fn are_enabled(&self) -> bool {
+        self.limits.max_disk_bytes > 0
+    }
+
+    pub(crate) fn now_ms(&self) -> i64 {
+        self.began.elapsed().as_millis() as i64
+    }
+}
+
+/// What the readers and the copies of one source share.
+pub(crate) struct SourceCuts {
+    pub token: String,
+    pub cut_topic: String,
+    /// `None` until the cut topics have been found.
+    pub timeline: Mutex<Option<Timeline>>,
+    /// Wakes the readers after a change of the timeline or of a copy.
+    pub changed: Notify,
+}
+
+pub(crate) struct LocalCopy {
+    /// The definition with which the copy began. Later ones have the same keys.
+    pub table: Collection,
+    pub cuts: Arc<SourceCuts>,
+    pub status: Mutex<Status>,
+    pub began: Instant,
+    pub read_at: Mutex<Instant>,
+    /// The position of the source's cut after which a reader has waited in vain for the next one.
+    pub stalled_at: AtomicI64,
+    /// By the id of each index in the catalog.
+    pub indexes: Mutex<BTreeMap<u64, (Arc<CopiedIndexKeys>, Index)>>,
+    /// Ends and deletes the copy.
+    pub evict: CancellationToken,
+}
+
+#[derive(Clone)]
+pub(crate) enum Status {
+    /// The copy has yet to reach the end that its topic had.
+    Building,
+    Ready {
+        topic_id: [u8; 16],
+        version: Version,
+    },
+    /// The topic has several partitions, so no cut has it.
+    Partitioned,
+    Failed(String),
+}

@@ -1,0 +1,182 @@
+//! A SELECT and a transaction read one state of a source's tables and of the views over them.
+
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
+
+use headwater_serdes::block_on;
+
+use crate::bank::{Bank, Change, Connection};
+use crate::support::{admin, eventually};
+
+const TABLES: &str =
+    "SELECT (SELECT sum(balance) FROM checking), (SELECT sum(balance) FROM savings)";
+const VIEWS: &str = "SELECT c.total, s.total FROM in_checking c, in_savings s";
+const MIXED: &str = "SELECT total, balance FROM in_checking, savings WHERE id = 1";
+const ROUNDS: usize = 3;
+const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ";
+const IMPATIENT: (&str, &str) = ("headwater.sql.query.state.wait.ms", "0");
+/// No test depends on the speed of the machine.
+const PATIENT: (&str, &str) = ("headwater.sql.query.state.wait.ms", "90000");
+
+/// The accounts after `amount` of 1,000,000 has been moved.
+fn transfer(amount: i64) -> [Change; 2] {
+    [("checking", 1, Some(1_000_000 - amount)), ("savings", 1, Some(amount))]
+}
+
+/// Runs `work` during transfers, of which every other one is committed in two parts.
+fn while_transferring(bank: &Bank, work: impl FnOnce()) {
+    let mut writer = bank.writer();
+    let (is_working, until_done) = mpsc::channel::<()>();
+    let pause = move || until_done.recv_timeout(Duration::from_millis(10));
+    writer.commit(transfer(0));
+
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            for amount in (1..).take_while(|_| pause() == Err(RecvTimeoutError::Timeout)) {
+                let changes = transfer(amount);
+                let (first, rest) = changes.split_at(amount as usize % 2);
+                writer.commit_part(first.to_vec());
+                writer.commit(rest.to_vec());
+            }
+        });
+
+        // The sender is also dropped if `work` panics.
+        let _is_working = is_working;
+        work();
+    });
+}
+
+/// The amount that has been moved, from the balances of both accounts.
+#[track_caller]
+fn moved(rows: &str) -> i64 {
+    let balances = Vec::from_iter(rows.split([',', ' ']).map(|it| it.parse::<i64>().unwrap()));
+    assert_eq!(balances[0] + balances[1], 1_000_000, "{rows}");
+    balances[1]
+}
+
+/// Repeats a transaction whose state a relation does not have, as an application would.
+fn transaction(connection: &Connection<'_>, statements: &str) -> String {
+    let mut attempts = (0..50).filter_map(|_| {
+        let outcome = connection.try_rows(&format!("{BEGIN}; {statements}"));
+        connection.rows("ROLLBACK");
+        outcome.map_err(|error| assert!(error.starts_with("40001"), "{error}")).ok()
+    });
+    attempts.next().expect(statements)
+}
+
+#[test]
+fn transfers_never_change_the_total_and_a_connection_never_goes_back() {
+    let bank = Bank::start();
+    let (port, other) = (bank.serve(&[PATIENT]), bank.serve(&[PATIENT]));
+
+    while_transferring(&bank, || {
+        port.create_views();
+        for connection in [port.connect(), other.connect()] {
+            let mut amounts = Vec::new();
+            for _ in 0..ROUNDS {
+                amounts.extend([TABLES, VIEWS, MIXED].map(|it| moved(&connection.rows(it))));
+                for statements in [
+                    "SELECT balance FROM checking; SELECT balance FROM savings WHERE id = 1",
+                    "SELECT total FROM in_checking; SELECT total FROM in_savings",
+                    "SELECT balance FROM checking; SELECT total FROM in_savings",
+                ] {
+                    amounts.push(moved(&transaction(&connection, statements)));
+                }
+
+                let number = |query| connection.rows(query).parse::<i64>().unwrap();
+                amounts.push(number("SELECT balance FROM savings"));
+                amounts.push(1_000_000 - number("SELECT total FROM in_checking"));
+                amounts.push(number("SELECT total FROM in_savings"));
+            }
+            assert!(amounts.is_sorted(), "{amounts:?}");
+            eventually(|| moved(&connection.rows(VIEWS)) > amounts[0], true);
+        }
+    });
+}
+
+#[test]
+fn a_transaction_keeps_its_state_for_relations_that_it_reads_later() {
+    let (bank, count) = (Bank::start(), "SELECT count(*) FROM savings");
+    let (port, mut writer) = (bank.serve(&[PATIENT]), bank.writer());
+    writer.commit(transfer(1));
+    port.create_views();
+
+    let (early, late) = (port.connect(), port.connect());
+    assert_eq!(early.rows(&format!("{BEGIN}; SELECT balance FROM checking")), "999999");
+    writer.commit(transfer(2).into_iter().chain([("savings", 2, Some(0))]));
+    assert_eq!(late.rows(&format!("{TABLES}; {VIEWS}; {count}")), "999998,2 999998,2 2");
+
+    assert_eq!(early.rows(&format!("{TABLES}; {VIEWS}; {count}")), "999999,1 999999,1 1");
+    assert_eq!(early.rows(&format!("COMMIT; {MIXED}")), "999998,2");
+}
+
+#[test]
+fn a_state_that_compaction_has_spoiled_fails_the_transaction() {
+    let bank = Bank::start();
+    let (port, mut writer) = (bank.serve(&[PATIENT]), bank.writer());
+    let settings = [("segment.ms", Some("50")), ("min.cleanable.dirty.ratio", Some("0"))];
+    block_on(admin(&bank.broker).set_topic_config("savings", &settings)).unwrap();
+    writer.commit(transfer(1));
+
+    let (early, late) = (port.connect(), port.connect());
+    assert_eq!(early.rows(&format!("{BEGIN}; SELECT balance FROM checking")), "999999");
+    late.rows(
+        "CREATE STREAM log (balance INT) WITH (KAFKA_TOPIC = 'savings', VALUE_FORMAT = 'JSON')",
+    );
+    let mut count_first_versions = || {
+        writer.commit(transfer(2));
+        late.rows("SELECT count(*) FROM log WHERE balance = 1")
+    };
+    eventually(&mut count_first_versions, "0");
+
+    early.refused("SELECT balance FROM savings", "40001 SAVINGS cannot be read at the state");
+    assert_eq!(early.rows(&format!("ROLLBACK; {TABLES}")), "999998,2");
+}
+
+#[test]
+fn without_a_common_state_only_one_relation_is_read() {
+    let bank = Bank::start();
+    let (port, mut writer) = (bank.serve(&[IMPATIENT]), bank.writer());
+    let connection = port.connect();
+    let assert_rows =
+        |query, rows: &str| eventually(|| connection.try_rows(query), Ok(rows.into()));
+
+    // A snapshot has no cut.
+    writer.commit_part(transfer(1));
+    assert_eq!(connection.rows("SELECT balance FROM savings"), "1");
+    let refusal = || connection.try_rows(TABLES).unwrap_err();
+    let is_named = |it: String| it.contains("has no state in common with the other relations");
+    assert!(is_named(refusal()));
+    eventually(|| refusal().contains("within a snapshot"), true);
+    connection.rows(&format!("{BEGIN}; SELECT * FROM checking"));
+    connection.refused("SELECT * FROM savings", "40001 CHECKING was read at no state");
+    connection.rows("ROLLBACK");
+
+    // Within a large transaction, the state before it is read.
+    writer.commit([]);
+    assert_rows(TABLES, "999999,1");
+    port.create_views();
+    writer.commit_part([("savings", 1, Some(2))]);
+    assert_rows(TABLES, "999999,1");
+    assert_rows("SELECT balance FROM savings", "1");
+
+    // A paused view delays only the queries that read it.
+    let queries = connection.rows("SHOW QUERIES");
+    let id = queries.split([',', ' ']).find(|it| it.contains("IN_CHECKING_")).unwrap();
+    connection.rows(&format!("PAUSE {id}"));
+    eventually(|| connection.rows("SHOW QUERIES").contains("PAUSED"), true);
+    let mut amount = 2;
+    let mut is_behind = || {
+        amount += 1;
+        writer.commit(transfer(amount));
+        let refusal = connection.try_rows(MIXED).err().unwrap_or_default();
+        refusal.contains("IN_CHECKING has no state") && refusal.contains("The view is behind")
+    };
+    eventually(&mut is_behind, true);
+
+    writer.commit(transfer(500));
+    assert_rows("SELECT balance, total FROM checking, in_savings", "999500,500");
+    assert_ne!(connection.rows("SELECT total FROM in_checking"), "999500");
+    connection.rows(&format!("RESUME {id}"));
+    assert_rows(VIEWS, "999500,500");
+}
