@@ -11,6 +11,8 @@ from harness.mongodb import ReplicaSet
 from harness.results import eventually, must
 from mongodb_events.sources import DEBEZIUM, NATIVE
 
+from systems.mirror import Cluster
+
 INSTALL = ("mongodb", "pymongo")
 SINK = "com.mongodb.kafka.connect.MongoSinkConnector"
 WITHOUT_SCHEMAS = {**PLAIN_JSON, "key.converter": JSON_CONVERTER, "key.converter.schemas.enable": "false"}
@@ -68,6 +70,8 @@ def copy(connect: Connect, server: ReplicaSet) -> None:
             (native, lambda it: f"{json.loads(it.value())['operationType']} {json.loads(it.key())['_id']}", changes("insert", "insert", "update", ["delete"]))):
         connect.wait_beyond(count_of(reader), len(expected) - 1)
         must_match(map(describe, reader.read()), expected)
+    policy = Cluster(connect.broker.bootstrap).config("dbz.load.items")["cleanup.policy"]
+    must(policy == "compact", f"the topic of whole documents has the policy {policy}")
     original = documents("load")
     connect.until(lambda: must(server.client.copy.items.count_documents({}) == len(original), "the copy is incomplete"))
     connect.until(lambda: must_match(documents("copy"), original))

@@ -80,15 +80,15 @@ async fn a_snapshot_skips_such_a_row_only_if_a_repair_can_read_it_again() {
         assert!(!error.is_retriable() && error.message().contains("mode=precise"), "{error}");
     };
 
-    for class in [OUTBOX, ROUTER] {
-        must_fail(&mut database, &[("transforms", "a"), ("transforms.a.type", class)]).await;
-    }
+    must_fail(&mut database, &[("transforms", "a"), ("transforms.a.type", OUTBOX)]).await;
     must_fail(&mut database, &[("snapshot.mode", "initial_only")]).await;
     assert_eq!(gaps(&database), [""; 0]);
 
-    database.offsets = SourceOffsets::new();
-    assert_eq!(database.read(&[], 1).await, Ok(vec!["Struct{id=2,v=7}".to_owned()]));
-    assert_eq!(gaps(&database), ["stopped-table t"]);
+    for settings in [&[][..], &[("transforms", "a"), ("transforms.a.type", ROUTER)]] {
+        database.offsets = SourceOffsets::new();
+        assert_eq!(database.read(settings, 1).await, Ok(vec!["Struct{id=2,v=7}".to_owned()]));
+        assert_eq!(gaps(&database), ["stopped-table t"]);
+    }
 
     database.run("ALTER TABLE t DROP PRIMARY KEY").await;
     must_fail(&mut database, &[]).await;

@@ -129,11 +129,7 @@ pub(super) const ROWS: &[Suite] = &[
     },
     Suite {
         name: "public-addresses",
-        subjects: &[
-            "crates/connectors/database",
-            "crates/connectors/connector-mongodb",
-            "crates/connectors/connector-redis",
-        ],
+        subjects: &["crates/connectors/database", "crates/connectors/connector-redis"],
         run: "conformance/services/public-addresses/run",
         ..DEFAULTS
     },
