@@ -159,7 +159,7 @@ pub(super) const ROWS: &[Row] = &[
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",
-        ours: &["java", "java-regex", "csv", "schema", "topology"],
+        ours: &["java", "java-regex", "csv", "records", "schema", "topology"],
         others: &[
             "base64",
             "bigdecimal",

@@ -2,6 +2,7 @@
 //! column per function.
 
 mod direct;
+mod doubles;
 mod statistic;
 
 use std::convert::Infallible;
@@ -35,6 +36,8 @@ pub(crate) struct Aggregation {
     calls: Vec<Compiled>,
     max_state_bytes: usize,
     keeps_all_values: bool,
+    /// The positions of the floating-point functions that must not overflow.
+    checked_doubles: Vec<usize>,
     empty_results: Option<EmptyResults>,
 }
 
@@ -159,7 +162,11 @@ pub(crate) struct AggregationError {
 
 impl From<AggregationError> for Error {
     fn from(refused: AggregationError) -> Error {
-        Error::new(refused.reason)
+        let cause = match refused.cause {
+            Cause::Overflow => ValueError::out_of_range(&refused.reason),
+            _ => ValueError::limit(&refused.reason),
+        };
+        cause.into()
     }
 }
 
@@ -239,6 +246,13 @@ impl Compiled {
 }
 
 impl Aggregate {
+    fn checked_doubles(&self) -> Vec<usize> {
+        let is_checked = |call: &Expr| {
+            self.has_standard_values && without_rounding(function_name(call), &call.ty).is_some()
+        };
+        (0..self.calls.len()).filter(|index| is_checked(&self.calls[*index])).collect()
+    }
+
     /// Whether it subtracts the old rows of a table from floating-point sums.
     pub(crate) fn subtracts_doubles(&self) -> bool {
         // The sum that AVG keeps of integers is exact up to 2^53.
@@ -265,6 +279,7 @@ impl Aggregation {
             calls,
             max_state_bytes: usize::MAX,
             keeps_all_values: true,
+            checked_doubles: aggregate.checked_doubles(),
             empty_results: None,
         })
     }
@@ -280,7 +295,8 @@ impl Aggregation {
         let calls: Vec<_> = calls.collect::<Result<_>>()?;
         let empty_results =
             (!aggregate.has_standard_values).then(|| EmptyResults::new(aggregate, &calls, host));
-        Ok(Aggregation { calls, max_state_bytes, keeps_all_values, empty_results })
+        let checked_doubles = aggregate.checked_doubles();
+        Ok(Aggregation { calls, max_state_bytes, keeps_all_values, checked_doubles, empty_results })
     }
 
     /// Turns off the warning for each SUM and AVG whose 0 the `later_steps` do not let through.
@@ -348,6 +364,9 @@ impl Aggregation {
         sequence: i64,
         position: Option<&Value>,
     ) -> Result<usize, AggregationError> {
+        for &index in &self.checked_doubles {
+            self.calls[index].check_range(&states[index], row)?;
+        }
         let is_measured = self.max_state_bytes < usize::MAX && self.may_outgrow(states, row);
         let before = is_measured.then(|| states.to_vec());
         self.add_to_sums(states, row, sequence)?;

@@ -143,8 +143,7 @@ impl Plan {
 
     /// The tables that are joined with a stream.
     pub fn looked_up_tables(&self) -> impl Iterator<Item = &Collection> {
-        let lookups = self.pipeline.joins().filter(|join| join.method == JoinMethod::StreamTable);
-        lookups.map(|join| &join.right.source)
+        self.pipeline.looked_up_tables()
     }
 
     /// Whether the results depend on the order in which records of different times arrive, so that

@@ -76,7 +76,8 @@ pub(crate) struct Options {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backfill_until_ms: Option<i64>,
     /// Whether grouped rows come from an outer join of tables, which gives a row NULLs until its
-    /// partner arrives. The query then counts the rows that have no group at present.
+    /// partner arrives. With ksqlDB's dialect, the query then counts the rows that have no group at
+    /// present.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub counts_ungrouped_rows: bool,
     /// Whether the steps have PostgreSQL's dialect. Formats 1 to 4 had only ksqlDB's.
@@ -90,6 +91,10 @@ pub(crate) struct Options {
     /// inputs. The state of another view has its inputs' rows, and counts those above 1 MiB as failures.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_large_rows: bool,
+    /// Whether the tasks of a partitioned view tell each other of its failures, so that it can hold
+    /// its results back. It implies large rows, and so their format.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sends_holds: bool,
 }
 
 impl Options {
@@ -421,6 +426,11 @@ impl Pipeline {
             Step::Join(join) => Some(&**join),
             _ => None,
         })
+    }
+
+    pub fn looked_up_tables(&self) -> impl Iterator<Item = &Collection> {
+        let lookups = self.joins().filter(|join| join.method == JoinMethod::StreamTable);
+        lookups.map(|join| &join.right.source)
     }
 
     pub fn aggregate(&self) -> Option<&Aggregate> {

@@ -17,6 +17,7 @@ pub(crate) type Properties = BTreeMap<String, String>;
 
 pub(crate) const STREAMS: &str = "ksql.streams.";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
+pub(crate) const BACKFILL: &str = "ksql.source.table.backfill";
 pub(crate) const TOMBSTONES: &str = "ksql.query.push.tombstones";
 /// ksqlDB's flags for features that are always enabled here. They are accepted because existing
 /// scripts set them.

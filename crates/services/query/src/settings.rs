@@ -45,7 +45,7 @@ pub(crate) const ROWS: &[Definition] = &[
     text("errors.policy", is("default")).check(Check::OneOfAnyCase(&["default", "fail", "skip"])).doc("What an unusable record or a failed expression does. By default it fails the query, unless that has a dead-letter topic."),
     text("errors.dead.letter.topic", NULL).doc("The topic for the records that a new persistent query skips."),
     text("source.partitioner", NULL).check(Check::OneOfAnyCase(&["auto", "murmur2", "any"])).doc("How the producers of a new query's sources place keys. By default a sample decides."),
-    text("source.table.backfill", NULL).check(Check::OneOfAnyCase(&["true", "false"])).doc("Whether a new persistent query joins a stream's earlier records with the current rows of a table. It must be set if those rows are newer than the records."),
+    text("source.table.backfill", NULL).check(Check::OneOfAnyCase(&["true", "false"])).doc("Whether a new continuous query joins a stream's earlier records with the current rows of a table. It must be set if those rows are newer than the records."),
     text("source.infer.payload.columns", NULL).check(Check::OneOfAnyCase(&["true", "false"])).doc("Whether inferred columns include the fields inside Kafka Connect's JSON envelope. By default true."),
     text("output.topic.name.prefix", NULL).doc("The prefix of topics that are named after their stream or table."),
     text("persistence.default.format.key", NULL).doc("The key format where a statement names none. By default KAFKA."),

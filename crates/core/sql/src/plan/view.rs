@@ -129,7 +129,9 @@ pub(crate) struct AggregateCall {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum AggregateFunction {
     Count,
+    /// Of doubles only in a stored view, where an overflow gives an infinity.
     Sum,
+    DoubleSum,
     Min,
     Max,
     /// The arguments are the text, the separator, and a sort column for each direction.
@@ -402,7 +404,7 @@ impl fmt::Display for AggregateCall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.function {
             AggregateFunction::Count => "COUNT",
-            AggregateFunction::Sum => "SUM",
+            AggregateFunction::Sum | AggregateFunction::DoubleSum => "SUM",
             AggregateFunction::Min => "MIN",
             AggregateFunction::Max => "MAX",
             AggregateFunction::StringAgg(_) => "STRING_AGG",

@@ -26,6 +26,7 @@ mod select;
 mod sink;
 mod text_order;
 mod undeclared;
+mod unmatched;
 mod usage;
 mod using;
 mod view;

@@ -70,10 +70,8 @@ impl Planner<'_> {
                     delayed_topics: delayed.map(|it| it.topic.clone()).collect(),
                     has_standard_values: self.dialect() == Dialect::Postgres,
                     backfill_until_ms: self.backfill_until_ms(),
-                    counts_ungrouped_rows: pipeline
-                        .all()
-                        .flat_map(|it| &it.steps)
-                        .any(Step::groups)
+                    counts_ungrouped_rows: self.dialect() == Dialect::Ksqldb
+                        && pipeline.all().flat_map(|it| &it.steps).any(Step::groups)
                         && self.catalog.has_outer_join_of_tables(pipeline, &mut BTreeSet::new()),
                     ..self.new_options(&pipeline.source)?
                 };

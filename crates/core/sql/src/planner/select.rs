@@ -127,6 +127,11 @@ impl Select {
         self.lacks_key && !self.pipeline.steps.iter().any(Step::groups)
     }
 
+    /// The tables with which a push query joins a stream.
+    pub fn looked_up_tables(&self) -> impl Iterator<Item = &Collection> {
+        self.pipeline.looked_up_tables()
+    }
+
     /// Whether the query has a windowed aggregation or a stream-stream join. Later records close
     /// such windows, so the result depends on the order in which records from different partitions
     /// are processed.

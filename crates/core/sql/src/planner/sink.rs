@@ -185,6 +185,7 @@ impl Planner<'_> {
         };
 
         options.keeps_null_groups |= old.is_none() && keeps_null_groups(&pipeline, &options, &sink);
+        self.check_unmatched_groups(&pipeline, &options)?;
 
         self.check_source(&sink)?;
         self.check_replacement(create, &sink)?;

@@ -185,3 +185,57 @@ fn a_continuous_query_keeps_every_value_or_refuses_the_record() {
     set(&mut world, Dialect::PROPERTY, "ksqldb");
     assert_eq!(aggregate(&world, calls[1], 1_100, WriteLimits::NONE).0, r#"{"N":1000}"#);
 }
+
+#[test]
+fn a_query_cannot_group_the_rows_without_a_partner_by_their_nulls() {
+    let mut world = world();
+    let join = "FROM a LEFT JOIN b ON a.id = b.id";
+    for statement in [
+        "CREATE TABLE a (id INT PRIMARY KEY, x INT) WITH (kafka_topic='a', format='JSON', partitions=1)",
+        "CREATE TABLE b (id INT PRIMARY KEY, y INT) WITH (kafka_topic='b', format='JSON', partitions=1)",
+        &format!("CREATE TABLE j AS SELECT a.id, x, y {join}"),
+    ] {
+        world.execute(statement).expect(statement);
+    }
+
+    for input in [join, "FROM j"] {
+        for (keys, filter, is_refused) in [
+            ("y", "", true),
+            ("y + x", "WHERE x > 0 OR y > 0", true),
+            ("y", "WHERE y IS NOT NULL", false),
+            ("COALESCE(y, 0)", "", false),
+            ("x", "", false),
+            ("x, y", "", false),
+        ] {
+            let text = format!(
+                "CREATE TABLE g AS SELECT {keys}, COUNT(*) {input} {filter} GROUP BY {keys}"
+            );
+            match world.plan(&text) {
+                Ok(_) => assert!(!is_refused, "{text}"),
+                Err(error) => assert!(is_refused && error.message.contains("COALESCE"), "{error}"),
+            }
+        }
+    }
+}
+
+#[test]
+fn a_record_with_which_doubles_overflow_changes_no_aggregate() {
+    for (function, price) in [("SUM", "1e308"), ("AVG", "1e308"), ("STDDEV_SAMP", "-1e200")] {
+        let world = world();
+        let text =
+            format!("CREATE TABLE t AS SELECT s, COUNT(*) n, {function}(price) FROM o GROUP BY s");
+        let command = command(&world, &text);
+        let built = command.query().unwrap().plan.build("app", &world.host, WriteLimits::NONE);
+        let mut driver = TestDriver::new(built.unwrap().topology);
+
+        for price in [price.trim_start_matches('-'), price, r#""Infinity""#] {
+            let value = Some(format!(r#"{{"s":"a","price":{price}}}"#).into());
+            let record = RawRecord { key: None, value, timestamp: 0, headers: Vec::new() };
+            driver.send_raw("o", record).unwrap();
+        }
+        let causes = Vec::from_iter(driver.take_unusable().iter().map(|it| it.cause));
+        assert_eq!(causes, [Cause::Overflow], "{function}");
+        let last = driver.read_raw("T").pop().unwrap().value.unwrap();
+        assert!(last.starts_with(br#"{"N":2,"#), "{function}");
+    }
+}

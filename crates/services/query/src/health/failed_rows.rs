@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use headwater_host::AclOperation;
-use headwater_sql::{Completeness, PersistentQuery, ViewFailures};
+use headwater_sql::postgres::Condition;
+use headwater_sql::{Completeness, Error, PersistentQuery, ViewFailures};
 use tokio::time::Instant;
 
 use super::Health;
 use super::finding::{Code, Subject};
-use crate::failure::{Failure, Result};
+use crate::failure::Result;
 use crate::persistent::catch_up::pause;
 use crate::persistent::failed_rows::{completeness, error_of_row};
 use crate::server::Call;
@@ -30,9 +31,7 @@ pub(super) async fn require_none(call: &Call, health: &Health<'_>, name: &str) -
             completeness(&call.server, &application).await?
         {
             if began.elapsed() >= GRACE {
-                return Err(Failure::statement(
-                    explain(call, name, query, &application, failures).await?,
-                ));
+                return Err(explain(call, name, query, &application, failures).await?.into());
             }
             pause(began).await;
         }
@@ -47,20 +46,23 @@ async fn explain(
     query: &PersistentQuery,
     application: &str,
     ViewFailures { count, example }: ViewFailures,
-) -> Result<String> {
+) -> Result<Error> {
+    let without_kind = |message: &str| Error::new(message).with_cause(Condition::UnusableRecord);
+
     let topics = Vec::from_iter(query.plan.sources().into_iter().map(|it| it.topic.as_str()));
     if call.caller.may_on_topics(AclOperation::Read, &topics).await?.contains(&false) {
-        return Ok(format!(
+        return Ok(without_kind(&format!(
             "{name} or a view that it reads cannot compute some rows, and continues when they \
              change. Their error is shown to users who may read that view's inputs."
-        ));
+        )));
     }
 
     let view = query.owner.as_deref().unwrap_or(name);
     let error = error_of_row(&call.server, application).await?;
-    let error = error.unwrap_or_else(|| "The processing log has the reason.".to_owned());
-    Ok(format!(
+    let error = error.unwrap_or_else(|| without_kind("The processing log has the reason."));
+    let message = format!(
         "The view {view} cannot compute {example}: {error} Such rows: {count}. The view continues \
          when they change."
-    ))
+    );
+    Ok(Error { message, ..error })
 }

@@ -1,16 +1,14 @@
-//! Refuses a new persistent query whose result depends on a choice that its user has not made.
+//! Refuses a new continuous query whose result depends on a choice that its user has not made.
 
 use headwater_sql::{Collection, CollectionKind, PersistentQuery};
 
 use super::lineage::Lineage;
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
-use crate::properties::{self, OFFSET_RESET};
+use crate::properties::{self, BACKFILL, OFFSET_RESET};
 use crate::server::Server;
 use crate::topics::offsets::{Range, ranges};
 use crate::topics::scan::{first_timestamp, newest_record};
-
-const BACKFILL: &str = "ksql.source.table.backfill";
 
 /// The topics of the query need not exist yet. A replacement keeps its offsets and its windows.
 pub(crate) async fn check(server: &Server, state: &State, query: &PersistentQuery) -> Result<()> {
@@ -25,7 +23,8 @@ pub(crate) async fn check(server: &Server, state: &State, query: &PersistentQuer
         check_start(server, query).await?;
     }
     if start.is_none_or(|it| it == "earliest") && !properties.contains_key(BACKFILL) {
-        check_backlog_join(server, state, query).await?;
+        let tables = query.plan.looked_up_tables().collect();
+        check_backlog_join(server, state, query.plan.sources(), tables).await?;
     }
     Ok(())
 }
@@ -76,17 +75,21 @@ fn with_origins<'a>(state: &'a State, collection: &'a Collection) -> Vec<&'a Col
 
 /// A record finds the row that a table had at its time. If the table has changed since, the topic
 /// may no longer have that row, or may have got it only later from a snapshot.
-async fn check_backlog_join(server: &Server, state: &State, query: &PersistentQuery) -> Result<()> {
-    let (clients, tables) =
-        (server.context.clients(), Vec::from_iter(query.plan.looked_up_tables()));
+pub(crate) async fn check_backlog_join(
+    server: &Server,
+    state: &State,
+    mut inputs: Vec<&Collection>,
+    tables: Vec<&Collection>,
+) -> Result<()> {
+    let clients = server.context.clients();
     if tables.is_empty() {
         return Ok(());
     }
 
     // The times in a TIMESTAMP column are unknown here, and count as the worst.
     let mut oldest_ms = i64::MAX;
-    let joined = streams(query).filter(|stream| !tables.contains(stream));
-    for stream in Vec::from_iter(joined.flat_map(|stream| with_origins(state, stream))) {
+    inputs.retain(|input| input.kind == CollectionKind::Stream && !tables.contains(input));
+    for stream in Vec::from_iter(inputs.iter().flat_map(|stream| with_origins(state, stream))) {
         let ranges = filled_ranges(server, &stream.topic).await?;
         if stream.kind == CollectionKind::Stream
             && let Some(time_ms) = first_timestamp(clients, ranges).await?

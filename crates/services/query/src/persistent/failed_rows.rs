@@ -1,7 +1,7 @@
 //! Reads what a view has committed about the rows that it cannot compute.
 
 use headwater_client::ErrorCode;
-use headwater_sql::{Completeness, ViewFailures};
+use headwater_sql::{Completeness, Error, ViewFailures};
 
 use crate::failure::Result;
 use crate::server::Server;
@@ -22,11 +22,11 @@ pub(crate) async fn completeness(
 
     let Some(record) = newest_record(clients, &topic).await? else { return Ok(Default::default()) };
     let completeness = Completeness::decode(&record.value.unwrap_or_default());
-    Ok((completeness.map_err(headwater_sql::Error::from)?, record.timestamp))
+    Ok((completeness.map_err(Error::from)?, record.timestamp))
 }
 
 /// The error of one failed row, with its values. Release 0.5.0 has not stored it.
-pub(crate) async fn error_of_row(server: &Server, application: &str) -> Result<Option<String>> {
+pub(crate) async fn error_of_row(server: &Server, application: &str) -> Result<Option<Error>> {
     let topic = ViewFailures::topic(&server.name(application));
     let is_error = |key: &[u8]| key == ViewFailures::ERROR_KEY;
     let record = newest_record_where(server.context.clients(), &topic, is_error).await?;

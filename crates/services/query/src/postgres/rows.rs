@@ -8,7 +8,7 @@ use std::task::Poll;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use headwater_postgres_port::{Column, Error, Result, state};
-use headwater_sql::{Field, ResultRow, Row, Value};
+use headwater_sql::{Field, ResultRow, Row, SKIP_IN_SESSION, Value};
 
 use crate::mutex::lock;
 use crate::transient::{Header, RowSink};
@@ -24,14 +24,22 @@ struct Buffer {
     bytes: usize,
     warnings: Vec<String>,
     is_incomplete: bool,
+    accepts_incomplete: bool,
 }
 
 fn byte_size(row: &Row) -> usize {
     size_of::<Row>() + row.iter().map(Value::byte_size).sum::<usize>()
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(super) struct Sink(Arc<Mutex<Buffer>>);
+
+impl Sink {
+    /// `accepts_incomplete` says whether the connection itself has asked to skip records.
+    pub(super) fn new(accepts_incomplete: bool) -> Sink {
+        Sink(Arc::new(Mutex::new(Buffer { accepts_incomplete, ..Buffer::default() })))
+    }
+}
 
 impl RowSink for Sink {
     /// The connection drops the query instead.
@@ -129,9 +137,12 @@ impl Rows {
 
         // Many clients hide notices, so they would take the result for complete.
         let buffer = lock(&self.sink.0);
-        if buffer.is_incomplete {
+        if buffer.is_incomplete && !buffer.accepts_incomplete {
             let reasons = buffer.warnings.join(" ");
-            let message = format!("The result lacks records that the query cannot use. {reasons}");
+            let message = format!(
+                "The result lacks records that the query cannot use. {reasons} To accept that, \
+                 {SKIP_IN_SESSION}"
+            );
             return Err(Error::new(state::DATA_EXCEPTION, message));
         }
         Ok(())

@@ -13,7 +13,8 @@ use super::{Header, MAX_ROW_BYTES, RowSink, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
-use crate::properties::{OFFSET_RESET, Properties};
+use crate::persistent::admission::check_backlog_join;
+use crate::properties::{BACKFILL, OFFSET_RESET, Properties};
 use crate::server::Call;
 use crate::topics::offsets::{self, Range};
 use crate::topics::scan::Scan;
@@ -29,8 +30,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Push {
     select: Box<Select>,
     run: Run,
-    /// The offset ranges of tables' existing rows, which are loaded first unless the query also
-    /// reads the existing records of a stream.
+    /// The offset ranges of tables' existing rows, which are loaded first unless the existing
+    /// records of a stream are to get the rows of their own time.
     preloaded: Vec<Range>,
     followed: Vec<Range>,
     idle_timeout: Option<Duration>,
@@ -66,6 +67,13 @@ impl Push {
 
         let reset = properties.get(OFFSET_RESET).map(String::as_str);
         let initial = initial_rows(&select, reset);
+        let backfills = properties.get(BACKFILL).map(|it| it.eq_ignore_ascii_case("true"));
+        let tables = Vec::from_iter(select.looked_up_tables());
+        if reset == Some("earliest") && backfills.is_none() {
+            let inputs = select.inputs.iter().map(|input| &input.source).collect();
+            check_backlog_join(&call.server, state, inputs, tables.clone()).await?;
+        }
+
         let mut preloaded = Vec::new();
         let mut followed = Vec::new();
         for input in &select.inputs {
@@ -89,7 +97,9 @@ impl Push {
                             .map_or(range.end, |it| it.start);
                     }
                 }
-                (_, Some("earliest")) if initial.is_none() => {}
+                (_, Some("earliest"))
+                    if initial.is_none()
+                        && !(backfills == Some(true) && tables.contains(&&input.source)) => {}
                 (CollectionKind::Table, _) if initial.is_some() || select.inputs.len() > 1 => {
                     preloaded.extend_from_slice(&ranges);
                     skip_to_end(&mut ranges);

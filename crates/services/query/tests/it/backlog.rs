@@ -83,7 +83,14 @@ fn a_stream_joins_the_row_that_the_table_had_at_its_time() {
          SET 'ksql.source.table.backfill' = 'false';
          CREATE STREAM j AS SELECT o.item, n, price {join};"
     ));
-    assert_eq!(it.rows(&format!("SELECT price {join} EMIT CHANGES LIMIT 3;")), "[0] [1] [2]");
+    let push = format!("SELECT price {join} EMIT CHANGES LIMIT 3;");
+    let client = it.server.client();
+    client.refused(&push, 40001, "SET 'ksql.source.table.backfill' = 'true';");
+    for (backfills, prices) in [("false", "[0] [1] [2]"), ("true", "[19] [19] [19]")] {
+        let body = json!({"sql": push, "properties": {"ksql.source.table.backfill": backfills}});
+        let text = client.send("POST", "/query-stream", body.to_string()).text();
+        assert_eq!(Vec::from_iter(text.lines().skip(1)).join(" "), prices);
+    }
     it.await_rows("SELECT COUNT(*) FROM j WHERE n = price;", "[20]");
 }
 

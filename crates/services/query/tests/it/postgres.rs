@@ -123,6 +123,35 @@ fn a_prepared_lookup_has_typed_parameters_and_notices_a_new_result_type() {
         produce(&broker, [order("not JSON")]);
         let error = client.query("SELECT total FROM orders", &[]).await.unwrap_err();
         assert_eq!(error.code(), Some(&SqlState::DATA_EXCEPTION));
+
+        let (_, remedy) = error.as_db_error().unwrap().message().split_once("first run ").unwrap();
+        client.batch_execute(remedy).await.unwrap();
+        assert_eq!(client.query("SELECT total FROM orders", &[]).await.unwrap().len(), 2);
+        client.batch_execute("RESET ksql.errors.policy").await.unwrap();
+        assert!(client.query("SELECT total FROM orders", &[]).await.is_err());
+    });
+}
+
+#[test]
+fn a_row_that_cannot_be_computed_has_the_state_of_its_error() {
+    let (broker, directory) = (broker().start().unwrap(), TempDir::new("sql"));
+    let (_host, address) = open(&broker, &directory);
+    produce(&broker, [1, 0].map(|n| Record::new("s", format!(r#"{{"n":{n}}}"#)).with_partition(0)));
+
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let client = connect(address).await;
+        let stream = "CREATE STREAM s (n INT) WITH (KAFKA_TOPIC = 's', VALUE_FORMAT = 'JSON')";
+        let view = "CREATE MATERIALIZED VIEW v AS SELECT sum(6 / n) FROM s";
+        client.batch_execute(&format!("{stream}; {view}")).await.unwrap();
+
+        for (query, start) in [
+            ("SELECT sum(6 / n) FROM s", "At offset 1 of s-0, "),
+            ("SELECT * FROM v", "The view V cannot compute"),
+        ] {
+            let error = client.query(query, &[]).await.unwrap_err();
+            assert_eq!(error.code(), Some(&SqlState::DIVISION_BY_ZERO), "{error:?}");
+            assert!(error.as_db_error().unwrap().message().starts_with(start), "{error:?}");
+        }
     });
 }
 

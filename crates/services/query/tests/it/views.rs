@@ -104,6 +104,33 @@ fn a_row_that_cannot_be_computed_is_reported_until_it_changes() {
 }
 
 #[test]
+fn no_partition_of_a_view_publishes_while_a_row_fails() {
+    let fixture = shop([4, 4]);
+    let all = |name: &'static str| (1..=20).map(move |id| customer(&id.to_string(), Some(name)));
+    fixture.produce(all("1"));
+    fixture.run(
+        "CREATE MATERIALIZED VIEW v AS
+             SELECT right(id::text, 1) AS digit, SUM(name::int) AS n FROM customers GROUP BY 1;
+         CREATE STREAM changes (n BIGINT) WITH (kafka_topic='V', value_format='JSON');",
+    );
+    fixture.await_rows("SELECT SUM(n) FROM v;", "[20]");
+    let published = || fixture.rows("SELECT COUNT(*), MAX(n) FROM changes;");
+    let before = published();
+
+    // The warning waits until the view has read all its input.
+    fixture.produce([customer("1", Some("x"))]);
+    fixture.await_warning("cannot compute, now 1.");
+    fixture.produce(all("5").skip(2).chain([customer("2", Some("x"))]));
+    fixture.await_warning("cannot compute, now 2.");
+    assert_eq!(published(), before);
+
+    fixture.produce(all("5").take(2));
+    let total = || fixture.server.client().post("/query-stream", "SELECT SUM(n) FROM v;").text();
+    eventually(|| total().contains("[100]"), true);
+    assert_eq!(fixture.rows("SELECT COUNT(*) FROM changes WHERE n > 2 AND n < 10;"), "[0]");
+}
+
+#[test]
 fn a_view_needs_whole_inputs_and_an_empty_compacted_topic() {
     let fixture = shop([1, 1]);
     let create =

@@ -53,6 +53,18 @@ pub(crate) fn sum(state: &Value) -> Value {
     Exact(None).result(state)
 }
 
+/// Like [`sum`], but only an infinite value makes it infinite.
+pub(crate) fn checked_sum(state: &Value) -> Result<Value, ValueError> {
+    let counts = state.as_slice().map_or(&[][..], |state| &state[NANS..X]);
+    let has_only_finite = counts.iter().all(|count| count.as_i64() == Some(0));
+    match sum(state) {
+        Value::Double(total) if has_only_finite && !total.is_finite() => {
+            Err(ValueError::out_of_range("The result is outside the range of DOUBLE."))
+        }
+        total => Ok(total),
+    }
+}
+
 pub(crate) fn decimal(value: &Value) -> BigDecimal {
     match value {
         Value::Decimal(number) => (**number).clone(),

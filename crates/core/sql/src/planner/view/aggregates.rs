@@ -289,7 +289,7 @@ impl Translation<'_, '_> {
                 });
                 Ok(call(Function::IntervalOfParts, INTERVAL, sums.collect::<Result<_>>()?))
             }
-            Type::Double | &REAL => self.column(AggregateFunction::Sum, Type::Double, args),
+            Type::Double | &REAL => self.column(AggregateFunction::DoubleSum, Type::Double, args),
             ty => self.column(
                 AggregateFunction::Sum,
                 types::exact_result(types::scale(ty), args),

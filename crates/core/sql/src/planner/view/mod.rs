@@ -175,7 +175,8 @@ impl Planner<'_> {
         } else {
             self.view_options(&pipeline)?
         };
-        let options = Options { has_large_rows: true, ..options };
+        let sends_holds = options.partitions != Some(1);
+        let options = Options { has_large_rows: true, sends_holds, ..options };
         let mut create_topic = self.topic_to_create(&sink, with, Some(widest))?;
         if let Some(topic) = &mut create_topic {
             topic.configs = super::NewTopic::table_configs();

@@ -11,7 +11,7 @@ use super::copied::read_copied;
 use super::table::Table;
 use super::version::{TableKey, Version, write_version};
 use crate::collection::CollectionKind;
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::{Error, ErrorKind, Result, ValueError};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
 use crate::host::Host;
@@ -48,6 +48,7 @@ pub(super) struct TopicInput {
     pub decoder: Arc<InputDecoder>,
     /// The row most recently read. Columns that the query does not use stay NULL.
     row: Row,
+    origin: Origin,
     host: Arc<dyn Host>,
 }
 
@@ -121,8 +122,8 @@ struct DecodedBuilder {
 impl DecodedBuilder {
     /// Adds the row that has been read, and takes its values.
     #[inline(always)]
-    fn push_row(&mut self, columns: &[usize], timestamp: i64, is_accepted: bool) {
-        self.items.push(Item::Row { timestamp, is_accepted });
+    fn push_row(&mut self, columns: &[usize], timestamp: i64, is_accepted: bool, origin: Origin) {
+        self.items.push(Item::Row { timestamp, is_accepted, origin });
         self.byte_size += size_of::<Item>();
         for &index in columns {
             self.byte_size += self.row[index].byte_size();
@@ -159,7 +160,7 @@ impl DecodedBuilder {
         if !version.is_deletion() {
             let start = self.values.len();
             let timestamp = version.read_row(&mut self.values)?;
-            self.items.push(Item::Row { timestamp, is_accepted: false });
+            self.items.push(Item::Row { timestamp, is_accepted: false, origin: (0, 0) });
             self.byte_size += self.values[start..].iter().map(Value::byte_size).sum::<usize>();
         }
         Ok(())
@@ -183,11 +184,14 @@ pub(super) struct StreamRow<'a> {
     pub is_accepted: bool,
 }
 
+/// The partition and the offset of a stream's record.
+type Origin = (i32, i64);
+
 /// The result of reading one input record.
 #[derive(Clone, Copy)]
 enum Item {
     /// A row, which has the next values of [`Decoded::values`].
-    Row { timestamp: i64, is_accepted: bool },
+    Row { timestamp: i64, is_accepted: bool, origin: Origin },
     /// Consecutive updates of a table, which are this range of [`Decoded::versions`].
     Updates { start: u32, end: u32 },
     /// The next of [`Decoded::events`]. They are kept apart because they are much larger than rows.
@@ -267,7 +271,7 @@ impl InputDecoder {
         }
         columns.load(chunks, index, false, &mut decoded.row);
         // PostgreSQL's operators have a record's time only as a column.
-        decoded.push_row(&self.used_columns, 0, verdict.is_some());
+        decoded.push_row(&self.used_columns, 0, verdict.is_some(), (0, 0));
     }
 
     pub(crate) fn decode_one(&self, partition: i32, record: &InputRecord<'_>) -> Decoded {
@@ -337,7 +341,8 @@ impl InputDecoder {
             write_version(key, row, &self.used_columns, &mut decoded.versions);
             decoded.push_update(start);
         } else if row.is_some() {
-            decoded.push_row(&self.used_columns, timestamp, verdict.is_some());
+            let origin = (partition, record.offset);
+            decoded.push_row(&self.used_columns, timestamp, verdict.is_some(), origin);
             return Ok(());
         }
         decoded.clear_row(&self.used_columns);
@@ -408,6 +413,7 @@ impl TopicInput {
                 columns,
             }),
             row: vec![Value::Null; pipeline.used.len()],
+            origin: (0, 0),
             host: shared.host.clone(),
         })
     }
@@ -443,7 +449,8 @@ impl TopicInput {
         only_accepted: bool,
     ) -> Option<(&[Value], i64)> {
         match *records.items.as_slice().first()? {
-            Item::Row { timestamp, is_accepted } if is_accepted || !only_accepted => {
+            Item::Row { timestamp, is_accepted, origin } if is_accepted || !only_accepted => {
+                self.origin = origin;
                 records.items.next();
                 Some((self.load_row(records), timestamp))
             }
@@ -460,11 +467,21 @@ impl TopicInput {
         &self.row
     }
 
+    /// Adds the place of a stream's last record to the error of a value that was computed from it.
+    pub fn locate(&self, mut error: Error) -> Error {
+        if self.table.is_none() && error.cause.as_ref().is_some_and(|it| it.is::<ValueError>()) {
+            let (topic, (partition, offset)) = (&self.decoder.decoder.topic, self.origin);
+            error.message = format!("At offset {offset} of {topic}-{partition}, {}", error.message);
+        }
+        error
+    }
+
     /// Processes the next decoded record. For a stream, returns its row; a table's rows are buffered
     /// until its last record has been read.
     pub fn feed(&mut self, records: &mut Decoded) -> Result<Option<StreamRow<'_>>> {
         let Some(item) = records.items.next() else { return Ok(None) };
-        if let Item::Row { timestamp, is_accepted } = item {
+        if let Item::Row { timestamp, is_accepted, origin } = item {
+            self.origin = origin;
             return Ok(Some(StreamRow { row: self.load_row(records), timestamp, is_accepted }));
         }
 

@@ -25,7 +25,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use super::source::TopicFormat;
 use super::{Interrupter, Next, ResultRow, explode, out_of_memory};
 use crate::ast::JoinKind;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all_or_fail};
 use crate::expr::scope::PSEUDO_COLUMNS;
@@ -243,13 +243,23 @@ impl History {
     /// buffer is full. At least one record is consumed if the query needs more input.
     pub fn feed(&mut self, records: &mut Decoded) -> Result<()> {
         while !self.has_enough() && !records.is_empty() {
-            self.aggregate_rows(records)?;
-            self.feed_next(records)?;
+            let fed = self.aggregate_rows(records).and_then(|()| self.feed_next(records));
+            fed.map_err(|error| self.locate(error))?;
             if self.output.ready_bytes >= MAX_READY_BYTES.min(self.output.memory.free() / 4) {
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Adds the record that is being processed to an error.
+    fn locate(&self, error: Error) -> Error {
+        match self.inputs.front() {
+            Some(Input::Topic(input)) => input.locate(error),
+            Some(Input::Subquery(branches)) => branches[0].locate(error),
+            Some(Input::Operators(operators)) => operators.locate(error),
+            Some(Input::Unit) | None => error,
+        }
     }
 
     /// Consumes the leading rows that go straight from the input into an aggregation. They produce

@@ -298,6 +298,13 @@ impl Operators {
         Some(Arc::clone(&self.remaining.front()?.1.as_ref()?.decoder))
     }
 
+    pub fn locate(&self, error: Error) -> Error {
+        match self.remaining.front() {
+            Some((_, Some(input))) => input.locate(error),
+            _ => error,
+        }
+    }
+
     /// Consumes the next record, if there is one.
     pub fn feed(&mut self, records: &mut Decoded, output: &mut Output) -> Result<()> {
         let Some((index, Some(input))) = self.remaining.front_mut() else {

@@ -48,9 +48,10 @@ impl AggregateCall {
             }
             AggregateFunction::Min => Some((args, &[])),
             AggregateFunction::Max => Some((args, &[DESCENDING])),
-            AggregateFunction::Count | AggregateFunction::Sum | AggregateFunction::Moments => {
-                self.is_distinct.then_some((&[], &[]))
-            }
+            AggregateFunction::Count
+            | AggregateFunction::Sum
+            | AggregateFunction::DoubleSum
+            | AggregateFunction::Moments => self.is_distinct.then_some((&[], &[])),
         }
     }
 
@@ -69,7 +70,7 @@ impl AggregateCall {
 
     pub(crate) fn add_to_sum(&self, sum: &mut Value, value: &Value, count: i64) {
         match self.function {
-            AggregateFunction::Sum if self.ty == Type::Double => {
+            AggregateFunction::Sum | AggregateFunction::DoubleSum if self.ty == Type::Double => {
                 exact::add_to_sum(sum, value, count)
             }
             AggregateFunction::Sum => {
@@ -99,6 +100,7 @@ impl AggregateCall {
         match self.function {
             AggregateFunction::Count => Ok(count.into()),
             _ if count == 0 => Ok(Value::Null),
+            AggregateFunction::DoubleSum => exact::checked_sum(sum),
             AggregateFunction::Sum if self.ty == Type::Double => Ok(exact::sum(sum)),
             AggregateFunction::Sum => from_decimal(exact::decimal(sum), &self.ty),
             AggregateFunction::Moments => Ok(sum.clone()),

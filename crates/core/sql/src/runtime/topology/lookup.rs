@@ -71,8 +71,8 @@ impl Builder {
         let source = &join.right.source;
         let warning = format!(
             "A record has found no row of {}, which got one for its key only later, as after a \
-             snapshot or compaction. To join earlier records with the current rows, create a \
-             persistent query after SET 'ksql.source.table.backfill' = 'true'.",
+             snapshot or compaction. To join earlier records with the current rows, run the \
+             query after SET 'ksql.source.table.backfill' = 'true'.",
             source.name
         );
         let is_windowed = source.window.is_some();

@@ -267,6 +267,20 @@ fn a_stored_view_keeps_the_format_of_its_held_changes() {
     compare_records(view, "stored-held-records.txt");
 }
 
+/// The holds are in the repartition topics, and their sum is in the changelog of the held changes.
+#[test]
+fn a_stored_partitioned_view_keeps_the_format_of_its_holds() {
+    let world = world([], 1);
+    world.registry.is_strict.store(true, std::sync::atomic::Ordering::Relaxed);
+    let command = include_str!("../../../testdata/views/stored-holds-command.json");
+    assert_written_as_stored(command.trim_end());
+    let mut view = View::load_holding(&world, command.to_owned());
+
+    view.send("a", 1, Some(r#"{"k":0}"#));
+    view.send("a", 2, Some(r#"{"k":2}"#));
+    compare_records(view, "stored-holds-records.txt");
+}
+
 fn compare_records(mut view: View, recording: &str) {
     view.driver.commit().expect("a commit succeeds");
 
@@ -329,32 +343,61 @@ fn a_view_keeps_its_last_complete_state_while_a_row_fails() {
             &[r#"{"S":3,"Q":9}"#],
             &[r#"{"S":9,"Q":3}"#],
         ),
+        (
+            "SELECT sum(q) AS s FROM (SELECT k, 6 / min(k) AS q FROM a GROUP BY k) x",
+            &[r#"{"S":9}"#],
+            &[r#"{"S":3}"#],
+        ),
     ] {
-        let world = world(INPUTS, 1);
-        world.registry.is_strict.store(true, std::sync::atomic::Ordering::Relaxed);
-        let mut view = View::with_rare_commits(&world, query).unwrap();
-        let set =
-            |view: &mut View, id, k: i32| view.send("a", id, Some(&format!(r#"{{"k":{k}}}"#)));
-        let assert_state = |view: &mut View, rows: &[&str], failures| {
-            let (found, count) = view.read();
-            assert_eq!((found.join(" "), count), (rows.join(" "), failures), "{query}");
-        };
-
-        [1, 2].into_iter().for_each(|id| set(&mut view, id, id));
-        assert_state(&mut view, before, 0);
-
-        // The earlier change of the same transaction is held back too.
-        set(&mut view, 1, 3);
-        set(&mut view, 2, 0);
-        assert_state(&mut view, before, 1);
-
-        set(&mut view, 3, 1);
-        assert_state(&mut view, before, 1);
-        view.driver.restart().unwrap();
-        view.send("a", 3, None);
-        assert_state(&mut view, before, 1);
-
-        set(&mut view, 2, 6);
-        assert_state(&mut view, after, 0);
+        for partitions in [1, 3] {
+            fail_and_recover(query, partitions, [before, after]);
+        }
     }
+}
+
+fn fail_and_recover(query: &str, partitions: u64, [before, after]: [&[&str]; 2]) {
+    let world = world(INPUTS, partitions);
+    world.registry.is_strict.store(true, std::sync::atomic::Ordering::Relaxed);
+    let mut view = View::with_rare_commits(&world, query).expect(query);
+    let set = |view: &mut View, id, k: i32| view.send("a", id, Some(&format!(r#"{{"k":{k}}}"#)));
+    let assert_state = |view: &mut View, rows: &[&str], failures| {
+        let (found, count) = view.read();
+        assert_eq!((found.join(" "), count), (rows.join(" "), failures), "{query}, {partitions}");
+    };
+
+    [1, 2].into_iter().for_each(|id| set(&mut view, id, id));
+    assert_state(&mut view, before, 0);
+
+    // The earlier change of the same transaction is held back too.
+    set(&mut view, 1, 3);
+    set(&mut view, 2, 0);
+    assert_state(&mut view, before, 1);
+
+    set(&mut view, 3, 1);
+    assert_state(&mut view, before, 1);
+    view.driver.restart().expect("a restart");
+    view.send("a", 3, None);
+    assert_state(&mut view, before, 1);
+
+    // Not even for a moment does the topic have a state without the corrected row.
+    set(&mut view, 2, 6);
+    view.driver.commit().expect("a commit");
+    let written = view.driver.read_raw("V").into_iter().map(|it| it.value.unwrap_or_default());
+    let mut written = Vec::from_iter(written.map(|it| String::from_utf8(it).expect("JSON")));
+    written.sort();
+    assert_eq!((written.join(" "), view.read().1), (after.join(" "), 0), "{query}, {partitions}");
+}
+
+#[test]
+fn a_sum_of_doubles_fails_while_it_overflows() {
+    let world = world(["d (id INT PRIMARY KEY, x DOUBLE)"], 1);
+    let mut view = View::create(&world, "SELECT sum(x) > 0 AS s FROM d").unwrap();
+    let positive = (vec![r#"{"S":true}"#.to_owned()], 0);
+
+    (1..=2).for_each(|id| view.send("d", id, Some(r#"{"x":1e308}"#)));
+    assert_eq!(view.read().1, 1);
+    view.send("d", 2, Some(r#"{"x":1}"#));
+    assert_eq!(view.read(), positive);
+    view.send("d", 2, Some(r#"{"x":"Infinity"}"#));
+    assert_eq!(view.read(), positive);
 }

@@ -27,7 +27,8 @@ pub(super) const BATCH_BYTES: usize = 256 << 10;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Changes {
     pub rows: BTreeMap<Row, i64>,
-    /// A failure is a row of two texts: what failed, without any data, and the details.
+    /// A failure is a row of two texts: what failed, without any data, and the details. A row of one
+    /// decimal is a [hold](super::holds).
     pub failures: BTreeMap<Row, i64>,
 }
 
@@ -68,6 +69,12 @@ impl Failure {
             subject: subject.as_str()?.to_owned(),
             details: details.as_str()?.to_owned(),
         })
+    }
+
+    /// Stands for the held changes that one task has not published yet.
+    pub fn of_release() -> Failure {
+        let details = "It is publishing the changes that it has held back.".to_owned();
+        Failure { subject: "its present rows yet".to_owned(), details }
     }
 
     pub fn too_large(what: &str, max_bytes: usize, row: &[Value]) -> Failure {

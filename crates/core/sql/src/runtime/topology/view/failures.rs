@@ -11,7 +11,7 @@ use headwater_topology::{Processor, Record, Schedule, millis};
 
 use super::changes::{Changes, Context, Outcome, sum};
 use super::multiset::{self, Store};
-use crate::error::ValueError;
+use crate::error::{Condition, Error, ValueError};
 use crate::format::internal::read_row;
 use crate::host::{Host, ProcessingError, ProcessingErrorKind};
 use crate::value::{Row, Value};
@@ -55,8 +55,15 @@ impl ViewFailures {
     }
 
     /// Reads a value of [`ViewFailures::ERROR_KEY`]. It quotes the row.
-    pub fn decode_error(value: &[u8]) -> Option<String> {
-        Some(read_row(value).ok()?.first()?.as_str()?.to_owned())
+    pub fn decode_error(value: &[u8]) -> Option<Error> {
+        let error = Error::new(read_row(value).ok()?.first()?.as_str()?);
+
+        // A retraction repeats the text of its failure, so that never changes, and has no kind.
+        let division = ValueError::division_by_zero();
+        Some(match error.message.starts_with(&division.to_string()) {
+            true => error.with_cause(division),
+            false => error.with_cause(Condition::UnusableRecord),
+        })
     }
 }
 

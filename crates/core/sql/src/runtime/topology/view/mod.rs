@@ -12,6 +12,7 @@ mod crossing;
 mod deferred;
 mod failures;
 mod held;
+mod holds;
 mod input;
 mod join;
 mod multiset;
@@ -38,6 +39,7 @@ use combiner::Combiner;
 use crossing::ClockColumn;
 use failures::FailureLog;
 use held::HeldResults;
+use holds::HoldSender;
 use input::{InputReader, RowStep, leading_steps};
 use join::JoinSide;
 use multiset::Store;
@@ -73,20 +75,33 @@ impl Builder {
         }
         let result = flows.last().expect("a view has an operator");
 
-        let failures = self.keep_failures(result);
-
-        let mut identified =
-            self.exchange(result, Exchange::Digest(view.unique_key.clone()), "ids");
-        if self.tuning.holds_results && !self.is_partitioned() {
-            identified =
-                self.run(&identified, Some(failures), HeldResults::new(failures, &self.host));
-        }
+        let identified = self.publishable(result, Exchange::Digest(view.unique_key.clone()));
         let store = self.view_store(self.options("ids"));
         let updates = self.run(&identified, Some(store), RowIds(store));
         self.table(
             &Rows::stream(with_formats(updates, Some(AnyFormat::new(Internal))), false),
             None,
         )
+    }
+
+    /// Stores the failures among a view's results, and returns the rows that it may publish.
+    fn publishable(&mut self, result: &Flow, by_id: Exchange) -> Flow {
+        let leaves_out_rows = self.host.skips_errors() || !self.tuning.holds_results;
+        if self.plan.sends_holds {
+            let identified = self.exchange(result, by_id, "ids");
+            let store = self.view_store(self.options("held").without_cache());
+            let passed =
+                self.run(&identified, Some(store), HeldResults::new(store, true, leaves_out_rows));
+            self.keep_failures(&passed);
+            return passed;
+        }
+
+        let store = self.keep_failures(result);
+        let identified = self.exchange(result, by_id, "ids");
+        if self.is_partitioned() || !self.tuning.holds_results {
+            return identified;
+        }
+        self.run(&identified, Some(store), HeldResults::new(store, false, leaves_out_rows))
     }
 
     /// The operators that the reader of an input computes itself.
@@ -261,7 +276,8 @@ impl Builder {
             out.emit(record)
         });
 
-        let failures = self.exchange(&failures, Exchange::Prefix(0), failures::STORE_NAME);
+        let failures = self.operate(&failures, None, Exchange::Prefix(0));
+        let failures = self.repartition_changes(failures, failures::STORE_NAME, Some(1));
         let store = self.view_store(self.options(failures::STORE_NAME).without_cache());
         let mut log = FailureLog::new(store, self.sink_topic.clone(), &self.host);
         log.stores_error = self.tuning.holds_results;
@@ -277,7 +293,7 @@ impl Builder {
     fn exchange(&mut self, changes: &Flow, exchange: Exchange, name: &str) -> Flow {
         let partitions = matches!(exchange, Exchange::Prefix(0)).then_some(1);
         let keyed = self.operate(changes, None, exchange);
-        self.repartition_changes(keyed, name, partitions)
+        self.repartition_with_holds(keyed, name, partitions)
     }
 
     /// An exchange by the first `key_count` columns that combines each group's changes. It does not
@@ -287,7 +303,19 @@ impl Builder {
         if self.is_partitioned() {
             keyed = self.run(&keyed, None, Combiner::default());
         }
-        self.repartition_changes(keyed, name, (key_count == 0).then_some(1))
+        self.repartition_with_holds(keyed, name, (key_count == 0).then_some(1))
+    }
+
+    fn repartition_with_holds(
+        &mut self,
+        mut keyed: Flow,
+        name: &str,
+        partitions: Option<i32>,
+    ) -> Flow {
+        if let Some(count) = partitions.or(self.plan.partitions).filter(|_| self.plan.sends_holds) {
+            keyed = self.run(&keyed, None, HoldSender::new(count));
+        }
+        self.repartition_changes(keyed, name, partitions)
     }
 
     fn repartition_changes(
