@@ -119,7 +119,8 @@ class Round:
         self.load("events", self.events)
 
     def respond(self, query: str) -> Iterable[Row]:
-        body = json.dumps({"sql": query, "properties": {"auto.offset.reset": "earliest", "ksql.errors.policy": "skip"}}).encode()
+        properties = {"auto.offset.reset": "earliest", "ksql.errors.policy": "skip", "ksql.source.table.backfill": "false"}
+        body = json.dumps({"sql": query, "properties": properties}).encode()
         request = urllib.request.Request(f"{self.service.url}/query-stream", body, {"Content-Type": "application/json"})
         with OPENER.open(request, timeout=TIMEOUT_S) as response:
             for item in map(json.loads, response):

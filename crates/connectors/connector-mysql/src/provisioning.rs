@@ -88,7 +88,10 @@ impl Provisioner for BinlogConnector {
         let account = quote_account(&user);
         let has_column_lists = columns.iter().any(|request| !request.listed.is_empty())
             || settings.common.captured_columns.has_lists();
-        let found = Inspection::default();
+        let [zone, of_system] =
+            connection.row("SELECT @@GLOBAL.time_zone, @@GLOBAL.system_time_zone").await?;
+        let found =
+            Inspection { time_zone: Some(time_zone(&zone, &of_system)), ..Inspection::default() };
         let mut inspector =
             Inspector { connection, server, account, grants, has_column_lists, found };
 
@@ -123,6 +126,22 @@ fn server_id(owner: &str) -> u32 {
     let hash =
         owner.bytes().fold(0_u32, |hash, byte| hash.wrapping_mul(131).wrapping_add(byte.into()));
     hash | 1 << 31
+}
+
+/// The zone of a server's new sessions, in a spelling of PostgreSQL if there is one.
+///
+/// Of its machine's zone the server knows only an abbreviation. `CET` or `GMT` does not tell whether
+/// that has daylight saving time, so a statement that depends on the zone must then name it.
+fn time_zone(zone: &str, of_system: &str) -> String {
+    match zone {
+        "SYSTEM" if ["UTC", "Coordinated Universal Time"].contains(&of_system) => "UTC".to_owned(),
+        "SYSTEM" => format!("SYSTEM ({of_system})"),
+        "+00:00" => "UTC".to_owned(),
+        // A bare offset would count west of Greenwich.
+        _ if let Some(size) = zone.strip_prefix('+') => format!("<+{size}>-{size}"),
+        _ if let Some(size) = zone.strip_prefix('-') => format!("<-{size}>+{size}"),
+        _ => zone.to_owned(),
+    }
 }
 
 fn select_list(columns: &[String]) -> String {
@@ -352,6 +371,24 @@ impl Inspector {
                     format!("GRANT LOCK TABLES ON {scope} TO {}", self.account),
                 );
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_offset_keeps_its_direction_and_an_abbreviation_is_no_zone() {
+        for (zone, of_system, expected) in [
+            ("SYSTEM", "UTC", "UTC"),
+            ("SYSTEM", "CET", "SYSTEM (CET)"),
+            ("+09:00", "UTC", "<+09:00>-09:00"),
+            ("-03:30", "UTC", "<-03:30>+03:30"),
+            ("Asia/Tokyo", "UTC", "Asia/Tokyo"),
+        ] {
+            assert_eq!(time_zone(zone, of_system), expected);
         }
     }
 }

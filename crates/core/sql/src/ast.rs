@@ -435,6 +435,8 @@ pub enum ExprKind {
     /// An INTERVAL literal, which can only be added to a time or subtracted from it.
     Interval {
         months: i64,
+        /// The days and weeks, in days. The milliseconds include them.
+        days: i64,
         milliseconds: i64,
     },
     /// `ROW_NUMBER() OVER (…)`, whose arguments are the expressions of PARTITION BY and then those
@@ -467,3 +469,6 @@ pub enum Comparison {
     /// `IS DISTINCT FROM`: an inequality test that treats NULL as an ordinary value.
     Distinct,
 }
+
+/// The name of the call that stands for `text COLLATE name`. No statement can write it.
+pub(crate) const COLLATE: &str = "(collate)";

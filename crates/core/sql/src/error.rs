@@ -119,6 +119,12 @@ impl Error {
         self.cause.as_ref().and_then(|it| it.downcast_ref()) == Some(&Condition::UndefinedFunction)
     }
 
+    /// Whether the statement may be right in PostgreSQL.
+    pub(crate) fn is_unsupported(&self) -> bool {
+        self.is_undefined_function()
+            || self.cause.as_ref().and_then(|it| it.downcast_ref()) == Some(&Condition::Unsupported)
+    }
+
     /// Sets the error's position in the statement, unless it has one.
     pub(crate) fn or_at(self, position: Position) -> Error {
         Error { position: self.position.or(Some(position).filter(|it| it.line > 0)), ..self }

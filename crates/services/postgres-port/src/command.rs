@@ -342,9 +342,7 @@ fn setting_name(tokens: &mut Tokens<'_>) -> Result<String> {
         return Ok(name.to_owned());
     }
 
-    // Headwater's own SET has the name in single quotes, and error messages suggest it so.
-    let is_text = matches!(tokens.peek(), Token::Text(_));
-    let mut name = if is_text { tokens.value()? } else { tokens.name()? };
+    let mut name = tokens.name()?;
     while tokens.take(".") {
         name += ".";
         name += &tokens.name()?;

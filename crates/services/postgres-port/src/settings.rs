@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_sql::SearchPath;
 use headwater_sql::postgres::time_zone_name;
-use headwater_sql::{ERROR_POLICY, SearchPath};
 
 use crate::error::{Error, Result, state};
 use crate::limits::MAX_SETTING_BYTES;
@@ -63,7 +63,6 @@ const DEFINITIONS: &[Definition] = &[
     setting("extra_float_digits", "1", Rule::OneOf(&["1", "2", "3"])),
     setting("idle_in_transaction_session_timeout", "0", Rule::Duration),
     setting("jit", "off", Rule::Boolean),
-    setting(ERROR_POLICY, "default", Rule::OneOf(&["default", "fail", "skip"])),
     setting("lc_collate", "C", Rule::ReadOnly),
     setting("lc_ctype", "C.UTF-8", Rule::ReadOnly),
     setting("lock_timeout", "0", Rule::Duration),

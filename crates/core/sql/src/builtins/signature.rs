@@ -1,7 +1,7 @@
 //! Chooses among the overloads of a function.
 
 use super::Function;
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::types::{Field, Type};
 
 /// An argument of a call.
@@ -228,6 +228,7 @@ pub(crate) fn usage_error(function: &Function, given: &str) -> Error {
         .map(|text| text.rsplit_once(") ").map_or(*text, |(list, _)| list));
     let forms: Vec<String> = parameters.map(|list| format!("{}{list})", function.name)).collect();
     Error::new(format!("{} does not take {given}. Use {}.", function.name, forms.join(" or ")))
+        .with_cause(Condition::UndefinedFunction)
 }
 
 #[cfg(test)]

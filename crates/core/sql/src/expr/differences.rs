@@ -1,14 +1,13 @@
 //! The differences of dates and of timestamps. There is no type for intervals, so two dates differ
 //! by a number of days, and two timestamps by a number of milliseconds.
 
-use super::postgres::Function;
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Literal};
 use crate::error::{Error, Result};
 use crate::temporal::DAY_MS;
 use crate::types::Type;
 
-const DIFFERENCE: &str = "TIMESTAMP_DIFFERENCE";
+pub(crate) const DIFFERENCE: &str = "TIMESTAMP_DIFFERENCE";
 
 fn call(name: &str, ty: Type, args: Vec<Expr>) -> Expr {
     Expr::new(Op::Call(name.to_owned()), ty, args)
@@ -44,26 +43,6 @@ pub(crate) fn arithmetic(operator: Arithmetic, left: &Expr, right: &Expr) -> Opt
         (Type::Date, Arithmetic::Subtract, Type::Integer) => shift("DATESUB", left, right),
         _ => return None,
     })
-}
-
-/// Whether an expression is the difference of two timestamps, or an aggregate or multiple of one.
-/// `columns` are the positions of the columns that hold a difference.
-pub(crate) fn is_difference(expr: &Expr, columns: &[usize]) -> bool {
-    let is_difference = |arg: &Expr| is_difference(arg, columns);
-    let is_days = |expr: &Expr| {
-        matches!(expr.op, Op::Cast | Op::Postgres(Function::Cast)) && expr.ty == Type::Integer
-    };
-    expr.ty.is_numeric()
-        && match &expr.op {
-            Op::Column(index, _) => columns.contains(index),
-            Op::Call(name) if name == DIFFERENCE => true,
-            Op::Call(name) if name == "MAX_BY" || name == "MIN_BY" => is_difference(&expr.args[0]),
-            Op::Arithmetic(Arithmetic::Add | Arithmetic::Subtract)
-            | Op::Postgres(Function::Add | Function::Subtract) => {
-                expr.args.iter().all(is_difference)
-            }
-            _ => !is_days(expr) && expr.args.iter().any(is_difference),
-        }
 }
 
 /// The milliseconds of an INTERVAL that is compared with a difference.

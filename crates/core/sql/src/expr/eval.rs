@@ -182,7 +182,8 @@ impl Program {
         frame: Frame,
         is_same: fn(&Value, &Value) -> bool,
     ) -> Value {
-        if let Some(failure) = frame.failure {
+        // Under another policy, a guard reports the record, and the NULL may never be written.
+        if let Some(failure) = frame.failure.filter(|_| self.host.skips_errors()) {
             log(&*self.host, format!("{} failed: {failure}", self.text));
         }
         if frame.has_overflowed {

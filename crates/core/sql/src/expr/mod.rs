@@ -3,6 +3,7 @@
 
 pub(crate) mod differences;
 pub(crate) mod eval;
+pub(crate) mod meaning;
 mod operators;
 pub(crate) mod postgres;
 pub(crate) mod scope;
@@ -272,7 +273,10 @@ impl fmt::Display for Expr {
             }
             Op::Array => write!(f, "ARRAY[{}]", joined(args, ", ")),
             Op::Map | Op::Struct => write!(f, "{}({})", self.ty.base_name(), joined(args, ", ")),
-            Op::Postgres(Function::AsResult | Function::InMicroseconds) => args[0].fmt(f),
+            Op::Postgres(
+                Function::AsResult | Function::InMicroseconds | Function::InMilliseconds,
+            ) => args[0].fmt(f),
+            Op::Postgres(Function::Collated) => write!(f, "({} COLLATE {})", args[0], args[1]),
             Op::Postgres(function) => match function.name() {
                 name if name.starts_with(char::is_alphabetic) => {
                     write!(f, "{name}({})", joined(args, ", "))

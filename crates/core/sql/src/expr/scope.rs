@@ -1,6 +1,7 @@
 //! The columns that the expressions of a query can name.
 
 use super::Expr;
+use super::meaning::Meanings;
 use crate::error::{Error, Result, suggestion};
 use crate::types::Type;
 
@@ -59,8 +60,7 @@ pub(crate) struct Scope {
     /// columns have upper-case names regardless of the spelling in the records, and hold dates and
     /// times as strings.
     pub has_inferred_columns: bool,
-    /// The positions of the columns that hold a difference of timestamps.
-    pub differences: Vec<usize>,
+    pub meanings: Meanings,
 }
 
 impl Scope {
@@ -149,7 +149,7 @@ impl Scope {
         for entry in scope.entries.iter_mut().chain(&mut scope.merged) {
             entry.expr = entry.expr.shifted(offset);
         }
-        scope.differences.iter_mut().for_each(|index| *index += offset);
+        scope.meanings = scope.meanings.into_iter().map(|(at, it)| (at + offset, it)).collect();
         scope
     }
 
@@ -158,7 +158,7 @@ impl Scope {
         self.has_inferred_columns |= other.has_inferred_columns;
         self.sources.extend(other.sources);
         self.entries.extend(other.entries);
-        self.differences.extend(other.differences);
+        self.meanings.extend(other.meanings);
     }
 
     pub fn has_name(&self, name: &str) -> bool {

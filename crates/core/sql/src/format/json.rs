@@ -76,9 +76,12 @@ fn read_streaming<'de, S: DeserializeSeed<'de>>(
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
     /// A value that would lose a part in its column is an error, after which the record is read as
-    /// [`Fit::Narrowing`].
+    /// [`Fit::Rounding`], or with the policy to skip as [`Fit::Narrowing`].
     Declared,
-    /// Like [`Fit::Declared`], but a column rounds or cuts such a value.
+    /// Like [`Fit::Declared`], but a column converts such a value as a cast would. Only a fraction
+    /// in an integer column is an error.
+    Rounding,
+    /// Like [`Fit::Rounding`], but that fraction is cut.
     Narrowing,
     /// Column types were inferred from sample records: a fractional number in an integer column is
     /// an error, and unused fields are not checked. A value that its column would distort is an
@@ -106,7 +109,7 @@ impl Fit {
     }
 
     fn is_inferred(self) -> bool {
-        !matches!(self, Fit::Declared | Fit::Narrowing)
+        !matches!(self, Fit::Declared | Fit::Rounding | Fit::Narrowing)
     }
 }
 
@@ -226,8 +229,9 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
         {
             Err(ValueError::mismatch(distortion))
         }
-        _ if fit == Fit::Declared
-            && let Some(loss) = loss(raw, ty) =>
+        _ if matches!(fit, Fit::Declared | Fit::Rounding)
+            && let Some(loss) = loss(raw, ty)
+            && (fit == Fit::Declared || loss == Loss::Fraction) =>
         {
             Err(ValueError::mismatch(loss.to_string()))
         }

@@ -2,19 +2,22 @@
 //!
 //! Both planners compute the same values, but they accept different clauses and have different
 //! types. That of views has the types, collations and time zones of a database, so it reads views
-//! and the tables of sources. That of streams has windows, structs and lambdas. Only it can compute
-//! ksqlDB's values.
+//! and the tables of sources. That of streams has windows, structs, lambdas and ksqlDB's functions.
+//! Only it can compute ksqlDB's values. `planner/parity.rs` corrects the choice where a value would
+//! depend on it.
 
 use sqlparser::keywords::Keyword;
 use sqlparser::tokenizer::{Token, Word};
 
 use super::cursor::{Cursor, is_above_limit};
 use super::parse_with;
-use crate::ast::{Expr, ExprKind, Name, Query, SelectItem, Statement};
+use crate::ast::{COLLATE, Expr, ExprKind, Name, Query, SelectItem, Statement};
+use crate::builtins;
 use crate::catalog::{Catalog, Namespace};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::reference::names::{is_only_of_streams, is_only_of_views};
+use crate::types::Type;
 
 pub(super) fn statement(
     text: &str,
@@ -30,6 +33,7 @@ pub(super) fn statement(
 
     match parsed {
         parsed if !has_choice => parsed,
+        Ok(select) if calls_ksqldb(&select, catalog) => Ok(select),
         Ok(select) if has_postgres_inputs(&select, catalog) => as_postgres(),
         Ok(select) if named.is_some() || needs_views(&select) => {
             Ok(as_postgres().unwrap_or(select))
@@ -42,19 +46,36 @@ pub(super) fn statement(
     }
 }
 
+/// Whether a SELECT calls a function of ksqlDB that views lack, and that no user has defined.
+fn calls_ksqldb(select: &Statement, catalog: &Catalog) -> bool {
+    let is_of_ksqldb = |kind: &ExprKind| {
+        matches!(kind, ExprKind::Call(name) if builtins::find(name).is_some()
+            && is_only_of_streams(name)
+            && catalog.function(name).is_none())
+    };
+    match select {
+        Statement::Explain(select) => calls_ksqldb(select, catalog),
+        Statement::Select(query) => has_expr(query, &is_of_ksqldb),
+        _ => false,
+    }
+}
+
 /// Whether a SELECT calls a function that only views have, and has nothing that they lack.
 fn needs_views(select: &Statement) -> bool {
     fn calls(kind: &ExprKind, test: fn(&str) -> bool) -> bool {
         matches!(kind, ExprKind::Call(name) if test(name))
     }
+    let is_of_views = |kind: &ExprKind| {
+        matches!(kind, ExprKind::Cast(Type::Postgres(_)))
+            || calls(kind, |name| name == COLLATE || is_only_of_views(name))
+    };
     let needs_streams =
         |kind: &ExprKind| matches!(kind, ExprKind::Field(_)) || calls(kind, is_only_of_streams);
 
     match select {
         Statement::Explain(select) => needs_views(select),
         Statement::Select(query) => {
-            has_expr(query, &|kind| calls(kind, is_only_of_views))
-                && !has_expr(query, &needs_streams)
+            has_expr(query, &is_of_views) && !has_expr(query, &needs_streams)
         }
         _ => false,
     }

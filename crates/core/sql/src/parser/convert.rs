@@ -165,9 +165,9 @@ fn extension<'a>(prefix: &Ident, value: &'a sql::Expr) -> Result<Parts<'a>> {
             args,
         ),
         form::INTERVAL => {
-            let (months, milliseconds) =
+            let (months, days, milliseconds) =
                 serde_json::from_str(&prefix.value).map_err(|_| unsupported())?;
-            parts(ExprKind::Interval { months, milliseconds }, args)
+            parts(ExprKind::Interval { months, days, milliseconds }, args)
         }
         form::ROW_NUMBER => {
             let (partition_count, order) =

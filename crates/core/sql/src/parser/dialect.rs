@@ -49,8 +49,8 @@ pub(super) mod form {
     /// with a text prefix, which holds the target type as JSON.
     pub const CAST: char = ':';
     /// The tag that identifies an INTERVAL literal in the syntax tree. The literal is stored as a
-    /// tuple expression with a text prefix, which holds the interval's months and milliseconds as
-    /// JSON.
+    /// tuple expression with a text prefix, which holds the interval's months, days and
+    /// milliseconds as JSON.
     pub const INTERVAL: char = 'i';
     /// The tag that identifies a CASE expression in the parser's intermediate tree. Its arguments
     /// are the WHEN, THEN and ELSE expressions.
@@ -226,6 +226,11 @@ impl Cursor<'_, '_> {
                 self.expect_token(&Token::RBracket)?;
             } else if self.take_token(&Token::DoubleColon) {
                 expr = cast_to(&self.cast_type()?, span, expr);
+            } else if self.is("COLLATE")
+                && matches!(self.peek(1), Token::Word(name) if name.quote_style.is_some())
+            {
+                self.advance();
+                expr = self.collate(expr, span)?;
             } else if *self.peek(0) == Token::Period {
                 return Err(Error::at(
                     self.position(),

@@ -6,6 +6,7 @@ use sqlparser::tokenizer::{Span, Token};
 
 use super::cursor::Cursor;
 use super::dialect::{form, node};
+use crate::ast::COLLATE;
 use crate::error::{Error, Result};
 use crate::types::Type;
 use crate::{cast, temporal};
@@ -41,15 +42,16 @@ pub(super) fn cast_to(ty: &Type, span: Span, value: Expr) -> Expr {
     node(form::CAST, serde_json::to_string(ty).expect("a type is JSON"), span, vec![value])
 }
 
-/// Parses an interval such as `1 day 12 hours` into a number of months and a number of
-/// milliseconds.
-fn parse_interval(text: &str) -> Option<(i64, i64)> {
+/// Parses an interval such as `1 day 12 hours` into its months, its days, and its milliseconds
+/// including those days.
+fn parse_interval(text: &str) -> Option<(i64, i64, i64)> {
     let words: Vec<&str> = text.split_whitespace().collect();
     words.first()?;
-    words.chunks(2).try_fold((0_i64, 0_i64), |(months, ms), pair| {
+    words.chunks(2).try_fold((0_i64, 0_i64, 0_i64), |(months, days, ms), pair| {
         let count = i64::from(pair[0].parse::<i32>().ok()?);
         let (unit_months, unit_ms) = temporal::calendar_unit(pair.get(1)?)?;
-        Some((months.checked_add(count * unit_months)?, ms.checked_add(count * unit_ms)?))
+        let days = days.checked_add(count * (unit_ms / temporal::DAY_MS))?;
+        Some((months.checked_add(count * unit_months)?, days, ms.checked_add(count * unit_ms)?))
     })
 }
 
@@ -88,8 +90,14 @@ impl Cursor<'_, '_> {
                 "An INTERVAL has whole numbers and units, as in INTERVAL '1 day 12 hours'.",
             )
         };
-        let (months, ms) = parse_interval(&written).ok_or_else(invalid)?;
-        Ok(Some(node(form::INTERVAL, format!("[{months},{ms}]"), span, Vec::new())))
+        let (months, days, ms) = parse_interval(&written).ok_or_else(invalid)?;
+        Ok(Some(node(form::INTERVAL, format!("[{months},{days},{ms}]"), span, Vec::new())))
+    }
+
+    /// Parses the name after COLLATE, which is in double quotes as in PostgreSQL.
+    pub(super) fn collate(&mut self, value: Expr, span: Span) -> Result<Expr> {
+        let name = text(self.spelling("the name of a collation")?, span);
+        Ok(node(form::CALL, COLLATE, span, vec![value, name]))
     }
 
     /// Parses the rest of an `EXTRACT(field FROM value)` call.

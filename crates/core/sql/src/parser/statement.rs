@@ -6,6 +6,7 @@ use super::cursor::Cursor;
 use crate::ast::{ColumnDefinition, ConnectorKind, Create, Listing, Name, Properties, Statement};
 use crate::collection::{CollectionKind, ColumnRole};
 use crate::error::{Error, Result};
+use crate::expr::postgres::session_zone::TIME_ZONE;
 
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 
@@ -27,7 +28,7 @@ const STATEMENTS: [(&str, Rule); 20] = [
     ("REFRESH", |it| it.refresh_view()),
     ("DEFINE", |it| Ok(Statement::Define { name: it.spelling("a name")?, value: it.assigned()? })),
     ("UNDEFINE", |it| it.spelling("a name").map(Statement::Undefine)),
-    ("SET", |it| Ok(Statement::Set { name: it.string()?, value: it.assigned()? })),
+    ("SET", |it| it.set()),
     ("UNSET", |it| it.string().map(Statement::Unset)),
     ("RUN", |it| it.expect("SCRIPT").and_then(|()| it.string()).map(Statement::RunScript)),
     ("ASSERT", |it| it.assertion()),
@@ -75,6 +76,14 @@ impl Cursor<'_, '_> {
     fn assigned(&mut self) -> Result<String> {
         self.expect_token(&Token::Eq)?;
         self.string()
+    }
+
+    fn set(&mut self) -> Result<Statement> {
+        if self.take("TIME ZONE") {
+            let value = if self.take("UTC") { "UTC".to_owned() } else { self.string()? };
+            return Ok(Statement::Set { name: TIME_ZONE.to_owned(), value });
+        }
+        Ok(Statement::Set { name: self.string()?, value: self.assigned()? })
     }
 
     fn create(&mut self) -> Result<Statement> {

@@ -5,7 +5,7 @@ use sqlparser::tokenizer::Token;
 use super::cursor::Cursor;
 use crate::error::{Error, Result};
 use crate::limits::{MAX_PRECISION, MAX_TYPE_DEPTH};
-use crate::types::{Field, Type};
+use crate::types::{Field, PostgresType, Type};
 
 const SIMPLE: [(&str, Type); 11] = [
     ("BOOLEAN", Type::Boolean),
@@ -38,10 +38,14 @@ impl Cursor<'_, '_> {
         self.type_at(0)
     }
 
-    /// Parses the type of a CAST, where NUMERIC needs no precision.
+    /// Parses the type of a CAST, which can also be NUMERIC without a precision, TIMESTAMPTZ or REAL.
     pub(super) fn cast_type(&mut self) -> Result<Type> {
         if *self.peek(1) != Token::LParen && self.take_synonym("NUMERIC") {
             return Ok(Type::ANY_NUMERIC);
+        } else if self.take_synonym("TIMESTAMPTZ") || self.take("TIMESTAMP WITH TIME ZONE") {
+            return Ok(Type::Postgres(PostgresType::TimestampTz));
+        } else if self.take_synonym("REAL") {
+            return Ok(Type::Postgres(PostgresType::Real));
         }
         self.data_type()
     }

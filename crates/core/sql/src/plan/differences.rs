@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use super::{Pipeline, Plan, Step};
 use crate::ast::{Arithmetic, Literal};
 use crate::dialect::Dialect;
+use crate::expr::postgres::session_zone;
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 
@@ -65,7 +66,8 @@ fn difference(expr: &Expr, is_condition: bool) -> Option<&'static str> {
             ("REGEXP_REPLACE", _) => "REGEXP_REPLACE replaces every match",
             ("CONCAT", [_, _]) => "|| ignores NULL",
             ("STDDEV_SAMP", _) => "STDDEV_SAMP is the variance",
-            ("SUM" | "AVG" | "STDDEV_SAMPLE", _) => "an aggregate of only NULLs is 0",
+            // A query warns by itself when a SUM or an AVG meets a group of only NULLs.
+            ("STDDEV_SAMPLE", _) => "the deviation of fewer than two values is 0",
             ("COUNT_DISTINCT", _) => "COUNT_DISTINCT estimates above 1,000",
             ("COLLECT_LIST" | "COLLECT_SET" | "HISTOGRAM", _) => "a collection keeps 1,000 values",
             _ => return None,
@@ -112,6 +114,11 @@ impl Pipeline {
     pub fn exprs(&self) -> Vec<&Expr> {
         let steps = self.all().flat_map(|it| &it.steps);
         steps.flat_map(|step| step.values().into_iter().chain(step.condition())).collect()
+    }
+
+    /// The zone in which the steps compute dates, if they depend on one. A view records its own.
+    pub fn time_zone(&self) -> Option<&str> {
+        self.exprs().into_iter().find_map(session_zone::used_by)
     }
 }
 

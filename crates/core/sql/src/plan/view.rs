@@ -311,16 +311,6 @@ impl View {
         input
     }
 
-    /// Whether one of its columns can have another order than that of its bytes.
-    pub fn has_language_order(&self) -> bool {
-        let is_bytewise = |order: &ColumnOrder| match order {
-            ColumnOrder::Collation(collation) => collation.is_bytewise(),
-            ColumnOrder::Labels(_) | ColumnOrder::Opaque(_) => false,
-        };
-        self.default_collation.as_ref().is_some_and(|collation| !collation.is_bytewise())
-            || !self.column_orders.values().all(is_bytewise)
-    }
-
     /// Whether the rows of the operator `index` reach a later one that satisfies `test`.
     pub fn is_read_by(&self, mut index: usize, test: impl Fn(&Operator) -> bool) -> bool {
         while let Some(reader) = self.operators.iter().position(|it| it.inputs().contains(&index)) {

@@ -138,9 +138,12 @@ impl Planner<'_> {
         owner: Option<&str>,
         text: &str,
     ) -> PersistentQuery {
-        // The plan has the dialect that applies, and that of a view its time zone.
+        // The plan has the dialect that applies, and that of a view its time zone. Another query
+        // keeps the zone on which it depends as a property, so that an export names it.
         let mut properties = self.properties.clone();
         properties.retain(|name, _| name != Dialect::DEFAULT_PROPERTY && name != TIME_ZONE);
+        properties
+            .extend(plan.pipeline.time_zone().map(|it| (TIME_ZONE.to_owned(), it.to_owned())));
         PersistentQuery {
             id: format!("{prefix}_{}", self.catalog.started_queries),
             statement: text.to_owned(),

@@ -145,7 +145,7 @@ impl Flow {
             sources: vec![alias.to_owned()],
             merged: Vec::new(),
             has_inferred_columns: source.statement.is_empty() || source.value_format.sampled,
-            differences: Vec::new(),
+            meanings: Default::default(),
         };
         let keys = scope
             .entries
@@ -230,7 +230,7 @@ impl Planner<'_> {
         let Some(queries) = &relation.subquery else {
             let source = self.relation(relation, mode)?;
             let mut flow = Flow::new(&source, alias, !query.joins.is_empty());
-            flow.scope.differences = Lineage::new(self).of_source(&source);
+            flow.scope.meanings = Lineage::new(self).of_source(&source);
             flow.partitioned_by.take_if(|_| unhashed_topics.contains(&source.topic));
             // `SELECT *` lists header columns in declaration order. A persistent query keeps them
             // last, because replacing it must not reorder its sink's columns.
@@ -260,7 +260,7 @@ impl Planner<'_> {
         let (source, branches) = self.subquery(alias, queries)?;
         let mut flow = Flow::new(&source, alias, !query.joins.is_empty());
         flow.scope.entries.retain(|entry| entry.origin == Origin::Value);
-        flow.scope.differences = Lineage::new(self).of_branches(&branches);
+        flow.scope.meanings = Lineage::new(self).of_branches(&branches);
         flow.subqueries = vec![Some(branches)];
         Ok(flow)
     }

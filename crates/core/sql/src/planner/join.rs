@@ -2,6 +2,7 @@
 
 use super::from::{Flow, KeyColumn, internal_encoding};
 use super::query::Mode;
+use super::view::keyed_text;
 use super::{Planner, nested, using};
 use crate::ast::{self, Comparison, JoinCondition, JoinKind};
 use crate::collection::{CollectionKind, KeyWindow};
@@ -135,6 +136,14 @@ impl Planner<'_> {
             None => return Err(Error::new("A continuous query needs JOIN … ON or JOIN … USING.")),
             Some(on) if left_keys.len() + rest.len() > 1 => {
                 return Err(Error::at(on.position, several_conditions(join.kind)));
+            }
+            Some(on) if keyed_text(&left_keys[0]).is_some() => {
+                return Err(Error::at(
+                    on.position,
+                    "A continuous query joins texts by their bytes, but under this collation \
+                     different texts can be equal. To accept that, add COLLATE \"C\" to a key in \
+                     ON, or else use a materialized view.",
+                ));
             }
             Some(on) => {
                 self.check_types(&left.scope, on)?;

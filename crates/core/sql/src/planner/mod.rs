@@ -14,6 +14,7 @@ mod join;
 mod lineage;
 mod nested;
 mod outdated;
+mod parity;
 mod persistent;
 mod projection;
 mod properties;
@@ -43,6 +44,7 @@ use crate::catalog::{Catalog, Change, Command, PersistentQuery};
 use crate::collection::{Collection, CollectionKind};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
+use crate::expr::postgres::session_zone::TIME_ZONE;
 use crate::expr::scope::Scope;
 use crate::host::{Host, Topics};
 use crate::value::Row;
@@ -147,7 +149,7 @@ impl Planner<'_> {
         let has_type = |name: &Name| self.catalog.types().any(|(known, _)| known == name.text);
 
         let prepared = match statement {
-            Statement::Select(query) => return Ok(Planned::Select(Box::new(self.select(query)?))),
+            Statement::Select(it) => return Ok(Planned::Select(self.either(it, text)?.into())),
             Statement::PostgresSelect(select) => {
                 return Ok(Planned::Select(Box::new(self.postgres_select(&select.query)?)));
             }
@@ -236,15 +238,20 @@ impl Planner<'_> {
     }
 
     fn analyzer<'a>(&'a self, scope: &'a Scope) -> Analyzer<'a> {
-        Analyzer::new(scope, self.dialect(), self.host)
+        let mut analyzer = Analyzer::new(scope, self.dialect(), self.host);
+        analyzer.planner = Some(self);
+        analyzer
     }
 
-    /// The properties for a statement that stands for `query`. It keeps that query's dialect, unless
-    /// the session names another.
+    /// The properties for a statement that stands for `query`. It keeps that query's dialect and
+    /// time zone, unless the session names others.
     fn properties_for(&self, query: Option<&PersistentQuery>) -> BTreeMap<String, String> {
         let mut properties = self.properties.clone();
         let kept = query.map(|it| it.plan.dialect().name().to_owned());
         properties.extend(kept.map(|name| (Dialect::DEFAULT_PROPERTY.to_owned(), name)));
+        if let Some(zone) = query.and_then(|it| it.properties.get(TIME_ZONE)) {
+            properties.entry(TIME_ZONE.to_owned()).or_insert_with(|| zone.clone());
+        }
         properties
     }
 

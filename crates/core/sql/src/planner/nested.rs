@@ -61,7 +61,7 @@ impl Planner<'_> {
             sources: vec![alias.to_owned()],
             merged: Vec::new(),
             has_inferred_columns: flow.scope.has_inferred_columns,
-            differences: Vec::new(),
+            meanings: Default::default(),
         };
 
         let mut columns: Vec<Expr> = items.into_iter().map(|item| item.expr).collect();
@@ -80,7 +80,7 @@ impl Planner<'_> {
         }
         flow.width = columns.len();
         flow.pipeline = query::finish(flow.pipeline, columns);
-        flow.scope.differences = Lineage::new(self).of_pipeline(&flow.pipeline, &[]);
+        flow.scope.meanings = Lineage::new(self).of_pipeline(&flow.pipeline, &[]);
         Ok(flow)
     }
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::Planner;
+use super::analyzer::Analyzer;
 use super::from::{Flow, KeyColumn, internal_encoding};
 use super::projection::{self, Item};
 use super::pushdown::push_down;
@@ -92,14 +93,15 @@ fn check_arguments(call: &Expr) -> Result<()> {
     })
 }
 
-fn check_outside_lambdas(expr: &Expr) -> Result<()> {
+fn check_outside_lambdas(Item { expr, position, .. }: &Item) -> Result<()> {
     let has_lifted = |lambda: &Expr| lambda.find(&is_lifted).is_some();
     let is_wrong = |it: &Expr| {
         let first_lambda = 1 + usize::from(matches!(&it.op, Op::Call(name) if name == "REDUCE"));
         matches!(body(it), Some(Body::Lambda)) && it.args[first_lambda..].iter().any(has_lifted)
     };
     expr.find(&is_wrong).map_or(Ok(()), |_| {
-        Err(Error::new("A lambda cannot contain an aggregate, a table function or ROW_NUMBER."))
+        let message = "A lambda cannot contain an aggregate, a table function or ROW_NUMBER.";
+        Err(Error::at(*position, message))
     })
 }
 
@@ -138,6 +140,15 @@ fn check_clauses(query: &Query, mode: Mode) -> Result<()> {
         .iter()
         .find(|(is_broken, _)| *is_broken)
         .map_or(Ok(()), |(_, message)| Err(Error::new(*message)))
+}
+
+/// Refuses to tell texts apart by their bytes that are equal in their database.
+fn check_equality(analyzer: &Analyzer<'_>, groups: &[Item], distinct: &[Item]) -> Result<()> {
+    let groups = groups.iter().map(|key| (key, "GROUP BY"));
+    groups.chain(distinct.iter().map(|key| (key, "DISTINCT"))).try_for_each(|(key, clause)| {
+        let exact = analyzer.require_exact(std::slice::from_ref(&key.expr), clause);
+        exact.map_err(|error| error.or_at(key.position))
+    })
 }
 
 /// The result column to which a name or a number in GROUP BY or ORDER BY refers.
@@ -226,7 +237,7 @@ impl Planner<'_> {
         for (expr, direction) in &query.order_by {
             let typed = selected(expr, &items)?
                 .map_or_else(|| analyzer.expr(expr), |item| Ok(item.expr.clone()))?;
-            order.push((item(typed, expr.position), *direction));
+            order.push((item(analyzer.sort_key(typed)?, expr.position), *direction));
         }
 
         for key in &query.group_by {
@@ -243,6 +254,8 @@ impl Planner<'_> {
             ));
         }
 
+        check_equality(analyzer, &groups, if query.distinct { &items } else { &[] })?;
+
         let having = query
             .having
             .as_ref()
@@ -250,9 +263,7 @@ impl Planner<'_> {
             .transpose()?;
 
         let mut shaped = QueryBody { flow, items, order, filter };
-        shaped.outputs().try_for_each(|item| {
-            check_outside_lambdas(&item.expr).map_err(|error| error.or_at(item.position))
-        })?;
+        shaped.outputs().try_for_each(|item| check_outside_lambdas(item))?;
 
         let has_aggregate = shaped.outputs().any(|item| item.expr.find(&is_aggregate).is_some());
         if has_aggregate || having.is_some() || !groups.is_empty() || query.window.is_some() {
@@ -331,7 +342,17 @@ impl Planner<'_> {
             of_table,
             has_standard_values,
         };
-        if mode != Mode::History {
+        if has_standard_values
+            && flow.kind == CollectionKind::Table
+            && flow.pipeline.joins().next().is_none()
+            && mode == Mode::History
+            && aggregate.selects_by_position()
+        {
+            return Err(Error::new(
+                "The rows of a table have no order for LATEST_BY_OFFSET or EARLIEST_BY_OFFSET. Use \
+                 MAX_BY(x, ROWTIME) or MIN_BY(x, ROWTIME), or one with a column of your own.",
+            ));
+        } else if mode != Mode::History {
             check_continuous(
                 &aggregate,
                 &Aggregation::continuous(&aggregate, self.host, usize::MAX)?,

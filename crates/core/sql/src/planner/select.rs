@@ -6,6 +6,7 @@ use std::fmt;
 
 use super::query::{self, Mode};
 use super::text_order::text_column;
+use super::view::keyed_text;
 use super::{Bounds, Planner, volatile};
 use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
@@ -221,10 +222,10 @@ impl Planner<'_> {
                 item.position,
                 format!("{} has no type. Use CAST(NULL AS type).", item.expr),
             ));
-        } else if let Some((key, _)) = order
-            .iter()
-            .find(|(key, _)| query.distinct && items.iter().all(|it| it.expr != key.expr))
-        {
+        } else if let Some((key, _)) = order.iter().find(|(key, _)| {
+            let sorted = keyed_text(&key.expr).unwrap_or(&key.expr);
+            query.distinct && items.iter().all(|it| it.expr != *sorted)
+        }) {
             return Err(Error::at(
                 key.position,
                 "With DISTINCT, ORDER BY can use only the selected columns.",
@@ -262,7 +263,6 @@ impl Planner<'_> {
         // After the subquery of a push query, WHERE does not read the columns of a source.
         let source_filter = filter.filter(|_| mode == Mode::History || !query.has_subquery());
         let inputs = self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref());
-        self.check_collations(&pipeline, &inputs, !sorted_text.is_empty())?;
         self.warn_of_mixed_offsets(&pipeline, &inputs);
         self.warn_of_text_order(sorted_text, &pipeline, inputs.iter().map(|it| &it.source));
 

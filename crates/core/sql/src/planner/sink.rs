@@ -25,8 +25,15 @@ use crate::types::Field;
 
 /// Gives the topic of a query without RETENTION_MS the retention of its windows. Returns
 /// [`Prepared::retention_inputs`].
-fn default_retention(topic: &mut NewTopic, query: &Query, pipeline: &Pipeline) -> Vec<String> {
-    if let Some(window) = query.window {
+fn default_retention(
+    topic: &mut NewTopic,
+    query: &Query,
+    pipeline: &Pipeline,
+    sink: &Collection,
+) -> Vec<String> {
+    if sink.keeps_rows() {
+        return Vec::new();
+    } else if let Some(window) = query.window {
         topic.configs.push(("retention.ms".to_owned(), retention_ms(&window).to_string()));
         if window.retention_ms.is_some() {
             return Vec::new();
@@ -35,7 +42,15 @@ fn default_retention(topic: &mut NewTopic, query: &Query, pipeline: &Pipeline) -
 
     // A joined table does not determine the timestamps of the results.
     let streams = pipeline.all().filter(|it| it.source.kind == CollectionKind::Stream);
-    streams.map(|it| it.source.topic.clone()).collect()
+    let streams = Vec::from_iter(streams.map(|it| &it.source));
+
+    // With a TIMESTAMP column a new result can have any age, and the broker would delete it at once.
+    let has_own_times = streams.iter().chain([&sink]).any(|it| it.timestamp.is_some());
+    if has_own_times && sink.kind == CollectionKind::Stream {
+        topic.configs.push(("retention.ms".to_owned(), "-1".to_owned()));
+        return Vec::new();
+    }
+    streams.iter().map(|it| it.topic.clone()).collect()
 }
 
 impl QueryBody {
@@ -200,7 +215,7 @@ impl Planner<'_> {
         })?;
         let mut create_topic = self.topic_to_create(&sink, with, Some(like))?;
         let retention_inputs = match (&mut create_topic, with.text("RETENTION_MS")) {
-            (Some(topic), None) if !sink.keeps_rows() => default_retention(topic, query, &pipeline),
+            (Some(topic), None) => default_retention(topic, query, &pipeline, &sink),
             _ => Vec::new(),
         };
 

@@ -1,15 +1,11 @@
-//! Checks the order of text in a SELECT with ksqlDB's grammar. It warns of numbers that are ordered
-//! as text, as after the import of a CSV file without types, and refuses to ignore a collation.
+//! Warns of numbers that a SELECT orders as text, as after the import of a CSV file without types.
 
 use std::collections::BTreeMap;
 
 use serde_json::Value as Json;
 
-use super::{Input, Planner};
-use crate::ast::Comparison::{Greater, GreaterOrEqual, Less, LessOrEqual};
+use super::Planner;
 use crate::collection::Collection;
-use crate::dialect::Dialect;
-use crate::error::{Error, Result};
 use crate::expr::{Expr, Op};
 use crate::plan::Pipeline;
 use crate::types::Type;
@@ -29,42 +25,7 @@ fn is_misordered<'a>(texts: impl Iterator<Item = &'a str>) -> bool {
     numbers.collect::<Option<BTreeMap<_, _>>>().is_some_and(|it| !it.values().is_sorted())
 }
 
-fn orders_text(expr: &Expr) -> bool {
-    let is_ordering = matches!(
-        expr.as_test(),
-        Some(Op::Between | Op::Compare(Less | LessOrEqual | Greater | GreaterOrEqual))
-    ) || expr.is_call_of(&["MIN", "MAX", "GREATEST", "LEAST"]);
-    is_ordering && expr.args.iter().any(|arg| arg.ty == Type::String)
-}
-
 impl Planner<'_> {
-    /// Refuses to order text by its bytes beside a view that orders it by a language.
-    pub(super) fn check_collations(
-        &self,
-        pipeline: &Pipeline,
-        inputs: &[Input],
-        sorts_text: bool,
-    ) -> Result<()> {
-        let is_collated = |input: &&Input| {
-            let query = self.catalog.materializer(&input.source.name);
-            query.and_then(|it| it.plan.pipeline.view()).is_some_and(|it| it.has_language_order())
-        };
-        let is_ordered =
-            || sorts_text || pipeline.exprs().iter().any(|it| it.find(&orders_text).is_some());
-
-        match inputs.iter().find(is_collated) {
-            Some(view) if self.dialect() == Dialect::Postgres && is_ordered() => {
-                Err(Error::new(format!(
-                    "This SELECT would order text by its bytes, and not by the collation of {}. \
-                     Without EMIT, SET 'ksql.dialect' = 'postgresql' gives the collation's order. \
-                     For the order of the bytes, set it to 'ksqldb'.",
-                    view.source.name
-                )))
-            }
-            _ => Ok(()),
-        }
-    }
-
     /// Checks the arguments of MIN and MAX, and the `columns` of ORDER BY. A declared column has
     /// the type that its author wants, so only inferred ones are checked.
     pub(super) fn warn_of_text_order<'s>(

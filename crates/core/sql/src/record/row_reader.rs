@@ -443,7 +443,8 @@ impl RowReader {
     fn parse_json(&self, topic: &str, text: &str, fit: Fit) -> Result<Row, ValueError> {
         match self.parse_json_as(text, fit) {
             Err(loss) if fit == Fit::Declared => {
-                let row = self.parse_json_as(text, Fit::Narrowing)?;
+                let fit = if self.host.skips_errors() { Fit::Narrowing } else { Fit::Rounding };
+                let row = self.parse_json_as(text, fit)?;
                 self.warn_of_loss(topic, &loss);
                 Ok(row)
             }

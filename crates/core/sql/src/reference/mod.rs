@@ -35,7 +35,28 @@ impl Reference {
     }
 }
 
-/// The functions with ksqlDB's rules, by family.
+/// The overloads of the functions that have other ones than with ksqlDB's dialect, whose own are in
+/// the table of the built-in functions. A test compares each with the analyzer.
+#[rustfmt::skip]
+const STANDARD_SIGNATURES: &[(&[&str], &[&str])] = &[
+    (&["AVG", "STDDEV_SAMP", "STDDEV_SAMPLE"],
+        &["(x INT) DECIMAL", "(x BIGINT) DECIMAL", "(x DECIMAL) DECIMAL", "(x DOUBLE) DOUBLE"]),
+    (&["CEIL", "FLOOR", "SIGN", "EXP", "LN", "SQRT"], &["(x DOUBLE) DOUBLE", "(x DECIMAL) DECIMAL"]),
+    (&["DATE_PART"], &["(field STRING, timestamp TIMESTAMP) DOUBLE"]),
+    (&["LOG"], &["(x DOUBLE) DOUBLE", "(x DECIMAL) DECIMAL", "(base DOUBLE, x DOUBLE) DOUBLE", "(base DECIMAL, x DECIMAL) DECIMAL"]),
+    (&["POWER"], &["(base DOUBLE, exponent DOUBLE) DOUBLE", "(base DECIMAL, exponent DECIMAL) DECIMAL"]),
+    (&["REGEXP_REPLACE"], &["(text STRING, pattern STRING, replacement STRING) STRING",
+        "(text STRING, pattern STRING, replacement STRING, flags STRING) STRING"]),
+    (&["ROUND", "TRUNC"], &["(x DOUBLE) DOUBLE", "(x DECIMAL) DECIMAL", "(x DOUBLE, places INT) DOUBLE", "(x DECIMAL, places INT) DECIMAL"]),
+    (&["SUM"], &["(x INT) BIGINT", "(x BIGINT) DECIMAL", "(x DECIMAL) DECIMAL", "(x DOUBLE) DOUBLE"]),
+];
+
+fn signatures(function: &builtins::Function) -> &'static [&'static str] {
+    let own = STANDARD_SIGNATURES.iter().find(|(names, _)| names.contains(&function.name));
+    own.map_or(function.signatures, |(_, signatures)| signatures)
+}
+
+/// The functions with ksqlDB's names, by family, as they are without a named dialect.
 pub fn ksqldb_reference() -> Vec<Reference> {
     let functions =
         builtins::families().flat_map(|(family, rows)| rows.iter().map(move |row| (family, row)));
@@ -47,7 +68,7 @@ pub fn ksqldb_reference() -> Vec<Reference> {
             Body::Table(_) => Kind::Table,
             _ => Kind::Scalar,
         },
-        signatures: function.signatures.to_vec(),
+        signatures: signatures(function).to_vec(),
         description: function.description,
         example: function.example,
     }))

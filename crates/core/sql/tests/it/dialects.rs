@@ -64,7 +64,8 @@ fn a_select_can_call_the_functions_of_both_systems() {
         "SELECT VAR_POP(price), UCASE(MAX(s)) FROM o",
         "SELECT MD5(r->f) FROM o",
         "SELECT BTRIM(LATEST_BY_OFFSET(s), 'x') FROM o",
-        "SELECT REVERSE(s) FROM o EMIT CHANGES",
+        "SELECT REVERSE(s), CONCAT(s, id) FROM o EMIT CHANGES",
+        "SELECT COLLECT_LIST(id), TOPK(id, 2), MAX_BY(id, ROWTIME) FROM v",
     ] {
         world.plan(text).expect(text);
     }
@@ -114,7 +115,11 @@ fn a_stored_query_whose_results_can_differ_is_listed_with_statements_that_replac
         ("CREATE STREAM d AS SELECT id + 1 AS n FROM o WHERE id > 1 OR s IN ('a')", ""),
         ("CREATE STREAM d AS SELECT ROUND(price, 1) AS p FROM o", "ROUND takes a half upwards"),
         ("INSERT INTO e SELECT id FROM o WHERE id NOT IN (1)", "a comparison with NULL is false"),
-        (&*format!("CREATE {TOTALS};"), "an aggregate of only NULLs is 0"),
+        (&*format!("CREATE {TOTALS};"), ""),
+        (
+            &*format!("CREATE {};", TOTALS.replace("SUM", "STDDEV_SAMP")),
+            "STDDEV_SAMP is the variance",
+        ),
     ];
     for (statement, rules) in cases {
         let mut world = world();

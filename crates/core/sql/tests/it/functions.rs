@@ -100,13 +100,41 @@ fn edge_cases_have_their_results() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
+#[test]
+fn each_signature_of_plain_types_has_the_result_type_of_its_call() {
+    let mut world = crate::world::World::new();
+    let stream = "CREATE STREAM o (`INT` INT, `BIGINT` BIGINT, `DECIMAL` DECIMAL(9, 2), `DOUBLE` \
+                  DOUBLE, `STRING` STRING) WITH (kafka_topic='o', format='JSON', partitions=1)";
+    world.execute(stream).unwrap();
+
+    let (mut checked, mut wrong) = (0, Vec::new());
+    for Reference { names, signatures, .. } in functions::ksqldb_reference() {
+        for signature in signatures {
+            let (parameters, result) = signature[1..].rsplit_once(") ").unwrap();
+            let types = parameters.split(", ").filter_map(|it| Some(it.split_once(' ')?.1));
+            let args = Vec::from_iter(types.map(|ty| format!("`{ty}`"))).join(", ");
+
+            // Other types have no column, and some arguments must be constants.
+            let planned = world.plan(&format!("SELECT {}({args}) FROM o EMIT CHANGES", names[0]));
+            if let Ok(headwater_sql::Planned::Select(select)) = planned {
+                checked += 1;
+                let found = select.columns[0].ty.to_string();
+                if !found.starts_with(result.split('<').next().unwrap()) {
+                    wrong.push(format!("{}{signature}: {found}", names[0]));
+                }
+            }
+        }
+    }
+    assert!(checked > 120 && wrong.is_empty(), "{checked} {wrong:#?}");
+}
+
 const INTRODUCTION: &str = "\
 # SQL functions
 
 The functions of [SQL](../../process/sql.md). `DESCRIBE FUNCTION name;` shows the same. This page is generated from the functions' definitions, and a
 test runs every example: `UPDATE=1 cargo test -p headwater-sql functions`.
-The results are [PostgreSQL's](dialects.md). The signatures show ksqlDB's types, and
-[some results have a wider one](types.md#rules-of-evaluation). Materialized views and the SELECTs that read them have [PostgreSQL's functions](view-signatures.md).
+The results and their types are PostgreSQL's, unless a session asks for
+[ksqlDB's](dialects.md). Materialized views and the SELECTs that read them have [PostgreSQL's functions](view-signatures.md).
 
 - Unless its description says otherwise, a scalar function returns NULL if an argument is NULL.
 - If a function fails for a record, [so does its query](server.md#records-that-cannot-be-used).

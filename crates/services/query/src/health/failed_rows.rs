@@ -1,17 +1,25 @@
-//! The error of a statement that reads a view with a row that cannot be computed.
+//! The error of a statement that reads a view with a row that cannot be computed, or the results of
+//! a query that has stopped at a record.
 
 use std::time::Duration;
 
 use headwater_host::AclOperation;
 use headwater_sql::postgres::Condition;
-use headwater_sql::{Completeness, Error, PersistentQuery, ViewFailures};
+use headwater_sql::{
+    Collection, Completeness, Error, PersistentQuery, SKIP_IN_SESSION, ViewFailures,
+};
 use tokio::time::Instant;
 
 use super::Health;
+use super::audience::disclose;
+use super::collect::of_instance;
+use super::facts::QueryFacts;
 use super::finding::{Code, Subject};
+use crate::catalog::State;
 use crate::failure::Result;
 use crate::persistent::catch_up::pause;
 use crate::persistent::failed_rows::{completeness, error_of_row};
+use crate::persistent::lineage::{Lineage, view_of};
 use crate::server::Call;
 
 /// How long a failure must last. A row can fail only until its partner in a join has been read.
@@ -34,6 +42,29 @@ pub(super) async fn require_none(call: &Call, health: &Health<'_>, name: &str) -
                 return Err(explain(call, name, query, &application, failures).await?.into());
             }
             pause(began).await;
+        }
+    }
+    Ok(())
+}
+
+/// Fails if `input` lacks results for good, because a query has stopped at a record. A view that was
+/// complete before keeps that state instead, and its readers get a warning.
+pub(super) async fn require_no_stop(call: &Call, state: &State, input: &Collection) -> Result<()> {
+    for query in Lineage::of(state, &input.topic).queries {
+        let was_complete = view_of(query).is_some_and(|it| !state.builds.contains_key(&it.name));
+        if was_complete || query.paused {
+            continue;
+        }
+
+        let QueryFacts { error, failed_record, .. } = of_instance(&call.server, state, query);
+        if let Some(error) = error.filter(|_| failed_record.is_some()) {
+            let message = format!(
+                "{} is incomplete, because a query that computes it has stopped. {} To read the rows \
+                 so far, {SKIP_IN_SESSION}",
+                input.name,
+                disclose(call, query, error).await
+            );
+            return Err(Error::new(message).with_cause(Condition::UnusableRecord).into());
         }
     }
     Ok(())

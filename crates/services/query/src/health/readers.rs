@@ -120,14 +120,17 @@ pub(super) fn warnings<'a>(
     [building, outdated, damaged].into_iter().flatten().collect()
 }
 
-/// Fails a SELECT if one of its inputs lacks a row that cannot be computed. Warns it of what else
-/// is wrong with that input, other than a query's lag.
+/// Fails a SELECT if one of its inputs lacks a row that cannot be computed, or whose query has
+/// stopped. Warns it of what else is wrong with that input, other than a query's lag.
 pub(crate) async fn check_input(
     call: &Call,
     state: &State,
     input: &Input,
     host: &dyn Host,
 ) -> Result<()> {
+    if !host.skips_errors() {
+        failed_rows::require_no_stop(call, state, &input.source).await?;
+    }
     let depth = match call.extensions.get::<RecentChecks>() {
         _ if input.bounds.keys.is_some() || input.index.is_some() => Depth::LOOKUP,
         Some(_) => Depth::REPEATED_SCAN,

@@ -9,7 +9,7 @@ use headwater_host::Login;
 use headwater_postgres_port::{Column, Error, Query, Result, Settings, Type, state, system};
 use headwater_sql::ast::Statement;
 use headwater_sql::postgres::{self, Parameter, TIME_ZONE};
-use headwater_sql::{Row, SEARCH_PATH, Value};
+use headwater_sql::{ErrorPolicy, Row, SEARCH_PATH, Value};
 use tokio::task::block_in_place;
 
 use super::relations::{Relations, error_of};
@@ -20,7 +20,7 @@ use crate::catalog::State;
 use crate::engine::SharedSchemas;
 use crate::health::readers;
 use crate::present::{Presenter, present};
-use crate::properties::{self, ERROR_POLICY, Properties};
+use crate::properties::{self, Properties};
 use crate::server::recent::RecentChecks;
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Plans, Session, describe, execute_parsed};
@@ -187,12 +187,6 @@ impl Executor {
                 session.properties.insert(SEARCH_PATH.to_owned(), path.to_owned())
             }
             _ => session.properties.remove(SEARCH_PATH),
-        };
-        match settings.get(ERROR_POLICY) {
-            Ok((name, policy)) if policy != "default" => {
-                session.properties.insert(name.to_owned(), policy.to_owned())
-            }
-            _ => session.properties.remove(ERROR_POLICY),
         };
     }
 
@@ -387,7 +381,7 @@ impl Executor {
         // A suspended query must not keep the checks beyond their lifetime.
         call.extensions.remove::<RecentChecks>();
 
-        let sink = Sink::new(self.settings.get_mut().has_value(ERROR_POLICY, "skip"));
+        let sink = Sink::new(ErrorPolicy::of_select(&self.session.properties) == ErrorPolicy::Skip);
         let mut output = sink.clone();
         let run = async move { running.run(&call, &mut output).await.map(drop).map_err(error_of) };
         Rows::start(sink, run.boxed_local()).await

@@ -75,6 +75,7 @@ async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result
 impl Execution<'_> {
     pub(super) async fn change(&self) -> Result<Entity> {
         self.call.require_writable()?;
+        Box::pin(self.await_backfilled_tables()).await?;
         let log = self.call.server.catalog().await?;
         let turn = log.turn.lock().await;
         let caller = self.call.authorization.as_ref();

@@ -97,14 +97,11 @@ pub(super) fn describe(name: &Name) -> Result<Entity> {
 
     let mut description = with_example(function);
     if ksqldb.is_none() {
-        description += "\nIt exists only with PostgreSQL's rules, as in a materialized view.";
+        description += "\nIt is a function of PostgreSQL, as in a materialized view.";
     } else if let Some((_, other)) = postgres {
         let signatures = other.signatures.iter().map(|it| format!("\n{spelling}{it}"));
         let signatures = String::from_iter(signatures);
-        description += &format!(
-            "\n\nWith PostgreSQL's rules, as in a materialized view:{signatures}\n{}",
-            with_example(other)
-        );
+        description += &format!("\n\nIn a materialized view:{signatures}\n{}", with_example(other));
     }
 
     let overload = |signature: &&'static str| {
@@ -177,7 +174,7 @@ mod tests {
         assert_eq!(json_agg.functions[0].description, "JSON_AGG(value T) JSONB");
 
         let log = described("LOG").expect("a function").description;
-        let (streams, views) = log.split_once("PostgreSQL's rules").expect("two parts");
+        let (streams, views) = log.split_once("In a materialized view").expect("two parts");
         assert!(streams.contains("LOG(100) is 2") && views.contains("LOG(1000) is 3"), "{log}");
 
         assert!(described("DATE_BINS").is_none());

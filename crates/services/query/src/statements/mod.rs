@@ -4,6 +4,7 @@
 mod acknowledge;
 mod assert;
 mod audit;
+mod backfill;
 mod change;
 mod connectors;
 pub(crate) mod definition;

@@ -86,7 +86,9 @@ impl Execution<'_> {
         awaited.retain(|input| {
             input.kind == CollectionKind::Table && readers::is_building(state, input)
         });
-        if select.is_push || awaited.is_empty() || Instant::now() >= deadline {
+        // A push query follows a build, except that of a table in which it looks up rows.
+        awaited.retain(|it| !select.is_push || select.looked_up_tables().any(|table| table == *it));
+        if awaited.is_empty() || Instant::now() >= deadline {
             return Ok(None);
         }
 

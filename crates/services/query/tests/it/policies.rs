@@ -39,9 +39,13 @@ fn an_unreadable_record_stops_a_query_until_one_statement_lets_it_continue_with_
     let expiry = jiff::Timestamp::from_millisecond(written + 7 * 86_400_000).unwrap();
     it.await_error("T", &format!("records in s begin to expire at {expiry:.0}."));
     it.await_problem("query-failed", "T");
-    assert_eq!(it.rows("SELECT total FROM t;"), "[100]");
+    for select in ["SELECT total FROM t;", "SELECT total FROM t WHERE shop = 'a';"] {
+        it.server.client().refused(select, 40001, "has stopped. The record at offset 1 of s-0");
+    }
 
     let response = |sql| it.server.client().post("/sql/script", sql).text();
+    let so_far = response("SET 'ksql.errors.policy' = 'skip'; SELECT total FROM t;");
+    assert!(so_far.contains("100") && so_far.contains("may be out of date"), "{so_far}");
     let failed = response("SELECT SUM(n) FROM s;");
     assert!(failed.contains("offset 1 of s-0") && !failed.contains("[150]"), "{failed}");
     let skipped = response("SET 'ksql.errors.policy' = 'skip'; SELECT SUM(n) FROM s;");
@@ -73,12 +77,23 @@ fn a_failed_expression_stops_a_query_or_becomes_a_dead_letter() {
         |id, topic| format!("ALTER QUERY {id} SET 'ksql.errors.dead.letter.topic' = '{topic}';");
     for (sink, id) in [("O", "CSAS_O_0"), ("T", "CTAS_T_1")] {
         it.await_error(sink, "offset 1 of s-0");
+        it.server.client().refused(&format!("SELECT * FROM {sink};"), 40001, "is incomplete");
+        assert!(!it.warnings().contains("its value is NULL"));
         it.server.client().refused(&alter(id, "s"), 40001, "cannot be a source");
         it.run(&alter(id, "dead"));
     }
     it.await_rows("SELECT q FROM o;", "[4] [2]");
     it.await_rows("SELECT c, total FROM t;", "[2,6]");
     it.await_rows("SELECT n FROM dead;", "[0] [0]");
+}
+
+#[test]
+fn a_view_that_stops_at_a_fraction_before_its_first_result_cannot_be_read() {
+    let it = without_settings();
+    it.produce([json!(1), json!(2.0), json!(1.9)].map(sale));
+    it.run("CREATE MATERIALIZED VIEW v AS SELECT SUM(n) FROM s;");
+    it.await_error("V", "offset 2 of s-0");
+    it.server.client().refused("SELECT * FROM v;", 40001, "A number loses its fraction");
 }
 
 #[test]

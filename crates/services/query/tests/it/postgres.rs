@@ -127,7 +127,7 @@ fn a_prepared_lookup_has_typed_parameters_and_notices_a_new_result_type() {
         let (_, remedy) = error.as_db_error().unwrap().message().split_once("first run ").unwrap();
         client.batch_execute(remedy).await.unwrap();
         assert_eq!(client.query("SELECT total FROM orders", &[]).await.unwrap().len(), 2);
-        client.batch_execute("RESET ksql.errors.policy").await.unwrap();
+        client.batch_execute("UNSET 'ksql.errors.policy'").await.unwrap();
         assert!(client.query("SELECT total FROM orders", &[]).await.is_err());
     });
 }

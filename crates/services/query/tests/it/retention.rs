@@ -44,6 +44,7 @@ fn a_new_topic_keeps_results_as_long_as_the_streams_keep_records() {
             "AS SELECT * FROM brief_in a JOIN month_in b WITHIN 1 HOUR ON a.k = b.k",
             30,
         ),
+        ("STREAM", "DATED", "WITH (timestamp='t') AS SELECT k, v::bigint t FROM brief_in", -1),
         ("STREAM", "NAMED", "WITH (retention_ms=172800000) AS SELECT * FROM brief_in", 2),
         ("TABLE", "HOURLY", &*format!("{counts} (SIZE 1 HOUR) GROUP BY k"), 30),
         ("TABLE", "BOUNDED", &*format!("{counts} (SIZE 1 HOUR, RETENTION 25 DAYS) GROUP BY k"), 25),

@@ -147,12 +147,13 @@ fn a_history_query_warns_if_an_integer_overflows() {
 }
 
 #[test]
-fn a_row_of_an_outer_join_counts_as_skipped_only_while_it_has_no_group() {
+fn in_ksqldbs_dialect_a_row_of_an_outer_join_counts_as_skipped_only_while_it_has_no_group() {
     let it = Fixture::start(&[("p", 1), ("o", 1)]);
     it.produce(["a", "b"].map(|key| record("p", 0, json!({"o": "x"})).with_key(key)));
     it.run(
         "CREATE TABLE p (id STRING PRIMARY KEY, o STRING) WITH (kafka_topic='p', value_format='JSON');
          CREATE TABLE o (k STRING PRIMARY KEY, c INT) WITH (kafka_topic='o', value_format='JSON');
+         SET 'ksql.dialect' = 'ksqldb';
          CREATE TABLE direct AS SELECT c, COUNT(*) n FROM p LEFT JOIN o ON p.o = o.k GROUP BY c HAVING COUNT(*) > 0;
          CREATE TABLE j AS SELECT id, c FROM p LEFT JOIN o ON p.o = o.k;
          CREATE TABLE chained AS SELECT c, COUNT(*) n FROM j GROUP BY c HAVING COUNT(*) > 0;",

@@ -19,7 +19,7 @@ use crate::error::ValueError;
 use crate::limits::MAX_VALUE_BYTES;
 use crate::value::{Outcome, Value};
 
-pub(crate) use strings::instr;
+pub(crate) use strings::{instr, split_part, starts_with, text_end};
 
 pub(super) const FAMILIES: &[(&str, &[Function])] = &[
     ("Numbers", math::ROWS),

@@ -39,7 +39,7 @@ pub(super) const ROWS: &[Function] = &[
         ("INSTR('banana', 'an', -1, 2)", "2"), Plain(|args| instr(args, char::len_utf16))).taking_nulls(),
     Function::new("LCASE", OF_TEXT, "The text in lower case.", ("LCASE('ÀB')", "àb"), Plain(|args| Ok(text(args, 0).to_lowercase().into()))),
     Function::new("LEFT", &["(text STRING, count INT) STRING"], "The first characters. A negative count leaves out that many last ones.",
-        ("LEFT('hello', -2)", "hel"), Plain(|args| Ok(end(args, true)))),
+        ("LEFT('hello', -2)", "hel"), Plain(|args| Ok(text_end(args, true)))),
     Function::new("LEN", &["(text STRING) INT", "(bytes BYTES) INT"], "The number of characters, or of bytes.", ("LEN('né😀')", "3"), Plain(len)),
     Function::new("LPAD", PADDING, "Pads on the left up to a length. A longer value is cut at its end.", ("LPAD('7', 4, 'ab')", "aba7"), Plain(|args| pad(args, true))),
     Function::new("MASK", &["(text STRING) STRING", "(text STRING, upper STRING, lower STRING, digit STRING, other STRING) STRING"],
@@ -56,7 +56,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("REPLACE", &["(text STRING, old STRING, new STRING) STRING"], "Replaces every occurrence of a part.",
         ("REPLACE('a-b-c', '-', '')", "abc"), Plain(replace)),
     Function::new("RIGHT", &["(text STRING, count INT) STRING"], "The last characters. A negative count leaves out that many first ones.",
-        ("RIGHT('hello', 2)", "lo"), Plain(|args| Ok(end(args, false)))),
+        ("RIGHT('hello', 2)", "lo"), Plain(|args| Ok(text_end(args, false)))),
     Function::new("RPAD", PADDING, "Pads on the right up to a length. A longer value is cut at its end.", ("RPAD('7', 4, 'ab')", "7aba"), Plain(|args| pad(args, false))),
     Function::new("SPLIT", &["(text STRING, delimiter STRING) ARRAY<STRING>", "(bytes BYTES, delimiter BYTES) ARRAY<BYTES>"],
         "The parts between delimiters, empty ones included. An empty delimiter gives single characters or bytes.",
@@ -67,7 +67,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("SPLIT_TO_MAP", &["(text STRING, entry_delimiter STRING, key_delimiter STRING) MAP<STRING, STRING>"],
         "The keys and values of a text. An entry without a value is skipped.", ("SPLIT_TO_MAP('a=1;b;c=3', ';', '=')", "{a=1, c=3}"), Plain(split_to_map)),
     Function::new("STARTS_WITH", &["(text STRING, prefix STRING) BOOLEAN"], "Whether a text begins with another.",
-        ("STARTS_WITH('hello', 'he')", "true"), Plain(|args| Ok(text(args, 0).starts_with(text(args, 1)).into()))),
+        ("STARTS_WITH('hello', 'he')", "true"), Plain(starts_with)),
     Function::new("SUBSTRING",
         &["(text STRING, start INT) STRING", "(text STRING, start INT, length INT) STRING", "(bytes BYTES, start INT) BYTES", "(bytes BYTES, start INT, length INT) BYTES"],
         "The part from a position, which counts from 1. RIGHT gives the last characters.", ("SUBSTRING('hello', 2, 3)", "ell"), Plain(substring)),
@@ -322,20 +322,29 @@ fn substring(args: &[Value]) -> Outcome {
 }
 
 /// LEFT or RIGHT. As in PostgreSQL, they count code points.
-fn end(args: &[Value], is_left: bool) -> Value {
+pub(crate) fn text_end(args: &[Value], is_left: bool) -> Value {
     let whole = text(args, 0);
-    let length = whole.chars().count() as i64;
-    let count = integer(args, 1);
-    let kept = if count < 0 { length + count } else { count }.clamp(0, length);
-    let skipped = if is_left { 0 } else { length - kept };
-    whole.chars().skip(skipped as usize).take(kept as usize).collect::<String>().into()
+    let (length, count) = (whole.chars().count() as i64, integer(args, 1));
+    let split = match (is_left, count) {
+        (true, ..0) => length + count,
+        (true, _) => count,
+        // In PostgreSQL the negation of the lowest integer wraps around.
+        (false, ..0) => (count as i32).wrapping_neg().into(),
+        (false, _) => length - count,
+    };
+    let index = whole.char_indices().nth(split.max(0) as usize).map_or(whole.len(), |it| it.0);
+    if is_left { &whole[..index] } else { &whole[index..] }.into()
 }
 
-fn split_part(args: &[Value]) -> Outcome {
+pub(crate) fn starts_with(args: &[Value]) -> Outcome {
+    Ok(text(args, 0).starts_with(text(args, 1)).into())
+}
+
+pub(crate) fn split_part(args: &[Value]) -> Outcome {
     let (whole, delimiter) = (text(args, 0), text(args, 1));
     let parts = || whole.splitn(if delimiter.is_empty() { 1 } else { usize::MAX }, delimiter);
     let index = match integer(args, 2) {
-        0 => return Err(ValueError::argument("The position must not be zero.")),
+        0 => return Err(ValueError::argument("The position of a part must not be zero.")),
         position @ 1.. => position - 1,
         position => parts().count() as i64 + position,
     };

@@ -14,7 +14,7 @@ use super::{
     order, powers, ranges, regexp, statistics, string, text, time, uuids, zoned,
 };
 use crate::ast::{Arithmetic, Comparison};
-use crate::builtins::{Bound, instr};
+use crate::builtins::{Bound, instr, split_part, starts_with, text_end};
 use crate::error::ValueError;
 use crate::expr::{Expr, standard};
 use crate::types::Type;
@@ -223,13 +223,13 @@ functions! {
     Rtrim = "RTRIM", strict(TRIMMED, |args, _| text::trim(args, false, true));
     Lpad = "LPAD", strict(PADDED, |args, _| text::pad(args, true));
     Rpad = "RPAD", strict(PADDED, |args, _| text::pad(args, false));
-    Left = "LEFT", strict(&["text int -> text"], text::left);
-    Right = "RIGHT", strict(&["text int -> text"], text::right);
+    Left = "LEFT", strict(&["text int -> text"], |args, _| Ok(text_end(args, true)));
+    Right = "RIGHT", strict(&["text int -> text"], |args, _| Ok(text_end(args, false)));
     Substr = "SUBSTR", strict(&["text int -> text", "text int int -> text"], text::substr);
     Strpos = "STRPOS", strict(&["text text -> int"], text::strpos);
-    StartsWith = "STARTS_WITH", strict(&["text text -> boolean"], text::starts_with);
+    StartsWith = "STARTS_WITH", strict(&["text text -> boolean"], |args, _| starts_with(args));
     Replace = "REPLACE", strict(&["text text text -> text"], text::replace);
-    SplitPart = "SPLIT_PART", strict(&["text text int -> text"], text::split_part);
+    SplitPart = "SPLIT_PART", strict(&["text text int -> text"], |args, _| split_part(args));
     Reverse = "REVERSE", strict(&["text -> text"], text::reverse);
     Repeat = "REPEAT", strict(&["text int -> text"], text::repeat);
     Translate = "TRANSLATE", strict(&["text text text -> text"], text::translate);
@@ -412,6 +412,9 @@ functions! {
     TruncDouble = "TRUNC DOUBLE", strict(&[], numbers::trunc);
     JsonbInZone = "JSONB IN ZONE", strict(&[], zoned::to_json);
     CollatedLike = "LIKE BY KEY", prepared(&[], order::prepare_like);
+    InMilliseconds = "IN MILLISECONDS", strict(&[], time::in_milliseconds);
+    /// A text with the name of its collation, in the query of a stream.
+    Collated = "AS COLLATED", strict(&[], |args, _| Ok(args[0].clone()));
 }
 
 /// The value in the column of a clock operator, or its error.

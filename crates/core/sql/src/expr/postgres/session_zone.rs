@@ -4,8 +4,10 @@ use jiff::tz::{Offset, TimeZone};
 
 use super::interval::Interval;
 use super::time::{SECOND, parse_clock};
+use super::{Function, constant_text};
+use crate::expr::{Expr, Op};
 
-/// The property that has the time zone of a session's SELECTs.
+/// The property that has the time zone of a session's statements.
 pub const TIME_ZONE: &str = "ksql.time.zone";
 
 /// What precedes a session's zone in a plan, unless it is a name with a slash. AT TIME ZONE gives
@@ -79,6 +81,18 @@ pub fn is_utc(name: &str) -> bool {
 /// The argument with which the functions of a plan get a zone.
 pub(crate) fn argument(name: &str) -> String {
     if is_region(name) { name.to_owned() } else { format!("{PREFIX}{name}") }
+}
+
+/// The zone that an expression passes to its functions, if any.
+pub(crate) fn used_by(expr: &Expr) -> Option<&str> {
+    use Function::{AddIntervalInZone, DateTruncInZone, InZone, ParseInZone, TextInZone};
+
+    match expr.op {
+        Op::Postgres(AddIntervalInZone | DateTruncInZone | InZone | ParseInZone | TextInZone) => {
+            constant_text(&expr.args[0]).map(|zone| zone.trim_start_matches(PREFIX))
+        }
+        _ => expr.args.iter().find_map(used_by),
+    }
 }
 
 /// Whether a zone has a name such as `Europe/Berlin`. Format 4 had no others.

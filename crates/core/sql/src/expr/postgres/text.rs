@@ -128,19 +128,6 @@ pub(super) fn pad(args: &[Value], at_start: bool) -> Outcome {
     Ok(if at_start { padding + &text } else { text + &padding }.into())
 }
 
-pub(super) fn left(args: &[Value], _: &Type) -> Outcome {
-    let (text, length) = (string(&args[0]), integer(&args[1]));
-    Ok(slice(text, 0, if length < 0 { count(text) + length } else { length }).into())
-}
-
-pub(super) fn right(args: &[Value], _: &Type) -> Outcome {
-    let (text, length) = (string(&args[0]), integer(&args[1]));
-    // In PostgreSQL the negation of the lowest integer wraps around.
-    let start =
-        if length < 0 { (length as i32).wrapping_neg().into() } else { count(text) - length };
-    Ok(slice(text, start, i64::MAX).into())
-}
-
 pub(super) fn substr(args: &[Value], _: &Type) -> Outcome {
     let start = integer(&args[1]) - 1;
     let end = args.get(2).map_or(i64::MAX, |length| start + integer(length));
@@ -155,10 +142,6 @@ pub(super) fn strpos(args: &[Value], _: &Type) -> Outcome {
     Ok(text.find(string(&args[1])).map_or(0, |at| count(&text[..at]) as i32 + 1).into())
 }
 
-pub(super) fn starts_with(args: &[Value], _: &Type) -> Outcome {
-    Ok(string(&args[0]).starts_with(string(&args[1])).into())
-}
-
 pub(super) fn replace(args: &[Value], _: &Type) -> Outcome {
     let [text, old, new] = [0, 1, 2].map(|index| string(&args[index]));
     if old.is_empty() {
@@ -166,18 +149,6 @@ pub(super) fn replace(args: &[Value], _: &Type) -> Outcome {
     }
     check_size(text.matches(old).count() * new.len())?;
     Ok(text.replace(old, new).into())
-}
-
-pub(super) fn split_part(args: &[Value], _: &Type) -> Outcome {
-    let (text, separator) = (string(&args[0]), string(&args[1]));
-    let parts = if separator.is_empty() { vec![text] } else { text.split(separator).collect() };
-
-    let part = match integer(&args[2]) {
-        0 => return Err(ValueError::argument("The position of a part must not be zero.")),
-        position @ 1.. => parts.get(position as usize - 1),
-        position => parts.iter().nth_back((-position) as usize - 1),
-    };
-    Ok(part.copied().unwrap_or("").into())
 }
 
 pub(super) fn reverse(args: &[Value], _: &Type) -> Outcome {

@@ -44,6 +44,11 @@ pub(super) fn in_microseconds(args: &[Value], ty: &Type) -> Outcome {
     Ok(if *ty == Type::Time { micros.into() } else { Value::Timestamp(micros) })
 }
 
+/// A timestamp as the queries of streams have it.
+pub(super) fn in_milliseconds(args: &[Value], _: &Type) -> Outcome {
+    Ok(Value::Timestamp(integer(&args[0]).div_euclid(MILLISECOND)))
+}
+
 /// Converts the dates by which a source represents `infinity` and `-infinity` to those of the texts.
 pub(super) fn with_own_infinity(value: &Value) -> Value {
     match value {

@@ -443,7 +443,8 @@ impl ViewParser<'_, '_, '_> {
             }),
             "ROW" => node(ExprKind::Row, self.enclosed(|it| it.separated(Self::expr))?, position),
             "TRIM" => self.enclosed(|it| it.trim(position)),
-            known if AGGREGATES.contains(&known) => self.aggregate(name, position),
+            known if AGGREGATES.contains(&known) => self.aggregate(name, false, position),
+            "COUNT_DISTINCT" => self.aggregate("COUNT".to_owned(), true, position),
             _ => {
                 let args = self.enclosed(|it| it.arguments(&name))?;
                 node(self.call_kind(name, position), args, position)
@@ -506,9 +507,9 @@ impl ViewParser<'_, '_, '_> {
         node(ExprKind::Call(name.to_owned()), args, position)
     }
 
-    fn aggregate(&mut self, name: String, position: Position) -> Result<Expr> {
+    fn aggregate(&mut self, name: String, is_distinct: bool, position: Position) -> Result<Expr> {
         self.expect_token(&Token::LParen)?;
-        let is_distinct = !self.take("ALL") && self.take("DISTINCT");
+        let is_distinct = is_distinct || !self.take("ALL") && self.take("DISTINCT");
         let args = match name == "COUNT" && !is_distinct && self.take_token(&Token::Mul) {
             true => vec![literal(Literal::Boolean(true), position)],
             false if name == "MODE" => Vec::new(),

@@ -6,6 +6,7 @@ use crate::builtins::signature::{self, Argument};
 use crate::builtins::{self, Body, Call, Function};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result, ValueError, suggestion};
+use crate::expr::postgres::constant_text;
 use crate::expr::{Expr, Op, differences, eval, standard};
 use crate::reference::names::{is_only_of_views, own_name};
 use crate::temporal;
@@ -21,6 +22,10 @@ fn as_timestamp(expr: Expr) -> Expr {
         }
         _ => expr,
     }
+}
+
+fn is_epoch(field: &Expr) -> bool {
+    constant_text(field).is_some_and(|it| it.eq_ignore_ascii_case("epoch"))
 }
 
 impl Analyzer<'_> {
@@ -46,7 +51,10 @@ impl Analyzer<'_> {
             return self.lambda_call(function, args);
         }
 
-        let (typed, arguments) = self.arguments(written, function, args)?;
+        let (mut typed, mut arguments) = self.arguments(written, function, args)?;
+        if is_standard && ["CONCAT", "CONCAT_WS"].contains(&written) {
+            self.print_numbers(&mut typed, &mut arguments)?;
+        }
         match (name, &typed[..]) {
             ("DATE_PART", [field, time]) if self.is_difference(time) => {
                 let part = differences::extract(field, time.clone())?;
@@ -58,7 +66,18 @@ impl Analyzer<'_> {
                 })
             }
             _ if !is_standard => self.resolve(function, typed, &arguments),
-            _ if written == "||" => standard::concatenation(typed),
+            _ if written == "||" => {
+                let as_text =
+                    |arg| if self.is_instant(&arg) { self.text_of_instant(arg) } else { Ok(arg) };
+                standard::concatenation(typed.into_iter().map(as_text).collect::<Result<_>>()?)
+            }
+            ("DATE_PART", [field, time]) if self.is_instant(time) && !is_epoch(field) => {
+                shared::extract(written, field.clone(), self.local_time(time.clone())?)
+            }
+            ("DATE_TRUNC", [_, time]) if self.is_instant(time) => {
+                let checked = self.resolve(function, typed, &arguments)?;
+                self.truncate_instant(&checked.args[0], &checked.args[1])
+            }
             ("DATE_PART", [field, time @ Expr { ty: Type::Time | Type::Timestamp, .. }]) => {
                 shared::extract(written, field.clone(), time.clone())
             }
@@ -74,6 +93,17 @@ impl Analyzer<'_> {
                 Ok(standard::null_if_undefined(written, self.resolve(function, typed, &arguments)?))
             }
         }
+    }
+
+    /// As in PostgreSQL, CONCAT takes numbers and dates as text.
+    fn print_numbers(&self, typed: &mut [Expr], arguments: &mut [Argument]) -> Result<()> {
+        for (arg, argument) in typed.iter_mut().zip(arguments) {
+            if arg.ty.is_numeric() || arg.ty.is_temporal() {
+                *arg = self.cast(arg.clone(), &Type::String)?;
+                argument.ty = Type::String;
+            }
+        }
+        Ok(())
     }
 
     fn arguments(

@@ -2,14 +2,19 @@
 
 mod calls;
 mod coerce;
+mod instants;
 mod shared;
+mod texts;
 
 use std::sync::Arc;
 
+use super::Planner;
 use super::view::to_decimal;
 use crate::ast::{self, Arithmetic, Comparison, ExprKind, Literal};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result, suggestion};
+use crate::expr::meaning::{self, Meaning};
+use crate::expr::postgres::{REAL, TIMESTAMPTZ};
 use crate::expr::scope::{ROWTIME, Scope, WINDOWEND, WINDOWSTART};
 use crate::expr::{Expr, Op, differences, standard};
 use crate::host::Host;
@@ -23,6 +28,8 @@ pub(crate) use coerce::assign;
 pub(crate) struct Analyzer<'a> {
     pub scope: &'a Scope,
     pub host: &'a Arc<dyn Host>,
+    /// It knows the time zone, which is UTC without one.
+    pub planner: Option<&'a Planner<'a>>,
     dialect: Dialect,
     /// Whether SUM returns a wider type with ksqlDB's dialect too, in which it otherwise returns the
     /// type of its argument.
@@ -40,6 +47,7 @@ impl<'a> Analyzer<'a> {
         Analyzer {
             scope,
             host,
+            planner: None,
             dialect,
             widens_sums: false,
             aliases: Vec::new(),
@@ -50,15 +58,21 @@ impl<'a> Analyzer<'a> {
 
     pub fn expr(&mut self, expr: &ast::Expr) -> Result<Expr> {
         let typed = match &expr.kind {
-            ExprKind::Column { source, name } => self.column(source.as_deref(), name),
+            ExprKind::Column { source, name } => {
+                let column = self.column(source.as_deref(), name);
+                return column.map_err(|error| error.or_at(expr.position));
+            }
+            ExprKind::Call(name) if name == ast::COLLATE => self
+                .all(&expr.args)
+                .and_then(|mut args| texts::collated(args.remove(0), args.remove(0))),
             ExprKind::Call(name) if name == "MOD" && expr.args.len() == 2 => {
                 self.operator(&ExprKind::Arithmetic(Arithmetic::Remainder), &expr.args)
             }
             ExprKind::Call(name) => self.call(name, &expr.args),
             ExprKind::Arithmetic(operator)
-                if let Some(args) = interval_arguments(*operator, &expr.args) =>
+                if let Some((time, interval)) = interval_operands(*operator, &expr.args) =>
             {
-                self.call("ADD_INTERVAL", &args)
+                self.add_interval(time, interval)
             }
             kind @ (ExprKind::Compare(_) | ExprKind::Between)
                 if expr.args.iter().any(|arg| matches!(arg.kind, ExprKind::Interval { .. })) =>
@@ -72,7 +86,24 @@ impl<'a> Analyzer<'a> {
             }
             kind => self.operator(kind, &expr.args),
         };
-        typed.map_err(|error| error.or_at(expr.position))
+        let followed = typed.and_then(|it| self.follow_collation(self.unify_instants(it)?));
+        followed.map_err(|error| error.or_at(expr.position))
+    }
+
+    /// Adds months, days and milliseconds. A day has 24 hours, except in the zone of an instant.
+    fn add_interval(&mut self, time: &ast::Expr, [months, days, ms]: [i64; 3]) -> Result<Expr> {
+        let number = |count: i64| ast::Expr {
+            kind: ExprKind::Literal(Literal::BigInt(count)),
+            args: Vec::new(),
+            position: time.position,
+        };
+        let mut sum = self.call("ADD_INTERVAL", &[time.clone(), number(months), number(ms)])?;
+        if (months, days) == (0, 0) || !self.is_instant(&sum) {
+            return Ok(sum);
+        }
+
+        let micros = ms.saturating_sub(days.saturating_mul(temporal::DAY_MS)).saturating_mul(1_000);
+        self.add_to_instant(sum.args.remove(0), [months, days, micros])
     }
 
     fn operator(&mut self, kind: &ExprKind, operands: &[ast::Expr]) -> Result<Expr> {
@@ -93,8 +124,24 @@ impl<'a> Analyzer<'a> {
         const NUMERIC: Type = Type::Decimal { precision: 38, scale: 9 };
 
         let is_any_numeric = *to == Type::ANY_NUMERIC;
-        let to = if is_any_numeric { &NUMERIC } else { to };
+        let to = match to {
+            _ if is_any_numeric => &NUMERIC,
+            &REAL => &Type::Double,
+            _ => to,
+        };
         match (self.dialect, &value.ty, to) {
+            (Dialect::Postgres, from, &TIMESTAMPTZ)
+                if cast::is_castable(from, &Type::Timestamp) =>
+            {
+                self.instant(value)
+            }
+            (_, from, &TIMESTAMPTZ) => {
+                Err(Error::new(format!("{from} cannot be cast to TIMESTAMPTZ in this dialect.")))
+            }
+            (_, _, Type::String) if self.is_instant(&value) => self.text_of_instant(value),
+            _ if to.is_temporal() && self.is_instant(&value) => {
+                Ok(self.local_time(value)?.cast(to))
+            }
             (Dialect::Postgres, Type::Boolean, Type::Integer)
             | (Dialect::Postgres, Type::Integer, Type::Boolean) => standard::cast(value, to),
             (_, from, _) if !cast::is_castable(from, to) => {
@@ -115,7 +162,12 @@ impl<'a> Analyzer<'a> {
     }
 
     fn is_difference(&self, expr: &Expr) -> bool {
-        differences::is_difference(expr, &self.scope.differences)
+        meaning::of(expr, &self.scope.meanings) == Some(Meaning::Difference)
+    }
+
+    /// The meaning of a time or a text, which ksqlDB's dialect ignores.
+    fn standard_meaning(&self, expr: &Expr) -> Option<Meaning> {
+        meaning::of(expr, &self.scope.meanings).filter(|_| self.dialect == Dialect::Postgres)
     }
 
     /// Analyzes the operands of a comparison between a difference of timestamps and INTERVALs.
@@ -123,7 +175,7 @@ impl<'a> Analyzer<'a> {
         let mut typed = Vec::new();
         for operand in operands {
             typed.push(match operand.kind {
-                ExprKind::Interval { months, milliseconds } => {
+                ExprKind::Interval { months, milliseconds, .. } => {
                     differences::interval(months, milliseconds)?
                 }
                 _ => Some(self.expr(operand)?).filter(|it| self.is_difference(it)).ok_or_else(
@@ -162,7 +214,9 @@ impl<'a> Analyzer<'a> {
                     self.call("NOW", &[])
                 }
                 (Err(_), None, "CURRENT_DATE") if !self.scope.has_name(name) => {
-                    Ok(self.call("NOW", &[])?.cast(&Type::Date))
+                    let now = self.call("NOW", &[])?;
+                    let now = if self.is_instant(&now) { self.local_time(now)? } else { now };
+                    Ok(now.cast(&Type::Date))
                 }
                 (found, ..) => Ok(found?.expr.clone()),
             },
@@ -174,26 +228,21 @@ fn node_count(expr: &Expr) -> usize {
     1 + expr.args.iter().map(node_count).sum::<usize>()
 }
 
-/// The arguments of ADD_INTERVAL, if the operator adds or subtracts an INTERVAL.
-fn interval_arguments(operator: Arithmetic, args: &[ast::Expr]) -> Option<Vec<ast::Expr>> {
-    let (time, sign, months, milliseconds) = match (&args[0].kind, operator, &args[1].kind) {
-        (_, Arithmetic::Add, ExprKind::Interval { months, milliseconds }) => {
-            (&args[0], 1, months, milliseconds)
+/// If the operator adds or subtracts an INTERVAL: the other operand, and the signed months, days and
+/// milliseconds, which include those of the days.
+fn interval_operands(operator: Arithmetic, args: &[ast::Expr]) -> Option<(&ast::Expr, [i64; 3])> {
+    let signed = |arg: &ast::Expr, sign: i64| match arg.kind {
+        ExprKind::Interval { months, days, milliseconds } => {
+            Some([months, days, milliseconds].map(|count| count.saturating_mul(sign)))
         }
-        (_, Arithmetic::Subtract, ExprKind::Interval { months, milliseconds }) => {
-            (&args[0], -1, months, milliseconds)
-        }
-        (ExprKind::Interval { months, milliseconds }, Arithmetic::Add, _) => {
-            (&args[1], 1, months, milliseconds)
-        }
-        _ => return None,
+        _ => None,
     };
-    let number = |count: &i64| ast::Expr {
-        kind: ExprKind::Literal(Literal::BigInt(count.saturating_mul(sign))),
-        args: Vec::new(),
-        position: time.position,
-    };
-    Some(vec![time.clone(), number(months), number(milliseconds)])
+    let with = |time: usize, sign| Some((&args[time], signed(&args[1 - time], sign)?));
+    match operator {
+        Arithmetic::Add => with(0, 1).or_else(|| with(1, 1)),
+        Arithmetic::Subtract => with(0, -1),
+        _ => None,
+    }
 }
 
 /// Type-checks an operator like [`operator`], with two extra rules for columns whose types were

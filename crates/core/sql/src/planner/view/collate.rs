@@ -22,7 +22,7 @@ use crate::plan::view::{AggregateCall, AggregateFunction, View, WindowFunction};
 use crate::types::Type;
 
 /// Whether a function looks for equal texts, and does so by their bytes.
-fn is_search(function: Function) -> bool {
+pub(crate) fn is_search(function: Function) -> bool {
     const OTHERS: [Function; 7] = [
         Function::StartsWith,
         Function::StringToArray,
@@ -61,9 +61,9 @@ enum Key {
     Reversible,
 }
 
-/// The refusal of an operation that would compare the bytes of texts with the order `derived`.
-fn nondeterministic(what: impl std::fmt::Display, derived: &Derived) -> Error {
-    let collation = derived.collation().map_or("", |it| it.mysql_name().unwrap_or(&it.locale));
+/// The refusal of an operation that would compare the bytes of texts with this collation.
+fn nondeterministic(what: impl std::fmt::Display, collation: Option<&Collation>) -> Error {
+    let collation = collation.map_or("", |it| it.mysql_name().unwrap_or(&it.locale));
     unsupported(format_args!(
         "{what} under the nondeterministic collation {collation}, for which different texts can \
          be equal. To compare their bytes, add COLLATE \"C\" to them, or to their column in a \
@@ -71,24 +71,30 @@ fn nondeterministic(what: impl std::fmt::Display, derived: &Derived) -> Error {
     ))
 }
 
-/// Makes a search in a text of MySQL follow its collation, or refuses it.
-fn follow_mysql(function: Function, search: &mut Expr, derived: &Derived) -> Result<()> {
-    let collation = derived.collation().map_or("", |it| &it.locale);
+/// Makes a search follow a collation of MySQL or a nondeterministic one, or refuses it.
+pub(crate) fn follow_search(
+    function: Function,
+    search: &mut Expr,
+    collation: &Collation,
+) -> Result<()> {
+    let Some(name) = collation.mysql_name() else {
+        return Err(nondeterministic(search, Some(collation)));
+    };
     let has_no_letters = (search.args.get(1).and_then(constant_text))
         .is_some_and(|pattern| !pattern.contains(char::is_alphabetic));
 
     // MySQL's own REPLACE and SUBSTRING_INDEX search by bytes.
-    if collation.ends_with("_bin") || [Function::Replace, Function::SplitPart].contains(&function) {
+    if name.ends_with("_bin") || [Function::Replace, Function::SplitPart].contains(&function) {
         return Ok(());
     }
-    match Keys::new(collation).filter(|_| function == Function::Like) {
+    match Keys::new(&collation.locale).filter(|_| function == Function::Like) {
         Some(keys) => {
             search.op = Op::Postgres(Function::CollatedLike);
-            search.args.extend([text(collation), text(&keys.fingerprint())]);
+            search.args.extend([text(&collation.locale), text(&keys.fingerprint())]);
             Ok(())
         }
         None if has_no_letters => Ok(()),
-        None => Err(nondeterministic(search, derived)),
+        None => Err(nondeterministic(search, Some(collation))),
     }
 }
 
@@ -124,6 +130,18 @@ fn key_of_text(value: Expr, (locale, keys): (&str, &Keys), has_text: bool) -> Ex
     call(if has_text { Function::SortKey } else { Function::CollationKey }, Type::Bytes, args)
 }
 
+/// The key of a text under a collation that is not bytewise. With `has_text`, it ends with the text.
+pub(crate) fn collation_key(value: Expr, collation: &Collation, has_text: bool) -> Result<Expr> {
+    match Keys::new(&collation.locale) {
+        Some(keys) => Ok(key_of_text(value, (&collation.locale, &keys), has_text)),
+        None => Err(unsupported(format_args!(
+            "the collation {} of {value}. To compare the bytes, add COLLATE \"C\", or for the order \
+             of a language a name such as \"en-US-x-icu\"",
+            collation.mysql_name().unwrap_or(&collation.locale)
+        ))),
+    }
+}
+
 /// The value by which a reader sorts `value`, which is a column with this `order` in a relation
 /// with this `default` collation. An enum stays its label, because the relation can get labels that
 /// it has no rank for.
@@ -147,7 +165,7 @@ pub(super) fn ordered_column(
 }
 
 /// The text, if `key` is its key under a collation.
-pub(super) fn keyed_text(key: &Expr) -> Option<&Expr> {
+pub(crate) fn keyed_text(key: &Expr) -> Option<&Expr> {
     [Function::SortKey, Function::CollationKey]
         .into_iter()
         .find_map(|it| types::args_of(it, key)?.first())
@@ -228,25 +246,11 @@ impl Orders {
         }
 
         let collation = derived.collation().cloned().unwrap_or_else(|| self.constant_collation());
-        let Collation { locale, is_deterministic, .. } = &collation;
         self.note_order_of(derived);
 
-        let keys = match Keys::new(locale) {
-            _ if collation.is_bytewise() => return Ok(None),
-            Some(keys) => keys,
-            None if *is_deterministic || collation.mysql_name().is_some() => {
-                self.warnings.insert(format!(
-                    "The collation {locale} is unknown, so its texts compare and sort by their \
-                     bytes. For the order of a language, add COLLATE with a name such as \
-                     \"en-US-x-icu\"."
-                ));
-                return Ok(None);
-            }
-            None => return Err(unsupported(format_args!("the collation {locale} of {value}"))),
-        };
-
-        let has_text = *is_deterministic || kind == Key::Reversible;
-        Ok(Some(key_of_text(value.clone(), (locale, &keys), has_text)))
+        let has_text = collation.is_deterministic || kind == Key::Reversible;
+        let key = || collation_key(value.clone(), &collation, has_text);
+        (!collation.is_bytewise()).then(key).transpose()
     }
 
     fn compared(&mut self, value: &Expr, derived: &Derived) -> Result<Expr> {
@@ -258,7 +262,7 @@ impl Orders {
         self.warnings.extend(opaque::inexact_equality(value, &derived.opaque_types));
         match derived.is_nondeterministic() {
             true if value.ty.is_nested() => {
-                Err(nondeterministic(format_args!("comparing {value}"), derived))
+                Err(nondeterministic(format_args!("comparing {value}"), derived.collation()))
             }
             true => self.compared(value, derived),
             false => Ok(value.clone()),
@@ -379,11 +383,10 @@ impl Orders {
                 *expr = expr.args.swap_remove(0);
                 self.warnings.insert(chars::taken_for_varchar(expr));
             }
-            _ if is_search(function) && derived.mysql_collation().is_some() => {
-                follow_mysql(function, expr, &derived)?;
-            }
-            _ if is_search(function) && derived.is_nondeterministic() => {
-                return Err(nondeterministic(expr, &derived));
+            _ if let Some(collation) = derived.collation().filter(|_| is_search(function))
+                && (collation.mysql_name().is_some() || !collation.is_deterministic) =>
+            {
+                follow_search(function, expr, collation)?;
             }
             _ => {}
         }
@@ -399,7 +402,7 @@ impl Orders {
         if derived.text == Some(Text::Conflict)
             && let Some(loose) = operands.iter().find(|it| it.is_nondeterministic())
         {
-            return Err(nondeterministic("a comparison with another collation", loose));
+            return Err(nondeterministic("a comparison with another collation", loose.collation()));
         }
 
         let mixes_addresses = addresses::mixes_addresses(&derived.opaque_types);
@@ -597,7 +600,7 @@ impl Binder<'_> {
             args[0] = orders.equated(&args[0], &derived[0])?;
         } else if finds_equal && let Some(loose) = values.iter().find(|it| it.is_nondeterministic())
         {
-            return Err(nondeterministic(&*function, loose));
+            return Err(nondeterministic(&*function, loose.collation()));
         }
 
         let Some(&[required, all]) = orders.sorted_arguments.get(id) else { return Ok(None) };

@@ -137,10 +137,6 @@ impl Derived {
         self.collation().is_some_and(|collation| !collation.is_deterministic)
     }
 
-    pub fn mysql_collation(&self) -> Option<&str> {
-        self.collation()?.mysql_name()
-    }
-
     /// The order that a view records for a column, for the queries that read it.
     pub fn recorded(&self) -> Option<ColumnOrder> {
         let labels = self.labels.as_ref().filter(|labels| !labels.in_order.is_empty());

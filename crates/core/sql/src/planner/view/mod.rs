@@ -68,6 +68,7 @@ use crate::plan::{Options, Pipeline, Plan, Step};
 use crate::types::{Field, Type};
 use binder::{Binder, Bound};
 pub(super) use calls::function as postgres_function;
+pub(super) use collate::{collation_key, follow_search, is_search, keyed_text};
 pub use describe::Description;
 pub use generic::GenericPlan;
 use precision::Columns;

@@ -126,10 +126,17 @@ fn depends_on_zone(expr: &Expr, covers_declared: bool) -> bool {
     in_zone(expr, Zone { name: "UTC", covers_declared }).ok().as_ref() != Some(expr)
 }
 
-fn any_depends_on_zone(relation: &Relation, exprs: &[Expr], covers_declared: bool) -> bool {
+/// Whether an expression has another result if its declared timestamps are instants.
+fn depends_on_declared(expr: &Expr) -> bool {
+    let [with, without] =
+        [true, false].map(|covers_declared| in_zone(expr, Zone { name: "UTC", covers_declared }));
+    with.is_err() && without.is_ok()
+}
+
+fn any_expr(relation: &Relation, exprs: &[Expr], test: &dyn Fn(&Expr) -> bool) -> bool {
     let own = relation.exprs().into_iter().map(|(_, expr)| expr);
-    exprs.iter().chain(own).any(|expr| depends_on_zone(expr, covers_declared))
-        || relation.inputs().into_iter().any(|it| any_depends_on_zone(it, &[], covers_declared))
+    exprs.iter().chain(own).any(test)
+        || relation.inputs().into_iter().any(|input| any_expr(input, &[], test))
 }
 
 /// The zones of the databases that these tables come from, with one name for UTC.
@@ -139,19 +146,26 @@ fn database_zones<'a>(tables: impl Iterator<Item = &'a Collection>) -> BTreeSet<
     zones.into_iter().map(|zone| if session_zone::is_utc(zone) { "UTC" } else { zone }).collect()
 }
 
+/// Whether the databases have several zones, or one that its source could not find out.
+fn is_ambiguous(zones: &BTreeSet<&str>) -> bool {
+    zones.len() > 1
+        || zones.iter().any(|zone| *zone != "UTC" && session_zone::name_of(zone).is_none())
+}
+
 fn ambiguous(zones: &BTreeSet<&str>, remedy: &str) -> Error {
-    Error::new(format!(
-        "The result depends on the time zone, and the databases of the sources have different \
-         ones: {}. {remedy}",
-        Vec::from_iter(zones.iter().copied()).join(", ")
-    ))
+    let problem = match zones.len() {
+        1 => "that of the sources' database has no name with known rules",
+        _ => "the databases of the sources have different ones",
+    };
+    let zones = Vec::from_iter(zones.iter().copied()).join(", ");
+    Error::new(format!("The result depends on the time zone, and {problem}: {zones}. {remedy}"))
 }
 
 impl Catalog {
     /// The time zone of a session that names none: the one that all sources share, or else UTC.
     pub fn default_time_zone(&self) -> &str {
         let zones = database_zones(self.collections());
-        zones.first().filter(|_| zones.len() == 1).unwrap_or(&"UTC")
+        zones.first().filter(|_| !is_ambiguous(&zones)).unwrap_or(&"UTC")
     }
 
     /// The zones of the databases that `inputs` come from, directly or through views.
@@ -194,23 +208,54 @@ impl Planner<'_> {
             },
         }
     }
+
+    /// The zone of a statement whose result depends on one, unless the session must choose it.
+    pub(in crate::planner) fn zone_of_statement(&self) -> Result<String> {
+        let zones = database_zones(self.catalog.collections());
+        if !self.properties.contains_key(TIME_ZONE) && is_ambiguous(&zones) {
+            let remedy = format!("Use SET TIME ZONE, or over HTTP the property '{TIME_ZONE}'.");
+            return Err(ambiguous(&zones, &remedy));
+        }
+        Ok(self.session_zone()?.unwrap_or_else(|| "UTC".to_owned()))
+    }
 }
 
 impl Binder<'_> {
-    fn needs_zone(&self, relation: &Relation, exprs: &[Expr]) -> bool {
-        self.reads_time_zone || any_depends_on_zone(relation, exprs, !self.is_history())
+    fn needs_zone(&self, relation: &Relation, exprs: &[Expr], covers_declared: bool) -> bool {
+        self.reads_time_zone
+            || any_expr(relation, exprs, &|expr| depends_on_zone(expr, covers_declared))
     }
 
-    /// The zone of the inputs' database, if that is not UTC and the view's results depend on it.
+    /// The zone of a view that names none: that of its inputs' database, if that is not UTC and the
+    /// results depend on it. The view is refused if its query would have other results as a SELECT.
     pub fn zone_of_inputs(&self, relation: &Relation, exprs: &[Expr]) -> Result<Option<String>> {
         let inputs = self.inputs.iter().map(|input| &input.source);
         let zones = self.planner.catalog.zones_behind(inputs.collect());
-        match zones.first() {
-            Some(&"UTC") if zones.len() == 1 => Ok(None),
-            Some(_) if !self.needs_zone(relation, exprs) => Ok(None),
-            Some(zone) if zones.len() == 1 => checked(zone, "The time zone of the database"),
-            Some(_) => Err(ambiguous(&zones, "Add WITH (TIME_ZONE = '…').")),
-            None => Ok(None),
+        let choice = |zone: &str, subject: &str| {
+            Error::new(format!(
+                "The result depends on whether {subject} has the time zone {zone}. Add WITH \
+                 (TIME_ZONE = '{zone}') if so, and otherwise WITH (TIME_ZONE = 'UTC')."
+            ))
+        };
+
+        let Some(&zone) = zones.first() else {
+            let named = self.planner.properties.get(TIME_ZONE);
+            return match named.map(|it| checked(it, TIME_ZONE)).transpose()?.flatten() {
+                Some(zone) if self.needs_zone(relation, exprs, false) => {
+                    Err(choice(&zone, "the view, like this session,"))
+                }
+                _ => Ok(None),
+            };
+        };
+
+        if zone == "UTC" && zones.len() == 1 || !self.needs_zone(relation, exprs, true) {
+            Ok(None)
+        } else if is_ambiguous(&zones) {
+            Err(ambiguous(&zones, "Add WITH (TIME_ZONE = '…')."))
+        } else if any_expr(relation, exprs, &depends_on_declared) {
+            Err(choice(zone, "a declared TIMESTAMP, like the database,"))
+        } else {
+            checked(zone, "The time zone of the database")
         }
     }
 
@@ -221,13 +266,10 @@ impl Binder<'_> {
             return move_to_zone(relation, exprs.iter_mut().collect(), zone);
         }
 
-        if self.is_history() && !self.planner.properties.contains_key(TIME_ZONE) {
-            let zones = database_zones(self.planner.catalog.collections());
-            if zones.len() > 1 && self.needs_zone(relation, exprs) {
-                let remedy = format!("Use SET TIME ZONE, or over HTTP the property '{TIME_ZONE}'.");
-                return Err(ambiguous(&zones, &remedy));
-            }
+        let zone = self.is_history().then(|| self.planner.zone_of_statement());
+        match zone {
+            Some(Err(ambiguity)) if self.needs_zone(relation, exprs, false) => Err(ambiguity),
+            _ => Ok(()),
         }
-        Ok(())
     }
 }

@@ -34,7 +34,7 @@ fn field_type(schema: &Value, name: &str) -> Option<Type> {
 impl Planner<'_> {
     /// The types of a source's row columns. A TIMESTAMP of an unknown kind stays as it is, and an
     /// expression that depends on its kind is then refused. So a failed lookup is no error.
-    pub(super) fn zoned_types(&self, source: &Collection) -> Vec<Type> {
+    pub(in crate::planner) fn zoned_types(&self, source: &Collection) -> Vec<Type> {
         let schema = std::cell::LazyCell::new(|| self.value_schema(source).unwrap_or_default());
         let zoned = |column: &Column| match &column.ty {
             // A source knows the types before its table has a record, and so a schema.

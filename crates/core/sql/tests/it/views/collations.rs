@@ -120,6 +120,52 @@ fn texts_and_enums_sort_as_in_postgresql() {
     assert_eq!(*world.registry.notices.lock().unwrap(), [""; 0]);
 }
 
+/// The views' planner is compared with the databases, and parentheses select it.
+#[test]
+fn the_queries_of_streams_have_the_same_order_or_are_refused() {
+    let mut rules = rules("en-US");
+    for loose in ["und-u-ks-level2", "mysql:utf8mb4_general_ci"] {
+        let order = ColumnOrder::Collation(collation(loose, false, false));
+        rules.column_orders.insert("X".to_owned(), order);
+        let world = filled(with_rules(rules.clone()));
+        // Only the planner of streams has UNIX_DATE.
+        let input = "(SELECT * FROM t WHERE UNIX_DATE() >= 0) t";
+
+        let like = loose.contains(':').then_some("SELECT id FROM t WHERE x LIKE 'a%' ORDER BY 1");
+        for query in like.into_iter().chain([
+            "SELECT DISTINCT s FROM t ORDER BY s",
+            r#"SELECT v FROM t ORDER BY v DESC, s COLLATE "C""#,
+            "SELECT min(s) a, max(v) b, max(upper(s)) c, count(DISTINCT x) d FROM t",
+            "SELECT s < 'M' a, v BETWEEN 'Z' AND 'Ö' b, greatest(s, 'b') c FROM t ORDER BY id",
+            r#"SELECT x = 'BOB' a, x IN ('zoe') b, x COLLATE "C" = 'bob' c FROM t ORDER BY id"#,
+            "SELECT string_agg(s, ',' ORDER BY v DESC) a FROM t",
+            "SELECT id, row_number() OVER (ORDER BY s) n FROM t ORDER BY id",
+        ]) {
+            let [found, expected] =
+                [query.replace("FROM t", &format!("FROM {input}")), format!("({query})")]
+                    .map(|query| select(&world, &query, usize::MAX).expect(&query));
+            assert_eq!(found, expected, "{query}");
+        }
+
+        let mut world = world;
+        let stream = "CREATE STREAM u (k TEXT) WITH (kafka_topic='u', format='JSON', partitions=1)";
+        world.execute(stream).unwrap();
+        for query in [
+            "SELECT x@, count(*) FROM t GROUP BY x@",
+            "SELECT id FROM t WHERE e@ > 'low'",
+            "SELECT id FROM t WHERE c@ = 'Bob'",
+            "SELECT id FROM t WHERE strpos(x@, 'o') > 0",
+            "SELECT id, topk(s@, 2) FROM u JOIN t ON length(k) = id GROUP BY id",
+            "SELECT id FROM u JOIN (SELECT id, x FROM t) t ON k = x@",
+        ] {
+            let plan = |collate| world.plan(&(query.replace('@', collate) + " EMIT CHANGES"));
+            assert!(plan("").unwrap_err().message.contains(r#"COLLATE "C""#), "{query}");
+            let remedied = plan(r#" COLLATE "C""#).err().map(|error| error.message);
+            assert!(remedied.as_ref().is_none_or(|it| it.contains("PRIMARY KEY")), "{remedied:?}");
+        }
+    }
+}
+
 #[test]
 fn the_readers_of_a_view_and_its_constants_have_the_order_of_the_database() {
     let mut world = with_rules(rules("en-US"));
@@ -163,6 +209,34 @@ fn a_stored_view_keeps_the_order_of_bytes_until_it_is_replaced() {
 }
 
 #[test]
+fn a_stored_view_whose_like_ignores_the_collation_of_mysql_is_outdated() {
+    let mut of_mysql = DatabaseRules::default();
+    let order = ColumnOrder::Collation(collation("mysql:utf8mb4_general_ci", false, false));
+    of_mysql.column_orders.insert("S".to_owned(), order);
+
+    for (condition, is_outdated) in
+        [("s LIKE 'a%'", true), ("s LIKE '1%'", false), ("v LIKE 'a%'", false)]
+    {
+        // Without the rules, the plan is that of format 4.
+        let mut world = with_rules(DatabaseRules::default());
+        let json =
+            View::create(&world, &format!("SELECT id FROM t WHERE {condition}")).unwrap().json;
+        world.apply(&json.replace(r#","has_large_rows":true"#, "")).unwrap();
+        declare(&mut world, of_mysql.clone());
+        world.topics.entry("V".to_owned()).or_default();
+
+        let outdated =
+            |world: &World| world.catalog.outdated(world.catalog.materializer("V").unwrap());
+        assert_eq!(outdated(&world).is_some(), is_outdated, "{condition}");
+        if let Some(found) = outdated(&world) {
+            world.execute(&found.replacement).unwrap();
+            world.catalog.complete_replacements().unwrap();
+            assert_eq!(outdated(&world), None);
+        }
+    }
+}
+
+#[test]
 fn a_stored_reader_without_collations_allows_its_input_another_unique_key() {
     let mut world = with_rules(DatabaseRules::default());
     world.execute("CREATE MATERIALIZED VIEW w AS SELECT id, s FROM t").unwrap();
@@ -194,7 +268,7 @@ fn other_sort_keys_and_a_new_label_stop_a_view() {
 }
 
 #[test]
-fn what_cannot_have_the_result_of_the_database_is_refused_or_warns() {
+fn what_cannot_have_the_result_of_the_database_is_refused() {
     let world = with_rules(rules("English_United States.1252"));
     for (query, reason) in [
         ("SELECT id FROM t WHERE x LIKE 'a%'", "nondeterministic"),
@@ -202,6 +276,7 @@ fn what_cannot_have_the_result_of_the_database_is_refused_or_warns() {
         ("SELECT id FROM t WHERE x = v", "nondeterministic"),
         ("SELECT (SELECT count(*) FROM t b WHERE b.s = a.x) FROM t a", "different collations"),
         ("SELECT min(v || x) FROM t", "several collations"),
+        ("SELECT min(s) FROM t", "the collation English_United States.1252"),
         (r#"SELECT id FROM t WHERE s COLLATE "C" < ANY (SELECT v FROM t)"#, "several collations"),
         ("SELECT min(s COLLATE ci) FROM t", "the collation \"CI\""),
     ] {
@@ -213,7 +288,6 @@ fn what_cannot_have_the_result_of_the_database_is_refused_or_warns() {
         world.plan(&format!("CREATE MATERIALIZED VIEW v {statement}")).expect(statement);
         std::mem::take(&mut *world.registry.notices.lock().unwrap()).concat()
     };
-    assert!(notices("AS SELECT min(s) FROM t").contains("sort by their bytes"));
     assert_eq!(notices("AS SELECT s FROM t WHERE to_timestamp(id) > now()"), "");
 }
 

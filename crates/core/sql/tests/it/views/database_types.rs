@@ -280,10 +280,11 @@ fn like_follows_a_collation_of_mysql_and_other_searches_are_refused() {
 }
 
 #[test]
-fn an_unknown_collation_of_mysql_compares_bytes_with_a_warning() {
+fn an_unknown_collation_of_mysql_needs_collate() {
     let world = with_collation("utf8mb4_tr_0900_ai_ci");
-    assert!(run(&world, "SELECT id FROM t WHERE s = 'bob'").1.is_empty());
-    assert!(take_warnings(&world).contains("is unknown"));
+    let refusal = View::create(&world, "SELECT id FROM t WHERE s = 'bob'").err().unwrap();
+    assert!(refusal.message.contains(r#"add COLLATE "C""#), "{refusal}");
+    assert!(run(&world, r#"SELECT id FROM t WHERE s COLLATE "C" = 'bob'"#).1.is_empty());
 }
 
 #[test]

@@ -73,6 +73,107 @@ fn a_select_has_the_zone_of_its_session_or_else_that_of_all_sources() {
     }
 }
 
+/// The views' planner is compared with PostgreSQL, and parentheses select it.
+#[test]
+fn the_queries_of_streams_compute_the_same_dates_as_views() {
+    let mut world = tables();
+    capture(&mut world, "A", "Europe/Berlin");
+    // Summer time begins on 31 March at 01:00 UTC, and ends on 27 October.
+    for (id, time) in (1..).zip(["03-30T23:30", "03-31T01:30", "10-26T22:30", "10-27T01:30"]) {
+        world.produce("a", record(id, Some(&format!(r#"{{"t":"2024-{time}:00Z"}}"#)))).unwrap();
+    }
+
+    let expressions = [
+        "a.t::date",
+        "a.t::time::text",
+        "a.t::text || '/' || a.t",
+        "a.t::timestamp::text",
+        "extract(hour FROM a.t)::int",
+        "extract(epoch FROM a.t)::bigint",
+        "date_trunc('day', a.t)::text || date_trunc('hour', a.t)::text",
+        "(a.t + INTERVAL '1 day')::text || (a.t - INTERVAL '24 hours')::text",
+        "(a.t - INTERVAL '1 month 2 hours')::date",
+        "a.t >= '2024-03-31' AND a.t < DATE '2024-10-27'",
+        "a.t BETWEEN '2024-03-31 01:00:00Z' AND TIMESTAMP '2024-10-27 00:30:00'",
+        "coalesce(a.t, own.t)::date",
+        "own.t::date",
+        "own.t::timestamptz::date",
+        "current_date",
+    ];
+    for zone in [None, Some("UTC"), Some("America/Los_Angeles"), Some("+05:30")] {
+        world.properties = zone.iter().map(|it| (TIME_ZONE.to_owned(), (*it).to_owned())).collect();
+        for expression in expressions {
+            let query = format!("SELECT {expression} AS v FROM a, own ORDER BY a.id");
+            // Only the planner of streams has UNIX_DATE.
+            let of_streams = query.replace("ORDER", "WHERE UNIX_DATE() >= 0 ORDER");
+            let [found, expected] = [of_streams, format!("({query})")]
+                .map(|query| select(&world, &query, usize::MAX).expect(&query));
+            assert_eq!(found, expected, "{expression} in {zone:?}");
+        }
+    }
+}
+
+#[test]
+fn parentheses_around_a_select_change_no_value() {
+    let mut world = world(["s (a TIMESTAMP, b TIMESTAMP, price DECIMAL(10, 2), n INT)"], 1);
+    let row = r#"{"a":"2024-03-01T20:00:00Z","b":"2024-03-01T20:01:30Z","n":3}"#;
+    world.produce("s", record(0, Some(row))).unwrap();
+
+    for (expression, expected) in [
+        ("(b - a)::text", "00:01:30"),
+        ("(SELECT max(d / 3)::text FROM (SELECT b - a AS d FROM s) x)", "00:00:30"),
+        ("(n / 10.0)::real::text", "0.3"),
+        ("(n / 9.0)::real::text", "0.33333334"),
+        ("coalesce(price, 0)::text", "0"),
+        ("concat('n', n, n > 2)", "n3t"),
+        ("count_distinct(n)", "1"),
+    ] {
+        let bare = select(&world, &format!("SELECT {expression} AS v FROM s"), usize::MAX);
+        assert_eq!(bare.unwrap().concat().replace('"', ""), format!("{{V:{expected}}}"));
+        assert_eq!(value(&world, expression, "s"), expected);
+    }
+}
+
+#[test]
+fn a_persistent_query_keeps_the_zone_on_which_it_depends() {
+    let mut world = tables();
+    capture(&mut world, "A", "Asia/Tokyo");
+    let zone = |world: &mut World, name: &str, columns: &str| {
+        let input = "(SELECT id, t AS at FROM a) x";
+        world
+            .execute(&format!("CREATE OR REPLACE TABLE {name} AS SELECT {columns} FROM {input}"))?;
+        Ok(world.catalog.materializer(name).unwrap().properties.get(TIME_ZONE).cloned())
+    };
+    let tokyo = Some("Asia/Tokyo".to_owned());
+    assert_eq!(zone(&mut world, "DAYS", "id, at::date AS day").unwrap(), tokyo);
+
+    capture(&mut world, "B", "SYSTEM (CET)");
+    assert_eq!(zone(&mut world, "DAYS", "id, at::date AS day, 1 AS n").unwrap(), tokyo);
+    assert_eq!(zone(&mut world, "COPY", "id, at > NOW() AS later").unwrap(), None);
+    let refusal: headwater_sql::Error = zone(&mut world, "OTHER", "id, at::date").unwrap_err();
+    assert!(refusal.message.contains("SET TIME ZONE"), "{refusal}");
+}
+
+#[test]
+fn a_zone_that_is_not_certain_must_be_named() {
+    let refusal = |world: &World, query| View::create(world, query).err().expect(query).message;
+    let mut world = tables();
+    capture(&mut world, "A", "SYSTEM (CET)");
+    assert_eq!(value(&world, "id", "a"), "0");
+    assert!(value(&world, "t::date", "a").contains("known rules: SYSTEM (CET). Use SET"));
+    assert!(refusal(&world, "SELECT t::date FROM a").contains("Add WITH (TIME_ZONE"));
+
+    capture(&mut world, "A", "<+09:00>-09:00");
+    assert_eq!(value(&world, "t::date", "a"), "2024-03-02");
+    let declared = refusal(&world, "SELECT own.t::date FROM a JOIN own USING (id)");
+    assert!(declared.contains("a declared TIMESTAMP"), "{declared}");
+
+    world.properties.insert(TIME_ZONE.to_owned(), "Europe/Berlin".to_owned());
+    assert!(View::create(&world, "SELECT t::date FROM own").is_ok());
+    let of_session = refusal(&world, "SELECT t::timestamptz::date FROM own");
+    assert!(of_session.contains("WITH (TIME_ZONE = 'Europe/Berlin')"), "{of_session}");
+}
+
 #[test]
 fn a_new_view_takes_the_zone_of_its_database() {
     let mut world = tables();
