@@ -12,13 +12,15 @@ from harness.results import Checks, Failed
 from servers import Node, psql
 from shop import SCHEMA, TOTALS, Servers
 
-MODULES = {"psql": "terminal", "python": "libraries", "java": "drivers", "go": "drivers", "node": "drivers"}
+MODULES = {"psql": "terminal", "python": "libraries", "java": "drivers", "go": "drivers", "node": "drivers",
+           "dbt": "migrations", "migrations": "migrations"}
 
 
 def create_view(servers: Servers) -> None:
-    psql(servers.postgresql, SCHEMA, f"CREATE VIEW totals AS {TOTALS}")
-    psql(servers.headwater, f"CREATE SOURCE shop FROM '{servers.postgresql}' FOR TABLES (orders)", f"CREATE MATERIALIZED VIEW totals AS {TOTALS}",
-         "REFRESH MATERIALIZED VIEW totals")
+    views = ["CREATE SCHEMA stored", f"CREATE MATERIALIZED VIEW stored.totals AS {TOTALS}", "REFRESH MATERIALIZED VIEW stored.totals",
+             "CREATE VIEW totals AS SELECT customer, orders, latest, span FROM stored.totals"]
+    psql(servers.postgresql, SCHEMA, *views)
+    psql(servers.headwater, f"CREATE SOURCE shop FROM '{servers.postgresql}' FOR TABLES (orders)", *views)
 
 
 def compare(checks: Checks, work: Path, parts: list[str]) -> None:

@@ -67,7 +67,7 @@ def dump(url: str) -> list[str]:
 
 def refuses(servers: Servers) -> None:
     refusals = {
-        "BEGIN; CREATE MATERIALIZED VIEW v AS SELECT id FROM orders; SELECT 1": "25001", "DELETE FROM orders": "25006", "COPY orders FROM STDIN": "25006",
+        "BEGIN; DROP SOURCE shop; SELECT 1": "25001", "DELETE FROM orders": "25006", "COPY orders FROM STDIN": "25006",
         "SET TIME ZONE 'Mars/Olympus'": "22023", "BEGIN ISOLATION LEVEL SERIALIZABLE": "0A000",
         "SELECT * FROM orders EMIT CHANGES": "0A000", "COPY orders TO 'file'": "0A000", "SELECT * FROM orders, pg_class": "0A000",
         "SELECT relname, count(*) FROM pg_class": "42803", "SELECT count(*) FROM generate_series(1, 9999999999), pg_class": "54000",

@@ -2,6 +2,7 @@
 //! topics, variables and queries.
 
 mod managed;
+mod objects;
 pub mod view;
 
 use serde::{Deserialize, Serialize};
@@ -12,6 +13,7 @@ use crate::types::Type;
 pub use managed::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name, default_sql_name,
 };
+pub use objects::{ObjectStatement, Subject};
 pub use view::{CreateFunction, ViewDefinition};
 
 /// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and
@@ -34,7 +36,7 @@ pub enum Statement {
         name: Name,
         if_exists: bool,
         delete_topic: bool,
-        /// Whether the statement is DROP MATERIALIZED VIEW.
+        /// Whether the statement is DROP VIEW or DROP MATERIALIZED VIEW.
         is_view: bool,
         /// Whether the views that read this one are dropped too.
         cascades: bool,
@@ -53,6 +55,7 @@ pub enum Statement {
         name: Name,
         if_exists: bool,
     },
+    Object(Box<ObjectStatement>),
     CreateFunction(Box<CreateFunction>),
     DropFunction {
         name: Name,
@@ -142,11 +145,18 @@ pub enum Statement {
     },
 }
 
+impl From<ObjectStatement> for Statement {
+    fn from(statement: ObjectStatement) -> Statement {
+        Statement::Object(Box::new(statement))
+    }
+}
+
 impl Statement {
     /// The streams, tables and topics whose columns the statement refers to.
     pub fn relations(&self) -> Vec<&Name> {
         let (target, query) = match self {
             Statement::PostgresSelect(select) => return select.inputs.iter().collect(),
+            Statement::Object(statement) => return statement.relations(),
             Statement::CreateFunction(function) => return function.inputs.iter().collect(),
             Statement::Create(Create { view: Some(view), name, or_replace, .. }) => {
                 return or_replace.then_some(name).into_iter().chain(&view.inputs).collect();

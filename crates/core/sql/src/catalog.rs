@@ -1,14 +1,16 @@
 //! The streams, tables, types and queries that exist, and the commands that change them.
 
+mod cascade;
 mod consistency;
 mod functions;
 mod indexes;
 mod managed;
 mod names;
+mod objects;
 mod replacement;
 mod upgrade;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -22,8 +24,9 @@ pub use consistency::Consistency;
 pub use functions::SqlFunction;
 pub use indexes::{Index, IndexColumn};
 pub use managed::{ConnectorPhase, SourceOrSink};
-pub use names::Namespace;
 pub(crate) use names::Resolver;
+pub use names::{FormerView, Namespace};
+pub use objects::{ObjectChange, PlainView};
 pub use replacement::{Replacement, Switch};
 pub use upgrade::PLAN_VERSION;
 
@@ -51,9 +54,19 @@ pub struct PersistentQuery {
     /// program reads it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub owns_topic: bool,
+    /// The plain views whose queries are a part of its plan.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub plain_views: BTreeSet<String>,
     /// Set while the query is the next one of its view, and does not write the view's topic yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replacement: Option<Replacement>,
+}
+
+impl PersistentQuery {
+    /// Whether it reads the stream, table or view with this key.
+    pub(crate) fn reads(&self, key: &str) -> bool {
+        self.plain_views.contains(key) || self.plan.sources().iter().any(|it| it.name == key)
+    }
 }
 
 /// A topic's id and end offsets at one point in time.
@@ -107,12 +120,14 @@ pub enum Change {
     /// Creates or replaces a function.
     PutFunction(SqlFunction),
     DropFunction(String),
+    Object(ObjectChange),
 }
 
 impl From<Change> for Command {
     fn from(change: Change) -> Command {
         let mut command = Command { version: 4, change };
-        if matches!(command.change, Change::SetProperties(..))
+        if matches!(command.change, Change::SetProperties(..) | Change::Object(_))
+            || command.query().is_some_and(PersistentQuery::inherits_topic)
             || command.query().is_some_and(|query| query.plan.has_values_of_format_5())
         {
             command.version = 5;
@@ -153,6 +168,7 @@ pub struct Catalog {
     indexes: Arc<BTreeMap<String, Arc<Index>>>,
     names: Arc<names::Names>,
     functions: Arc<BTreeMap<String, SqlFunction>>,
+    objects: Arc<objects::Objects>,
     /// The number of queries ever started. It is the suffix of query ids, so a new query never
     /// reuses the state of an old one.
     pub(crate) started_queries: u64,
@@ -222,6 +238,14 @@ impl Catalog {
     /// As [`Catalog::collection`], but an unknown name gives an error that suggests a similar one.
     pub fn require(&self, name: &str) -> Result<&Collection> {
         self.collection(name).ok_or_else(|| {
+            if self.plain_view(name).is_some() {
+                let message = format!(
+                    "{} is a view that stores no rows. Only views and a SELECT without EMIT can \
+                     read it.",
+                    self.shown_name(name)
+                );
+                return Error::new(message).with_cause(Condition::WrongObjectType);
+            }
             let hint = suggestion(name, self.collections.keys().map(String::as_str));
             Error::new(format!("There is no stream or table {name}.{hint}"))
                 .with_cause(Condition::UndefinedRelation)
@@ -276,6 +300,7 @@ impl Catalog {
                 Arc::make_mut(&mut self.functions).insert(function.name.clone(), function.clone());
             }
             Change::DropFunction(name) => drop(Arc::make_mut(&mut self.functions).remove(name)),
+            Change::Object(change) => self.change_object(change),
             Change::Terminate(id) => {
                 self.queries.retain(|_, query| !is_chosen(id, query) || query.keeps_view())
             }
@@ -298,6 +323,7 @@ impl Catalog {
 
         self.update_names(&command.change);
         self.drop_orphaned_indexes();
+        self.drop_orphaned_objects();
         Ok(())
     }
 
@@ -307,14 +333,17 @@ impl Catalog {
         self.check_replacements(command)?;
         self.check_connectors(command)?;
         self.check_functions(&command.change)?;
+        self.check_objects(command)?;
 
         match &command.change {
             Change::Create { source, replace: false, .. } => {
                 self.collection(&source.name).map_or(Ok(()), |Collection { kind, name, .. }| {
-                    refuse(format!(
+                    let name = self.shown_name(name);
+                    let message = format!(
                         "The {kind} {name} exists already. Use IF NOT EXISTS or OR REPLACE, or \
                          DROP it."
-                    ))
+                    );
+                    Err(Error::new(message).with_cause(Condition::DuplicateRelation))
                 })
             }
             Change::Drop(name) => {
@@ -325,9 +354,11 @@ impl Catalog {
                     .filter(|query| query.owner.as_ref() != Some(name));
                 match users.map(|query| query.id.as_str()).collect::<Vec<_>>().join(", ") {
                     users if users.is_empty() => Ok(()),
-                    users => refuse(format!(
-                        "The {kind} {name} is used by {users}. TERMINATE or DROP those first."
-                    )),
+                    users => Err(Error::new(format!(
+                        "The {kind} {} is used by {users}. TERMINATE or DROP those first.",
+                        self.shown_name(name)
+                    ))
+                    .with_cause(Condition::DependentObjects)),
                 }
             }
             Change::CreateType(name, _) if self.types.contains_key(name) => {

@@ -57,6 +57,16 @@ pub enum ErrorKind {
 pub enum Condition {
     #[error("undefined relation")]
     UndefinedRelation,
+    #[error("duplicate relation")]
+    DuplicateRelation,
+    #[error("undefined schema")]
+    UndefinedSchema,
+    #[error("duplicate schema")]
+    DuplicateSchema,
+    #[error("wrong object type")]
+    WrongObjectType,
+    #[error("dependent objects")]
+    DependentObjects,
     #[error("undefined column")]
     UndefinedColumn,
     #[error("undefined function")]

@@ -4,10 +4,13 @@
 //! the plans and the records have ksqlDB's spelling.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sqlparser::dialect::GenericDialect;
 use sqlparser::tokenizer::{Token, Tokenizer, Word};
+
+use crate::ast::view::SYSTEM_SCHEMAS;
 
 /// The schema of a relation that was created without one.
 pub const PUBLIC_SCHEMA: &str = "public";
@@ -62,7 +65,7 @@ pub(crate) fn tokens_of(text: &str) -> impl Iterator<Item = Token> {
 }
 
 /// The name of a stream, table or view, in PostgreSQL's spelling.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RelationName {
     pub schema: String,
     pub name: String,
@@ -72,6 +75,35 @@ impl RelationName {
     pub fn new(schema: impl Into<String>, name: impl Into<String>) -> RelationName {
         RelationName { schema: schema.into(), name: name.into() }
     }
+
+    /// The name in ksqlDB's spelling, which has no schema for `public`.
+    pub fn in_ksqldb(&self) -> String {
+        match self.schema == PUBLIC_SCHEMA {
+            true => folded_name(&self.name),
+            false => format!("{}.{}", folded_name(&self.schema), folded_name(&self.name)),
+        }
+    }
+}
+
+/// Formats the name as a statement can have it, with its schema.
+impl fmt::Display for RelationName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", written_identifier(&self.schema), written_identifier(&self.name))
+    }
+}
+
+/// An identifier of PostgreSQL, in double quotes if either grammar needs them.
+pub fn written_identifier(name: &str) -> String {
+    let folded = folded_name(name);
+    match folded != name && crate::parser::is_plain_name(&folded) {
+        true => name.to_owned(),
+        false => format!("\"{}\"", name.replace('"', "\"\"")),
+    }
+}
+
+/// Whether a schema is one of those in which nothing can be created.
+pub(crate) fn is_reserved_schema(name: &str) -> bool {
+    name == TOPICS_SCHEMA || SYSTEM_SCHEMAS.contains(&name)
 }
 
 /// The schemas in which a name without one is looked up. The first also gets new views.

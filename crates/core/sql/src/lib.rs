@@ -55,8 +55,9 @@ use std::sync::Arc;
 
 pub use cast::cast;
 pub use catalog::{
-    Catalog, Change, Command, ConnectorPhase, Consistency, Index, IndexColumn, Namespace,
-    PLAN_VERSION, PersistentQuery, Replacement, SourceOrSink, SqlFunction, Switch, TopicState,
+    Catalog, Change, Command, ConnectorPhase, Consistency, FormerView, Index, IndexColumn,
+    Namespace, ObjectChange, PLAN_VERSION, PersistentQuery, PlainView, Replacement, SourceOrSink,
+    SqlFunction, Switch, TopicState,
 };
 pub use chain::Links;
 pub use collation::{Collation, ColumnOrder};
@@ -74,6 +75,7 @@ pub use host::{
 };
 pub use identifier::{
     PUBLIC_SCHEMA, RelationName, SEARCH_PATH, SearchPath, Spellings, TOPICS_SCHEMA, presented_name,
+    written_identifier,
 };
 pub use parser::{
     KEYWORDS, is_complete, may_have_password, parse, parse_in, split, substitute, without_password,

@@ -43,6 +43,8 @@ pub const MAX_KEY_BYTES: usize = 65_000;
 pub const SAMPLE_RECORDS: usize = 200;
 /// The highest ROW_NUMBER that a continuous query can keep. One update can move that many rows.
 pub const MAX_ROW_NUMBER: u64 = 1_000;
+/// The most bytes in the name of a schema, or in the new name of a view.
+pub const MAX_NAME_BYTES: usize = 128;
 /// The maximum nesting of a view's expressions, joins and subqueries together.
 pub const MAX_VIEW_NESTING: usize = 64;
 /// The maximum number of operators in the plan of a view.

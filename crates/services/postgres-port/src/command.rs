@@ -106,9 +106,9 @@ pub fn split(text: &str) -> Result<Vec<&str>> {
 const WRITES: &[&str] = &["insert", "update", "delete", "merge", "truncate"];
 const QUERIES: &[&str] = &["select", "with", "values", "("];
 const DEFINITIONS: &[&str] =
-    &["create", "drop", "alter", "pause", "resume", "terminate", "acknowledge"];
+    &["create", "drop", "alter", "comment", "pause", "resume", "terminate", "acknowledge"];
 /// PostgreSQL's other statements, and Headwater's that need another entrance.
-const UNSUPPORTED: &str = "analyze call checkpoint cluster comment define do grant import \
+const UNSUPPORTED: &str = "analyze call checkpoint cluster define do grant import \
     listen load notify print reassign reindex revoke run security table undefine vacuum";
 
 impl Command {
@@ -215,7 +215,7 @@ fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
 
 /// The keywords with which a definition begins, such as `CREATE MATERIALIZED VIEW`.
 fn tag(tokens: &Tokens<'_>) -> String {
-    const KINDS: [&str; 10] = [
+    const KINDS: [&str; 11] = [
         "materialized",
         "view",
         "source",
@@ -226,6 +226,7 @@ fn tag(tokens: &Tokens<'_>) -> String {
         "type",
         "connector",
         "function",
+        "schema",
     ];
 
     let mut words = tokens.all.iter().map_while(|(token, _)| match token {

@@ -29,6 +29,7 @@ pub mod state {
     pub const INVALID_SQL_STATEMENT_NAME: &str = "26000";
     pub const INVALID_AUTHORIZATION_SPECIFICATION: &str = "28000";
     pub const INVALID_PASSWORD: &str = "28P01";
+    pub const DEPENDENT_OBJECTS_STILL_EXIST: &str = "2BP01";
     pub const INVALID_CURSOR_NAME: &str = "34000";
     pub const INVALID_SAVEPOINT_SPECIFICATION: &str = "3B001";
     pub const INVALID_SCHEMA_NAME: &str = "3F000";
@@ -42,11 +43,14 @@ pub mod state {
     pub const DUPLICATE_ALIAS: &str = "42712";
     pub const GROUPING_ERROR: &str = "42803";
     pub const DATATYPE_MISMATCH: &str = "42804";
+    pub const WRONG_OBJECT_TYPE: &str = "42809";
     pub const UNDEFINED_FUNCTION: &str = "42883";
     pub const UNDEFINED_TABLE: &str = "42P01";
     pub const UNDEFINED_PARAMETER: &str = "42P02";
     pub const DUPLICATE_CURSOR: &str = "42P03";
     pub const DUPLICATE_PREPARED_STATEMENT: &str = "42P05";
+    pub const DUPLICATE_SCHEMA: &str = "42P06";
+    pub const DUPLICATE_TABLE: &str = "42P07";
     pub const INVALID_COLUMN_REFERENCE: &str = "42P10";
     pub const OUT_OF_MEMORY: &str = "53200";
     pub const TOO_MANY_CONNECTIONS: &str = "53300";
@@ -86,6 +90,11 @@ impl Error {
         let of_condition =
             cause.and_then(|it| it.downcast_ref()).map(|condition| match condition {
                 Condition::UndefinedRelation => state::UNDEFINED_TABLE,
+                Condition::DuplicateRelation => state::DUPLICATE_TABLE,
+                Condition::UndefinedSchema => state::INVALID_SCHEMA_NAME,
+                Condition::DuplicateSchema => state::DUPLICATE_SCHEMA,
+                Condition::WrongObjectType => state::WRONG_OBJECT_TYPE,
+                Condition::DependentObjects => state::DEPENDENT_OBJECTS_STILL_EXIST,
                 Condition::UndefinedColumn => state::UNDEFINED_COLUMN,
                 Condition::UndefinedFunction => state::UNDEFINED_FUNCTION,
                 Condition::AmbiguousColumn => state::AMBIGUOUS_COLUMN,

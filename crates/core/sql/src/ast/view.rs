@@ -12,7 +12,7 @@ use crate::types::Type;
 /// The schemas whose tables a [`CatalogQuery`] reads.
 pub const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
 
-/// What follows the name in CREATE MATERIALIZED VIEW, or a SELECT with PostgreSQL's rules.
+/// What follows the name in the CREATE of a view, or a SELECT with PostgreSQL's rules.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ViewDefinition {
     /// New names for the first columns of the query.
@@ -24,6 +24,25 @@ pub struct ViewDefinition {
     pub(crate) count_parameters: Vec<usize>,
     /// The position of the parameter of each `$1`, `$2` and so on outside LIMIT and OFFSET.
     pub(crate) value_parameters: Vec<usize>,
+    /// The names of relations in the text, beginning with that of the view that it creates.
+    pub(crate) mentions: Vec<Mention>,
+    /// The functions of the catalog that it calls.
+    pub(crate) calls: BTreeSet<String>,
+}
+
+/// The name of a relation in the text of a statement. Like positions, all compare equal.
+#[derive(Clone, Debug)]
+pub(crate) struct Mention {
+    pub key: String,
+    /// The line and the column of its start, of the start of its last part, and of its end.
+    pub places: [(u64, u64); 3],
+    pub has_alias: bool,
+}
+
+impl PartialEq for Mention {
+    fn eq(&self, _: &Mention) -> bool {
+        true
+    }
 }
 
 /// A query that may read PostgreSQL's system catalogs, with what it names.

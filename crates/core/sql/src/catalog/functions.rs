@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Catalog, Change};
+use super::{Catalog, Change, ObjectChange};
 use crate::error::{Condition, Error, Result, suggestion};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ impl Catalog {
 
     /// Refuses to change or drop a function that is in use, and to drop what a function reads.
     pub(super) fn check_functions(&self, change: &Change) -> Result<()> {
-        let dropped = match change {
+        match change {
             Change::PutFunction(new) if self.function(&new.name) == Some(new) => return Ok(()),
             Change::PutFunction(new) => return self.require_no_caller(&new.name),
             Change::DropFunction(name) if self.function(name).is_none() => {
@@ -49,15 +49,10 @@ impl Catalog {
                     .with_cause(Condition::UndefinedFunction));
             }
             Change::DropFunction(name) => return self.require_no_caller(name),
-            Change::Drop(name) => vec![name],
-            Change::DropConnector(name) => self.tables_of_source(name).collect(),
-            Change::PutConnector(new, _) => {
-                self.tables_of_source(&new.name).filter(|it| new.table(it).is_none()).collect()
-            }
-            _ => return Ok(()),
-        };
+            _ => {}
+        }
 
-        for name in dropped {
+        for name in self.dropped_by(change) {
             if let Some(reader) = self.functions().find(|function| function.inputs.contains(name)) {
                 let message =
                     format!("{name} is used by the function {}. DROP that first.", reader.name);
@@ -65,6 +60,26 @@ impl Catalog {
             }
         }
         Ok(())
+    }
+
+    /// The keys of the relations that a change drops.
+    pub(super) fn dropped_by<'a>(&'a self, change: &'a Change) -> Vec<&'a String> {
+        match change {
+            Change::Drop(key) | Change::Object(ObjectChange::DropView(key)) => vec![key],
+            Change::DropConnector(name) => self.tables_of_source(name).collect(),
+            Change::PutConnector(new, _) => {
+                self.tables_of_source(&new.name).filter(|it| new.table(it).is_none()).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// The functions that were created in a schema other than `public`.
+    pub(super) fn functions_in<'a>(
+        &'a self,
+        schema: &'a str,
+    ) -> impl Iterator<Item = &'a SqlFunction> {
+        self.functions().filter(move |it| it.schema == Some(schema.to_uppercase()))
     }
 
     fn tables_of_source<'a>(&'a self, source: &'a str) -> impl Iterator<Item = &'a String> {
@@ -80,9 +95,10 @@ impl Catalog {
                 query.plan.pipeline.view().is_some_and(|view| view.functions.contains(name))
             })
         });
+        let plain = self.plain_views().filter(|it| it.calls.contains(name)).map(|it| &*it.key);
         let callers = self.functions().filter(|it| it.calls.contains(name)).map(|it| &*it.name);
 
-        match Vec::from_iter(BTreeSet::from_iter(views.chain(callers))).join(", ") {
+        match Vec::from_iter(BTreeSet::from_iter(views.chain(plain).chain(callers))).join(", ") {
             users if users.is_empty() => Ok(()),
             users => Err(Error::new(format!(
                 "The function {name} is used by {users}. Create the new one under another name and \

@@ -90,7 +90,9 @@ impl Catalog {
 
     pub(crate) fn check_index(&self, index: &Index) -> Result<()> {
         let Index { name, view, .. } = index;
-        self.require_settled(view)?;
+        if !self.next_query(view).is_some_and(|next| next.inherits_topic()) {
+            self.require_settled(view)?;
+        }
 
         let problem = if self.indexes.contains_key(name) {
             format!("The index {name} exists already. Use IF NOT EXISTS, or DROP it.")

@@ -211,6 +211,7 @@ impl Catalog {
         let mut users = BTreeSet::new();
         for table in tables.iter().filter_map(|it| self.collection(&it.sql_name)) {
             users.extend(self.readers(&table.name).map(|it| it.owner.as_deref().unwrap_or(&it.id)));
+            users.extend(self.dependent_views(&table.name));
             users.extend(self.sinks_of(&table.name).into_iter().map(|sink| &*sink.name));
 
             let aliases =

@@ -5,7 +5,8 @@
 //! `TOTALS` for `public.totals`, and `STAGING.TOTALS` for `staging.totals`. The parser replaces each
 //! name by a key, so nothing after it knows schemas.
 //!
-//! Names are derived from the commands while they are applied, and are not stored.
+//! Names are derived from the commands while they are applied. RENAME changes only the name, and
+//! never the key.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -13,9 +14,11 @@ use std::sync::Arc;
 
 use sqlparser::tokenizer::Token;
 
-use super::{Catalog, Change};
-use crate::ast::{TableMapping, default_sql_name};
+use super::{Catalog, Change, ObjectChange, SourceOrSink};
+use crate::ast::{ConnectorKind, TableMapping, default_sql_name};
 use crate::collection::Collection;
+use crate::error::Result;
+use crate::format::FormatSpec;
 use crate::identifier::{
     Identifier, PUBLIC_SCHEMA, RelationName, SearchPath, folded_name, presented_name, tokens_of,
 };
@@ -52,16 +55,17 @@ impl Namespace<'_> {
         }
     }
 
-    /// The relation that an identifier in double quotes means without a schema.
-    pub fn unqualified(&self, name: &str) -> Option<&Collection> {
+    /// The key of the relation that an identifier in double quotes means without a schema.
+    pub fn unqualified(&self, name: &str) -> Option<String> {
         let name = Identifier { written: name.to_owned(), quote: Some('"') };
-        self.catalog.collection(self.resolver().find(&[name])?)
+        self.resolver().find(&[name]).map(str::to_owned)
     }
 }
 
 #[derive(Clone, Debug)]
 struct Entry {
     name: RelationName,
+    /// Empty for a plain view.
     topic: String,
     /// The source of a captured table, in lower case.
     source: Option<String>,
@@ -69,6 +73,31 @@ struct Entry {
     has_exact_case: bool,
     /// It is kept here, because a replacement of the view has a query of its own.
     owns_topic: bool,
+    /// Whether RENAME has given it a name that has nothing to do with its key or its topic.
+    is_renamed: bool,
+    /// The statement whose query the parser puts in the place of the name.
+    inlined: Option<Arc<str>>,
+}
+
+impl Entry {
+    fn new(name: RelationName, topic: &str) -> Entry {
+        Entry {
+            name,
+            topic: topic.to_owned(),
+            source: None,
+            has_exact_case: true,
+            owns_topic: false,
+            is_renamed: false,
+            inlined: None,
+        }
+    }
+}
+
+/// What a new view has to know about the earlier view whose topic it takes.
+#[derive(Clone, Debug)]
+pub struct FormerView {
+    pub value_format: FormatSpec,
+    pub owned_topic: bool,
 }
 
 /// A topic that a query or a source writes or has written.
@@ -78,6 +107,8 @@ pub(crate) struct WrittenTopic {
     pub writer: Option<String>,
     /// Tells the topic from a later one with its name, if it is known.
     pub id: Option<String>,
+    /// Set if a materialized view has written it.
+    view: Option<FormerView>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -97,10 +128,11 @@ impl Names {
     /// The relation whose key is `name` without a schema, as that of a captured table usually is.
     fn by_short_key(&self, name: &Identifier) -> Option<(&String, &Entry)> {
         let spelling = name.in_postgres();
-        self.by_key.get_key_value(&name.in_ksqldb()).or_else(|| {
+        let found = self.by_key.get_key_value(&name.in_ksqldb()).or_else(|| {
             let found = self.by_key.get_key_value(&default_sql_name(&spelling));
             found.filter(|(_, entry)| !entry.has_exact_case || entry.name.name == spelling)
-        })
+        });
+        found.filter(|(_, entry)| !entry.is_renamed)
     }
 }
 
@@ -148,8 +180,10 @@ impl Resolver {
         let names = &*self.names;
         let dotted =
             |part: fn(&Identifier) -> String| Vec::from_iter(parts.iter().map(part)).join(".");
-        let writer =
-            || names.written_topics.get(&dotted(|it| it.written.clone()))?.writer.as_deref();
+        let writer = || {
+            let topic = names.written_topics.get(&dotted(|it| it.written.clone()))?;
+            topic.writer.as_deref().filter(|key| !self.is_renamed(key))
+        };
         // A name in quotes can have dots of its own.
         let key = || {
             let found = names.by_key.get_key_value(&dotted(Identifier::in_ksqldb));
@@ -163,7 +197,7 @@ impl Resolver {
             let (first, is_only) = (found.next()?, found.next().is_none());
             (is_in_definition && is_only && parts.len() > 1).then_some(first.0.as_str())
         };
-        let key = || key().or_else(declaration);
+        let key = || key().or_else(declaration).filter(|key| !self.is_renamed(key));
 
         let [database, _, _] = parts else {
             return self.find(parts).or_else(|| key().filter(|_| parts.len() > 1)).or_else(writer);
@@ -195,6 +229,19 @@ impl Resolver {
 
     pub fn has_key(&self, key: &str) -> bool {
         self.names.by_key.contains_key(key)
+    }
+
+    pub fn is_renamed(&self, key: &str) -> bool {
+        self.names.by_key.get(key).is_some_and(|it| it.is_renamed)
+    }
+
+    pub fn is_plain_view(&self, key: &str) -> bool {
+        self.names.by_key.get(key).is_some_and(|it| it.topic.is_empty())
+    }
+
+    /// The CREATE of a view that is computed by the query which reads it.
+    pub fn inlined_statement(&self, key: &str) -> Option<&str> {
+        self.names.by_key.get(key)?.inlined.as_deref()
     }
 
     /// Whether a query or a source writes the relation with this key.
@@ -237,7 +284,7 @@ fn declared_name(relation: &Collection) -> RelationName {
     match &created_name(&relation.statement)[..] {
         [.., schema, name] => RelationName::new(schema.in_postgres(), name.in_postgres()),
         // The search path has chosen the schema, which the key then begins with.
-        [name] if relation.is_view => {
+        [name] if relation.is_view || key.starts_with("PUBLIC.") && !name.written.contains('.') => {
             let prefix = key.split_once('.').filter(|_| !name.written.contains('.'));
             let schema = prefix.map_or(PUBLIC_SCHEMA.to_owned(), |it| presented_name(it.0));
             RelationName::new(schema, name.in_postgres())
@@ -274,6 +321,82 @@ impl Catalog {
         Some(name).filter(|name| self.names.key_of(&name.schema, &name.name) == Some(key))
     }
 
+    /// The name of the relation with this key, also if another relation has it too.
+    pub(crate) fn own_name(&self, key: &str) -> Option<&RelationName> {
+        self.names.by_key.get(key).map(|entry| &entry.name)
+    }
+
+    /// A text that means the relation with this key under every search path.
+    pub fn written_name(&self, key: &str) -> Option<String> {
+        let in_backquotes = || self.own_name(key).map(|_| format!("`{}`", key.replace('`', "``")));
+        self.relation_name(key).map(RelationName::to_string).or_else(in_backquotes)
+    }
+
+    /// The name of a relation in ksqlDB's spelling. That is its key, unless it has been renamed.
+    pub fn shown_name(&self, key: &str) -> String {
+        match self.names.by_key.get(key).filter(|it| it.is_renamed) {
+            Some(entry) => entry.name.in_ksqldb(),
+            None => key.to_owned(),
+        }
+    }
+
+    /// The name of the topics that the relation with this key keeps a statement from reading.
+    pub fn hiding_name(&self, key: &str) -> String {
+        // A key has the schema `public` only if another relation has the one without.
+        let differs = |entry: &&Entry| entry.is_renamed || key.starts_with("PUBLIC.");
+        self.names.by_key.get(key).filter(differs).map_or(key.to_owned(), |it| it.name.in_ksqldb())
+    }
+
+    /// The same for a relation that may not exist yet.
+    pub fn hiding_name_of(&self, relation: &Collection) -> String {
+        match relation.name.starts_with("PUBLIC.") && !self.has_relation(&relation.name) {
+            true => declared_name(relation).in_ksqldb(),
+            false => self.hiding_name(&relation.name),
+        }
+    }
+
+    pub(super) fn key_of(&self, name: &RelationName) -> Option<&str> {
+        self.names.key_of(&name.schema, &name.name)
+    }
+
+    pub(super) fn keys_in<'a>(&'a self, schema: &'a str) -> impl Iterator<Item = &'a str> {
+        let entries = self.names.by_key.iter().filter(move |(_, it)| it.name.schema == schema);
+        entries.map(|(key, _)| key.as_str())
+    }
+
+    /// Refuses a table whose key or name is that of a plain or a renamed view.
+    pub(super) fn check_captured_names(&self, connector: &SourceOrSink) -> Result<()> {
+        let tables = connector.tables.iter().filter(|_| connector.kind == ConnectorKind::Source);
+        let is_view = |key: &&str| {
+            self.names.by_key.get(*key).is_some_and(|it| it.is_renamed || it.topic.is_empty())
+        };
+        for table in tables.filter(|table| self.capturer(&table.sql_name).is_none()) {
+            let keys = self.key_of(&captured_name(table)).into_iter().chain([&*table.sql_name]);
+            if let Some(key) = keys.into_iter().find(is_view) {
+                return Err(self.duplicate(key));
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets the parser replace the name of the view `key` by the query of `statement`.
+    pub(crate) fn inline(&mut self, key: &str, statement: &str) {
+        if let Some(entry) = Arc::make_mut(&mut self.names).by_key.get_mut(key) {
+            entry.inlined = Some(statement.into());
+        }
+    }
+
+    /// Whether a materialized view is [computed on reading](Catalog::compute_on_reading).
+    pub fn is_inlined(&self, key: &str) -> bool {
+        self.names.by_key.get(key).is_some_and(|it| it.inlined.is_some())
+    }
+
+    /// The dropped materialized view that has left the topic with this name and id.
+    pub fn former_view(&self, topic: &str, id: &str) -> Option<&FormerView> {
+        let written = self.written_topic(topic).filter(|it| it.writer.is_none())?;
+        written.view.as_ref().filter(|_| self.has_written(topic, id))
+    }
+
     /// The catalog as the statement of a persistent query has seen it.
     pub(crate) fn namespace_of(&self, properties: &BTreeMap<String, String>) -> Namespace<'_> {
         Namespace { search_path: SearchPath::of(properties), ..self.into() }
@@ -295,39 +418,60 @@ impl Catalog {
 
     /// Follows a change that has been applied to the relations.
     pub(super) fn update_names(&mut self, change: &Change) {
-        let Names { by_key, written_topics } = Arc::make_mut(&mut self.names);
-        by_key.retain(|key, _| self.collections.contains_key(key));
+        let mut names = std::mem::take(&mut self.names);
+        self.follow(change, Arc::make_mut(&mut names));
+        self.names = names;
+    }
+
+    fn follow(&self, change: &Change, Names { by_key, written_topics }: &mut Names) {
+        by_key.retain(|key, _| self.has_relation(key));
         for topic in written_topics.values_mut() {
             topic.writer.take_if(|key| !by_key.contains_key(key));
         }
 
-        let written = |relation: &Collection, id| {
-            (relation.topic.clone(), WrittenTopic { writer: Some(relation.name.clone()), id })
+        let written = |relation: &Collection, id, owned_topic| {
+            let value_format = relation.value_format.clone();
+            let view = relation.is_view.then_some(FormerView { value_format, owned_topic });
+            (relation.topic.clone(), WrittenTopic { writer: Some(relation.name.clone()), id, view })
         };
         match change {
             Change::Create { source, query, .. } => {
                 by_key.entry(source.name.clone()).or_insert_with(|| Entry {
-                    name: declared_name(source),
-                    topic: source.topic.clone(),
-                    source: None,
                     has_exact_case: source.is_view,
                     owns_topic: query.as_ref().is_some_and(|query| query.owns_topic),
+                    ..Entry::new(declared_name(source), &source.topic)
                 });
                 let writer = query.as_ref().filter(|query| query.plan.sink.is_some());
                 written_topics.extend(writer.map(|query| {
-                    written(source, query.topics.get(&source.topic).map(|it| it.id.clone()))
+                    let id = query.topics.get(&source.topic).map(|it| it.id.clone());
+                    written(source, id, query.owns_topic)
                 }));
             }
             Change::PutConnector(connector, tables) => {
                 for table in tables.iter().filter(|it| self.collections.contains_key(&it.name)) {
                     let Some(mapping) = connector.table(&table.name) else { continue };
-                    let (name, topic) = (captured_name(mapping), table.topic.clone());
                     let source = Some(connector.connector_name());
-                    by_key.insert(
-                        table.name.clone(),
-                        Entry { name, topic, source, has_exact_case: true, owns_topic: false },
-                    );
-                    written_topics.extend([written(table, None)]);
+                    let entry =
+                        Entry { source, ..Entry::new(captured_name(mapping), &table.topic) };
+                    by_key.insert(table.name.clone(), entry);
+                    written_topics.extend([written(table, None, false)]);
+                }
+            }
+            Change::Object(ObjectChange::PutView(name, views)) => {
+                for view in views.iter().take(1) {
+                    let entry = by_key.entry(view.key.clone());
+                    entry.or_insert_with(|| Entry::new(name.clone(), "")).inlined =
+                        Some(view.statement.as_str().into());
+                }
+            }
+            Change::Object(ObjectChange::Rename { key, name, views, .. }) => {
+                by_key
+                    .entry(key.clone())
+                    .and_modify(|it| (it.name, it.is_renamed) = (name.clone(), true));
+                for (key, statement) in views {
+                    by_key
+                        .entry(key.clone())
+                        .and_modify(|it| it.inlined = Some(statement.as_str().into()));
                 }
             }
             _ => {}

@@ -13,6 +13,9 @@ use crate::plan::Step;
 pub enum Replacement {
     /// The query writes a staging topic, and the earlier one still keeps the view.
     Building,
+    /// The query of a new view writes a staging topic, because the view's topic still has the rows
+    /// of a dropped one.
+    Inheriting,
     /// Neither query runs, and one server copies the staging topic to the view's topic.
     Switching(Switch),
 }
@@ -33,6 +36,10 @@ impl PersistentQuery {
         } else {
             None
         }
+    }
+
+    pub fn inherits_topic(&self) -> bool {
+        self.replacement == Some(Replacement::Inheriting)
     }
 
     /// Whether the servers should run the query now.

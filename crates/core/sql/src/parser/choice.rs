@@ -103,7 +103,8 @@ fn has_postgres_inputs(select: &Statement, catalog: &Catalog) -> bool {
         source.is_some_and(|source| source.is_view || source.capture.is_some())
     };
     let names = select.relations();
-    !names.is_empty() && names.iter().all(is_postgres)
+    let is_plain_view = |name: &&Name| catalog.plain_view(&name.text).is_some();
+    !names.is_empty() && names.iter().all(is_postgres) || names.iter().any(is_plain_view)
 }
 
 /// The error of the grammar that has accepted more of the statement.

@@ -10,6 +10,7 @@ mod cursor;
 mod dialect;
 mod managed;
 mod names;
+mod objects;
 mod passwords;
 mod query;
 mod script;
@@ -51,6 +52,11 @@ pub const KEYWORDS: &[&str] = &[
     "TOPICS", "TRUE", "TUMBLING", "TYPE", "TYPES", "UNDEFINE", "UNSET", "VALUES", "VARCHAR", "VARIABLES", "WHEN", "WHERE", "WINDOW",
     "WINDOWEND", "WINDOWSTART", "WITH", "WITHIN",
 ];
+
+/// Whether a name in upper case needs no quotes in either grammar.
+pub(crate) fn is_plain_name(name: &str) -> bool {
+    quoted(name) == name && !view::RESERVED.split(' ').any(|word| word == name)
+}
 
 /// Parses one statement, with or without its semicolon. `catalog` resolves the names of relations,
 /// types and functions.

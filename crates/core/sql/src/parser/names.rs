@@ -4,11 +4,10 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
-use crate::ast::view::SYSTEM_SCHEMAS;
 use crate::ast::{Name, TableMapping, default_sql_name};
 use crate::error::{Error, Position, Result};
 use crate::identifier::{
-    Identifier, PUBLIC_SCHEMA, RelationName, TOPICS_SCHEMA, folded_name, presented_name,
+    Identifier, PUBLIC_SCHEMA, RelationName, folded_name, is_reserved_schema, presented_name,
 };
 
 /// A name of the form `[[database.]schema.]name`, or that of a topic with dots.
@@ -96,6 +95,21 @@ impl Cursor<'_, '_> {
         self.dotted_name(Self::name).map(|name| self.relation_key(&name))
     }
 
+    /// The same in a statement that drops or renames a view. A short key must not let it reach a
+    /// schema that is not in the search path.
+    pub(super) fn exact_relation_name(&mut self) -> Result<Name> {
+        let name = self.dotted_name(Self::name)?;
+        let resolver = &self.dialect.resolver;
+        let is_meant = |key: &&str| {
+            let schemas = resolver.search_path.schemas();
+            name.schema().is_some()
+                || name.last().quote == Some('`')
+                || resolver.name_of(key).is_some_and(|it| schemas.contains(&it.schema))
+        };
+        let found = resolver.find(&name.parts).filter(is_meant);
+        Ok(name.with_key(found.map_or_else(|| self.unused_key(&name), str::to_owned)))
+    }
+
     /// The same in a statement that changes a stream or table. As in ksqlDB, a name in quotes is
     /// exact there.
     pub(super) fn ksqldb_name(&mut self) -> Result<Name> {
@@ -117,7 +131,9 @@ impl Cursor<'_, '_> {
             let message = "With this search path, a new stream or table needs its schema.";
             return Err(Error::at(name.position, message));
         }
-        let is_taken = only.quote.is_none() && self.dialect.resolver.has_key(&key.text);
+        let resolver = &self.dialect.resolver;
+        let is_taken = only.quote.is_none()
+            && (resolver.has_key(&key.text) || resolver.is_renamed(&only.in_ksqldb()));
         require_collection_name(if is_taken { key } else { name.with_key(only.in_ksqldb()) })
     }
 
@@ -132,7 +148,17 @@ impl Cursor<'_, '_> {
         }
     }
 
+    /// Parses the name in CREATE VIEW, and returns it after its key.
+    pub(super) fn new_relation_name(&mut self) -> Result<(Name, RelationName)> {
+        let name = self.dotted_name(Self::name)?;
+        Ok((require_collection_name(self.new_key(&name)?)?, self.new_name(&name)?))
+    }
+
     fn new_key(&self, name: &DottedName) -> Result<Name> {
+        Ok(name.with_key(self.dialect.resolver.key_for(&self.new_name(name)?)))
+    }
+
+    fn new_name(&self, name: &DottedName) -> Result<RelationName> {
         let resolver = &self.dialect.resolver;
         let refuse = |message: String| Err(Error::at(name.position, message));
 
@@ -149,10 +175,10 @@ impl Cursor<'_, '_> {
             }
             (None, _) => return refuse("With this search path, the name needs a schema.".into()),
         };
-        if schema == TOPICS_SCHEMA || SYSTEM_SCHEMAS.contains(&schema.as_str()) {
+        if is_reserved_schema(&schema) {
             return refuse(format!("Nothing can be created in the schema {schema}."));
         }
-        Ok(name.with_key(resolver.key_for(&RelationName::new(schema, name.last().in_postgres()))))
+        Ok(RelationName::new(schema, name.last().in_postgres()))
     }
 
     /// Chooses the keys of the tables that a source captures without AS. A table's key has its

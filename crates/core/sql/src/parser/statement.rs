@@ -11,11 +11,12 @@ use crate::expr::postgres::session_zone::TIME_ZONE;
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 
 /// The keyword that starts each kind of statement, with the function that parses the rest of it.
-const STATEMENTS: [(&str, Rule); 20] = [
+const STATEMENTS: [(&str, Rule); 21] = [
     ("CREATE", |it| it.create()),
     ("INSERT", |it| it.insert()),
     ("DROP", |it| it.drop_statement()),
     ("ALTER", |it| it.alter()),
+    ("COMMENT", |it| it.comment()),
     ("SHOW", |it| it.show()),
     ("LIST", |it| it.show()),
     ("DESCRIBE", |it| it.describe()),
@@ -99,8 +100,13 @@ impl Cursor<'_, '_> {
             return self.create_index(false);
         } else if self.take("UNIQUE INDEX") {
             return self.create_index(true);
+        } else if self.take("VIEW") {
+            return self.create_plain_view(false);
+        } else if self.take("OR REPLACE VIEW") {
+            return self.create_plain_view(true);
+        } else if self.take("SCHEMA") {
+            return self.create_schema();
         }
-        self.refuse_other_views()?;
 
         if let Some(kind) = self.connector_kind() {
             return self.create_managed(kind);
@@ -219,8 +225,11 @@ impl Cursor<'_, '_> {
     }
 
     fn drop_statement(&mut self) -> Result<Statement> {
-        if self.take("MATERIALIZED VIEW") || self.take("VIEW") {
-            return self.drop_view();
+        let is_materialized = self.take("MATERIALIZED VIEW");
+        if is_materialized || self.take("VIEW") {
+            return self.drop_views(is_materialized);
+        } else if self.take("SCHEMA") {
+            return self.drop_schemas();
         } else if self.take("INDEX") {
             return self.drop_index();
         } else if self.take("FUNCTION") {
@@ -260,7 +269,9 @@ impl Cursor<'_, '_> {
             self.expect("SET")?;
             return Ok(Statement::AlterQuery { id, name: self.string()?, value: self.assigned()? });
         }
-        self.refuse_altering_views()?;
+        if let Some(statement) = self.alter_view()? {
+            return Ok(statement);
+        }
 
         let kind = self.choose(&KINDS)?;
         let name = self.ksqldb_name()?;

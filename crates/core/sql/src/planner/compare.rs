@@ -24,7 +24,7 @@ impl Catalog {
     pub fn stored_statement(&self, source: &Collection) -> Option<Create> {
         let query = self.materializer(&source.name);
         let namespace = query.map_or(self.into(), |query| self.namespace_of(&query.properties));
-        match parse(&source.statement, namespace) {
+        match parse(self.statement_of(source), namespace) {
             Ok(Statement::Create(create)) => {
                 let name = Name { text: source.name.clone(), position: create.name.position };
                 Some(Create { name, ..create.plain() })

@@ -153,6 +153,7 @@ impl Planner<'_> {
             topics: Default::default(),
             warnings: Vec::new(),
             owns_topic: false,
+            plain_views: Default::default(),
             replacement: None,
             plan,
             owner: owner.map(str::to_owned),

@@ -67,7 +67,7 @@ impl Planner<'_> {
             Some(writer) => {
                 format!(
                     "The topic {topic} has the records of {0}. Read {0} instead.",
-                    quoted(writer)
+                    quoted(&self.catalog.shown_name(writer))
                 )
             }
             None if written.id.as_ref().is_some_and(is_recreated) => return Ok(()),

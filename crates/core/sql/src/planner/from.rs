@@ -332,6 +332,7 @@ impl Planner<'_> {
                 )));
             }
             Ok(source) => return Ok(source.clone()),
+            Err(plain) if self.catalog.has_relation(&relation.name.text) => return Err(plain),
             Err(missing) => missing,
         };
 

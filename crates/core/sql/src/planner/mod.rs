@@ -13,6 +13,7 @@ mod insert;
 mod join;
 mod lineage;
 mod nested;
+mod objects;
 mod outdated;
 mod parity;
 mod persistent;
@@ -22,6 +23,7 @@ mod pushdown;
 mod query;
 mod rebuild;
 mod replace_view;
+mod restate;
 mod row_number;
 mod select;
 mod sink;
@@ -39,7 +41,7 @@ use std::sync::Arc;
 
 use headwater_schema::Schema;
 
-use crate::ast::{Name, Statement};
+use crate::ast::{Create, Name, Statement};
 use crate::catalog::{Catalog, Change, Command, PersistentQuery};
 use crate::collection::{Collection, CollectionKind};
 use crate::dialect::Dialect;
@@ -156,22 +158,13 @@ impl Planner<'_> {
             Statement::InsertValues { target, columns, values } => {
                 return Ok(Planned::Insert(Box::new(self.insert_values(target, columns, values)?)));
             }
-            Statement::Create(create) => {
-                match (self.catalog.collection(&create.name.text), &create.query) {
-                    (Some(Collection { kind, name, .. }), _) if create.if_not_exists => {
-                        return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
-                    }
-                    (Some(old), _) if create.or_replace && create.view.is_some() => {
-                        self.replace_view(old, create, text)
-                    }
-                    _ if let Some(view) = &create.view => {
-                        self.create_view(create, view, text, None)
-                    }
-                    (_, Some(query)) => self.create_or_replace_as(create, query, text),
-                    (_, None) => self.create(create, text),
-                }
-                .map_err(|error| error.or_at(create.name.position))
+            Statement::Object(statement) => return self.plan_object(statement, text),
+            Statement::Drop { name, is_view, .. }
+                if self.catalog.plain_view(&name.text).is_some() =>
+            {
+                return self.drop_plain_view(name, *is_view);
             }
+            Statement::Create(create) => return self.plan_create(create, text),
             Statement::InsertSelect { target, properties, query } => {
                 self.insert_select(target, properties, query, text)
             }
@@ -231,6 +224,36 @@ impl Planner<'_> {
         };
 
         prepared.map(|prepared| Planned::Command(Box::new(prepared)))
+    }
+
+    fn plan_create(&self, create: &Create, text: &str) -> Result<Planned> {
+        let key = &create.name.text;
+        let prepared = match (self.catalog.collection(key), &create.query) {
+            (Some(Collection { kind, name, .. }), _) if create.if_not_exists => {
+                return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
+            }
+            (None, _) if self.catalog.has_relation(key) => match self.catalog.duplicate(key) {
+                error if create.if_not_exists => return Ok(Planned::Nothing(error.message)),
+                error => Err(error),
+            },
+            (Some(old), _) if create.or_replace && create.view.is_some() => {
+                self.replace_view(old, create, text)
+            }
+            // The query may read the relation with this name, which is no loop.
+            (Some(_), _)
+                if create
+                    .view
+                    .as_ref()
+                    .is_some_and(|it| it.inputs.iter().any(|it| it.text == *key)) =>
+            {
+                Err(self.catalog.duplicate(key))
+            }
+            _ if let Some(view) = &create.view => self.create_view(create, view, text, None),
+            (_, Some(query)) => self.create_or_replace_as(create, query, text),
+            (_, None) => self.create(create, text),
+        };
+        let prepared = prepared.map_err(|error| error.or_at(create.name.position))?;
+        Ok(Planned::Command(Box::new(prepared)))
     }
 
     fn dialect(&self) -> Dialect {
@@ -304,8 +327,10 @@ impl Planner<'_> {
         let Collection { name, topic, read_only, is_view, .. } =
             self.collection_of_kind(kind, name)?;
         let what = if *is_view { "materialized view".to_owned() } else { kind.to_string() };
-        let mut prepared =
-            self.prepare(Change::Drop(name.clone()), format!("Dropped the {what} {name}"))?;
+        let mut prepared = self.prepare(
+            Change::Drop(name.clone()),
+            format!("Dropped the {what} {}", self.catalog.shown_name(name)),
+        )?;
         if delete_topic && *read_only {
             return Err(Error::new(format!(
                 "The topic of the SOURCE {kind} {name} cannot be deleted. Leave out DELETE TOPIC."

@@ -117,6 +117,11 @@ impl Planner<'_> {
         next.replacement = Some(Replacement::Building);
         let message = format!("Replacing the materialized view {name} with the query {}", next.id);
         let prepared = self.prepare(Change::BuildView(next), message)?;
+
+        let mut after = self.catalog.clone();
+        after.apply(&prepared.command)?;
+        after.complete_replacements()?;
+        self.check_plain_readers(&after, name)?;
         Ok(Prepared { create_topic: planned.create_topic, schemas: planned.schemas, ..prepared })
     }
 
@@ -216,7 +221,8 @@ impl Planner<'_> {
     fn relies_on_unique_key(&self, reader: &PersistentQuery, input: &str) -> bool {
         let Some(view) = reader.plan.sink.as_ref().filter(|it| it.is_view) else { return false };
         let catalog = self.catalog.without_unique_key(input).as_seen_by(&reader.plan);
-        let parsed = parse(&reader.statement, catalog.namespace_of(&reader.properties));
+        let parsed =
+            parse(catalog.query_statement(reader), catalog.namespace_of(&reader.properties));
         let Ok(Statement::Create(mut create)) = parsed else { return true };
         create.name.text.clone_from(&view.name);
 

@@ -267,7 +267,109 @@ fn a_view_of_an_earlier_release_has_its_schema_and_keeps_its_key() {
 
     let topics = ["staff", "sales.staff", "hr.staff", "hr_staff"].map(|it| topic_of(&world, it));
     assert_eq!(topics, ["STAFF", "STAFF", "HR_STAFF", "HR_STAFF"]);
-    assert!(world.execute("DROP MATERIALIZED VIEW public.staff").is_err());
+    for name in ["public.staff", "staff"] {
+        assert!(world.execute(&format!("DROP MATERIALIZED VIEW {name}")).is_err(), "{name}");
+    }
+    world.execute("DROP MATERIALIZED VIEW sales.staff").unwrap();
+}
+
+fn run(world: &mut World, script: &str) {
+    for text in headwater_sql::split(script) {
+        world.execute(text).map(drop).expect(text);
+    }
+}
+
+fn refusal(world: &mut World, text: &str) -> String {
+    world.execute(text).map(drop).expect_err(text).message
+}
+
+#[test]
+fn a_plain_view_keeps_its_inputs_under_every_search_path_and_after_renaming() {
+    let mut world = shop();
+    world.properties.insert(SEARCH_PATH.to_owned(), "eu".to_owned());
+    run(&mut world, "CREATE VIEW public.v (n) AS SELECT orders.id FROM orders");
+    world.properties.clear();
+    run(
+        &mut world,
+        "CREATE MATERIALIZED VIEW m AS SELECT 'ü' AS ü,\n v.n FROM v;
+         CREATE VIEW top AS SELECT m.n FROM public.m JOIN v x USING (n);
+         ALTER VIEW v RENAME TO \"Select\"; ALTER TABLE m SET SCHEMA dev;
+         CREATE VIEW v AS SELECT id AS n FROM orders",
+    );
+
+    let topics = |world: &World, name: &str| match world.plan(&format!("SELECT n FROM {name}")) {
+        Ok(Planned::Select(it)) => {
+            Vec::from_iter(it.inputs.iter().map(|it| it.source.topic.clone()))
+        }
+        other => panic!("{name}: {other:?}"),
+    };
+    assert_eq!(topics(&world, "v"), ["shop.public.orders"]);
+    assert_eq!(topics(&world, "top"), ["M", "shop.eu.orders"]);
+    assert!(world.plan("SELECT * FROM m").is_err() && world.plan("SELECT * FROM M").is_err());
+
+    let catalog = &world.catalog;
+    assert_eq!(
+        catalog.statement_of(catalog.collection("M").unwrap()).trim_end_matches(';'),
+        "CREATE MATERIALIZED VIEW dev.m AS SELECT 'ü' AS ü,\n v.n FROM public.\"Select\" AS v"
+    );
+    assert_eq!(catalog.named_inputs("TOP"), ["M", "V"]);
+
+    // The old name is free for every kind of relation.
+    run(
+        &mut world,
+        "CREATE STREAM m (n INT) WITH (KAFKA_TOPIC = 's', PARTITIONS = 1, FORMAT = 'JSON')",
+    );
+    assert_eq!([topic_of(&world, "m"), topic_of(&world, "dev.m")], ["s", "M"]);
+}
+
+#[test]
+fn what_would_break_or_outdate_a_reader_of_a_view_is_refused() {
+    let mut world = shop();
+    run(
+        &mut world,
+        "CREATE MATERIALIZED VIEW m AS SELECT id, 1 AS n FROM orders;
+         CREATE VIEW v AS SELECT id, n FROM m; CREATE VIEW w AS SELECT id FROM v;
+         CREATE MATERIALIZED VIEW copy AS SELECT id FROM w",
+    );
+    for (text, reason) in [
+        ("DROP MATERIALIZED VIEW m", "is used by the view V"),
+        ("DROP VIEW w", "is used by the view COPY"),
+        ("DROP MATERIALIZED VIEW v", "not a materialized view"),
+        ("CREATE VIEW m AS SELECT 1", "exists already"),
+        ("CREATE OR REPLACE VIEW m AS SELECT 1", "exists already"),
+        ("CREATE MATERIALIZED VIEW v AS SELECT id FROM orders", "exists already"),
+        ("CREATE VIEW x AS SELECT 1 AS a, 2 AS a", " a"),
+        ("CREATE VIEW x AS SELECT * FROM x", "There is no"),
+        ("CREATE OR REPLACE VIEW v AS SELECT id, 1 AS n FROM w", "its own rows"),
+        ("CREATE OR REPLACE VIEW v AS SELECT id, n, 2 AS o FROM m", "COPY is computed from"),
+        ("CREATE OR REPLACE MATERIALIZED VIEW m AS SELECT id FROM orders", "V would fail"),
+        ("ALTER VIEW v RENAME TO orders", "exists already"),
+        ("ALTER TABLE orders RENAME TO sales", "Only views"),
+        ("ALTER VIEW v SET SCHEMA topics", "reserved"),
+        ("SELECT * FROM v EMIT CHANGES", "stores no rows"),
+        ("COMMENT ON COLUMN v.missing IS 'x'", "no column missing"),
+        ("SELECT (SELECT max(n) FROM w) FROM orders", "N"),
+    ] {
+        let message = refusal(&mut world, text);
+        assert!(message.contains(reason), "{text}: {message}");
+    }
+
+    run(&mut world, "DROP VIEW copy; CREATE OR REPLACE VIEW v AS SELECT id, 2 AS n FROM eu.orders");
+    assert!(
+        refusal(&mut world, "CREATE OR REPLACE VIEW v AS SELECT id FROM m").contains("column n")
+    );
+    run(&mut world, "DROP MATERIALIZED VIEW m");
+    assert!(world.catalog.apply(&Change::DropConnector("SHOP".to_owned()).into()).is_err());
+}
+
+#[test]
+fn a_chain_of_plain_views_ends_at_a_limit_and_not_in_a_stack_overflow() {
+    let mut world = shop();
+    run(&mut world, "CREATE VIEW v0 AS SELECT id FROM orders");
+    let create = |it: usize| format!("CREATE VIEW v{} AS SELECT id FROM v{it}", it + 1);
+    let depth = (0..100).find(|it| world.execute(&create(*it)).is_err()).unwrap();
+    assert!(depth >= 20, "{depth}");
+    assert!(refusal(&mut world, &create(depth)).contains("more than"));
 }
 
 #[test]

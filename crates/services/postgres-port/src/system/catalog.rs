@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
-use headwater_sql::Value;
 pub(super) use headwater_sql::postgres::SYSTEM_SCHEMAS;
+use headwater_sql::{RelationName, Value};
 
 use super::casts::quote_identifier;
 use super::indexes::Index;
+use super::objects::Comments;
 use crate::error::{Error, Result, state};
 use crate::limits::{MAX_BYTES, MAX_STEPS};
 use crate::settings::Settings;
@@ -44,6 +45,29 @@ pub trait Database {
 
     /// The statement that has created a view, if the user may see it.
     fn definition(&self, relation: &Relation) -> Result<Option<String>>;
+
+    /// Whether a view stores its rows.
+    fn is_materialized(&self, _: &Relation) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// The relations that the query of a view names.
+    fn inputs(&self, _: &Relation) -> Result<Vec<RelationName>> {
+        Ok(Vec::new())
+    }
+
+    fn comments(&self, _: &Relation) -> Result<Comments> {
+        Ok(Comments::default())
+    }
+
+    /// The schemas that exist also without a relation.
+    fn created_schemas(&self) -> Result<Vec<&str>> {
+        Ok(Vec::new())
+    }
+
+    fn schema_comment(&self, _schema: &str) -> Result<Option<String>> {
+        Ok(None)
+    }
 
     fn may_read(&self, relation: &Relation) -> Result<bool>;
 }
@@ -274,6 +298,7 @@ impl<'a> Catalog<'a> {
         let classes = self.classes()?;
         self.count_steps(classes.len())?;
         let names = classes.values().map(|class| class.relation.schema.as_str()).chain(["public"]);
+        let names = names.chain(self.session.database.created_schemas()?);
         Ok(names.map(|name| (schema_oid(name), name)).collect())
     }
 

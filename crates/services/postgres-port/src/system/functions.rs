@@ -144,9 +144,14 @@ static SESSION_FUNCTIONS: &[Function] = &[
         Ok(catalog.constraint_definition(integer(&args[0]))?.into())
     }),
     strict("acldefault", &["char oid -> _text"], |_, args| Ok(default_privileges(text(&args[0])))),
+    strict("obj_description", &["oid -> text", "oid name -> text"], |catalog, args| {
+        catalog.object_description(&args[0], args.get(1).map(text))
+    }),
+    strict("col_description", &["oid int4 -> text"], |catalog, args| {
+        catalog.column_description(&args[0], &args[1])
+    }),
     // These describe objects that do not exist here. For an unknown OID, PostgreSQL gives NULL too.
-    strict("obj_description shobj_description", &["oid -> text", "oid name -> text"], NULL),
-    strict("col_description", &["oid int4 -> text"], NULL),
+    strict("shobj_description", &["oid -> text", "oid name -> text"], NULL),
     strict("pg_get_expr", &["text oid -> text", "text oid bool -> text"], NULL),
     strict(
         "pg_get_triggerdef pg_get_ruledef pg_get_partkeydef \

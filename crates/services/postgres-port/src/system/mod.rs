@@ -9,7 +9,7 @@
 //! | `choice.rs` | decides from its names whether a query is for this interpreter |
 //! | `binder.rs`, `binder/` | resolves names and types, and turns the tree into closures |
 //! | `functions.rs`, `casts.rs` | compute single values |
-//! | `rows.rs`, `indexes.rs` | the contents of the relations |
+//! | `rows.rs`, `indexes.rs`, `objects.rs` | the contents of the relations |
 //! | `catalog.rs`, `relations.txt` | the relations and their OIDs, and the limits of one query |
 
 mod binder;
@@ -18,6 +18,7 @@ mod catalog;
 mod choice;
 mod functions;
 mod indexes;
+mod objects;
 mod rows;
 
 use headwater_sql::Value;
@@ -27,6 +28,7 @@ use headwater_sql::postgres::Parameter;
 pub(crate) use casts::quote_identifier;
 pub use catalog::{Database, Relation, Session};
 pub use indexes::Index;
+pub use objects::Comments;
 
 use crate::error::Result;
 use crate::tokens::{Token, Tokens, scan};

@@ -189,6 +189,8 @@ impl Catalog<'_> {
             | "table_constraints"
             | "key_column_usage"
             | "constraint_column_usage" => self.index_rows(table)?,
+            "pg_description" => self.description_rows(table)?,
+            "pg_depend" | "pg_rewrite" => self.rule_rows(table)?,
             _ => self.other_rows(table)?,
         });
         self.tables.borrow_mut().insert(table.name, Rc::clone(&rows));
@@ -242,8 +244,13 @@ impl Catalog<'_> {
         let (schema, name) = (&*class.relation.schema, &*class.relation.name);
         let (database, is_view) = (self.session.database_name, class.relation.is_view);
         let has_indexes = !class.relation.indexes.is_empty();
+        let is_own_view = is_view && class.table.is_none();
+        let is_materialized =
+            is_own_view && self.session.database.is_materialized(&class.relation)?;
+        let view_kind = if is_materialized { "m" } else { "v" };
 
-        // A view has the kind `v`, because many tools list no materialized views.
+        // Unlike PostgreSQL's, `information_schema` has the materialized views, because many tools
+        // look only there.
         Ok(Some(match (table.name, is_view) {
             ("pg_class", _) if class.index_of.is_some() => row!(table,
                 oid: class.oid, relname: name, relnamespace: schema_oid(schema), relowner: OWNER.0,
@@ -253,10 +260,10 @@ impl Catalog<'_> {
             _ if class.index_of.is_some() => return Ok(None),
             ("pg_class", _) => row!(table,
                 oid: class.oid, relname: name, relnamespace: schema_oid(schema), relowner: OWNER.0,
-                reltuples: -1.0, relpersistence: "p", relkind: if is_view { "v" } else { "r" },
+                reltuples: -1.0, relpersistence: "p", relkind: if is_view { view_kind } else { "r" },
                 relispopulated: true, relreplident: if is_view { "n" } else { "d" },
                 relnatts: class.table.map(|table| table.columns.len() as i64),
-                relhasindex: has_indexes,
+                relhasindex: has_indexes, relhasrules: is_own_view,
             ),
             ("pg_tables", false) => row!(table,
                 schemaname: schema, tablename: name, tableowner: OWNER.1, hasindexes: has_indexes,
@@ -264,11 +271,11 @@ impl Catalog<'_> {
             ("pg_stat_user_tables" | "pg_statio_all_tables", false) if class.table.is_none() => {
                 row!(table, relid: class.oid, schemaname: schema, relname: name)
             }
-            ("pg_matviews", true) if class.table.is_none() => row!(table,
+            ("pg_matviews", true) if is_materialized => row!(table,
                 schemaname: schema, matviewname: name, matviewowner: OWNER.1,
                 hasindexes: has_indexes, ispopulated: true, definition: self.definition(class)?,
             ),
-            ("pg_views", true) => row!(table,
+            ("pg_views", true) if !is_materialized => row!(table,
                 schemaname: schema, viewname: name, viewowner: OWNER.1,
                 definition: self.definition(class)?,
             ),

@@ -9,6 +9,7 @@ pub(crate) mod acknowledgement;
 pub(crate) mod builds;
 pub(crate) mod indexes;
 pub(crate) mod owners;
+pub(crate) mod transactions;
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -80,6 +81,9 @@ pub(crate) struct Entry {
     /// The catalog entry's [`Command`] as unparsed JSON, because the command format is versioned
     /// separately.
     pub command: Box<RawValue>,
+    /// The records of a [transaction](transactions), which has no command of its own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<Box<RawValue>>,
 }
 
 impl Entry {
@@ -94,19 +98,24 @@ impl Entry {
                 Failure::statement(format!("The statement's plan cannot be stored: {error}"))
             })?;
 
-        Ok(Entry {
+        Ok(Entry { begins_builds, ..Entry::with_json(state, command_id, command) })
+    }
+
+    fn with_json(state: &State, command_id: String, command: Box<RawValue>) -> Entry {
+        Entry {
             sequence: state.sequence(),
             nonce: RandomState::new().hash_one(()),
             user: String::new(),
             may_hide: None,
             owner: None,
-            begins_builds,
+            begins_builds: false,
             held_for: None,
             command_id,
             message: String::new(),
             statement: String::new(),
             command,
-        })
+            parts: Vec::new(),
+        }
     }
 
     /// The command's version in the topic, which a conversion at load does not change.
@@ -155,6 +164,8 @@ pub(crate) struct State {
     pub messages: BTreeMap<String, String>,
     /// The streams application names ([`State::application`]) of the terminated queries.
     pub terminated: Vec<String>,
+    /// By topic, the application of the last query that has written it for a dropped view.
+    pub former_writers: BTreeMap<String, String>,
     /// The applications of the queries that have replaced that of a view.
     pub switched: Vec<String>,
     /// By the id of a paused query of a view, the next query for which it [is held](Entry::held_for).
@@ -216,9 +227,19 @@ impl State {
                 );
             }
         };
+        if !entry.parts.is_empty() {
+            return self.apply_transaction(&entry);
+        }
+
         let command = serde_json::from_str::<Command>(entry.command.get()).map_err(|error| {
             headwater_sql::Error::from_cause(headwater_sql::ErrorKind::Statement, error)
         });
+        if let Ok(Command { change: Change::Drop(name), .. }) = &command
+            && let Some(query) = self.catalog.keeper(name).filter(|it| it.plan.is_view())
+            && let Some(view) = &query.plan.sink
+        {
+            self.former_writers.insert(view.topic.clone(), self.application(&query.id));
+        }
         let applied = command.and_then(|it| self.catalog.apply(&it).map(|()| it));
         match applied {
             Ok(command) => self.note(&command, entry),
@@ -276,7 +297,7 @@ impl State {
         self.builds.retain(|name, _| self.catalog.collection(name).is_some());
         self.holds.retain(|id, _| self.origins.contains_key(id));
 
-        self.owners.sources.retain(|name, _| self.catalog.collection(name).is_some());
+        self.owners.sources.retain(|name, _| self.catalog.has_relation(name));
         self.owners.connectors.retain(|name, _| self.catalog.connector(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));
         self.owners.apply(command, user, entry.may_hide, entry.owner);
@@ -360,7 +381,7 @@ impl CatalogLog {
     }
 
     /// Returns false if a concurrent change has kept the record from taking effect.
-    pub(crate) async fn change_index(&self, record: &IndexRecord) -> Result<bool> {
+    async fn change_index(&self, record: &IndexRecord) -> Result<bool> {
         let key = format!("index-{}-{:016x}", record.sequence, RandomState::new().hash_one(()));
         let value = serde_json::to_vec(record).expect("it has only string keys");
         self.log.write(LogEntry::put(key, value)).await?;

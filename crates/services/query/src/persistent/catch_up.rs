@@ -106,7 +106,7 @@ impl CatchUp<'_> {
 
     async fn attempt(&self, state: &State, name: &str, topic: &str, began: Instant) -> Result<()> {
         let lineage = Lineage::of(state, topic);
-        if lineage.queries.iter().any(|query| query.switch().is_some()) {
+        if lineage.queries.iter().any(|query| query.replacement.is_some()) {
             return Err(Failure::unavailable("A view is switching to another query."));
         }
 

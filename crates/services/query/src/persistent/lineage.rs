@@ -31,7 +31,7 @@ impl<'a> Lineage<'a> {
         for table in catalog.collections().filter(|source| source.topic == topic) {
             self.tables.extend(catalog.capturer(&table.name).map(|source| (table, source)));
         }
-        let switching = catalog.queries().filter(|query| query.switch().is_some());
+        let switching = catalog.queries().filter(|it| it.switch().is_some() || it.inherits_topic());
         let switching =
             switching.filter(|query| view_of(query).is_some_and(|it| it.topic == topic));
         for writer in catalog.topic_writers(topic).chain(switching) {

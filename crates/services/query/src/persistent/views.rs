@@ -2,7 +2,8 @@
 
 use headwater_sql::limits::MAX_VIEW_RECORD_BYTES;
 use headwater_sql::{
-    Collection, CollectionKind, Format, Host, NewTopic, PersistentQuery, Prepared, Type,
+    Catalog, Change, Collection, CollectionKind, Format, FormerView, Host, NewTopic,
+    PersistentQuery, Prepared, Replacement, Type,
 };
 
 use crate::catalog::State;
@@ -16,6 +17,41 @@ use crate::topics::topic_settings::TopicSettings;
 /// Kafka's default of `delete.retention.ms`.
 const DEFAULT_TOMBSTONE_RETENTION_MS: &str = "86400000";
 const MAX_BYTES: &str = "max.message.bytes";
+
+/// Lets a new view replace the rows that a dropped one has left in its topic, as OR REPLACE does.
+/// Returns that view, if the topic is of one.
+pub(crate) async fn inherit_topic(
+    server: &Server,
+    catalog: &Catalog,
+    prepared: &mut Prepared,
+) -> Result<Option<FormerView>> {
+    let Change::Create { source, query: Some(query), .. } = &mut prepared.command.change else {
+        return Ok(None);
+    };
+    let (admin, topic) = (server.context.clients().admin()?, &source.topic);
+    if !source.is_view || prepared.create_topic.is_some() {
+        return Ok(None);
+    }
+    // A topic that an earlier statement would create does not exist yet.
+    let Ok(description) = admin.describe_topic(topic).await else { return Ok(None) };
+    let Some(former) = catalog.former_view(topic, &description.id.to_string()) else {
+        return Ok(None);
+    };
+
+    let format = former.value_format.format;
+    if format != source.value_format.format {
+        return Err(Failure::statement(format!(
+            "The topic {topic} remains from a view with the format {0}, which its readers expect. \
+             Set VALUE_FORMAT = '{0}' or another KAFKA_TOPIC, or run: headwater topics delete {topic}",
+            format.name()
+        )));
+    }
+
+    // Even a topic without records can get some from the earlier query until that has stopped.
+    query.replacement = Some(Replacement::Inheriting);
+    prepared.command = prepared.command.change.clone().into();
+    Ok(Some(former.clone()))
+}
 
 /// Refuses a view that would not equal its query. It runs before anything is created.
 pub(crate) async fn check_creation(

@@ -14,11 +14,12 @@ use pgwire::messages::response::EmptyQueryResponse;
 use tokio::task::JoinHandle;
 
 use super::portals::{Portal, Portals, no_portal, no_statement};
-use super::queries::{Arguments, Executor, Presentation, run_statement};
+use super::queries::{Arguments, Executor, run_statement};
+use super::relations::error_of;
 use super::rows::Rows;
-use super::transaction::{Definition, Transaction};
+use super::transaction::Transaction;
 use super::wire::Writer;
-use crate::statements::{FromPostgresPort, Session as QuerySession};
+use crate::statements::{Definition, Session as QuerySession, transaction};
 
 pub(super) struct Session {
     pub writer: Writer,
@@ -27,7 +28,7 @@ pub(super) struct Session {
     pub portals: Portals,
     /// The definition in progress. It is a task, so that no cancellation stops it between its steps
     /// or before its audit event.
-    pub definition: Option<JoinHandle<Result<Presentation>>>,
+    pub definition: Option<JoinHandle<Result<Vec<String>>>>,
 }
 
 impl Session {
@@ -60,9 +61,6 @@ impl Session {
 
     async fn start(&mut self, query: &Query, portal: &Portal) -> Result<Rows> {
         self.portals.check_memory()?;
-        if !matches!(query, Query::Setting(_)) {
-            self.transaction.require_no_definition()?;
-        }
         self.transaction.has_read |= matches!(query, Query::User(_));
         let statement = &portal.statement;
         let is_repeated = statement.has_run.get();
@@ -185,8 +183,11 @@ impl Session {
                 self.define(text, changes_catalog.then_some(tag)).await?;
                 tag.clone()
             }
-            Command::Commit if let Some(definition) = self.transaction.take_definition() => {
-                let outcome = self.change_catalog(definition).await;
+            Command::Commit
+                if !self.transaction.has_failed && !self.executor.definitions.is_empty() =>
+            {
+                let definitions = self.executor.definitions.take();
+                let outcome = self.change_catalog(definitions).await;
                 let tag = self.end_transaction(outcome.is_ok());
                 self.report_messages(outcome?);
                 tag.to_owned()
@@ -260,42 +261,49 @@ impl Session {
         }
 
         self.executor.apply_settings();
-        let presentation = match change {
+        let messages = match change {
             Some(_) => {
                 let properties = self.executor.session.properties.clone();
                 let definition = Definition { text: text.to_owned(), properties };
                 if self.transaction.is_block {
-                    return self.transaction.defer(definition);
+                    let (call, scope) = (self.executor.defining_call(), self.transaction.scope);
+                    Box::pin(self.executor.definitions.add(&call, definition, scope)).await?
+                } else {
+                    self.change_catalog(vec![definition]).await?
                 }
-                self.change_catalog(definition).await?
             }
-            None => run_statement(&self.executor.call(), &mut self.executor.session, text).await?,
+            None => {
+                self.executor.follow_definitions().await?;
+                run_statement(&self.executor.call(), &mut self.executor.session, text)
+                    .await?
+                    .messages
+            }
         };
-        self.report_messages(presentation);
+        self.report_messages(messages);
         Ok(())
     }
 
-    fn report_messages(&mut self, presentation: Presentation) {
-        for message in presentation.messages {
+    fn report_messages(&mut self, messages: Vec<String>) {
+        for message in messages {
             self.notify("NOTICE", state::SUCCESSFUL_COMPLETION, &message);
         }
     }
 
-    async fn change_catalog(
-        &mut self,
-        Definition { text, properties }: Definition,
-    ) -> Result<Presentation> {
-        // A session has one definition at a time, also after a cancellation.
+    async fn change_catalog(&mut self, definitions: Vec<Definition>) -> Result<Vec<String>> {
+        // A session has one change at a time, also after a cancellation.
         if let Some(earlier) = &mut self.definition {
             let _ = earlier.await;
         }
 
-        let (mut call, mut session) = (self.executor.call(), QuerySession::default());
-        session.properties = properties;
-        call.extensions.insert(FromPostgresPort);
-        let task = self
-            .definition
-            .insert(tokio::spawn(async move { run_statement(&call, &mut session, &text).await }));
+        let call = self.executor.defining_call();
+        let task = self.definition.insert(tokio::spawn(async move {
+            let [Definition { text, properties }] = &definitions[..] else {
+                return transaction::commit(&call, &definitions).await.map_err(error_of);
+            };
+            let mut session = QuerySession::default();
+            session.properties.clone_from(properties);
+            Ok(run_statement(&call, &mut session, text).await?.messages)
+        }));
 
         let outcome = task.await;
         self.definition = None;

@@ -64,6 +64,8 @@ impl Connection<'_> {
             plans: Default::default(),
             pinned: None,
             seen_states: Default::default(),
+            definitions: Default::default(),
+            uncommitted: None,
             zone_sequence: None,
         };
         let (transaction, portals) = Default::default();

@@ -5,7 +5,7 @@
 //! | --- | --- |
 //! | `connection.rs` | the simple and the extended protocol |
 //! | `commands.rs` | runs one statement of a session |
-//! | `transaction.rs` | transaction blocks and savepoints |
+//! | `transaction.rs`, `definitions.rs` | transaction blocks and savepoints, and the definitions that wait for COMMIT |
 //! | `portals.rs` | prepared statements and cursors, within their limits |
 //! | `queries.rs`, `rows.rs` | start a query, and buffer its rows |
 //! | `relations.rs` | what the system catalogs show a user |
@@ -17,6 +17,7 @@
 
 mod commands;
 mod connection;
+mod definitions;
 mod portals;
 mod queries;
 mod relations;

@@ -12,6 +12,7 @@ use headwater_sql::postgres::{self, Parameter, TIME_ZONE};
 use headwater_sql::{ErrorPolicy, Row, SEARCH_PATH, Value};
 use tokio::task::block_in_place;
 
+use super::definitions::Definitions;
 use super::relations::{Relations, error_of};
 use super::rows::{Rows, Sink};
 use super::startup::Identity;
@@ -22,8 +23,10 @@ use crate::health::readers;
 use crate::present::{Presenter, present};
 use crate::properties::{self, Properties};
 use crate::server::recent::RecentChecks;
-use crate::server::{Call, Server};
-use crate::statements::{Accepted, Executed, Plans, Session, describe, execute_parsed};
+use crate::server::{Call, Server, Uncommitted};
+use crate::statements::{
+    Accepted, Executed, FromPostgresPort, Plans, Session, describe, execute_parsed,
+};
 use crate::transient::{self, PinnedReads, SeenStates};
 
 /// Who runs the statements of a connection, and with which settings.
@@ -40,6 +43,9 @@ pub(super) struct Executor {
     /// Set in a transaction with REPEATABLE READ.
     pub pinned: Option<PinnedReads>,
     pub seen_states: SeenStates,
+    pub definitions: Definitions,
+    /// The catalog with those definitions, as of the start of the present statement.
+    pub uncommitted: Option<Arc<State>>,
     /// The version of the catalog from which the settings have their default time zone.
     pub zone_sequence: Option<u64>,
 }
@@ -170,7 +176,28 @@ async fn presented(
 
 impl Executor {
     pub(super) fn call(&self) -> Call {
-        Call::of_login(&self.server, &self.login)
+        let mut call = Call::of_login(&self.server, &self.login);
+        if let Some(state) = &self.uncommitted {
+            call.extensions.insert(Uncommitted(Arc::clone(state)));
+        }
+        call
+    }
+
+    /// The call of a statement that changes the catalog.
+    pub(super) fn defining_call(&self) -> Call {
+        let mut call = Call::of_login(&self.server, &self.login);
+        call.extensions.insert(FromPostgresPort);
+        call
+    }
+
+    /// Lets the next statement see the definitions of its transaction.
+    pub(super) async fn follow_definitions(&mut self) -> Result<()> {
+        self.uncommitted = None;
+        if !self.definitions.is_empty() {
+            let call = self.defining_call();
+            self.uncommitted = Box::pin(self.definitions.visible_state(&call)).await?;
+        }
+        Ok(())
     }
 
     /// Gives the settings that Headwater's statements depend on to their session.
@@ -211,6 +238,7 @@ impl Executor {
         declared: &[Type],
     ) -> Result<(Vec<Column>, Vec<Type>)> {
         self.apply_settings();
+        self.follow_definitions().await?;
         let (columns, types) = match query {
             Query::User(query) => self.describe_select(query, declared).await?,
             Query::System(query) => self.with_catalogs(|it| query.describe(it, declared))?,
@@ -259,6 +287,9 @@ impl Executor {
 
     pub(super) async fn start(&mut self, query: &Query, arguments: Arguments<'_>) -> Result<Rows> {
         self.apply_settings();
+        if !matches!(query, Query::Setting(_)) {
+            self.follow_definitions().await?;
+        }
         let Arguments { declared, values, .. } = arguments;
         match query {
             Query::User(query) => self.select(query, arguments).await,
@@ -326,8 +357,14 @@ impl Executor {
         text: &str,
         parameters: &[Parameter],
     ) -> Result<Box<transient::Query>> {
-        let kept = Box::pin(self.plans.start((call, &self.session, state), text, parameters));
-        if let Some(running) = kept.await.map_err(error_of)? {
+        // The version of an uncommitted catalog does not identify it.
+        let keeps_plans = self.uncommitted.is_none();
+        if keeps_plans
+            && let Some(running) =
+                Box::pin(self.plans.start((call, &self.session, state), text, parameters))
+                    .await
+                    .map_err(error_of)?
+        {
             return Ok(running);
         }
 
@@ -342,7 +379,7 @@ impl Executor {
 
         // A query that has waited for a build may have been planned with a later catalog, but then no
         // statement runs with `state` again.
-        if !parameters.is_empty() {
+        if keeps_plans && !parameters.is_empty() {
             self.plans.keep((call, &self.session, state), (text, statement, parameters), &running);
         }
         Ok(running)
@@ -362,7 +399,11 @@ impl Executor {
         }
 
         let log = call.server.catalog().await.map_err(error_of)?;
-        let state = if arguments.is_repeated { log.current() } else { log.refreshed().await };
+        let state = match &self.uncommitted {
+            Some(state) => Arc::clone(state),
+            None if arguments.is_repeated => log.current(),
+            None => log.refreshed().await,
+        };
         let state = self.server.denials.apply(state);
         let running = self.start_select(&call, &state, text, arguments.values).await?;
 

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_host::{AclOperation, Resource};
-use headwater_postgres_port::system::{Database, Index, Relation};
+use headwater_postgres_port::system::{Comments, Database, Index, Relation};
 use headwater_postgres_port::{Column, Error, Result, state};
+use headwater_sql::ast::Subject;
 use headwater_sql::{Catalog, Collection, ColumnRole, RelationName, TOPICS_SCHEMA, presented_name};
 use tokio::runtime::Handle;
 
@@ -53,10 +54,13 @@ async fn list(call: &Call) -> crate::failure::Result<Listing> {
     let visible = call.visible_topics(&state).await?;
     let catalog = &state.catalog;
 
-    let listed = catalog.collections().filter(|source| visible.contains(&source.topic));
-    let mut names = BTreeMap::from_iter(listed.filter_map(|source| {
-        Some((catalog.relation_name(&source.name)?.clone(), Some(source.name.clone())))
-    }));
+    let keys = catalog.collections().map(|source| &source.name);
+    let listed = keys.chain(catalog.plain_views().map(|view| &view.key)).filter(|key| {
+        catalog.collections_behind(key).iter().all(|source| visible.contains(&source.topic))
+    });
+    let mut names = BTreeMap::from_iter(
+        listed.filter_map(|key| Some((catalog.relation_name(key)?.clone(), Some(key.clone())))),
+    );
 
     // A stream or table stands for its own topic.
     let declared = BTreeSet::from_iter(catalog.collections().map(|source| source.topic.as_str()));
@@ -106,10 +110,18 @@ impl<'a> Relations<'a> {
         wait_for(list(self.call)).map(|listing| self.listing.get_or_init(|| listing))
     }
 
-    fn collection(&self, Relation { schema, name, .. }: &Relation) -> Result<Option<&Collection>> {
-        let Listing { state, names } = self.listing()?;
-        let key = names.get(&RelationName::new(schema, name));
-        Ok(key.and_then(|key| state.catalog.collection(key.as_ref()?)))
+    fn catalog(&self) -> Result<&Catalog> {
+        Ok(&self.listing()?.state.catalog)
+    }
+
+    /// `None` for a topic.
+    fn key(&self, Relation { schema, name, .. }: &Relation) -> Result<Option<&String>> {
+        Ok(self.listing()?.names.get(&RelationName::new(schema, name)).and_then(Option::as_ref))
+    }
+
+    fn collection(&self, relation: &Relation) -> Result<Option<&Collection>> {
+        let catalog = self.catalog()?;
+        Ok(self.key(relation)?.and_then(|key| catalog.collection(key)))
     }
 }
 
@@ -123,8 +135,8 @@ impl Database for Relations<'_> {
             Relation {
                 schema: schema.clone(),
                 name: name.clone(),
-                is_view: source.is_some_and(|source| source.is_view),
-                is_visible: namespace.unqualified(name).map(|it| &it.name) == key.as_ref(),
+                is_view: key.is_some() && source.is_none_or(|source| source.is_view),
+                is_visible: namespace.unqualified(name) == *key,
                 indexes: source.map_or_else(Vec::new, |it| indexes(&state.catalog, it, name)),
             }
         };
@@ -134,7 +146,7 @@ impl Database for Relations<'_> {
     /// The columns of `SELECT *`. A relation that the dialect cannot read in full has none.
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>> {
         // A topic's columns are inferred from its records.
-        if self.collection(relation)?.is_none() && !self.may_read(relation)? {
+        if self.key(relation)?.is_none() && !self.may_read(relation)? {
             return Ok(Vec::new());
         }
 
@@ -153,15 +165,62 @@ impl Database for Relations<'_> {
     }
 
     fn definition(&self, relation: &Relation) -> Result<Option<String>> {
-        let Some(source) = self.collection(relation)? else { return Ok(None) };
-        let statement = wait_for(visible_statement(self.call, &self.listing()?.state, source))?;
+        let (state, Some(key)) = (&self.listing()?.state, self.key(relation)?) else {
+            return Ok(None);
+        };
+        let statement = match (state.catalog.plain_view(key), state.catalog.collection(key)) {
+            (Some(view), _) => &view.statement,
+            (_, Some(source)) => wait_for(visible_statement(self.call, state, source))?,
+            _ => "",
+        };
         Ok(headwater_postgres_port::system::view_query(statement).map(str::to_owned))
     }
 
+    fn is_materialized(&self, relation: &Relation) -> Result<bool> {
+        Ok(self.collection(relation)?.is_some_and(|source| source.is_view))
+    }
+
+    fn inputs(&self, relation: &Relation) -> Result<Vec<RelationName>> {
+        let catalog = self.catalog()?;
+        let keys = self.key(relation)?.into_iter().flat_map(|key| catalog.named_inputs(key));
+        Ok(keys.filter_map(|key| catalog.relation_name(&key).cloned()).collect())
+    }
+
+    fn comments(&self, relation: &Relation) -> Result<Comments> {
+        let (key, mut comments) = (self.key(relation)?, Comments::default());
+        for (subject, text) in self.catalog()?.comments() {
+            match subject {
+                _ if subject.relation() != key => {}
+                Subject::Relation(_) => comments.own = Some(text.to_owned()),
+                Subject::Column(_, name) => comments.columns.push((name.clone(), text.to_owned())),
+                Subject::Schema(_) => {}
+            }
+        }
+        Ok(comments)
+    }
+
+    fn created_schemas(&self) -> Result<Vec<&str>> {
+        Ok(self.catalog()?.created_schemas().collect())
+    }
+
+    fn schema_comment(&self, schema: &str) -> Result<Option<String>> {
+        Ok(self.catalog()?.comment(&Subject::Schema(schema.to_owned())).map(str::to_owned))
+    }
+
     fn may_read(&self, relation: &Relation) -> Result<bool> {
-        let topic = self.collection(relation)?.map_or(&relation.name, |source| &source.topic);
+        let topics = match self.key(relation)? {
+            Some(key) => {
+                self.catalog()?.collections_behind(key).iter().map(|it| &it.topic).collect()
+            }
+            None => vec![&relation.name],
+        };
         wait_for(async {
-            Ok(self.call.caller.may(AclOperation::Read, Resource::Topic(topic)).await?)
+            for topic in topics {
+                if !self.call.caller.may(AclOperation::Read, Resource::Topic(topic)).await? {
+                    return Ok(false);
+                }
+            }
+            Ok(true)
         })
     }
 }

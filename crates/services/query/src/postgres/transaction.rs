@@ -1,12 +1,11 @@
 //! Transaction blocks and savepoints. No row is written, so they concern only settings, cursors,
-//! what is read, and a definition that waits for COMMIT.
+//! what is read, and the definitions that wait for COMMIT.
 
 use headwater_postgres_port::{Error, Isolation, Result, Settings, state};
 use pgwire::messages::response::TransactionStatus;
 
 use super::portals::Portals;
 use super::queries::Executor;
-use crate::properties::Properties;
 use crate::transient::PinnedReads;
 
 const MAX_SAVEPOINTS: usize = 1_000;
@@ -19,12 +18,6 @@ struct Mark {
     scope: u64,
 }
 
-/// A statement that changes the catalog, with the properties that the session had at that time.
-pub(super) struct Definition {
-    pub text: String,
-    pub properties: Properties,
-}
-
 #[derive(Default)]
 pub(super) struct Transaction {
     /// The start of the transaction, and its savepoints. Empty between transactions.
@@ -35,8 +28,6 @@ pub(super) struct Transaction {
     pub has_read: bool,
     /// The number of marks so far.
     pub scope: u64,
-    /// The definition that takes effect at COMMIT, and the number of marks before it.
-    deferred: Option<(Definition, u64)>,
 }
 
 impl Transaction {
@@ -93,7 +84,8 @@ impl Transaction {
         }
         portals.open.retain(|_, portal| portal.is_held);
         executor.settings.get_mut().end_transaction();
-        executor.pinned = None;
+        (executor.pinned, executor.uncommitted) = (None, None);
+        executor.definitions.take();
         *self = Transaction { scope: self.scope, ..Transaction::default() };
     }
 
@@ -102,28 +94,7 @@ impl Transaction {
         let Mark { settings, scope, .. } = &self.marks[index];
         executor.settings.get_mut().clone_from(settings);
         portals.open.retain(|_, portal| portal.scope < *scope);
-        self.deferred.take_if(|(_, own)| *own >= *scope);
-    }
-
-    /// Keeps a definition for COMMIT. The catalog can change atomically only by one.
-    pub(super) fn defer(&mut self, definition: Definition) -> Result<()> {
-        self.require_no_definition()?;
-        self.deferred = Some((definition, self.scope));
-        Ok(())
-    }
-
-    pub(super) fn take_definition(&mut self) -> Option<Definition> {
-        self.deferred.take().filter(|_| !self.has_failed).map(|(definition, _)| definition)
-    }
-
-    /// Refuses a statement that would not see the transaction's definition.
-    pub(super) fn require_no_definition(&self) -> Result<()> {
-        if self.deferred.is_none() {
-            return Ok(());
-        }
-        let message = "A definition takes effect at COMMIT, so no query or other definition can \
-                       follow it in its transaction. Commit first, or use autocommit.";
-        Err(Error::new(state::ACTIVE_SQL_TRANSACTION, message))
+        executor.definitions.undo(*scope);
     }
 
     pub(super) fn require_block(&self, statement: &str) -> Result<()> {

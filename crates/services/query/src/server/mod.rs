@@ -291,6 +291,10 @@ pub(crate) struct Call {
     producer: OnceCell<SharedProducer>,
 }
 
+/// The catalog with the definitions of the transaction to which a [`Call`] belongs.
+#[derive(Clone)]
+pub(crate) struct Uncommitted(pub Arc<State>);
+
 impl FromRequestParts<Arc<Server>> for Call {
     type Rejection = Failure;
 
@@ -338,6 +342,9 @@ impl Call {
     /// The SQL catalog. If the brokers are reachable, it is first refreshed to include every
     /// command that any server has acknowledged.
     pub(crate) async fn state(&self) -> Result<Arc<State>> {
+        if let Some(Uncommitted(state)) = self.extensions.get() {
+            return Ok(self.server.denials.apply(Arc::clone(state)));
+        }
         Ok(self.server.denials.apply(self.server.catalog().await?.refreshed().await))
     }
 

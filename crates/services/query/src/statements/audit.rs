@@ -102,6 +102,10 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
         }
         Statement::Drop { kind, name, .. } => ("DROP", source(kind, name)),
         Statement::Alter { kind, name, .. } => ("ALTER", source(kind, name)),
+        Statement::Object(it) => {
+            let (action, kind, name) = it.summary();
+            (action, format!("{kind} {name}"))
+        }
         Statement::CreateType { name, .. } => ("CREATE", format!("TYPE {}", name.text)),
         Statement::DropType { name, .. } => ("DROP", format!("TYPE {}", name.text)),
         Statement::CreateFunction(it) => (

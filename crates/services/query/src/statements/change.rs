@@ -1,5 +1,6 @@
 //! Statements that change the catalog.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::Method;
@@ -12,9 +13,11 @@ use headwater_sql::{
 };
 use tokio::time::Instant;
 
+use super::draft::{Draft, Staged};
 use super::{Execution, quoted_message, warning};
 use crate::catalog::owners::Owner;
-use crate::catalog::{Entry, MAX_ATTEMPTS, State, contention};
+use crate::catalog::transactions::{self, Record};
+use crate::catalog::{Entry, State};
 use crate::diagnostics::processing_log;
 use crate::engine::registry_access;
 use crate::failure::{Failure, Result};
@@ -43,6 +46,11 @@ pub(super) fn command_id(statement: &Statement) -> String {
         Statement::DropType { name, .. } => format!("type/{}/drop", name.text),
         Statement::CreateFunction(it) => format!("function/{}/create", it.name.text),
         Statement::DropFunction { name, .. } => format!("function/{}/drop", name.text),
+        Statement::Object(it) => {
+            let (verb, kind, name) = it.summary();
+            let verb = verb.split(' ').next().unwrap_or(verb);
+            format!("{}/{name}/{}", kind.to_lowercase(), verb.to_lowercase())
+        }
         Statement::Manage(it) => {
             format!("{}/{}/{}", it.kind, it.name.text, it.action.verb().to_lowercase())
         }
@@ -73,101 +81,95 @@ async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result
 }
 
 impl Execution<'_> {
-    pub(super) async fn change(&self) -> Result<Entity> {
-        self.call.require_writable()?;
-        Box::pin(self.await_backfilled_tables()).await?;
-        let log = self.call.server.catalog().await?;
-        let turn = log.turn.lock().await;
-        let caller = self.call.authorization.as_ref();
+    /// Plans and authorizes the statement, creates what it needs, and adds its command to `draft`.
+    pub(super) async fn stage_command(&self, draft: &mut Draft) -> Result<Entity> {
+        let (server, state) = (&self.call.server, Arc::clone(&draft.state));
+        self.create_processing_log_if_read(&state).await?;
+        let mut prepared = match Box::pin(self.plan_in(draft)).await? {
+            Planned::Command(prepared) => prepared,
+            Planned::Nothing(message) => {
+                return self.compare_definitions(&state, message).await.map(warning);
+            }
+            Planned::Insert(_) | Planned::Select(_) => {
+                unreachable!("`run` takes these statements")
+            }
+        };
 
-        for _ in 0..MAX_ATTEMPTS {
-            let state = log.complete().await?;
-            self.create_processing_log_if_read(&state).await?;
-            let mut prepared = match self.plan(&state, self.statement).await? {
-                Planned::Command(prepared) => prepared,
-                Planned::Nothing(message) => {
-                    return self.compare_definitions(&state, message).await.map(warning);
-                }
-                Planned::Insert(_) | Planned::Select(_) => {
-                    unreachable!("`run` takes these statements")
-                }
-            };
+        Box::pin(self.apply_topic_ownership(draft, &mut prepared)).await?;
+        let mut after = state.catalog.clone();
+        after.apply(&prepared.command)?;
+        let may_hide = self.authorize_name(&state, &prepared.command).await?;
+        self.authorize(&state, &after, &prepared).await?;
+        if let Some(topic) = &prepared.delete_topic {
+            require_deletable(server, topic).await?;
+        }
+        if let Some(text) = server.denials.check_resume(&state, &prepared.command)? {
+            self.host.warn(text);
+        }
+        let owner = match prepared.command.query() {
+            Some(_) => Owner::of(&self.call.caller).await?,
+            None => None,
+        };
 
-            Box::pin(self.apply_topic_ownership(&state, &mut prepared)).await;
-            let mut after = state.catalog.clone();
-            after.apply(&prepared.command)?;
-            let may_hide = self.authorize_name(&state, &prepared.command).await?;
-            self.authorize(&state, &after, &prepared).await?;
-            if let Some(topic) = &prepared.delete_topic {
-                require_deletable(&self.call.server, topic).await?;
-            }
-            if let Some(text) = self.call.server.denials.check_resume(&state, &prepared.command)? {
-                self.host.warn(text);
-            }
-            let owner = match prepared.command.query() {
-                Some(_) => Owner::of(&self.call.caller).await?,
-                None => None,
-            };
-
-            // The gate is also asked now, so that a refused statement creates nothing.
-            log.admit(prepared.command.version, caller).await?;
-            crate::persistent::views::check_creation(self.call, &state, &prepared, &*self.host)
-                .await?;
-            if let Some(query) = prepared.command.query() {
-                Box::pin(persistent::admission::check(&self.call.server, &state, query)).await?;
-            }
-            self.prepare(&state, &after, &prepared).await?;
-            if let Some(query) =
-                prepared.command.query_mut().filter(|it| state.catalog.query(&it.id).is_none())
-            {
-                persistent::complete(
-                    &self.call.server,
-                    &state.application(&query.id),
-                    query,
-                    &*self.host,
-                )
-                .await?;
-            }
-
-            let entry = Entry {
-                user: self.call.caller.name().to_owned(),
-                may_hide,
-                owner,
-                message: prepared.message.clone(),
-                statement: self.text.to_owned(),
-                ..Entry::new(&state, command_id(self.statement), &prepared.command)?
-            };
-            if !log.append(&entry, caller).await? {
-                continue;
-            }
-
-            drop(turn);
-            if let Some(query) = prepared.command.query() {
-                let catalogs = [&state.catalog, &after];
-                for warning in
-                    persistent::cautions::of_statement(&self.call.server, catalogs, query)
-                {
-                    self.host.warn(warning);
-                }
-            }
-            tracing::info!(
-                user = entry.user,
-                command = entry.command_id,
-                "changed the SQL catalog"
-            );
-            if let Some(topic) = &prepared.delete_topic {
-                self.delete_topic(topic, &state, &after).await?;
-            }
-
-            let query_id = Some(prepared.command.query().map(|it| it.id.clone()));
-            return Ok(Entity::CurrentStatus {
-                command_id: entry.command_id,
-                command_status: CommandStatus { message: entry.message, query_id, status: SUCCESS },
-                command_sequence_number: entry.sequence,
-            });
+        // The gate is also asked now, so that a refused statement creates nothing.
+        let of_record = if draft.is_first() { 0 } else { transactions::FORMAT_LEVEL };
+        let level = prepared.command.version.max(of_record);
+        server.catalog().await?.admit(level, self.call.authorization.as_ref()).await?;
+        if draft.is_rehearsal {
+            persistent::views::check_planned(server, &prepared).await?;
+            draft.new_topics.extend(prepared.create_topic.clone());
+        } else {
+            Box::pin(self.provide(draft, &after, &mut prepared)).await?;
         }
 
-        Err(contention())
+        let entry = Entry {
+            user: self.call.caller.name().to_owned(),
+            may_hide,
+            owner,
+            message: prepared.message.clone(),
+            statement: self.text.to_owned(),
+            ..Entry::new(&state, command_id(self.statement), &prepared.command)?
+        };
+        let query = prepared.command.query();
+        let query_id = Some(query.map(|it| it.id.clone()));
+        let entity = Entity::CurrentStatus {
+            command_id: entry.command_id.clone(),
+            command_status: CommandStatus { message: prepared.message, query_id, status: SUCCESS },
+            command_sequence_number: entry.sequence,
+        };
+        let staged = Staged {
+            deleted_topic: prepared.delete_topic,
+            next_query: query.filter(|it| it.replacement.is_some()).map(|it| it.id.clone()),
+            ..Staged::new(self.statement, &state)
+        };
+        draft.push(Record::Command(Box::new(entry)), staged);
+        Ok(entity)
+    }
+
+    /// Checks the cluster for a command, creates what it needs there, and completes its query.
+    async fn provide(
+        &self,
+        draft: &mut Draft,
+        after: &Catalog,
+        prepared: &mut Prepared,
+    ) -> Result<()> {
+        let (server, state) = (&self.call.server, Arc::clone(&draft.state));
+        persistent::views::check_creation(self.call, &state, prepared, &*self.host).await?;
+        if let Some(query) = prepared.command.query() {
+            Box::pin(persistent::admission::check(server, &state, query)).await?;
+        }
+
+        self.prepare(&state, after, prepared).await?;
+        draft.new_topics.extend(prepared.create_topic.clone());
+
+        let Some(query) = prepared.command.query_mut() else { return Ok(()) };
+        if state.catalog.query(&query.id).is_none() {
+            persistent::complete(server, &state.application(&query.id), query, &*self.host).await?;
+        }
+        for warning in persistent::cautions::of_statement(server, [&state.catalog, after], query) {
+            self.host.warn(warning);
+        }
+        Ok(())
     }
 
     /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic
@@ -284,6 +286,8 @@ impl Execution<'_> {
         }
         if let Change::BuildView(next) = &prepared.command.change {
             self.widen_sinks(state, next).await?;
+        }
+        if let Some(next) = prepared.command.query().filter(|it| it.replacement.is_some()) {
             replacement::create_staging_topic(&self.call.server, state, next).await?;
         }
 
@@ -305,7 +309,12 @@ impl Execution<'_> {
 
     /// Deletes a dropped stream's or table's topic and its registry subjects, so that a new stream
     /// of this name can have other columns.
-    async fn delete_topic(&self, topic: &str, state: &State, after: &Catalog) -> Result<()> {
+    pub(super) async fn delete_topic(
+        &self,
+        topic: &str,
+        state: &State,
+        after: &Catalog,
+    ) -> Result<()> {
         // Wait for the terminated queries to stop, because a running one could auto-create the
         // deleted topic again.
         let deadline = Instant::now() + SETTLE_TIMEOUT;

@@ -1,6 +1,5 @@
 //! Finds the types of a SELECT without running it.
 
-use headwater_host::AclOperation;
 use headwater_sql::Planner;
 use headwater_sql::ast::Statement;
 use headwater_sql::postgres::Description;
@@ -38,11 +37,7 @@ pub(crate) async fn select(
 
 impl Execution<'_> {
     async fn describe_select(&self, state: &State) -> Result<Description> {
-        let names = self.statement.relations();
-        for source in names.iter().filter_map(|name| state.catalog.collection(&name.text)) {
-            self.call.require(AclOperation::Describe, &source.topic).await?;
-            self.require_unambiguous(state, source).await?;
-        }
+        self.authorize_planning(state, self.statement).await?;
 
         let properties = properties::stored(self.call.server.context.settings(), &self.properties);
         let planner = Planner {

@@ -1,5 +1,6 @@
 //! CREATE INDEX, DROP INDEX and SHOW INDEXES. An index has the rights of its view.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_host::AclOperation;
@@ -7,9 +8,11 @@ use headwater_sql::ast::{CreateIndex, Name};
 use headwater_sql::{Change, Host as _, Index, Planned, Planner};
 use tokio::time::{Instant, sleep};
 
+use super::draft::{Draft, Staged};
 use super::{Execution, unknown, warning};
+use crate::catalog::State;
 use crate::catalog::indexes::{IndexChange, IndexRecord};
-use crate::catalog::{MAX_ATTEMPTS, State, contention};
+use crate::catalog::transactions::Record;
 use crate::failure::Result;
 use crate::ksql::description::{IndexState, IndexSummary};
 use crate::ksql::entity::Entity;
@@ -66,33 +69,38 @@ pub(super) async fn list(call: &Call, state: &State) -> Result<Entity> {
 }
 
 impl Execution<'_> {
-    pub(super) async fn create_index(&self, create: &CreateIndex) -> Result<Entity> {
-        self.call.require_writable()?;
-        let log = self.call.server.catalog().await?;
-
-        for _ in 0..MAX_ATTEMPTS {
-            let state = log.complete().await?;
-            self.require_view_rights(&state, &create.view.text).await?;
-            if let Some(name) = create.name.as_ref().filter(|_| create.if_not_exists)
-                && let Some(existing) = state.catalog.index(&name.text)
-            {
-                return Ok(warning(exists_already(existing, create)));
-            }
-
-            let index = self.plan_index(&state, create)?;
-            if state.catalog.has_copied_table(&index.view) {
-                let caller = self.call.authorization.as_ref();
-                self.call.server.context.require_format_level(TABLE_INDEX_LEVEL, caller).await?;
-            }
-            if self.change_index(&state, IndexChange::Create(index.clone())).await? {
-                let mut message = format!("Created the index {} of {}", index.name, index.view);
-                if !self.await_index(&index).await? {
-                    message += ". Queries scan the view until SHOW INDEXES lists it as READY.";
-                }
-                return Ok(success(&state, &index.name, "create", message));
-            }
+    pub(super) async fn create_index(&self) -> Result<Entity> {
+        let (draft, mut entity) = self.commit().await?;
+        if let Some(index) = draft.staged.first().and_then(|it| it.index.as_ref())
+            && !self.await_index(index).await?
+            && let Entity::CurrentStatus { command_status: status, .. } = &mut entity
+        {
+            status.message += ". Queries scan the view until SHOW INDEXES lists it as READY.";
         }
-        Err(contention())
+        Ok(entity)
+    }
+
+    pub(super) async fn stage_index(
+        &self,
+        draft: &mut Draft,
+        create: &CreateIndex,
+    ) -> Result<Entity> {
+        let state = Arc::clone(&draft.state);
+        self.require_view_rights(&state, &create.view.text).await?;
+        if let Some(name) = create.name.as_ref().filter(|_| create.if_not_exists)
+            && let Some(existing) = state.catalog.index(&name.text)
+        {
+            return Ok(warning(exists_already(existing, create)));
+        }
+
+        let index = self.plan_index(&state, create)?;
+        if state.catalog.has_copied_table(&index.view) {
+            let caller = self.call.authorization.as_ref();
+            self.call.server.context.require_format_level(TABLE_INDEX_LEVEL, caller).await?;
+        }
+        self.change_index(draft, IndexChange::Create(index.clone()));
+        let message = format!("Created the index {} of {}", index.name, index.view);
+        Ok(success(&state, &index.name, "create", message))
     }
 
     fn plan_index(&self, state: &State, create: &CreateIndex) -> Result<Index> {
@@ -105,27 +113,25 @@ impl Execution<'_> {
         Ok(planner.plan_index(create)?)
     }
 
-    pub(super) async fn drop_index(&self, name: &Name, if_exists: bool) -> Result<Entity> {
-        self.call.require_writable()?;
-        let log = self.call.server.catalog().await?;
-
-        for _ in 0..MAX_ATTEMPTS {
-            let state = log.complete().await?;
-            let Some(index) = state.catalog.index(&name.text) else {
-                let message = format!("There is no index {}.", name.text);
-                return match if_exists {
-                    true => Ok(warning(message)),
-                    false => Err(unknown(name, format!("{message} SHOW INDEXES lists them."))),
-                };
+    pub(super) async fn stage_index_drop(
+        &self,
+        draft: &mut Draft,
+        name: &Name,
+        if_exists: bool,
+    ) -> Result<Entity> {
+        let state = Arc::clone(&draft.state);
+        let Some(index) = state.catalog.index(&name.text) else {
+            let message = format!("There is no index {}.", name.text);
+            return match if_exists {
+                true => Ok(warning(message)),
+                false => Err(unknown(name, format!("{message} SHOW INDEXES lists them."))),
             };
+        };
 
-            self.require_view_rights(&state, &index.view).await?;
-            if self.change_index(&state, IndexChange::Drop(index.id)).await? {
-                let message = format!("Dropped the index {} of {}", index.name, index.view);
-                return Ok(success(&state, &index.name, "drop", message));
-            }
-        }
-        Err(contention())
+        self.require_view_rights(&state, &index.view).await?;
+        self.change_index(draft, IndexChange::Drop(index.id));
+        let message = format!("Dropped the index {} of {}", index.name, index.view);
+        Ok(success(&state, &index.name, "drop", message))
     }
 
     /// Requires that the caller owns the view or administers the cluster, and may write the view.
@@ -139,15 +145,16 @@ impl Execution<'_> {
         self.call.require(AclOperation::Write, &view.topic).await
     }
 
-    /// Returns false if another change of the catalog has come first.
-    async fn change_index(&self, state: &State, index_change: IndexChange) -> Result<bool> {
-        let user = self.call.caller.name().to_owned();
-        let record = IndexRecord { sequence: state.sequence(), user, index_change };
-        self.call.server.catalog().await?.change_index(&record).await
+    fn change_index(&self, draft: &mut Draft, index_change: IndexChange) {
+        let index =
+            if let IndexChange::Create(it) = &index_change { Some(it.clone()) } else { None };
+        let staged = Staged { index, ..Staged::new(self.statement, &draft.state) };
+        let (sequence, user) = (draft.state.sequence(), self.call.caller.name().to_owned());
+        draft.push(Record::Index(IndexRecord { sequence, user, index_change }), staged);
     }
 
     /// Returns whether the index has been built in time.
-    async fn await_index(&self, index: &Index) -> Result<bool> {
+    pub(super) async fn await_index(&self, index: &Index) -> Result<bool> {
         let log = self.call.server.catalog().await?;
         let mut deadline = Instant::now() + UNAVAILABLE_WAIT;
 

@@ -9,7 +9,7 @@ mod change;
 mod connectors;
 pub(crate) mod definition;
 pub(crate) mod describe;
-mod drop_view;
+mod draft;
 mod functions;
 mod indexes;
 pub(crate) mod insert;
@@ -18,7 +18,9 @@ mod managed;
 mod names;
 pub(crate) mod owned_topics;
 mod prepared;
+pub(crate) mod transaction;
 mod view;
+mod view_topics;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,7 +29,7 @@ use std::time::Duration;
 use headwater_host::AclOperation;
 use headwater_host::platform::json::error_message;
 use headwater_sql::ast::{Listing, Manage, Name, Statement};
-use headwater_sql::{Catalog, Namespace, Planned, Planner, parse_in, substitute};
+use headwater_sql::{Catalog, Namespace, Planned, Planner, Topics, parse_in, substitute};
 use serde_json::{Map, Value};
 use tokio::time::Instant;
 
@@ -38,10 +40,12 @@ use crate::ksql::entity::{Entity, StatementResult, Warning};
 use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
-pub(crate) use drop_view::FromPostgresPort;
+pub(crate) use draft::Draft;
 pub(crate) use managed::conversion;
 pub(crate) use names::visible_statement;
 pub(crate) use prepared::Plans;
+pub(crate) use transaction::Definition;
+pub(crate) use view_topics::FromPostgresPort;
 
 /// The most variables of one session.
 const MAX_VARIABLES: usize = 1_000;
@@ -257,17 +261,28 @@ impl Execution<'_> {
             statement.relations().iter().filter_map(|name| state.catalog.collection(&name.text))
         {
             self.call.require(AclOperation::Describe, &source.topic).await?;
-            self.require_unambiguous(state, source).await?;
+        }
+        for name in statement.relations() {
+            self.require_unambiguous(state, &name.text).await?;
         }
         Ok(())
     }
 
     async fn plan(&self, state: &State, statement: &Statement) -> Result<Planned> {
+        self.plan_with(state, statement, self.call).await
+    }
+
+    async fn plan_with(
+        &self,
+        state: &State,
+        statement: &Statement,
+        topics: &(dyn Topics + Sync),
+    ) -> Result<Planned> {
         self.authorize_planning(state, statement).await?;
         let properties = properties::stored(self.call.server.context.settings(), &self.properties);
         let planned = tokio::task::block_in_place(|| {
             let host = &self.host.as_host();
-            Planner { catalog: &state.catalog, topics: self.call, host, properties: &properties }
+            Planner { catalog: &state.catalog, topics, host, properties: &properties }
                 .plan(statement, self.text)
         });
         let refusal = match planned {
@@ -276,9 +291,12 @@ impl Execution<'_> {
         };
 
         // The refusal of a DROP names the readers. An owner who drops needs no right on the topic.
-        if let Statement::Drop { name, .. } = statement
-            && let Some(source) = state.catalog.collection(&name.text)
-        {
+        let named = match statement {
+            Statement::Drop { name, .. } => Some(&name.text),
+            Statement::Object(object) => object.changed_relation(),
+            _ => None,
+        };
+        for source in named.into_iter().flat_map(|key| state.catalog.collections_behind(key)) {
             self.call.require(AclOperation::Describe, &source.topic).await?;
         }
         Err(refusal)
@@ -358,16 +376,14 @@ impl Execution<'_> {
                 Entity::TerminateQuery { query_id: id.clone(), was_terminated: true }
             }
             Statement::RefreshView(name) => Box::pin(self.refresh_view(state, name)).await?,
-            Statement::CreateIndex(create) => Box::pin(self.create_index(create)).await?,
-            Statement::DropIndex { name, if_exists } => {
-                Box::pin(self.drop_index(name, *if_exists)).await?
-            }
-            Statement::Drop { name, cascades: true, .. } => {
-                Box::pin(self.drop_with_readers(state, name)).await?
-            }
+            Statement::CreateIndex(_) => Box::pin(self.create_index()).await?,
             Statement::Acknowledge(id) => self.acknowledge(state, id).await?,
             Statement::Create(create) if create.view.is_some() => {
                 Box::pin(self.create_view(state, create)).await?
+            }
+            Statement::Object(_) => {
+                Box::pin(self.refresh_inputs(state)).await?;
+                self.change().await?
             }
             _ => self.change().await?,
         };

@@ -6,20 +6,23 @@
 
 use axum::http::StatusCode;
 use headwater_host::{AclOperation, Clients, Resource};
-use headwater_sql::ast::{Create, Statement};
-use headwater_sql::{Change, Collection, Column, ColumnRole, Command, Planned, SqlFunction, Type};
+use headwater_sql::ast::{Create, Statement, Subject};
+use headwater_sql::{
+    Change, Collection, Column, ColumnRole, Command, ObjectChange, Planned, SqlFunction, Type,
+};
 
 use super::Execution;
 use crate::catalog::State;
+use crate::catalog::owners::Ownership;
 use crate::failure::{Failure, Result};
 use crate::properties;
 use crate::server::Call;
 
-/// The topics that a stream or table shadows in SQL: those with the same name, ignoring case. Covers
-/// only topics that `clients` can list.
-async fn hidden_topics(clients: &Clients, source: &Collection) -> Result<Vec<String>> {
-    let names = clients.admin()?.list_topics().await?.into_iter().map(|topic| topic.name);
-    Ok(names.filter(|name| name.eq_ignore_ascii_case(&source.name)).collect())
+/// The topics that a relation shadows in SQL: those with its name, ignoring case. Covers only topics
+/// that `clients` can list.
+async fn hidden_topics(clients: &Clients, name: &str) -> Result<Vec<String>> {
+    let topics = clients.admin()?.list_topics().await?.into_iter().map(|topic| topic.name);
+    Ok(topics.filter(|topic| topic.eq_ignore_ascii_case(name)).collect())
 }
 
 /// The first property in which `existing` is not the stream or table that `create` describes.
@@ -62,7 +65,7 @@ fn difference(
 /// reads a topic that the caller may not describe.
 pub(crate) async fn visible_statement<'a>(
     call: &Call,
-    state: &State,
+    state: &'a State,
     source: &'a Collection,
 ) -> Result<&'a str> {
     // Return an empty statement for the processing log, which is not in the catalog and has no
@@ -70,7 +73,7 @@ pub(crate) async fn visible_statement<'a>(
     let Some(ownership) = state.owners.sources.get(&source.name) else { return Ok("") };
     let topics: Vec<&str> = ownership.read_topics.iter().map(String::as_str).collect();
     let allowed = call.may_on_listed_topics(AclOperation::Describe, &topics).await?;
-    Ok(if allowed.contains(&false) { "" } else { &source.statement })
+    Ok(if allowed.contains(&false) { "" } else { state.catalog.statement_of(source) })
 }
 
 impl Execution<'_> {
@@ -88,9 +91,15 @@ impl Execution<'_> {
         match &command.change {
             Change::Create { source, .. } => {
                 self.require_owner(&source.name, owner_of_source(&source.name))?;
-                let is_new = state.catalog.collection(&source.name).is_none();
-                return self.authorize_hiding(source, is_new).await.map(Some);
+                // A replacement cannot change the kind or the format, and its query may have
+                // created the topic.
+                let own = state.catalog.collection(&source.name).map(|_| source.topic.as_str());
+                return self
+                    .authorize_hiding(&state.catalog.hiding_name_of(source), own)
+                    .await
+                    .map(Some);
             }
+            Change::Object(change) => return self.authorize_object(state, change).await,
             Change::BuildView(query) if let Some(name) = &query.owner => {
                 self.require_owner(name, owner_of_source(name))?
             }
@@ -102,6 +111,36 @@ impl Execution<'_> {
             _ => {}
         }
         Ok(None)
+    }
+
+    async fn authorize_object(
+        &self,
+        state: &State,
+        change: &ObjectChange,
+    ) -> Result<Option<Vec<String>>> {
+        let (key, new_name) = match change {
+            ObjectChange::CreateSchema(_) => return Ok(None),
+            ObjectChange::DropSchema(name) | ObjectChange::Comment(Subject::Schema(name), _) => {
+                match state.owners.schemas.get(name) {
+                    None => {
+                        self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?
+                    }
+                    owner => self.require_owner(name, owner)?,
+                }
+                return Ok(None);
+            }
+            ObjectChange::PutView(name, views) => (&views[0].key, Some(name)),
+            ObjectChange::Rename { key, name, .. } => (key, Some(name)),
+            ObjectChange::DropView(key)
+            | ObjectChange::Comment(Subject::Relation(key) | Subject::Column(key, _), _) => {
+                (key, None)
+            }
+        };
+
+        self.require_owner(key, state.owners.sources.get(key).map(|it| &it.user))?;
+        let Some(name) = new_name else { return Ok(None) };
+        let own = state.catalog.collection(key).map(|view| view.topic.as_str());
+        self.authorize_hiding(&name.in_ksqldb(), own).await.map(Some)
     }
 
     fn require_owner(&self, name: &str, owner: Option<&String>) -> Result<()> {
@@ -118,17 +157,15 @@ impl Execution<'_> {
     /// Requires READ and WRITE on each topic that a stream or table would shadow by having its
     /// name, because SQL statements that name the topic then use the stream or table instead. That
     /// includes its own topic, because the definition decides how records are read and written.
-    async fn authorize_hiding(&self, source: &Collection, is_new: bool) -> Result<Vec<String>> {
-        let mut hidden = hidden_topics(self.call.server.context.clients(), source).await?;
-        // A replacement cannot change the kind or the format, and its query may have created the
-        // topic.
-        hidden.retain(|topic| is_new || *topic != source.topic);
+    async fn authorize_hiding(&self, name: &str, exempt: Option<&str>) -> Result<Vec<String>> {
+        let mut hidden = hidden_topics(self.call.server.context.clients(), name).await?;
+        hidden.retain(|topic| Some(topic.as_str()) != exempt);
         for topic in &hidden {
             for operation in [AclOperation::Read, AclOperation::Write] {
                 self.call.require(operation, topic).await.map_err(|denial| {
                     let message = format!(
-                        "The name {} would hide the topic {topic}. {} Another name needs no such right.",
-                        source.name, denial.message
+                        "The name {name} would hide the topic {topic}. {} Another name needs no such right.",
+                        denial.message
                     );
                     Failure::new(denial.code, message)
                 })?;
@@ -137,31 +174,28 @@ impl Execution<'_> {
         Ok(hidden)
     }
 
-    /// Rejects an ambiguous name that refers both to another user's stream or table and to a topic
-    /// created later. That user was never authorized to shadow the topic.
-    pub(super) async fn require_unambiguous(
-        &self,
-        state: &State,
-        source: &Collection,
-    ) -> Result<()> {
+    /// Rejects an ambiguous name that refers both to another user's relation and to a topic created
+    /// later. That user was never authorized to shadow the topic.
+    pub(super) async fn require_unambiguous(&self, state: &State, key: &str) -> Result<()> {
         let caller = &self.call.caller;
-        let ownership = &state.owners.sources[&source.name];
-        let Some(may_hide) =
-            ownership.may_hide.as_ref().filter(|_| ownership.user != caller.name())
+        let Some(Ownership { user, may_hide: Some(may_hide), .. }) =
+            state.owners.sources.get(key).filter(|it| it.user != caller.name())
         else {
             return Ok(());
         };
-        let hidden = hidden_topics(caller.clients(), source).await?;
-        let is_unauthorized =
-            |topic: &&String| **topic != source.topic && !may_hide.contains(topic);
-        let Some(hidden) = hidden.iter().find(is_unauthorized) else {
-            return Ok(());
+
+        let (name, source) = (state.catalog.hiding_name(key), state.catalog.collection(key));
+        let is_unauthorized = |topic: &&String| {
+            source.is_none_or(|it| it.topic != **topic) && !may_hide.contains(topic)
         };
-        let Collection { name, kind, topic, .. } = source;
+        let hidden = hidden_topics(caller.clients(), &name).await?;
+        let Some(hidden) = hidden.iter().find(is_unauthorized) else { return Ok(()) };
+
+        let kind = source.map_or("view".to_owned(), |it| it.kind.to_string());
+        let place = source.map(|it| format!(" on the topic {}", it.topic)).unwrap_or_default();
         Err(Failure::statement(format!(
-            "The name {name} is ambiguous: it is the topic {hidden}, and a {kind} of User:{} on \
-             the topic {topic}. Drop the {kind}, or create one with another name.",
-            ownership.user
+            "The name {name} is ambiguous: it is the topic {hidden}, and a {kind} of \
+             User:{user}{place}. Drop the {kind}, or create one with another name."
         )))
     }
 
@@ -185,6 +219,7 @@ impl Execution<'_> {
         let is_own = owner == self.call.caller.name() || !self.call.caller.is_authenticated();
         let mut vacant = state.clone();
         vacant.catalog = state.catalog.without_collection(name);
+        vacant.owners.sources.remove(name);
         let prepared = match self.plan(&vacant, self.statement).await {
             Ok(Planned::Command(prepared)) => prepared,
             Err(failure) if !is_own => return Err(failure),

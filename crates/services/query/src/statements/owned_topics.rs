@@ -43,6 +43,9 @@ fn explain(catalog: &Catalog, source: &Collection) -> Option<String> {
     let name = spelled(&source.name, false);
 
     if source.is_view {
+        let is_own =
+            catalog.relation_name(&source.name).is_some_and(|it| it.in_ksqldb() == source.name);
+        let name = catalog.written_name(&source.name).filter(|_| !is_own).unwrap_or(name);
         return Some(format!(
             "The topic {topic} holds the view {name}, which changes only with its inputs. `DROP \
              MATERIALIZED VIEW {name} DELETE TOPIC` removes it."

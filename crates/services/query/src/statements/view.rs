@@ -12,6 +12,7 @@ use headwater_sql::{Change, CollectionKind, Select};
 use tokio::time::{Instant, sleep};
 
 use super::change::command_id;
+use super::draft::Staged;
 use super::{Execution, unknown};
 use crate::catalog::{Entry, State};
 use crate::failure::{Failure, Result};
@@ -26,27 +27,27 @@ impl Execution<'_> {
         let name = &create.name.text;
         self.call.require_writable()?;
         self.refresh_inputs(state).await?;
-        if !create.or_replace {
-            return self.change().await;
-        }
 
         // A switch cannot be cancelled, so another replacement has to follow it.
-        if let Some(next) = state.catalog.next_query(name).filter(|it| it.switch().is_some()) {
+        let switching = state.catalog.next_query(name).filter(|it| it.switch().is_some());
+        if let Some(next) = switching.filter(|_| create.or_replace) {
             self.await_switch(&next.id).await?;
         }
 
-        let mut entity = self.change().await?;
-        if state.catalog.collection(name).is_some()
+        let (draft, mut entity) = self.commit().await?;
+        if let Some(Staged { next_query: Some(id), before, .. }) = draft.staged.first()
             && let Entity::CurrentStatus { command_status: status, .. } = &mut entity
-            && let Some(Some(id)) = &status.query_id
         {
-            status.message = match self.await_switch(id).await? {
-                true => format!("Replaced the materialized view {name} with the query {id}"),
-                false => format!(
+            if !self.await_switch(id).await? {
+                status.message = format!(
                     "The view {name} switches to the query {id} when that has caught up. SHOW \
-                     QUERIES has its lag, and TERMINATE cancels it."
-                ),
-            };
+                     QUERIES has its lag, and {} cancels it.",
+                    if before.catalog.has_relation(name) { "TERMINATE" } else { "DROP" }
+                );
+            } else if before.catalog.has_relation(name) {
+                status.message =
+                    format!("Replaced the materialized view {name} with the query {id}");
+            }
         }
         Ok(entity)
     }
@@ -64,7 +65,10 @@ impl Execution<'_> {
             return Err(absent());
         }
 
-        readers::refresh(self.call, view, self.wait_until, &*self.host).await?;
+        // The transaction that creates a view computes it at each reading.
+        if !state.catalog.is_inlined(&view.name) {
+            readers::refresh(self.call, view, self.wait_until, &*self.host).await?;
+        }
         let message = format!("Refreshed the materialized view {}", view.name);
         Ok(Entity::CurrentStatus {
             command_id: format!("table/`{}`/refresh", view.name),
@@ -103,7 +107,7 @@ impl Execution<'_> {
 
     /// Returns whether a query has become that of its view in time. One that has failed for good
     /// is terminated.
-    async fn await_switch(&self, id: &str) -> Result<bool> {
+    pub(super) async fn await_switch(&self, id: &str) -> Result<bool> {
         let server = &self.call.server;
         let log = server.catalog().await?;
 
@@ -119,6 +123,10 @@ impl Execution<'_> {
             let instance = server.persistent.get(&state.application(id));
             if let Some(error) = instance.filter(|it| it.is_error_permanent).and_then(|it| it.error)
             {
+                // A new view has no earlier query to return to, and fails as any new view does.
+                if next.inherits_topic() {
+                    return Ok(false);
+                }
                 let command = Change::Terminate(Some(id.to_owned())).into();
                 log.update(self.call.authorization.as_ref(), |state| {
                     Entry::new(state, command_id(self.statement), &command)

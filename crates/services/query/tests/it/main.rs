@@ -14,6 +14,7 @@ mod event_time;
 mod freshness;
 mod indexes;
 mod lost_input;
+mod migrations;
 mod one_state;
 mod persistent;
 mod policies;

@@ -17,7 +17,7 @@ use crate::support::{broker, options, produce};
 
 const LISTENER: &str = "headwater.sql.postgresql.listener";
 
-fn open(broker: &TestBroker, directory: &TempDir) -> (Host, SocketAddr) {
+pub fn open(broker: &TestBroker, directory: &TempDir) -> (Host, SocketAddr) {
     let options = options(broker).set(LISTENER, "0");
     let options = options.set("headwater.services.dir", directory.to_str().unwrap());
     let config = Config::read(&[&SQL], &options).unwrap();
@@ -26,7 +26,7 @@ fn open(broker: &TestBroker, directory: &TempDir) -> (Host, SocketAddr) {
     (Host::start(&config, listeners).unwrap(), address)
 }
 
-async fn connect(address: SocketAddr) -> Client {
+pub async fn connect(address: SocketAddr) -> Client {
     let url = format!("postgresql://ann@{address}/shop");
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.unwrap();
     tokio::spawn(connection);
@@ -322,14 +322,14 @@ fn every_exchange_of_damaged_messages_ends_with_ready_or_an_error() {
 }
 
 /// A client of a server with the stream `orders`.
-async fn connect_to_orders(address: SocketAddr) -> Client {
+pub async fn connect_to_orders(address: SocketAddr) -> Client {
     let client = connect(address).await;
     let stream = "CREATE STREAM orders (id INT) WITH (KAFKA_TOPIC = 'orders', FORMAT = 'JSON')";
     client.batch_execute(stream).await.expect(stream);
     client
 }
 
-async fn texts(client: &Client, query: &str) -> Vec<String> {
+pub async fn texts(client: &Client, query: &str) -> Vec<String> {
     client.query(query, &[]).await.expect(query).iter().map(|row| row.get(0)).collect()
 }
 
@@ -380,8 +380,8 @@ fn a_definition_in_a_transaction_takes_effect_only_at_commit() {
         for (script, state) in [
             (format!("BEGIN; {create}; ROLLBACK"), None),
             (format!("BEGIN; SAVEPOINT s; {create}; ROLLBACK TO s; COMMIT"), None),
-            (format!("BEGIN; {create}; SELECT 1"), Some(SqlState::ACTIVE_SQL_TRANSACTION)),
-            (format!("BEGIN; {create}; {create}"), Some(SqlState::ACTIVE_SQL_TRANSACTION)),
+            (format!("BEGIN; {create}; SELECT 1 / 0"), Some(SqlState::DIVISION_BY_ZERO)),
+            (format!("BEGIN; {create}; {create}"), Some(SqlState::DUPLICATE_TABLE)),
             (format!("BEGIN; {create}_2; COMMIT"), Some(SqlState::UNDEFINED_TABLE)),
         ] {
             let error = client.batch_execute(&script).await.err();

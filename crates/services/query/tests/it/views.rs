@@ -162,7 +162,9 @@ fn a_view_needs_whole_inputs_and_an_empty_compacted_topic() {
     fixture.run(&create(accepting));
     fixture.await_rows("SELECT total FROM v WHERE ROWOFFSET >= 0;", "[2] [2]");
     fixture.run("DROP MATERIALIZED VIEW v;");
-    refused(accepting, "The topic V already has records");
+    fixture.produce([Record::new("foreign", "{}".to_owned())]);
+    let with = "WITH (ALLOW_INCOMPLETE_INPUT = TRUE, KAFKA_TOPIC = 'foreign')";
+    refused(with, "The topic foreign already has records");
 }
 
 #[test]

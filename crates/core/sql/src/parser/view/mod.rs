@@ -9,6 +9,7 @@ mod grouping;
 mod index;
 mod operand;
 mod parameter;
+mod plain;
 mod window;
 
 use std::collections::BTreeSet;
@@ -21,11 +22,11 @@ use super::cursor::Cursor;
 use super::names::DottedName;
 use super::query::JOINS;
 use crate::ast::view::{
-    Alias, Body, CastTarget, ColumnAlias, Expr, ExprKind, FromItem, InputName, NamedQuery,
+    Alias, Body, CastTarget, ColumnAlias, Expr, ExprKind, FromItem, InputName, Mention, NamedQuery,
     Parameter, Query, Select, SelectItem, SetOperator, SortKey, TableFunction, UsedNames,
     ViewDefinition,
 };
-use crate::ast::{Create, JoinKind, Name, Statement};
+use crate::ast::{Create, JoinKind, Name, Properties, Statement};
 use crate::collection::CollectionKind;
 use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::refusal;
@@ -33,7 +34,7 @@ use crate::identifier::{Identifier, folded_name, presented_name};
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 
 /// The words that need quotes as the name of a column or relation.
-const RESERVED: &str = "ALL AND ANY ARRAY AS ASC CASE CAST COLLATE CROSS DESC DISTINCT ELSE END \
+pub(super) const RESERVED: &str = "ALL AND ANY ARRAY AS ASC CASE CAST COLLATE CROSS DESC DISTINCT ELSE END \
     EXCEPT FALSE FETCH FOR FROM FULL GROUP HAVING ILIKE IN INNER INTERSECT INTO IS ISNULL JOIN \
     LATERAL LEFT LIKE LIMIT NATURAL NOT NOTNULL NULL OFFSET ON ONLY OR ORDER OUTER RIGHT SELECT \
     SIMILAR SOME SYMMETRIC TABLESAMPLE THEN TRUE UNION USING WHEN WHERE WINDOW WITH";
@@ -46,6 +47,7 @@ struct ViewParser<'c, 'p, 'd> {
     /// The number of enclosing queries whose columns are visible.
     level: usize,
     inputs: Vec<Name>,
+    mentions: Vec<Mention>,
     relation_count: usize,
     nesting: usize,
     parameters: &'c [Parameter],
@@ -81,18 +83,13 @@ impl Cursor<'_, '_> {
     /// Parses what follows CREATE MATERIALIZED VIEW.
     pub(super) fn create_view(&mut self, or_replace: bool) -> Result<Statement> {
         let if_not_exists = !or_replace && self.take("IF NOT EXISTS");
+        let start = self.parser.index();
         let name = self.new_view_name()?;
+        let own = self.mention(start, &name, true);
 
-        let mut parser = ViewParser::new(self);
+        let mut parser = ViewParser { mentions: vec![own], ..ViewParser::new(self) };
         let columns = parser.column_names()?;
-        let properties = parser.properties()?;
-        // pgAdmin and DBeaver write the default tablespace.
-        parser.take("TABLESPACE PG_DEFAULT");
-        parser.expect("AS")?;
-        let query = parser.query()?;
-        parser.refuse_any(&["EMIT"])?;
-        // pg_dump writes WITH NO DATA, and a REFRESH that a view here does not need.
-        let _ = parser.take("WITH DATA") || parser.take("WITH NO DATA");
+        let (properties, query) = parser.view_query()?;
 
         Ok(Statement::Create(Create {
             kind: CollectionKind::Table,
@@ -107,25 +104,6 @@ impl Cursor<'_, '_> {
         }))
     }
 
-    /// Explains what to write for PostgreSQL's other statements that create a view.
-    pub(super) fn refuse_other_views(&self) -> Result<()> {
-        if self.is("VIEW") || self.is("OR REPLACE VIEW") {
-            let message = "Every view is stored. Write CREATE MATERIALIZED VIEW.";
-            return Err(Error::at(self.position(), message));
-        }
-        Ok(())
-    }
-
-    /// Explains what to write for PostgreSQL's statements that alter a view.
-    pub(super) fn refuse_altering_views(&self) -> Result<()> {
-        if self.is("VIEW") || self.is("MATERIALIZED VIEW") {
-            let message = "A view cannot be altered. Change its query with CREATE OR REPLACE \
-                           MATERIALIZED VIEW, or create it again under another name.";
-            return Err(Error::at(self.position(), message));
-        }
-        Ok(())
-    }
-
     /// Parses what follows REFRESH. PostgreSQL's options change nothing, because a refresh never
     /// blocks readers.
     pub(super) fn refresh_view(&mut self) -> Result<Statement> {
@@ -134,22 +112,6 @@ impl Cursor<'_, '_> {
         let name = self.relation_name()?;
         self.take("WITH DATA");
         Ok(Statement::RefreshView(name))
-    }
-
-    /// Parses what follows DROP MATERIALIZED VIEW.
-    pub(super) fn drop_view(&mut self) -> Result<Statement> {
-        let if_exists = self.take("IF EXISTS");
-        let name = self.relation_name()?;
-        let delete_topic = self.take("DELETE TOPIC");
-        let cascades = !self.take("RESTRICT") && self.take("CASCADE");
-        Ok(Statement::Drop {
-            kind: CollectionKind::Table,
-            name,
-            if_exists,
-            delete_topic,
-            is_view: true,
-            cascades,
-        })
     }
 
     /// Parses a SELECT, which EXPLAIN may precede.
@@ -192,6 +154,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             named: Vec::new(),
             level: 0,
             inputs: Vec::new(),
+            mentions: Vec::new(),
             relation_count: 0,
             nesting: 0,
             parameters: &[],
@@ -206,8 +169,29 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     }
 
     fn definition(self, columns: Vec<ColumnAlias>, query: Query) -> ViewDefinition {
-        let ViewParser { inputs, count_parameters, value_parameters, .. } = self;
-        ViewDefinition { columns, query, inputs, count_parameters, value_parameters }
+        let ViewParser { inputs, count_parameters, value_parameters, mentions, calls, .. } = self;
+        ViewDefinition {
+            columns,
+            query,
+            inputs,
+            count_parameters,
+            value_parameters,
+            mentions,
+            calls,
+        }
+    }
+
+    /// Parses what follows the columns in CREATE MATERIALIZED VIEW.
+    fn view_query(&mut self) -> Result<(Properties, Query)> {
+        let properties = self.properties()?;
+        // pgAdmin and DBeaver write the default tablespace.
+        self.take("TABLESPACE PG_DEFAULT");
+        self.expect("AS")?;
+        let query = self.query()?;
+        self.refuse_any(&["EMIT"])?;
+        // pg_dump writes WITH NO DATA, and a REFRESH that a view here does not need.
+        let _ = self.take("WITH DATA") || self.take("WITH NO DATA");
+        Ok((properties, query))
     }
 
     fn refusal(&self, what: &str) -> Error {
@@ -576,6 +560,13 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             return self.table_function(&name).map(|it| FromItem::Function(Box::new(it)));
         }
 
+        self.named_relation()
+    }
+
+    // Its variables must not be in the frame of `relation`, which nested subqueries repeat.
+    #[inline(never)]
+    fn named_relation(&mut self) -> Result<FromItem> {
+        let start = self.parser.index();
         let written = self.qualified_name()?;
         let text = match written.last() {
             last @ Identifier { quote: Some('"'), .. } => folded_name(&last.written),
@@ -594,6 +585,13 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             spelling: written.spelling(),
         };
         self.inputs.push(input.name.clone());
+        let mention = self.mention(start, &input.name, self.is("AS") || self.is_identifier());
+        self.mentions.push(mention);
+
+        let dialect = self.cursor.dialect;
+        if let Some(statement) = dialect.resolver.inlined_statement(&input.name.text) {
+            return self.inlined(&input.name, statement, &text);
+        }
         Ok(FromItem::Input(Box::new(input), self.relation_alias(&text, &[])?))
     }
 

@@ -180,7 +180,7 @@ impl Planner<'_> {
             name: name.clone(),
             schema,
             statement: text.to_owned(),
-            inputs: inputs.filter(|input| self.catalog.collection(input).is_some()).collect(),
+            inputs: inputs.filter(|input| self.catalog.has_relation(input)).collect(),
             calls: create.calls.clone(),
             has_subquery: create.body.has_subquery(),
         };

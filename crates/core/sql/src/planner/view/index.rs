@@ -144,8 +144,7 @@ impl Planner<'_> {
             is_unique: create.is_unique,
         };
 
-        // During a switch, the view has no query, and the catalog refuses the index.
-        if let Some(query) = self.catalog.materializer(view) {
+        if let Some(query) = self.catalog.keeper(view) {
             index.check_plan(&query.plan)?;
         } else if !relation.is_view {
             self.check_table_index(&index, relation)?;

@@ -57,7 +57,7 @@ use crate::ast::view::ViewDefinition;
 use crate::ast::{Create, Properties, Statement};
 use crate::catalog::Change;
 use crate::collection::{Collection, CollectionKind};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::expr::postgres::LOCAL_TIMESTAMP;
 use crate::format::{Format, FormatSpec, derive_schema};
@@ -184,7 +184,9 @@ impl Planner<'_> {
         }
 
         let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
-        let query = self.persistent_query(format!("CMV_{name}"), plan, Some(name), text);
+        let mut query = self.persistent_query(format!("CMV_{name}"), plan, Some(name), text);
+        let inputs = definition.inputs.iter().map(|input| input.text.clone());
+        query.plain_views = inputs.filter(|it| self.catalog.plain_view(it).is_some()).collect();
         let message = format!("Created the materialized view {name} with the query {}", query.id);
         let change =
             Change::Create { source: sink.into(), query: Some(query.into()), replace: false };
@@ -367,6 +369,7 @@ impl Planner<'_> {
             Some(source) if !source.is_view && needs_view => "not a materialized view",
             _ => return Ok(()),
         };
-        Err(Error::at(name.position, format!("{} is {problem}.", name.text)))
+        let error = Error::at(name.position, format!("{} is {problem}.", name.text));
+        Err(error.with_cause(Condition::WrongObjectType))
     }
 }

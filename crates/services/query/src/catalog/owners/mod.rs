@@ -9,7 +9,7 @@ pub(crate) mod rights;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_host::{AclOperation, Caller, Resource};
-use headwater_sql::{Change, Command};
+use headwater_sql::{Change, Command, ObjectChange};
 use serde::{Deserialize, Serialize};
 
 use crate::failure::Result;
@@ -82,6 +82,7 @@ pub(crate) struct Owners {
     pub sources: BTreeMap<String, Ownership>,
     pub types: BTreeMap<String, String>,
     pub functions: BTreeMap<String, String>,
+    pub schemas: BTreeMap<String, String>,
     /// By query id. The user's name is in the query's `Origin`.
     pub queries: BTreeMap<String, Owner>,
     pub connectors: BTreeMap<String, ConnectorOwner>,
@@ -174,6 +175,20 @@ impl Owners {
                     self.sources.entry(table.name.clone()).or_insert_with(created);
                 }
             }
+            Change::Object(ObjectChange::PutView(_, views)) => {
+                for view in views.iter().take(1) {
+                    let created = || Ownership { user: user.clone(), ..Ownership::default() };
+                    let ownership = self.sources.entry(view.key.clone()).or_insert_with(created);
+                    ownership.may_hide.clone_from(&may_hide);
+                }
+            }
+            Change::Object(ObjectChange::Rename { key, .. }) => {
+                self.sources.entry(key.clone()).and_modify(|it| it.may_hide = may_hide);
+            }
+            Change::Object(ObjectChange::CreateSchema(name)) => {
+                self.schemas.insert(name.clone(), user);
+            }
+            Change::Object(ObjectChange::DropSchema(name)) => drop(self.schemas.remove(name)),
             Change::CreateType(name, _) => drop(self.types.insert(name.clone(), user)),
             Change::DropType(name) => drop(self.types.remove(name)),
             Change::PutFunction(it) => _ = self.functions.entry(it.name.clone()).or_insert(user),

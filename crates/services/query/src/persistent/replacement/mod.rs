@@ -197,7 +197,13 @@ impl Switcher {
                 }
                 Switch { server, attempt: 1, earlier_application: state.application(&earlier.id) }
             }
-            (None, None) => return Ok(()),
+            (None, None) => {
+                let Some(earlier) = state.former_writers.get(&self.view.topic) else {
+                    return Ok(());
+                };
+                self.await_first_result().await;
+                Switch { server, attempt: 1, earlier_application: earlier.clone() }
+            }
         };
         let is_unchanged = |state: &State| {
             self.is_at(state, previous) && standstill.as_ref().is_none_or(|it| it.lasts_in(state))

@@ -110,6 +110,40 @@ impl Switcher {
         Ok(has_passed.then_some(standstill))
     }
 
+    /// Waits until the query of a view that inherits its topic has a complete result.
+    pub(super) async fn await_first_result(&self) {
+        let began = Instant::now();
+        loop {
+            match self.has_first_result().await {
+                Ok(true) => return,
+                Ok(false) => {}
+                Err(Failure { message, .. }) => {
+                    tracing::debug!(query = self.id, error = message, "cannot catch up yet");
+                }
+            }
+            pause(began).await;
+        }
+    }
+
+    async fn has_first_result(&self) -> Result<bool> {
+        let state = self.server.catalog().await?.current();
+        let Some(next) = state.catalog.query(&self.id).filter(|_| self.runs()) else {
+            return Ok(false);
+        };
+
+        for input in next.plan.sources() {
+            let lineage = Lineage::of(&state, &input.topic);
+            if lineage.is_building() {
+                return Ok(false);
+            }
+            for upstream in lineage.queries {
+                self.catch_up().await_query(&state, upstream).await?;
+            }
+        }
+        self.catch_up().await_query(&state, next).await?;
+        Ok(self.runs() && self.has_all_rows(&state).await?)
+    }
+
     fn catch_up(&self) -> CatchUp<'_> {
         CatchUp { server: &self.server, authorization: None, goal: Goal::Build }
     }

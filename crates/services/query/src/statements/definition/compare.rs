@@ -1,7 +1,10 @@
 //! Compares one statement with the catalog, and applies it to the copy of a dry run.
 
 use headwater_host::AclOperation;
-use headwater_sql::ast::{Create, CreateFunction, CreateIndex, Name, Properties, Query, Statement};
+use headwater_sql::ast::{
+    Create, CreateFunction, CreateIndex, Name, ObjectStatement, Properties, Query, Statement,
+    Subject,
+};
 use headwater_sql::{Collection, Index, PersistentQuery, Planned, Planner, Type, parse};
 
 use super::{Difference, DryRun, is_fixed};
@@ -11,8 +14,8 @@ use crate::properties::{self, OFFSET_RESET, STREAMS};
 use crate::statements::{Execution, visible_statement};
 use crate::topics::topic_settings::TopicSettings;
 
-const NOT_REPEATABLE: &str = "Only statements that can be repeated belong here: CREATE, INSERT … \
-                              SELECT, SET and DEFINE. Run others once, with `headwater sql`.";
+const NOT_REPEATABLE: &str = "Only statements that can be repeated belong here: CREATE, COMMENT, \
+                              INSERT … SELECT, SET and DEFINE. Run others once, with `headwater sql`.";
 
 /// The properties of WITH that apply only when the statement creates its topic.
 const TOPIC_PROPERTIES: [(&str, &str); 2] =
@@ -66,6 +69,7 @@ impl Execution<'_> {
             Statement::CreateType { name, ty, .. } => self.compare_type(run, name, ty).await,
             Statement::CreateIndex(create) => self.compare_index(run, create).await,
             Statement::CreateFunction(create) => self.compare_function(run, create).await,
+            Statement::Object(object) => self.compare_object(run, object).await,
             Statement::Manage(manage) if manage.action.verb() == "CREATE" => {
                 run.declare("connector", &manage.name.text)?;
                 Box::pin(self.compare_managed(run, manage)).await
@@ -90,9 +94,11 @@ impl Execution<'_> {
     }
 
     /// Plans a statement, checks the caller's rights, and applies it to the copy of the catalog.
-    async fn rehearse(&self, run: &mut DryRun<'_>, statement: &Statement) -> Result<()> {
+    /// Returns whether it changes anything.
+    async fn rehearse(&self, run: &mut DryRun<'_>, statement: &Statement) -> Result<bool> {
         let planned = self.with_planner(run, |planner| planner.plan(statement, self.text))?;
-        let Planned::Command(prepared) = planned else { return Ok(()) };
+        let Planned::Command(mut prepared) = planned else { return Ok(false) };
+        views::inherit_topic(&self.call.server, &run.catalog, &mut prepared).await?;
 
         self.authorize_name(run.state, &prepared.command).await?;
         if prepared.command.query().is_some() {
@@ -113,7 +119,7 @@ impl Execution<'_> {
         run.catalog.complete_replacements()?;
         prepared.create_topic.iter().for_each(|topic| run.topics.create(topic));
         run.subjects.extend(prepared.schemas.into_iter().map(|(subject, _)| subject));
-        Ok(())
+        Ok(true)
     }
 
     fn reads_unknown(&self, run: &DryRun<'_>) -> bool {
@@ -315,6 +321,51 @@ impl Execution<'_> {
         }
     }
 
+    /// The planner finds out whether a schema, a plain view or a comment differs.
+    async fn compare_object(
+        &self,
+        run: &mut DryRun<'_>,
+        object: &ObjectStatement,
+    ) -> Result<Difference> {
+        let (mut object, (_, kind, name)) = (object.clone(), object.summary());
+        let (summary, is_unchecked) = match &mut object {
+            ObjectStatement::CreateSchema { if_not_exists, .. } => {
+                *if_not_exists = true;
+                (format!("create schema {name}"), false)
+            }
+            ObjectStatement::CreateView { or_replace, .. } => {
+                run.declare("relation", &name)?;
+                *or_replace = run.catalog.has_relation(&name);
+                let verb = if *or_replace { "replace" } else { "create" };
+                (format!("{verb} view {name}"), self.reads_unknown(run))
+            }
+            ObjectStatement::Comment { subject, .. } => {
+                let column = if let Subject::Column(_, it) = subject {
+                    format!(".{it}")
+                } else {
+                    String::new()
+                };
+                run.declare(kind, &format!("The comment on {name}{column}"))?;
+                let is_unknown = subject.relation().is_some_and(|key| run.is_unknown(key));
+                (format!("comment on {} {name}", kind.to_lowercase()), is_unknown)
+            }
+            _ => return Err(Failure::statement(NOT_REPEATABLE)),
+        };
+
+        let changed = object.changed_relation().map(|key| run.catalog.collections_behind(key));
+        for source in changed.unwrap_or_default() {
+            self.call.require(AclOperation::Describe, &source.topic).await?;
+        }
+        let is_view = matches!(object, ObjectStatement::CreateView { .. });
+        let statement = Statement::from(object);
+        if is_unchecked {
+            run.unknown.extend(is_view.then_some(name));
+        } else if !self.rehearse(run, &statement).await? {
+            return Ok(Difference::None);
+        }
+        Ok(Difference::change(summary, statement, is_unchecked))
+    }
+
     async fn compare_function(
         &self,
         run: &mut DryRun<'_>,
@@ -338,7 +389,7 @@ impl Execution<'_> {
         let is_unchecked = self.reads_unknown(run);
         match is_unchecked {
             true => drop(run.unknown_functions.insert(name.clone())),
-            false => self.rehearse(run, &statement).await?,
+            false => _ = self.rehearse(run, &statement).await?,
         }
         let verb = if old.is_some() { "replace" } else { "create" };
         Ok(Difference::change(format!("{verb} function {name}"), statement, is_unchecked))

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use headwater_host::platform::definition::Export;
 use headwater_host::{AclOperation, Resource};
-use headwater_sql::ast::{ConnectorKind, Create, Literal, TableMapping};
+use headwater_sql::ast::{ConnectorKind, Create, Literal, Subject, TableMapping};
 use headwater_sql::{
     Catalog, Collection, CollectionKind, Column, ColumnRole, Dialect, Index, IndexColumn, KEYWORDS,
-    PersistentQuery, SourceOrSink, SqlFunction, is_altered,
+    PersistentQuery, PlainView, SourceOrSink, SqlFunction, is_altered, written_identifier,
 };
 
 use super::{existing_state, is_fixed};
@@ -22,6 +22,13 @@ const CREDENTIALS: &str =
 
 fn name(name: &str) -> String {
     if KEYWORDS.contains(&name) { format!("`{name}`") } else { spelled(name, false) }
+}
+
+/// The name of a relation in a script that creates it again. A view can then get another key.
+fn relation(catalog: &Catalog, key: &str) -> String {
+    let own = catalog.relation_name(key).filter(|it| it.in_ksqldb() != key);
+    let is_view = catalog.collection(key).is_none_or(|source| source.is_view);
+    own.filter(|_| is_view).map_or_else(|| name(key), ToString::to_string)
 }
 
 fn string(text: &str) -> String {
@@ -60,6 +67,10 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
     };
     let mut hidden = 0;
 
+    for schema in catalog.created_schemas() {
+        let statement = format!("CREATE SCHEMA IF NOT EXISTS {}", written_identifier(schema));
+        script.statements.push(terminated(&statement));
+    }
     for (type_name, ty) in catalog.types() {
         script.statements.push(terminated(&format!("CREATE TYPE {} AS {ty}", name(type_name))));
     }
@@ -76,9 +87,12 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
         |input: &String| catalog.collection(input).is_some_and(|it| !visible.contains(&it.topic));
     hidden += functions.extract_if(.., |function| function.inputs.iter().any(is_hidden)).count();
 
+    let mut views = Vec::from_iter(catalog.plain_views());
+    hidden += views.extract_if(.., |view| view.inputs.iter().any(is_hidden)).count();
+
     let ordered = in_order(&catalog);
     for (index, source) in ordered.iter().enumerate() {
-        script.add_functions(&mut functions, &ordered[index..]);
+        script.add_inlined(&mut functions, &mut views, &ordered[index..]);
         if visible.contains(&source.topic)
             && !visible_statement(call, &state, source).await?.is_empty()
         {
@@ -88,7 +102,7 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
         }
     }
 
-    script.add_functions(&mut functions, &[]);
+    script.add_inlined(&mut functions, &mut views, &[]);
 
     for query in catalog.queries().filter(|query| query.owner.is_none()) {
         let mut used = query.plan.sources().into_iter().chain(&query.plan.sink);
@@ -96,6 +110,13 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
             true => script.add_query(&query.statement, query, true),
             false => hidden += 1,
         }
+    }
+
+    let is_visible = |key: &String| {
+        catalog.collections_behind(key).iter().all(|source| visible.contains(&source.topic))
+    };
+    for (subject, text) in catalog.comments().filter(|it| it.0.relation().is_none_or(is_visible)) {
+        script.add_comment(subject, text);
     }
 
     sinks.iter().filter(|_| administers).for_each(|sink| script.add_connector(sink));
@@ -110,8 +131,10 @@ fn in_order(catalog: &Catalog) -> Vec<&Collection> {
     while !waiting.is_empty() {
         let names = BTreeSet::from_iter(waiting.iter().map(|it| &it.name));
         let is_ready = |source: &&Collection| {
-            let inputs = catalog.materializer(&source.name).map(|it| it.plan.sources());
-            inputs.iter().flatten().all(|it| it.name == source.name || !names.contains(&it.name))
+            let Some(query) = catalog.materializer(&source.name) else { return true };
+            let behind = query.plain_views.iter().flat_map(|key| catalog.collections_behind(key));
+            let mut inputs = query.plan.sources().into_iter().chain(behind);
+            inputs.all(|it| it.name == source.name || !names.contains(&it.name))
         };
 
         // Declarations come first, because one may be that of a query's topic.
@@ -135,17 +158,46 @@ struct Script<'a> {
 }
 
 impl Script<'_> {
-    /// Adds the `waiting` functions that read none of the `later` relations, each after those that
-    /// it calls.
-    fn add_functions(&mut self, waiting: &mut Vec<&SqlFunction>, later: &[&Collection]) {
-        let is_ready = |function: &SqlFunction, waiting: &[&SqlFunction]| {
-            later.iter().all(|source| !function.inputs.contains(&source.name))
-                && waiting.iter().all(|other| !function.calls.contains(&other.name))
-        };
+    /// Adds the functions and plain views that read none of the `later` relations, each after those
+    /// that it uses.
+    fn add_inlined(
+        &mut self,
+        functions: &mut Vec<&SqlFunction>,
+        views: &mut Vec<&PlainView>,
+        later: &[&Collection],
+    ) {
+        loop {
+            let is_ready = |inputs: &BTreeSet<String>, calls: &BTreeSet<String>| {
+                later.iter().all(|source| !inputs.contains(&source.name))
+                    && views.iter().all(|view| !inputs.contains(&view.key))
+                    && functions.iter().all(|function| !calls.contains(&function.name))
+            };
+            let function = functions.iter().position(|it| is_ready(&it.inputs, &it.calls));
+            let view = views.iter().position(|it| is_ready(&it.inputs, &it.calls));
 
-        while let Some(index) = waiting.iter().position(|function| is_ready(function, waiting)) {
-            self.statements.push(terminated(&waiting.remove(index).statement));
+            self.statements.push(terminated(match (function, view) {
+                (Some(index), _) => &functions.remove(index).statement,
+                (_, Some(index)) => &views.remove(index).statement,
+                _ => return,
+            }));
         }
+    }
+
+    fn add_comment(&mut self, subject: &Subject, text: &str) {
+        let subject = match subject {
+            Subject::Schema(schema) => format!("SCHEMA {}", written_identifier(schema)),
+            Subject::Relation(key) => format!("TABLE {}", relation(self.catalog, key)),
+            Subject::Column(key, column) => {
+                // The comment of a column stays in the catalog when a replacement leaves that out.
+                if let Some(source) = self.catalog.collection(key)
+                    && source.columns.iter().all(|it| source.spellings.of(&it.name) != *column)
+                {
+                    return;
+                }
+                format!("COLUMN {}.{}", relation(self.catalog, key), written_identifier(column))
+            }
+        };
+        self.statements.push(terminated(&format!("COMMENT ON {subject} IS {}", string(text))));
     }
 
     fn add_source(&mut self, source: &Collection) {
@@ -153,7 +205,7 @@ impl Script<'_> {
         let has_select = stored.as_ref().is_some_and(|it| it.query.is_some());
 
         match (self.catalog.materializer(&source.name), stored) {
-            (Some(query), _) => self.add_query(&source.statement, query, false),
+            (Some(query), _) => self.add_query(self.catalog.statement_of(source), query, false),
             // The query was terminated, and must not start again.
             (None, Some(stored)) if has_select || is_altered(source, &stored) => {
                 self.statements.push(terminated(&declaration(source, &stored)));
@@ -162,7 +214,7 @@ impl Script<'_> {
         }
 
         for index in self.catalog.indexes_of(&source.name) {
-            self.statements.push(terminated(&create_index(index)));
+            self.statements.push(terminated(&create_index(self.catalog, index)));
         }
     }
 
@@ -197,7 +249,8 @@ impl Script<'_> {
 
         let statement = match (connector.kind, &connector.tables[..]) {
             (ConnectorKind::Sink, [table]) => {
-                let (input, table) = (name(&table.sql_name), database_table(table));
+                let (input, table) =
+                    (relation(self.catalog, &table.sql_name), database_table(table));
                 format!("CREATE SINK {own_name} FROM {input} INTO {url} TABLE {table}")
             }
             (_, tables) => {
@@ -226,13 +279,14 @@ fn source_table(table: &TableMapping) -> String {
     format!("{}{columns} AS {}", database_table(table), name(&table.sql_name))
 }
 
-fn create_index(index: &Index) -> String {
+fn create_index(catalog: &Catalog, index: &Index) -> String {
     let column = |column: &IndexColumn| {
         IndexColumn { name: name(&column.name), ..column.clone() }.to_string()
     };
     let unique = if index.is_unique { "UNIQUE " } else { "" };
     let columns = joined(index.columns.iter().map(column));
-    format!("CREATE {unique}INDEX {} ON {} ({columns})", name(&index.name), name(&index.view))
+    let (own_name, view) = (name(index.unqualified_name()), relation(catalog, &index.view));
+    format!("CREATE {unique}INDEX {own_name} ON {view} ({columns})")
 }
 
 /// A CREATE without a query, with the columns that a stream or table has now.

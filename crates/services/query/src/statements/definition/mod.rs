@@ -6,7 +6,7 @@
 
 mod compare;
 pub(crate) mod export;
-mod planned_topics;
+pub(super) mod planned_topics;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -256,5 +256,5 @@ async fn apply_statement(call: &Call, request: &ApplyStatement) -> Result<Vec<St
 fn is_of_session(text: &str) -> bool {
     let begins_with =
         |word: &&str| text.get(..word.len()).is_some_and(|it| it.eq_ignore_ascii_case(word));
-    !["CREATE", "INSERT"].iter().any(begins_with)
+    !["CREATE", "COMMENT", "INSERT"].iter().any(begins_with)
 }

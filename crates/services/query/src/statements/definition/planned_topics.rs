@@ -8,7 +8,7 @@ use headwater_streams::topology::RawRecord;
 
 use crate::server::Call;
 
-pub(super) struct PlannedTopics<'a> {
+pub(in crate::statements) struct PlannedTopics<'a> {
     call: &'a Call,
     /// The topics that earlier changes create or widen.
     planned: BTreeMap<String, TopicInfo>,

@@ -31,7 +31,7 @@ impl Execution<'_> {
         let server = &self.call.server;
         let input = state.catalog.require(&table.sql_name)?;
         self.authorize_topics(sink.kind, vec![input]).await?;
-        self.require_unambiguous(state, input).await?;
+        self.require_unambiguous(state, &input.name).await?;
         columns::require_rows(input, url.expose())?;
         let rows = columns::rows(&state.catalog, input, None)?;
 

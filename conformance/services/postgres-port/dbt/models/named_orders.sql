@@ -1,0 +1,1 @@
+select id, customer, total, paid from {{ source('shop', 'orders') }} where customer <> ''
