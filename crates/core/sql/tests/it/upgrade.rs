@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::world::{Topic, World};
 
-/// Checks that a command is written with format 4, and with the members that it was read with.
+/// Checks that a command is written with format 4 or its own, and with the members that it has.
 pub fn assert_written_as_stored(line: &str) {
     // This member only chose the number of a command's format.
     let stored = line.replace(r#""has_time_arrays":true,"#, "");
@@ -17,7 +17,8 @@ pub fn assert_written_as_stored(line: &str) {
 
     let command: Command = serde_json::from_str(line).expect(line);
     let written = serde_json::to_value(command).expect("a command is JSON");
-    assert_eq!(written, json!({ "version": 4, "change": stored["change"] }));
+    let version = stored["version"].as_u64().max(Some(4));
+    assert_eq!(written, json!({ "version": version, "change": stored["change"] }));
 }
 
 /// The commands of all files `stored-*` in `testdata`.
