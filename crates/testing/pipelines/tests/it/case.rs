@@ -299,8 +299,9 @@ impl Case {
                 format!("SELECT K, CAST(V % 4 AS INT) AS G, V FROM {} WHERE N = 1", numbered(key))
             }
             Shape::Aggregate(Aggregate { key, function: Function::SumOfTopTwo, .. }) => format!(
-                "SELECT K, CAST(COUNT(*) AS INT) AS G, SUM(V) AS V FROM {} WHERE N <= 2 GROUP BY K \
+                "SELECT K, CAST(COUNT(*) AS INT) AS G, {} AS V FROM {} WHERE N <= 2 GROUP BY K \
                  HAVING COUNT(*) > 0",
+                Function::Sum.call("V"),
                 numbered(key)
             ),
             Shape::Aggregate(Aggregate { key, function: Function::NestedCount, .. }) => format!(
@@ -326,7 +327,10 @@ impl Function {
         match self {
             Function::Count | Function::NestedCount => format!("COUNT({value})"),
             Function::CountDistinct => format!("COUNT_DISTINCT({value} % 5)"),
-            Function::Sum | Function::SumOfTopTwo => format!("SUM({value})"),
+            // Like this, both dialects have the same value and type.
+            Function::Sum | Function::SumOfTopTwo => {
+                format!("CAST(COALESCE(SUM({value}), 0) AS BIGINT)")
+            }
             Function::Min => format!("MIN({value})"),
             Function::Max | Function::FirstNumbered => format!("MAX({value})"),
             Function::SecondLargest => format!("TOPK({value}, 2)[2]"),

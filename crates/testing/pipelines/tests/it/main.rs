@@ -7,6 +7,8 @@
 //! must have counted the records that it dropped. That evaluation knows no timing and no query
 //! boundaries, so neither can change a result.
 //!
+//! Two of three cases have the default dialect, and the third has ksqlDB's.
+//!
 //! `HEADWATER_SEEDS` sets the number of cases, and `HEADWATER_FIRST_SEED` the first. A failure is
 //! shrunk with up to `HEADWATER_SHRINK_RUNS` further runs. With `HEADWATER_PLAN_FORMAT=2` the plans
 //! are those of release 0.2.0, whose faults the cases must find. `HEADWATER_PLANTED_BUG` brings back
@@ -38,10 +40,11 @@ fn variable(name: &str, default: u64) -> u64 {
 
 #[test]
 fn generated_pipelines_equal_their_batch_evaluation() {
-    let format = match variable("HEADWATER_PLAN_FORMAT", 3) {
+    let format_of = |seed: u64| match variable("HEADWATER_PLAN_FORMAT", 3) {
         1 => PlanFormat::First,
         2 => PlanFormat::Second,
-        _ => PlanFormat::Current,
+        _ if seed.is_multiple_of(3) => PlanFormat::Current,
+        _ => PlanFormat::Standard,
     };
 
     let planted = Vec::from_iter(std::env::var("HEADWATER_PLANTED_BUG").ok().map(|name| {
@@ -50,6 +53,7 @@ fn generated_pipelines_equal_their_batch_evaluation() {
     }));
 
     for seed in headwater_testkit::seeds(4) {
+        let format = format_of(seed);
         let case = Case { planted: planted.clone(), ..generate::case(seed) };
         if let Some(found) = difference(&case, format) {
             let runs = variable("HEADWATER_SHRINK_RUNS", 80) as usize;

@@ -18,7 +18,10 @@ use crate::case::{Case, Partitioner, Query};
 pub enum PlanFormat {
     First,
     Second,
+    /// With ksqlDB's dialect, which accepts every generated query.
     Current,
+    /// With the default dialect, for each query that it accepts.
+    Standard,
 }
 
 #[derive(Default)]
@@ -160,10 +163,10 @@ impl Planning {
         relation: usize,
         format: PlanFormat,
     ) -> Result<(), Error> {
-        // Earlier formats had only ksqlDB's dialect, and the model's sums are BIGINTs too.
+        let is_earlier = matches!(format, PlanFormat::First | PlanFormat::Second);
         let mut properties = BTreeMap::from([("ksql.dialect".to_owned(), "ksqldb".to_owned())]);
         // Earlier releases trusted the partitioning of a table that is not joined.
-        if format != PlanFormat::Current
+        if is_earlier
             && case
                 .query_of(relation)
                 .is_some_and(|it| it.joins.is_empty() && case.is_table(it.from))
@@ -172,7 +175,14 @@ impl Planning {
         }
 
         let text = case.statement(relation);
-        let Planned::Command(prepared) = self.plan(case, relation, &text, &properties)? else {
+        let plan = |properties| self.plan(case, relation, &text, properties);
+        let defaults = BTreeMap::new();
+        let planned = match (format == PlanFormat::Standard).then(|| plan(&defaults)) {
+            // The default dialect refuses to group by the NULLs of an outer join of tables.
+            Some(Err(error)) if error.message.contains("without a partner") => plan(&properties),
+            standard => standard.unwrap_or_else(|| plan(&properties)),
+        };
+        let Planned::Command(prepared) = planned? else {
             unreachable!("CREATE changes the catalog")
         };
         for (subject, schema) in &prepared.schemas {
@@ -181,7 +191,7 @@ impl Planning {
 
         let mut stored = serde_json::to_value(&prepared.command).unwrap();
         if let Some(options) = stored.pointer_mut("/change/Create/query/plan/options")
-            && format != PlanFormat::Current
+            && is_earlier
             && !case.query_of(relation).is_some_and(Query::is_view)
         {
             options["watermarks"] = (format == PlanFormat::Second).into();
