@@ -109,13 +109,13 @@ def keeps_snapshots(servers: Servers) -> None:
         before = connection.execute(count).fetchall()
         try:
             psql(servers.postgresql, "INSERT INTO orders (id, customer) VALUES (9, 'new')")
-            psql(servers.headwater, "REFRESH MATERIALIZED VIEW totals")
+            psql(servers.headwater, "REFRESH MATERIALIZED VIEW stored.totals")
             must(connection.execute(count).fetchall() == before, "the transaction sees a later row")
             connection.commit()
             must(connection.execute(count).fetchall() == [(before[0][0] + 1,)], "the next transaction lacks the row")
         finally:
             psql(servers.postgresql, "DELETE FROM orders WHERE id = 9")
-            psql(servers.headwater, "REFRESH MATERIALIZED VIEW totals")
+            psql(servers.headwater, "REFRESH MATERIALIZED VIEW stored.totals")
 
 
 def cancels(servers: Servers) -> None:
