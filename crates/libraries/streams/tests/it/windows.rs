@@ -59,12 +59,14 @@ async fn a_repartitioned_backlog_is_counted_in_full_without_any_setting() {
     eventually(records * 2, async || running.metrics().processed_records.cast_signed()).await;
     assert_eq!(running.metrics().late_records, 0);
 
-    let total = async || {
-        let results = cluster.read("counts", 1).await;
-        assert!(results.iter().all(|it| it.headers.is_empty()));
+    // The number of results depends on how many commits the backlog has taken.
+    let (mut results, mut total) = (Vec::new(), 0);
+    while total < records {
+        results = cluster.read("counts", results.len() + 1).await;
         let counts =
             results.iter().map(|it| (text(&it.key), text(&it.value).parse::<i64>().unwrap()));
-        BTreeMap::from_iter(counts).values().sum::<i64>()
-    };
-    eventually(records, total).await;
+        total = BTreeMap::from_iter(counts).values().sum();
+    }
+    assert_eq!(total, records);
+    assert!(results.iter().all(|it| it.headers.is_empty()));
 }
