@@ -124,9 +124,9 @@ class Worker(Process):
 class Node(Worker):
     """The Connect service of a whole node, which also has a broker, the registry and SQL. Connectors may use the files in `directory`."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, host: str = "127.0.0.1") -> None:
         Process.__init__(self, directory / "node.log")
-        self.bootstrap, self.id = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+        self.bootstrap, self.id = f"{host}:{free_port()}", f"{host}:{free_port()}"
         self.url = f"http://{self.id}/connect"
         self.command = [HEADWATER, "start", "--data", str(directory / "data"), "--listen", self.bootstrap, "--services", self.id,
                         f"--override=headwater.connect.allowed.paths={directory}", "--override=group.initial.rebalance.delay.ms=0"]

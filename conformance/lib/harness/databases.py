@@ -83,6 +83,9 @@ class PostgreSQL(Database):
     def unprivileged(self) -> list[str]:
         if os.geteuid() != 0:
             return []
+        if Path("/proc/self/uid_map").read_text().split()[2] == "1":
+            # The test is root in its user namespace, which has no other user.
+            return ["unshare", "--map-user=1000", "--map-group=1000"]
         user = pwd.getpwnam("postgres")
         os.chown(self.directory, user.pw_uid, user.pw_gid)
         return ["setpriv", f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}", "--clear-groups", "env", f"--chdir={self.directory}"]

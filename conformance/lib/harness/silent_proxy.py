@@ -8,9 +8,9 @@ from typing import Self
 class SilentProxy:
     """It forwards to a port of the loopback while its `with` block lasts."""
 
-    def __init__(self, target_port: int) -> None:
-        self.target_port = target_port
-        self.listener = socket.create_server(("127.0.0.1", 0))
+    def __init__(self, target_port: int, host: str = "127.0.0.1") -> None:
+        self.target_port, self.host = target_port, host
+        self.listener = socket.create_server((host, 0))
         self.port: int = self.listener.getsockname()[1]
         self.sockets: list[socket.socket] = []
         # Each connection keeps the event that was current when it was accepted.

@@ -36,10 +36,6 @@ class Database(PostgreSQL):
         super().__init__()
         self.host, self.password = network.host(CLIENTS), FIRST_PASSWORD
 
-    def unprivileged(self) -> list[str]:
-        # The test is root in its user namespace, which has no other user.
-        return ["unshare", "--map-user=1000", "--map-group=1000"]
-
     def initialize(self) -> None:
         super().initialize()
         with open(self.data / "pg_hba.conf", "a") as rules:

@@ -1,8 +1,6 @@
 """A writer commits a counter and a time stamp. The counter never falls in a view, its topic or its sink, and a view that is CURRENT never has an old stamp."""
-import itertools
 import json
 import os
-import signal
 import subprocess
 import threading
 import time
@@ -10,6 +8,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from http.client import HTTPException
+from functools import partial
 from pathlib import Path
 from typing import Any, Self
 from urllib.request import Request
@@ -20,11 +19,10 @@ from harness.binlog import SERVERS, Server
 from harness.results import Checks, eventually, must, wait_for
 from harness.services import OPENER
 from harness.silent_proxy import SilentProxy
-from harness.started_cluster import signal_with_children
 
 IDLE_S = int(os.environ.get("IDLE_SECONDS", "20"))
-# Only a machine that has nothing else to do can promise how long a lost node costs.
-MAX_PAUSE_S = float(os.environ.get("MAX_PAUSE_S", "inf"))
+# Each commit changes all rows.
+ROWS = int(os.environ.get("ROWS", "1"))
 # The stated delay of a CURRENT view's source, and of its query.
 SOURCE_DELAY_S, QUERY_DELAY_S = 15, 1
 # A silent connection would be given up after 20 seconds.
@@ -35,21 +33,22 @@ VIEW = "MATERIALIZED VIEW latest WITH (VALUE_FORMAT = 'JSON') AS SELECT MAX(n) A
 
 
 class Counter:
-    """The pipeline, and a writer and two readers that run while its `with` block lasts."""
+    """The pipeline, and a writer and readers that run while its `with` block lasts."""
 
     def __init__(self, database: Shop | Server, proxy: SilentProxy, nodes: list[Node]) -> None:
         self.database, self.proxy, self.nodes, self.is_postgresql = database, proxy, nodes, isinstance(database, Shop)
         self.sink = "writer.latest" if self.is_postgresql else "reports.latest"
-        self.has_ended, self.pool = threading.Event(), ThreadPoolExecutor()
-        self.frozen: Node | None = None
+        self.has_ended, self.noting, self.pool = threading.Event(), threading.Lock(), ThreadPoolExecutor(len(nodes) + 2)
         # The stamp of each value of the counter, and the time at which the writer had its commit confirmed.
         self.commits = [(0.0, 0.0)]
         self.seen = {"view": 0, "sink": 0}
+        # The times at which the counter has risen in the sink.
+        self.rises: list[float] = []
         self.current_reads = 0
 
     def url(self, user: str, schema: str) -> str:
-        scheme, name = ("postgresql", "postgres") if self.is_postgresql else ("mysql", schema)
-        return f"'{scheme}://{user}:{PASSWORD}@127.0.0.1:{self.proxy.port}/{name}'"
+        scheme, name = ("postgresql", "postgres?sslmode=disable") if self.is_postgresql else ("mysql", f"{schema}?ssl-mode=disabled")
+        return f"'{scheme}://{user}:{PASSWORD}@{self.proxy.host}:{self.proxy.port}/{name}'"
 
     def create_pipeline(self) -> None:
         node, database = self.nodes[0], self.database
@@ -59,7 +58,8 @@ class Counter:
         else:
             database.sql(f"CREATE DATABASE reports; CREATE USER capture@localhost IDENTIFIED BY '{PASSWORD}', writer@localhost IDENTIFIED BY '{PASSWORD}';"
                          "GRANT SELECT ON test.* TO capture@localhost; GRANT ALL ON reports.* TO writer@localhost")
-        database.sql("CREATE TABLE counter (id INT PRIMARY KEY, n INT, stamp DOUBLE PRECISION); INSERT INTO counter VALUES (1, 0, 0)")
+        rows = ", ".join(f"({row + 1}, 0, 0)" for row in range(ROWS))
+        database.sql(f"CREATE TABLE counter (id INT PRIMARY KEY, n INT, stamp DOUBLE PRECISION); INSERT INTO counter VALUES {rows}")
 
         source = f"CREATE SOURCE clock FROM {self.url('capture', 'test')} FOR TABLES (counter);"
         database.sql(node.advice(source))
@@ -108,7 +108,7 @@ class Counter:
         self.nodes[0].must_become_healthy()
 
     def __enter__(self) -> Self:
-        self.workers = [self.pool.submit(self.repeat, step) for step in [self.write, self.view_reader(), self.read_sink]]
+        self.workers = [self.pool.submit(self.repeat, step) for step in [self.write, self.read_sink, *(partial(self.try_view, node) for node in self.nodes)]]
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -125,30 +125,31 @@ class Counter:
         self.database.sql(f"UPDATE counter SET n = {len(self.commits)}, stamp = {stamp}")
         self.commits.append((stamp, time.time()))
 
-    def note(self, reader: str, value: int) -> None:
-        must(value >= self.seen[reader], f"the {reader} has gone from {self.seen[reader]} to {value}")
-        self.seen[reader] = value
+    def note(self, reader: str, earlier: int, value: int) -> None:
+        """`earlier` is the highest value that was seen before this one was asked for."""
+        must(value >= earlier, f"the {reader} has gone from {earlier} to {value}")
+        with self.noting:
+            self.seen[reader] = max(self.seen[reader], value)
 
     def read_sink(self) -> None:
-        self.note("sink", self.in_sink())
+        earlier = self.seen["sink"]
+        self.note("sink", earlier, self.in_sink())
+        if self.seen["sink"] > earlier:
+            self.rises.append(time.monotonic())
 
-    def view_reader(self) -> Callable[[], None]:
-        nodes = itertools.cycle(self.nodes)
-
-        def read() -> None:
-            # A node can be down, or still be looking for the view's state.
-            with suppress(OSError, HTTPException):
-                if (node := next(nodes)) is not self.frozen:
-                    self.read_view(node)
-        return read
+    def try_view(self, node: Node) -> None:
+        # A node can be down, or still be looking for the view's state.
+        with suppress(OSError, HTTPException):
+            self.read_view(node)
 
     def read_view(self, node: Node) -> None:
         """The SELECT follows the state, so its stamp is at least as new as that has promised."""
         asked_at, found = time.time(), self.freshness(node)
+        earlier = self.seen["view"]
         _, row, *_ = self.ask(node, "query-stream", {"sql": "SELECT n, stamp FROM latest;"})
         if not isinstance(row, list):
             return
-        self.note("view", row[0])
+        self.note("view", earlier, row[0])
 
         promises = [found["age_ms"] / 1000] if "age_ms" in found else []
         if found["state"] == "CURRENT":
@@ -195,33 +196,6 @@ class Counter:
             self.go_on()
         must(not (left := lasting & self.task_sessions()), f"the sessions {left} were not ended")
 
-    def freeze(self, connector: str) -> None:
-        """The node stays frozen until the others have taken over. Its return then fails no task."""
-        [task] = self.nodes[0].request("GET", f"/connect/connectors/{connector}/status")["tasks"]
-        [node] = [node for node in self.nodes if node.id == task["worker_id"]]
-        began, self.frozen = time.monotonic(), node
-        signal_with_children(node.pid, signal.SIGSTOP)
-        try:
-            written = len(self.commits)
-            wait_for(lambda: self.seen["sink"] > written, WAIT_S, "the pipeline stands still")
-            pause_s = time.monotonic() - began
-            self.go_on()
-        finally:
-            signal_with_children(node.pid, signal.SIGCONT)
-            self.frozen = None
-
-        print(f"# the sink stood still for {pause_s:.1f} s", flush=True)
-        must(pause_s <= MAX_PAUSE_S, f"the pause took {pause_s:.1f} s")
-        self.go_on()
-        for name in "clock", "latest":
-            status = self.nodes[0].request("GET", f"/connect/connectors/{name}/status")
-            must(status["tasks"][0]["state"] != "FAILED", f"a task has failed: {status}")
-
-    def kill(self, node: Node) -> None:
-        node.kill()
-        node.start()
-        self.go_on()
-
     def replace_view(self) -> None:
         self.nodes[0].sql(f"CREATE OR REPLACE {VIEW} WHERE id > 0;")
         self.go_on()
@@ -232,30 +206,25 @@ class Counter:
         must(values == sorted(values) and values[-1] >= self.seen["sink"], f"the topic has {values}")
 
 
-def run(kind: str, node_count: int, checks: Checks, work: Path) -> None:
-    work.mkdir()
-    with ExitStack() as stack:
-        database: Shop | Server = Shop() if kind == "postgresql" else SERVERS[kind]()
-        stack.enter_context(database)
-        proxy = stack.enter_context(SilentProxy(database.port))
-        nodes = [Node(work / str(index)) for index in range(node_count)]
-        for node in nodes:
-            node.command += ["--join", nodes[0].bootstrap] if node is not nodes[0] else []
-            stack.enter_context(node)
-        if node_count > 1:
-            wait_for(lambda: "survives the loss" in nodes[-1].said(), WAIT_S, "the cluster is not complete")
+def check_silence(counter: Counter, checks: Checks, where: str, faults: Callable[[], None] = lambda: None) -> None:
+    checks.check(f"{where}: the view of a counter becomes CURRENT", counter.create_pipeline)
+    checks.check(f"{where}: it stays so while the database is idle", counter.stay_idle)
+    with counter:
+        checks.check(f"{where}: the counter rises in the view and in its sink", counter.go_on)
+        checks.check(f"{where}: a sink keeps its connection while it waits for a lock", counter.wait_for_lock)
+        checks.check(f"{where}: behind a silent proxy the view is BEHIND, and source and sink reconnect", counter.go_silent)
+        faults()
+    checks.check(f"{where}: the counter never falls in the view's topic", counter.check_topic)
 
-        counter = Counter(database, proxy, nodes)
-        where = f"{kind} and three nodes" if node_count > 1 else kind
-        checks.check(f"{where}: the view of a counter becomes CURRENT", counter.create_pipeline)
-        checks.check(f"{where}: it stays so while the database is idle", counter.stay_idle)
-        with counter:
-            checks.check(f"{where}: the counter rises in the view and in its sink", counter.go_on)
-            checks.check(f"{where}: a sink keeps its connection while it waits for a lock", counter.wait_for_lock)
-            checks.check(f"{where}: behind a silent proxy the view is BEHIND, and source and sink reconnect", counter.go_silent)
-            if node_count > 1:
-                for name in "clock", "latest":
-                    checks.check(f"{where}: another node takes over the connector {name} from a frozen one", counter.freeze, name)
-                checks.check(f"{where}: the counter rises through a replacement of the view", counter.replace_view)
-                checks.check(f"{where}: and through a kill", counter.kill, nodes[1])
-        checks.check(f"{where}: the counter never falls in the view's topic", counter.check_topic)
+
+def start_database(kind: str, stack: ExitStack) -> Shop | Server:
+    database: Shop | Server = Shop() if kind == "postgresql" else SERVERS[kind]()
+    stack.enter_context(database)
+    return database
+
+
+def run(kind: str, checks: Checks, work: Path) -> None:
+    with ExitStack() as stack:
+        database = start_database(kind, stack)
+        proxy = stack.enter_context(SilentProxy(database.port))
+        check_silence(Counter(database, proxy, [stack.enter_context(Node(work))]), checks, kind)

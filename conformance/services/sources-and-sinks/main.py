@@ -18,6 +18,7 @@ import entrances
 import freshness
 import hidden_changes
 import life_cycle
+import losses
 import mixed_releases
 import recovery
 import released
@@ -57,8 +58,8 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "secured": waits.run_secured,
     **{f"transfers-{kind}": partial(transfers.run, kind, 1) for kind in SERVERS},
     **{f"failovers-{kind}": partial(transfers.run, kind, 3) for kind in SERVERS},
-    **{f"silence-{kind}": partial(counters.run, kind, 1) for kind in SERVERS},
-    **{f"freezes-{kind}": partial(counters.run, kind, 3) for kind in SERVERS},
+    **{f"silence-{kind}": partial(counters.run, kind) for kind in SERVERS},
+    **{f"losses-{kind}": partial(losses.run, kind) for kind in SERVERS},
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
     **{f"stopped-{kind}": partial(stopped_tables.run, kind) for kind in SERVERS},
     **{f"columns-{kind}": partial(column_lists.run, kind) for kind in SERVERS},

@@ -38,9 +38,9 @@ def must_become_equal(found: Callable[[], Rows], expected: Rows) -> None:
 class Node(connect.Node):
     """It starts with its `with` block."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, host: str = "127.0.0.1") -> None:
         directory.mkdir()
-        super().__init__(directory)
+        super().__init__(directory, host)
         self.directory, self.url = directory, f"http://{self.id}"
 
     def __enter__(self) -> Self:

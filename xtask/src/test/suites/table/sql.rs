@@ -154,11 +154,12 @@ pub(super) const ROWS: &[Suite] = &[
         full: &[Area {
             name: "currency",
             what: "a counter through a view into a sink on three nodes, with an idle database, a \
-                   silent proxy and frozen nodes",
+                   silent proxy and lost nodes",
             build: &[RELEASE],
             parts: Parts::Named {
                 names: &["postgresql", "mysql", "mariadb"],
-                run: "IDLE_SECONDS=600 conformance/services/sources-and-sinks/run freezes-$part",
+                run: "IDLE_SECONDS=600 ROWS=500 \
+                      conformance/services/sources-and-sinks/run losses-$part",
             },
         }],
         ..DEFAULTS
