@@ -18,7 +18,8 @@
 //!
 //! Without transactions the broker does not fence writes, and an outdated changelog record replaces
 //! a newer one. So the thread writes only while the member has a *lease*: for two thirds of the
-//! session timeout after it has sent a heartbeat that succeeded.
+//! session timeout after it has sent a heartbeat that succeeded. Queries need the lease too, because
+//! a successor can have a later state.
 //!
 //! The coordinator sends an assignment only once. After a lost response the member reads its
 //! assignment with StreamsGroupDescribe.
@@ -162,6 +163,11 @@ impl Member {
     /// tasks yet.
     pub(crate) fn has_lease(&self, now_ms: u64) -> bool {
         self.epoch().is_some() && now_ms < self.lease_end_ms
+    }
+
+    /// Whether no other member can have this active task.
+    pub(crate) fn is_sole_owner(&self, task: TaskId, now_ms: u64) -> bool {
+        self.has_lease(now_ms) && self.held.contains(&(task, Role::Active))
     }
 
     pub(crate) fn is_lost(&self) -> bool {

@@ -7,6 +7,7 @@ use headwater_topology::{Entry, ReadStore, StoreSpec};
 use super::wire::{Query, Request};
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
+use crate::machine::assignment::TaskId;
 use crate::state::{CommittedStore, StoreId, StoreStatus};
 
 pub(super) fn spec<'a>(instance: &'a Instance, name: &str) -> Result<&'a StoreSpec> {
@@ -21,21 +22,32 @@ pub(super) fn spec<'a>(instance: &'a Instance, name: &str) -> Result<&'a StoreSp
     })
 }
 
+/// An instance that was frozen or is cut off still has its stores open after their tasks have moved.
+fn is_latest(instance: &Instance, spec: &StoreSpec, partition: i32) -> bool {
+    let Some(subtopology) = spec.subtopology else { return true };
+    let (task, now_ms) = (TaskId { subtopology, partition }, instance.runtime.now().as_millis());
+    instance.threads.iter().any(|thread| thread.member().is_sole_owner(task, now_ms))
+}
+
 pub(super) fn open(
     instance: &Instance,
-    name: &str,
+    spec: &StoreSpec,
     partition: i32,
     allows_standby: bool,
 ) -> Result<Arc<CommittedStore>> {
+    let name = &spec.name;
     let unavailable = |reason| {
         Error::new(
             ErrorKind::Unavailable,
             format!("partition {partition} of store {name} {reason}"),
         )
     };
-    match instance.state.read(&StoreId { name: name.to_owned(), partition }) {
-        Some((store, StoreStatus::Active)) => Ok(store),
-        Some((store, StoreStatus::Standby)) if allows_standby => Ok(store),
+    match instance.state.read(&StoreId { name: name.clone(), partition }) {
+        Some((store, StoreStatus::Active | StoreStatus::Standby)) if allows_standby => Ok(store),
+        Some((store, StoreStatus::Active)) if is_latest(instance, spec, partition) => Ok(store),
+        Some((_, StoreStatus::Active)) => {
+            Err(unavailable("may have moved, because the group's coordinator does not answer"))
+        }
         Some((_, StoreStatus::Restoring)) => Err(unavailable("is being restored")),
         _ => Err(unavailable(
             "is not active on this instance; queries of other instances need their query.listener",
@@ -46,7 +58,7 @@ pub(super) fn open(
 pub(super) fn execute(instance: &Instance, request: &Request) -> Result<Vec<Entry>> {
     let Request { store: name, partition, allows_standby, query } = request;
     let spec = spec(instance, name)?;
-    let store = open(instance, name, *partition, *allows_standby)?;
+    let store = open(instance, spec, *partition, *allows_standby)?;
     let entries = run(spec, &*store, query)?;
 
     // The entries can include changes that are not committed yet.

@@ -86,7 +86,8 @@ impl StoreReader {
         StoreReader { is_local: true, ..self }
     }
 
-    /// Also reads standbys, which may lag behind, so that queries keep working while a task moves.
+    /// Also reads standbys, which may lag behind, so that queries keep working while a task moves or
+    /// the brokers cannot be reached.
     #[must_use]
     pub fn allow_standby(self) -> StoreReader {
         StoreReader { allows_standby: true, ..self }
@@ -139,7 +140,7 @@ impl StoreReader {
         if self.instance.is_stopping() {
             return Err(Error::stopped());
         }
-        let store = local::open(&self.instance, &self.spec.name, partition, self.allows_standby)?;
+        let store = local::open(&self.instance, &self.spec, partition, self.allows_standby)?;
         Ok(self.spec.page(&*store, cursor, max_bytes)?)
     }
 
@@ -152,7 +153,7 @@ impl StoreReader {
             return Err(Error::stopped());
         }
 
-        let open = || local::open(&self.instance, &self.spec.name, partition, self.allows_standby);
+        let open = || local::open(&self.instance, &self.spec, partition, self.allows_standby);
         let contents = open()?.snapshot();
         // A restore that has begun meanwhile may have cleared the store.
         open()?;

@@ -1,4 +1,5 @@
-//! Applications beside a broker that is cut off from its cluster, but not from its clients.
+//! Applications beside a broker that is cut off from its cluster, but not from its clients, and an
+//! instance that is cut off itself.
 
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use headwater_client::config::properties;
 use headwater_client::{Admin, Producer, Record};
 use headwater_sim::server::Server;
 use headwater_streams::prelude::*;
+use headwater_streams::{ErrorKind, TableReader};
 
 use super::{PARTITIONS, World};
 use crate::support::text_topic;
@@ -78,6 +80,32 @@ fn tasks_that_move_beside_a_deposed_broker_count_exactly() {
         world.run_with(World::move_tasks_beside_a_deposed_broker);
         assert_eq!(world.counts(), world.expected_counts(), "seed {seed}");
     }
+}
+
+#[test]
+fn an_instance_that_is_cut_off_answers_no_query_from_its_outdated_state() {
+    let mut world = World::new(0, "exactly_once_v2");
+    world.application = world.application.clone().threads(1).standby_replicas(0);
+    world.start_brokers();
+    world.create_topics();
+    world.start_instance(0);
+    world.start_writing();
+    world.until("the tasks start", || world.finished_tasks() > 0 && world.total_count() > 20);
+
+    let first = world.instances().next().unwrap().table::<String, i64>("words").unwrap().local();
+    let count_in = |table: TableReader<String, i64>| {
+        world.sim.run_until(async move { table.get("w0").await.map_err(|it| it.kind()) })
+    };
+    let before = count_in(first.clone()).unwrap().unwrap();
+
+    let node = world.machines[0].node;
+    world.brokers.iter().for_each(|broker| world.sim.set_link(node, broker.node(), false));
+    world.start_instance(1);
+    world.until("the second instance starts", || world.instances().count() == 2);
+    let second = world.instances().nth(1).unwrap().table::<String, i64>("words").unwrap().local();
+    world.until("the task moves", || count_in(second.clone()).is_ok_and(|it| it > Some(before)));
+
+    assert_eq!(count_in(first.clone()), Err(ErrorKind::Unavailable));
 }
 
 #[test]
