@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use futures_util::future::join;
 use headwater_client::Admin;
 use headwater_client::config::ClientConfig;
 use headwater_health::words::things;
@@ -21,6 +22,8 @@ use crate::terminal::{OutputFormat, Reporter};
 
 /// Longer than a console waits for its own services and then for those of other processes.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(15);
+
+const DEFAULT_INTERVAL_S: u32 = 15;
 
 /// The shortest interval in which a consumer is expected to commit. The default of
 /// `auto.commit.interval.ms` is half of it.
@@ -42,9 +45,9 @@ pub struct DoctorArguments {
     #[arg(long)]
     pub skip_services: bool,
     /// How long to watch the traffic. Below 10, growing lag is not checked; at 0, batch sizes are
-    /// not either.
-    #[arg(long, value_name = "SECONDS", default_value_t = 15)]
-    pub interval_s: u32,
+    /// not either. Default: 15, or 0 while a node is down.
+    #[arg(long, value_name = "SECONDS")]
+    pub interval_s: Option<u32>,
     /// Exit with 1 also if all findings are advisory.
     #[arg(long)]
     pub strict: bool,
@@ -55,38 +58,46 @@ pub struct DoctorArguments {
 
 pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
-    let mut service_groups = Vec::new();
+    let (mut service_groups, mut outage_report) = (Vec::new(), None);
     let (facts, uncommitted, servers, sources) = ask(&arguments.server, async |runtime, given| {
         let sources = arguments
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
-        if arguments.interval_s > 0 && !arguments.skip_services {
-            // Request the services' reports now, so that a slow report can finish during the
-            // sampling interval.
-            sources.read(platform::TIMEOUT).await;
-        }
-
         let (admin, clock) =
             (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
-        let mut uncommitted = BTreeMap::new();
+
+        // A slow report that is requested now can finish while the traffic is watched.
+        let first_report = async {
+            if arguments.skip_services { None } else { Some(sources.read(platform::TIMEOUT).await) }
+        };
+        let (mut uncommitted, mut is_outage) = (BTreeMap::new(), false);
         let gather = async {
             let examination = Examination::begin(&admin, clock).await?;
-            if arguments.interval_s >= MIN_COMMIT_INTERVAL_S {
+            // During an outage the answer is urgent, and the traffic is not the usual one.
+            is_outage = examination.lacks_a_node();
+            let interval_s =
+                arguments.interval_s.unwrap_or(if is_outage { 0 } else { DEFAULT_INTERVAL_S });
+            if interval_s >= MIN_COMMIT_INTERVAL_S {
                 uncommitted = groups::without_commits(&admin).await;
             }
 
-            for second in 0..arguments.interval_s {
-                reporter.progress("seconds", second.into(), arguments.interval_s.into());
+            for second in 0..interval_s {
+                reporter.progress("seconds", second.into(), interval_s.into());
                 runtime.sleep(Duration::from_secs(1)).await;
             }
             Ok(examination.finish(&admin, Some(&given["bootstrap.servers"]), clock).await?)
         };
-        let mut facts = Watch::of_cluster(&runtime, &given)?.run(gather).await?;
+        let watch = Watch::of_cluster(&runtime, &given)?;
+        let (facts, first_report) = join(watch.run(gather), first_report).await;
+        let mut facts = facts?;
+        // A second request would only wait for the lost node again.
+        outage_report = first_report.filter(|_| is_outage);
+
         if !uncommitted.is_empty() {
             let later = groups::without_commits(&admin).await;
             uncommitted.retain(|group, _| later.contains_key(group));
         }
-        if !arguments.skip_services {
+        if !arguments.skip_services && !is_outage {
             service_groups = list_service_groups(&admin).await;
         }
         super::acls::warn_of_unmatched(&super::acls::list(&admin, None).await.unwrap_or_default());
@@ -103,7 +114,9 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     }
 
     if !arguments.skip_services {
-        let mut platform = headwater_serdes::block_on(sources.read(REPORT_TIMEOUT));
+        let mut platform = outage_report
+            .unwrap_or_else(|| headwater_serdes::block_on(sources.read(REPORT_TIMEOUT)));
+        let sources = sources.that_answered(&platform);
         findings.extend(
             headwater_serdes::block_on(sources.of_earlier_release(&mut platform)).changes(),
         );
@@ -118,7 +131,6 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
         findings.extend(platform.report.jobs().filter_map(|job| retained_log(job, &servers)));
         if platform.report.jobs().any(|job| job.subject.kind == SubjectKind::Query) {
-            // A server that does not answer has a finding of its own.
             let outdated = headwater_serdes::block_on(sources.outdated_queries());
             findings.extend(outdated.into_iter().flatten().map(outdated_query));
         }

@@ -185,8 +185,14 @@ impl Sources {
         .await
     }
 
-    /// What the processes of an earlier release run. `platform` has those that give no report, which
-    /// are not asked, and gets a note about each other one that does not answer.
+    /// Leaves out the processes that have given no report, so that nothing waits for them again.
+    pub fn that_answered(mut self, platform: &Platform) -> Self {
+        self.0.retain(|source| platform.failures.iter().all(|(url, _)| *url != source.url));
+        self
+    }
+
+    /// What the processes of an earlier release run. `platform` gets a note about each that does not
+    /// answer.
     pub async fn of_earlier_release(&self, platform: &mut Platform) -> EarlierServices {
         let mut found = EarlierServices::default();
         for source in &self.0 {
@@ -194,9 +200,7 @@ impl Sources {
                 earlier_services::add(&mut found, &source.url, &source.connect(TIMEOUT * 3).await?)
                     .await
             };
-            if platform.failures.iter().all(|(url, _)| *url != source.url)
-                && let Err(failure) = read.await
-            {
+            if let Err(failure) = read.await {
                 let url = &source.url;
                 platform.unknown.push(format!("an upgrade may change more at {url}: {failure}"));
             }

@@ -82,6 +82,12 @@ impl Examination {
         Ok(Self { inventory, protected, unknown, settings, began_ms, first })
     }
 
+    /// Whether a node is down or does not respond.
+    pub fn lacks_a_node(&self) -> bool {
+        !all_brokers_respond(&self.inventory)
+            || self.inventory.view.members.values().any(|member| !member.is_up)
+    }
+
     /// Takes the second sample of the cluster's offsets, and returns all facts for the doctor's
     /// checks. Suggested commands use `bootstrap_servers`, or else a running broker.
     pub async fn finish(
@@ -138,6 +144,10 @@ impl Examination {
     }
 }
 
+fn all_brokers_respond(inventory: &Inventory) -> bool {
+    inventory.view.brokers().iter().all(|id| inventory.directories.contains_key(id))
+}
+
 struct Reader<'a> {
     admin: &'a Admin,
     /// The partitions whose leaders respond.
@@ -159,7 +169,7 @@ impl<'a> Reader<'a> {
         Self {
             admin,
             partitions: online.collect(),
-            all_brokers_respond: inventory.view.brokers().iter().all(responds),
+            all_brokers_respond: all_brokers_respond(inventory),
         }
     }
 
