@@ -30,11 +30,9 @@ use headwater_storage::partition::{FetchBound, Partition, TimestampMatch};
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
+use crate::request::SYNC_WAIT;
 
 pub const ROW: Row = Row { key: ApiKey::ListOffsets, decides: ApiHandler::Broker(handle) };
-
-/// How long a request for the latest offset waits for a pending fsync.
-pub const SYNC_WAIT: Duration = Duration::from_secs(1);
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;

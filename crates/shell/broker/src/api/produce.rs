@@ -247,6 +247,9 @@ fn start_partition(
         return partition.append_copied(&request.broker.runtime, batch, version, reservation);
     }
 
+    if acks != Acks::All {
+        request.peer.unsynced_appends.note(&partition);
+    }
     let append = Append { partition, acks, version, reservation, arrival };
     request.peer.ordered_appends.append(
         request.broker,

@@ -545,8 +545,8 @@ impl Connection {
 
         self.has_request = self.login.is_none();
         let limits = self.limits(&header);
-        let answer = if self.responses.must_defer(request.key) {
-            Some(Pending::deferred(&self.server, &self.peer, header, body))
+        let answer = if self.responses.must_defer(request.key, &self.peer) {
+            Some(Pending::deferred(&self.shared.runtime, &self.server, &self.peer, header, body))
         } else {
             Pending::of(faults::dispatch(&self.server, &self.peer, header, body).map_err(refused)?)
         };

@@ -15,7 +15,7 @@ use headwater_runtime::{Runtime, Sleep, Tick};
 use super::throttle::Metered;
 use crate::api::{Answer, Close, Reply, RequestHeader, ResponseEncoder, Server, faults};
 use crate::metrics::requests::RequestTimings;
-use crate::request::{Peer, Response};
+use crate::request::{Peer, Response, SYNC_WAIT};
 
 /// An in-flight request's entry in the response queue.
 pub(super) struct Slot {
@@ -44,15 +44,19 @@ impl Pending {
         }
     }
 
-    /// Keeps a request, which starts when its response is first polled.
+    /// Keeps a read, which starts when its response is first polled and its connection's records are
+    /// readable.
     pub(super) fn deferred(
+        runtime: &Runtime,
         server: &Server,
         peer: &Rc<Peer>,
         header: RequestHeader,
         body: &[u8],
     ) -> Self {
         let (server, peer, mut body) = (server.clone(), Rc::clone(peer), body.to_vec());
+        let runtime = runtime.clone();
         Self::Deferred(Box::pin(async move {
+            let _ = runtime.timeout(SYNC_WAIT, peer.unsynced_appends.sync()).await;
             match faults::dispatch(&server, &peer, header, &mut body) {
                 Ok(Reply::Now(response)) => response,
                 Ok(Reply::Later(answer)) => answer.await,
@@ -96,14 +100,15 @@ impl ResponseQueue {
     /// Whether a request must not start before the earlier ones have completed. As in Kafka, a read
     /// sees the records of each Produce that precedes it on its connection. Later Produce requests
     /// still start at once, and later reads keep their order, which their sessions need.
-    pub(super) fn must_defer(&self, key: ApiKey) -> bool {
+    pub(super) fn must_defer(&self, key: ApiKey, peer: &Peer) -> bool {
         use ApiKey::{Fetch, ListOffsets, ShareAcknowledge, ShareFetch};
+        let is_pending = |slot: &Slot| match slot.answer {
+            Pending::Ready(_) => false,
+            Pending::Waiting(_) => slot.request.key == ApiKey::Produce,
+            Pending::Deferred(_) => true,
+        };
         matches!(key, Fetch | ListOffsets | ShareFetch | ShareAcknowledge)
-            && self.slots.iter().any(|slot| match slot.answer {
-                Pending::Ready(_) => false,
-                Pending::Waiting(_) => slot.request.key == ApiKey::Produce,
-                Pending::Deferred(_) => true,
-            })
+            && (self.slots.iter().any(is_pending) || !peer.unsynced_appends.is_empty())
     }
 
     /// Whether a ready response is being delayed.

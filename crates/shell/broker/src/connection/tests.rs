@@ -7,6 +7,7 @@ use std::time::Duration;
 use headwater_protocol::header::{read_response_header, write_request_header};
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use headwater_protocol::messages::produce_request::ProduceRequest;
 use headwater_protocol::{ApiKey, Message, Reader, Request, Writer};
 use headwater_runtime::{ListenOptions, Stream};
 
@@ -146,5 +147,11 @@ fn a_fetch_sees_the_records_of_the_produce_before_it_and_delays_no_later_one() {
         client.write_all(&requests).await.expect("sent");
         assert_eq!(high_watermark().await, 3);
         assert!(broker.runtime.now().since(began) < Duration::from_secs(1));
+        body(&client).await;
+
+        // This Produce is answered before its sync, and the Fetch has earlier records to return.
+        let unsynced = frame(9, &ProduceRequest { acks: 1, ..production("t", "v") });
+        client.write_all(&[unsynced, fetch(0, 0)].concat()).await.expect("sent");
+        assert_eq!(high_watermark().await, 4);
     });
 }

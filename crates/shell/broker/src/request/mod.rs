@@ -11,6 +11,7 @@ mod peer;
 mod pipelined_batches;
 mod response;
 mod session;
+mod unsynced_appends;
 
 pub use broker_connections::{BrokerConnections, HeartbeatingBrokers, Incarnation};
 pub use client_library::ClientLibrary;
@@ -24,6 +25,7 @@ pub use pipelined_batches::PipelinedBatches;
 pub(crate) use pipelined_batches::SoleBatch;
 pub use response::{Piece, Response};
 pub use session::Session;
+pub use unsynced_appends::{SYNC_WAIT, UnsyncedAppends};
 
 /// The role that a listener serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use headwater_security::acl::Client;
 
 use super::{
     ClientLibrary, CloseHook, HeartbeatingBrokers, LastResponseTime, OrderedAppends,
-    PipelinedBatches, Scope, Session,
+    PipelinedBatches, Scope, Session, UnsyncedAppends,
 };
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::LimitsCache;
@@ -45,6 +45,7 @@ pub struct Peer {
     /// for schema validation.
     pub ordered_appends: OrderedAppends,
     pub pipelined_batches: PipelinedBatches,
+    pub unsynced_appends: UnsyncedAppends,
     pub library: ClientLibrary,
     /// The earliest time at which the client can have sent its next request. It is used to detect
     /// transactional requests that were delayed in the network.
@@ -85,6 +86,7 @@ impl Peer {
             limits,
             ordered_appends,
             pipelined_batches: PipelinedBatches::default(),
+            unsynced_appends: UnsyncedAppends::default(),
             library: ClientLibrary::default(),
             last_heard: LastResponseTime::default(),
             heard_brokers: HeartbeatingBrokers::default(),

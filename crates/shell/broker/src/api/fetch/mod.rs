@@ -37,7 +37,7 @@ use headwater_storage::partition::{FetchBound, ParkedFetch};
 use super::{ApiHandler, Close, Reply, Request, ResponseEncoder, Row};
 use crate::broker::Broker;
 use crate::fetch_session::{self, Context, PartitionKey, PartitionRequest, Reader};
-use crate::request::Response;
+use crate::request::{Response, SYNC_WAIT};
 use read::Reads;
 
 pub const ROW: Row = Row {
@@ -45,9 +45,6 @@ pub const ROW: Row = Row {
     decides: ApiHandler::Each { broker: handle, controller: super::fetch_metadata::handle },
 };
 
-/// How long a fetch may wait for a pending disk sync to make records readable, even if its
-/// `max_wait_ms` is shorter.
-pub const SYNC_WAIT: Duration = Duration::from_secs(1);
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
 /// The first version whose consumers know that they may read from followers.
