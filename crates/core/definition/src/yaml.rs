@@ -8,6 +8,8 @@ use std::str::FromStr;
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, Tag};
 
 const MAX_DEPTH: usize = 64;
+/// A node takes about 100 bytes of memory, however short its text is.
+const MAX_NODES: usize = 1_000_000;
 /// The memory that the anchors and aliases of one file may copy.
 const MAX_COPIED_BYTES: usize = 32 << 20;
 const MERGE_KEY: &str = "<<";
@@ -60,6 +62,7 @@ struct Builder {
     /// keys and values in turn.
     open: Vec<(Node, usize)>,
     anchors: BTreeMap<usize, Node>,
+    node_count: usize,
     copied_bytes: usize,
 }
 
@@ -115,6 +118,12 @@ impl Builder {
 
     /// Adds a whole node to its parent. The anchor 0 stands for none.
     fn complete(&mut self, mut node: Node, anchor: usize) -> Result<()> {
+        self.node_count += 1;
+        if self.node_count > MAX_NODES {
+            let message = format!("The file has over {MAX_NODES} keys and values. Split it.");
+            return Err(node.invalid(message));
+        }
+
         if anchor != 0 {
             self.charge(&node, node.line)?;
             self.anchors.insert(anchor, node.clone());

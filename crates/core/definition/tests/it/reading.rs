@@ -201,6 +201,11 @@ fn aliases_cannot_exhaust_the_memory_or_the_stack() {
 }
 
 #[test]
+fn a_long_list_of_short_values_cannot_exhaust_the_memory() {
+    assert!(errors(&"- a\n".repeat(1_000_001)).contains("over 1000000 keys and values"));
+}
+
+#[test]
 fn subjects_follow_those_that_they_refer_to() {
     let subject = |name: &str, target: &str| {
         format!(
