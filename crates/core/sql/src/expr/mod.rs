@@ -110,6 +110,10 @@ impl Expr {
         if test(self) { Some(self) } else { self.args.iter().find_map(|arg| arg.find(test)) }
     }
 
+    pub fn node_count(&self) -> usize {
+        1 + self.args.iter().map(Expr::node_count).sum::<usize>()
+    }
+
     /// Whether two evaluations for the same row can differ.
     pub fn is_volatile(&self) -> bool {
         self.reads_clock() || self.calls_without_arguments(&["RANDOM", "UUID"])

@@ -207,6 +207,33 @@ fn a_view_joins_more_state_than_its_caches_hold() {
 }
 
 #[test]
+fn deeply_nested_coalesce_and_nullif_are_computed() {
+    let fixture = Fixture::start(&[("numbers", 1)]);
+    fixture.produce(["null", "3", "40"].map(|n| Record::new("numbers", format!("{{\"n\":{n}}}"))));
+
+    // Each level turns one number into the next.
+    let level = |inner, at| format!("coalesce(nullif({inner}, {at}), {})", at + 1);
+    let nested = (0..14).fold("n".to_owned(), level);
+    fixture.run(&format!(
+        "CREATE STREAM numbers (n BIGINT) WITH (kafka_topic='numbers', value_format='JSON');
+         CREATE MATERIALIZED VIEW total AS SELECT sum({nested}) AS n FROM numbers;"
+    ));
+    fixture.await_rows("SELECT n::int FROM total;", "[68]");
+}
+
+#[test]
+fn bytes_have_a_length() {
+    let fixture = Fixture::start(&[("files", 1)]);
+    fixture.produce([Record::new("files", r#"{"body":"AMOp"}"#)]);
+    fixture.run(
+        "CREATE STREAM files (body BYTES) WITH (kafka_topic='files', value_format='JSON');
+         CREATE MATERIALIZED VIEW sizes AS
+           SELECT length(body) AS a, octet_length(body) AS b, length('é') AS c FROM files;",
+    );
+    fixture.await_rows("SELECT a, b, c FROM sizes;", "[3,3,1]");
+}
+
+#[test]
 fn a_row_of_many_megabytes_passes_a_view_and_its_replacement() {
     let broker = broker().set("message.max.bytes", "33554432").start().unwrap();
     let fixture = Fixture { server: Server::open(&options(&broker)), broker };

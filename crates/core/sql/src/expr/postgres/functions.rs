@@ -216,7 +216,7 @@ functions! {
     Lower = "LOWER", strict(&["text -> text"], text::lower);
     Upper = "UPPER", strict(&["text -> text"], text::upper);
     Initcap = "INITCAP", strict(&["text -> text"], text::initcap);
-    Length = "LENGTH", strict(&["text -> int"], text::length);
+    Length = "LENGTH", strict(&["text -> int", "bytea -> int"], text::length);
     Md5 = "MD5", strict(&["text -> text"], text::md5);
     Btrim = "BTRIM", strict(TRIMMED, |args, _| text::trim(args, true, true));
     Ltrim = "LTRIM", strict(TRIMMED, |args, _| text::trim(args, true, false));
@@ -235,8 +235,7 @@ functions! {
     Translate = "TRANSLATE", strict(&["text text text -> text"], text::translate);
     Ascii = "ASCII", strict(&["text -> int"], text::ascii);
     Chr = "CHR", strict(&["int -> text"], text::chr);
-    OctetLength = "OCTET_LENGTH",
-        strict(&["text -> int"], |args, _| Ok((string(&args[0]).len() as i32).into()));
+    OctetLength = "OCTET_LENGTH", strict(&["text -> int", "bytea -> int"], text::octet_length);
     RegexpLike = "REGEXP_LIKE",
         prepared(&["text text -> boolean", "text text text -> boolean"], |call| {
             regexp::prepare(call, 2, regexp::is_match)

@@ -98,8 +98,18 @@ fn count(text: &str) -> i64 {
     text.chars().count() as i64
 }
 
-pub(super) fn length(args: &[Value], _: &Type) -> Outcome {
-    Ok(Value::Integer(count(string(&args[0])) as i32))
+pub(super) fn length(args: &[Value], ty: &Type) -> Outcome {
+    match &args[0] {
+        Value::Bytes(_) => octet_length(args, ty),
+        text => Ok(Value::Integer(count(string(text)) as i32)),
+    }
+}
+
+pub(super) fn octet_length(args: &[Value], _: &Type) -> Outcome {
+    Ok(Value::Integer(match &args[0] {
+        Value::Bytes(bytes) => bytes.len() as i32,
+        text => string(text).len() as i32,
+    }))
 }
 
 pub(super) fn md5(args: &[Value], _: &Type) -> Outcome {

@@ -201,7 +201,7 @@ impl<'a> Analyzer<'a> {
                 && !self.scope.has_name(name)
                 && let Some((_, expr)) = self.aliases.iter().find(|it| it.0 == name) =>
             {
-                self.copied_nodes += node_count(expr);
+                self.copied_nodes += expr.node_count();
                 if self.copied_nodes > MAX_OPERATORS {
                     return Err(Error::new(format!(
                         "The aliases expand to more than {MAX_OPERATORS} operators."
@@ -222,10 +222,6 @@ impl<'a> Analyzer<'a> {
             },
         }
     }
-}
-
-fn node_count(expr: &Expr) -> usize {
-    1 + expr.args.iter().map(node_count).sum::<usize>()
 }
 
 /// If the operator adds or subtracts an INTERVAL: the other operand, and the signed months, days and

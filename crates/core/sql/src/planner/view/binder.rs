@@ -193,10 +193,6 @@ pub(super) fn substitute(expr: &Expr, computed: &[(ColumnId, Expr)], columns: &[
     result
 }
 
-fn node_count(expr: &Expr) -> usize {
-    1 + expr.args.iter().map(node_count).sum::<usize>()
-}
-
 fn too_large() -> Error {
     Error::new("The query is too large or too deeply nested. Split it into several views.")
 }
@@ -285,7 +281,7 @@ impl<'a> Binder<'a> {
     }
 
     pub fn counted(&mut self, expr: Expr) -> Result<Expr> {
-        self.expression_nodes += node_count(&expr);
+        self.expression_nodes += expr.node_count();
         if self.expression_nodes > MAX_EXPRESSION_NODES { Err(too_large()) } else { Ok(expr) }
     }
 

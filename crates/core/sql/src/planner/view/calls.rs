@@ -50,6 +50,14 @@ pub(crate) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("ROUND" | "TRUNC", [Expr { ty: Type::Double, .. }, Expr { ty: Type::Integer, .. }]) => {
             Ok(with_places(name, &args))
         }
+        // Only the equality of integers is the same in every dialect and collation.
+        ("NULLIF", [first, second])
+            if [Type::Integer, Type::BigInt].contains(&first.ty)
+                && [&Type::Integer, &first.ty].contains(&&second.ty)
+                && types::is_too_large_to_copy(first) =>
+        {
+            Ok(Expr::new(Op::Call(name.to_owned()), first.ty.clone(), types::unify(args)?))
+        }
         ("NULLIF", [first, second]) => {
             // The result has the type in which PostgreSQL's `=` takes its first operand.
             let value = match types::operand_type(&args)? {

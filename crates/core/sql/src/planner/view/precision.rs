@@ -158,6 +158,7 @@ impl Estimates {
             Op::Case { has_operand: false } => {
                 self.of_any(expr.args.chunks(2).filter_map(<[_]>::last))
             }
+            Op::Call(_) if expr.is_call_of(&["COALESCE", "NULLIF"]) => self.of_any(&expr.args),
             Op::Postgres(function) => self.of_call(*function, &expr.args, scale(&expr.ty)),
             _ => Digits::UNBOUNDED,
         };

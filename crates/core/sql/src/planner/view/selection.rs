@@ -24,10 +24,6 @@ pub(super) struct FirstRows {
     pub order: Vec<(Expr, Direction)>,
 }
 
-fn node_count(expr: &Expr) -> usize {
-    1 + expr.args.iter().map(node_count).sum::<usize>()
-}
-
 /// The columns of an operator's rows; `None` for the input's own.
 struct Columns(Option<Vec<Option<Expr>>>);
 
@@ -64,7 +60,7 @@ impl Selection {
                 }
                 Operator::Project(input, exprs) if input + 1 == index => {
                     let small = |expr| {
-                        columns.inlined(expr).filter(|it| node_count(it) <= MAX_COLUMN_NODES)
+                        columns.inlined(expr).filter(|it| it.node_count() <= MAX_COLUMN_NODES)
                     };
                     columns = Columns(Some(exprs.iter().map(small).collect()));
                 }

@@ -133,9 +133,23 @@ pub(super) fn case(args: Vec<Expr>) -> Expr {
     Expr::new(Op::Case { has_operand: false }, ty, args)
 }
 
-/// COALESCE as a CASE, which does not evaluate the values after its result.
+/// Whether a value should stay the argument of a call. A CASE has two copies of it, so nested ones
+/// double with each level. But the rules for the clock and for scales look only into a CASE.
+pub(super) fn is_too_large_to_copy(value: &Expr) -> bool {
+    const MAX_COPIED_NODES: usize = 64;
+
+    value.node_count() > MAX_COPIED_NODES && !has_varying_scale(&value.ty)
+}
+
+/// COALESCE, which does not evaluate the values after its result.
 pub(super) fn coalesce(values: Vec<Expr>) -> Result<Expr> {
     let mut values = unify(values)?;
+    let reads_clock =
+        |value: &Expr| value.find(&|it| it.op == Op::Postgres(Function::Now)).is_some();
+    if values.iter().rev().skip(1).any(is_too_large_to_copy) && !values.iter().any(reads_clock) {
+        return Ok(Expr::new(Op::Call("COALESCE".to_owned()), values[0].ty.clone(), values));
+    }
+
     let last = values.pop();
     let branch = |value: Expr| [predicate(Op::Not, vec![is_null(value.clone())]), value];
     Ok(case(values.into_iter().flat_map(branch).chain(last).collect()))
