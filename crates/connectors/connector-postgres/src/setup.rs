@@ -37,6 +37,8 @@ pub struct Plan {
     statements: Vec<String>,
     /// Statements with the same effect, each of which locks at most one table.
     steps: Vec<String>,
+    /// How many of the last steps add a table to an existing publication.
+    addition_count: usize,
     /// The PostgreSQL publication as it will be after the planned setup statements have run.
     pub publication: Publication,
 }
@@ -73,7 +75,7 @@ impl<'a> Setup<'a> {
         phase: SetupPhase,
         context: &Context,
     ) -> Result<()> {
-        let Plan { statements, steps, .. } = self.plan(phase)?;
+        let Plan { statements, steps, addition_count, .. } = self.plan(phase)?;
         if statements.is_empty() {
             return Ok(());
         }
@@ -83,7 +85,11 @@ impl<'a> Setup<'a> {
         let sql = statements.join("; ");
         let outcome = match phase {
             _ if self.settings.common.isolates_tables && self.publication.is_some() => {
-                execute_each(catalog, &steps).await
+                let (others, additions) = steps.split_at(steps.len() - addition_count);
+                match execute_each(catalog, others).await {
+                    Ok(()) => add_unlocked(catalog, additions).await,
+                    failure => failure,
+                }
             }
             SetupPhase::Start => match catalog.connection.query(&format!("{NO_WAIT}; {sql}")).await
             {
@@ -215,7 +221,7 @@ impl<'a> Setup<'a> {
         steps.extend(
             each_table("ADD", &added).iter().map(|it| format!("ALTER PUBLICATION {name} {it}")),
         );
-        Ok(Plan { statements: vec![creation(&tables)], steps, publication })
+        Ok(Plan { statements: vec![creation(&tables)], steps, addition_count: 0, publication })
     }
 
     fn repair(&self, existing: &Publication, phase: SetupPhase) -> Result<Plan> {
@@ -261,7 +267,7 @@ impl<'a> Setup<'a> {
             .iter()
             .map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name)))
             .collect();
-        Ok(Plan { steps: statements.clone(), statements, publication })
+        Ok(Plan { steps: statements.clone(), addition_count: added.len(), statements, publication })
     }
 
     /// Adds missing captured tables to a publication that the connector manages, and returns the
@@ -371,6 +377,22 @@ async fn execute_each(catalog: &mut Catalog, transactions: &[String]) -> Result<
                 tracing::debug!(sql, %error, "a statement was refused")
             }
             outcome => outcome?,
+        }
+    }
+    Ok(())
+}
+
+/// Leaves a table that is locked, as by the build of an index, to the next check, so that the others
+/// keep streaming. The timeout is longer than autovacuum takes to give way.
+async fn add_unlocked(catalog: &mut Catalog, additions: &[String]) -> Result<()> {
+    for sql in additions {
+        let query = format!("SET LOCAL lock_timeout = '2s'; {sql}");
+        if let Err(error) = catalog.connection.query(&query).await {
+            tracing::debug!(sql, %error, "a table was not added");
+            if error.is_retriable() {
+                // This fails if the cause was the connection.
+                return catalog.connection.query("SELECT").await.map(drop);
+            }
         }
     }
     Ok(())
