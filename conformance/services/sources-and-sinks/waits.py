@@ -1,9 +1,10 @@
-"""REFRESH MATERIALIZED VIEW beside a source that lags, beside the snapshot of another table, and with authentication."""
+"""REFRESH MATERIALIZED VIEW beside a source that lags, beside a locked or stopped table and the snapshot of another, and with authentication."""
 import queue
 import socket
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from pathlib import Path
 
@@ -100,9 +101,34 @@ def refresh_does_not_wait_for_another_table(node: Node, shop: Shop, _: SlowLink)
     must("has not finished its snapshot" in node.sql("SHOW VIEWS;"), "REFRESH has waited for the snapshot")
 
 
+def a_locked_table_waits_alone_for_its_publication(node: Node, shop: Shop, _: SlowLink) -> None:
+    shop.sql("CREATE TABLE free (id INT PRIMARY KEY); CREATE TABLE locked (id INT PRIMARY KEY); INSERT INTO locked VALUES (7)")
+    node.sql(f"CREATE SOURCE owner FROM {shop.url('postgres')} FOR TABLES (free); CREATE MATERIALIZED VIEW frees AS SELECT id FROM free;")
+    node.sql("REFRESH MATERIALIZED VIEW frees;")
+
+    with ThreadPoolExecutor() as pool, subprocess.Popen(shop.client(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as client:
+        print("BEGIN; LOCK TABLE locked IN SHARE UPDATE EXCLUSIVE MODE; SELECT 'ready';", file=client.stdin, flush=True)
+        must(client.stdout and "ready\n" in client.stdout, "the table was not locked")
+        node.sql("ALTER SOURCE owner ADD TABLES (locked); CREATE MATERIALIZED VIEW lockeds AS SELECT id FROM locked;")
+        node.problem("SHOW SOURCES;", "locked", "not published")
+        shop.sql("INSERT INTO free VALUES (4242)")
+        node.shows("SELECT id FROM frees;", "4242")
+        refresh = pool.submit(node.headwater, "sql", "-e", "REFRESH MATERIALIZED VIEW lockeds; SELECT id + 7000 FROM lockeds;", codes=(0, 1))
+        time.sleep(3)
+    must("7007" in refresh.result() or "cannot catch up" in refresh.result(), f"REFRESH has passed over the table: {refresh.result()}")
+    node.shows("SELECT id + 7000 FROM lockeds;", "7007")
+
+
+def a_refresh_fails_while_a_table_is_stopped(node: Node, shop: Shop, _: SlowLink) -> None:
+    shop.sql("ALTER TABLE free ADD body TEXT; ALTER TABLE free ALTER body SET STORAGE EXTERNAL; INSERT INTO free VALUES (1, repeat('x', 34000000))")
+    node.problem("SHOW VIEWS;", "FREES", "STOPPED")
+    node.refuses("REFRESH MATERIALIZED VIEW frees;", "cannot catch up")
+
+
 def run(checks: Checks, work: Path) -> None:
     with Shop() as shop, Node(work) as node, closing(SlowLink(shop.port)) as link:
-        for step in [create_view, refresh_ends_although_the_source_always_lags, refresh_does_not_wait_for_another_table]:
+        for step in [create_view, refresh_ends_although_the_source_always_lags, a_locked_table_waits_alone_for_its_publication,
+                     a_refresh_fails_while_a_table_is_stopped, refresh_does_not_wait_for_another_table]:
             checks.check(step.__name__.replace("_", " "), step, node, shop, link)
 
 

@@ -171,6 +171,28 @@ async fn warn_of(call: &Call, health: &Health<'_>, name: &str, host: &dyn Host) 
     Ok(())
 }
 
+/// Catches up, and does so again while a table is stopped or being repaired, because its source
+/// catches up without that table's changes.
+async fn until_complete(call: &Call, view: &Collection) -> Result<()> {
+    let (server, authorization) = (&call.server, call.authorization.as_ref());
+    let lacks_changes = |it: &Finding<'_>| {
+        matches!(it.code, Code::StoppedTable | Code::RepairingGap | Code::BeforeEndOfGap)
+    };
+
+    loop {
+        CatchUp { server, authorization, goal: Goal::Refresh }.run(&view.name).await?;
+
+        // The cached facts may be from before a source was resumed or a gap was repaired.
+        collect::forget(server);
+        let state = current_state(call).await?;
+        let health = check(call, &state, view, Depth::REFRESH).await;
+        if !health.scope.targets.iter().flat_map(|it| health.delays(it)).any(lacks_changes) {
+            return Ok(());
+        }
+        sleep(STOP_CHECK_INTERVAL).await;
+    }
+}
+
 /// Waits until `view` includes everything that was committed before the call.
 pub(crate) async fn refresh(
     call: &Call,
@@ -179,11 +201,8 @@ pub(crate) async fn refresh(
     host: &dyn Host,
 ) -> Result<()> {
     let (server, name) = (&call.server, &view.name);
-    let catch_up =
-        CatchUp { server, authorization: call.authorization.as_ref(), goal: Goal::Refresh };
-
     tokio::select! {
-        outcome = timeout_at(deadline, catch_up.run(name)) => outcome.map_err(|_| {
+        outcome = timeout_at(deadline, until_complete(call, view)) => outcome.map_err(|_| {
             Failure::unavailable(format!(
                 "The view {name} has not caught up in time, and continues to do so. SHOW VIEWS has \
                  its state. Try again."
@@ -197,8 +216,6 @@ pub(crate) async fn refresh(
         }
     }
 
-    // The cached facts may be from before a source was resumed or a gap was repaired.
-    collect::forget(server);
     let state = current_state(call).await?;
     let mut health = check(call, &state, view, Depth::REFRESH).await;
     // The sources have just proved more than their statuses on other workers may say yet.
