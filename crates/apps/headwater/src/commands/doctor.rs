@@ -5,13 +5,14 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use futures_util::future::join;
-use headwater_client::Admin;
 use headwater_client::config::ClientConfig;
+use headwater_client::{Admin, Runtime};
 use headwater_health::words::things;
 use headwater_operations::Observer as _;
-use headwater_operations::doctor::{self, Examination, Finding};
+use headwater_operations::doctor::{self, Examination, Facts, Finding};
 use headwater_platform::sql::OutdatedQuery;
 use headwater_platform::{Job, JobState, Problem, ProblemKind, Severity, SubjectKind};
+use headwater_runtime::sync::{Either, select2};
 
 use super::groups;
 use crate::failure::Failure;
@@ -56,6 +57,52 @@ pub struct DoctorArguments {
     pub format: OutputFormat,
 }
 
+struct Observed {
+    facts: Facts,
+    /// The groups that had no commits when the watching began, with their lag.
+    uncommitted: BTreeMap<String, i64>,
+    is_outage: bool,
+}
+
+async fn observe(
+    admin: &Admin,
+    runtime: &Runtime,
+    arguments: &DoctorArguments,
+    servers: &str,
+    reporter: &mut Reporter,
+) -> Result<Observed, Failure> {
+    let clock = || runtime.wall_clock_ms();
+    let examination = Examination::begin(admin, clock).await?;
+
+    // During an outage the answer is urgent, and the traffic is not the usual one.
+    let is_outage = examination.lacks_a_node();
+    let interval_s = arguments.interval_s.unwrap_or(if is_outage { 0 } else { DEFAULT_INTERVAL_S });
+    let mut uncommitted = BTreeMap::new();
+    if interval_s >= MIN_COMMIT_INTERVAL_S {
+        uncommitted = groups::without_commits(admin).await;
+    }
+
+    for second in 0..interval_s {
+        reporter.progress("seconds", second.into(), interval_s.into());
+        runtime.sleep(Duration::from_secs(1)).await;
+    }
+    let facts = examination.finish(admin, Some(servers), clock).await?;
+    Ok(Observed { facts, uncommitted, is_outage })
+}
+
+async fn until_a_broker_is_lost(admin: &Admin, runtime: &Runtime) {
+    let mut most = 0;
+    loop {
+        if let Ok(cluster) = admin.describe_cluster(false).await {
+            if cluster.brokers.len() < most {
+                return;
+            }
+            most = cluster.brokers.len();
+        }
+        runtime.sleep(Duration::from_secs(1)).await;
+    }
+}
+
 pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
     let (mut service_groups, mut outage_report) = (Vec::new(), None);
@@ -63,33 +110,27 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         let sources = arguments
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
-        let (admin, clock) =
-            (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
+        let admin = Admin::from_properties(&runtime, &given)?;
 
         // A slow report that is requested now can finish while the traffic is watched.
         let first_report = async {
             if arguments.skip_services { None } else { Some(sources.read(platform::TIMEOUT).await) }
         };
-        let (mut uncommitted, mut is_outage) = (BTreeMap::new(), false);
         let gather = async {
-            let examination = Examination::begin(&admin, clock).await?;
-            // During an outage the answer is urgent, and the traffic is not the usual one.
-            is_outage = examination.lacks_a_node();
-            let interval_s =
-                arguments.interval_s.unwrap_or(if is_outage { 0 } else { DEFAULT_INTERVAL_S });
-            if interval_s >= MIN_COMMIT_INTERVAL_S {
-                uncommitted = groups::without_commits(&admin).await;
+            let servers = &given["bootstrap.servers"];
+            loop {
+                let observe = observe(&admin, &runtime, arguments, servers, &mut reporter);
+                // What was learnt before is outdated, and a request to that broker may never end.
+                if let Either::First(observed) =
+                    select2(observe, until_a_broker_is_lost(&admin, &runtime)).await
+                {
+                    return observed;
+                }
             }
-
-            for second in 0..interval_s {
-                reporter.progress("seconds", second.into(), interval_s.into());
-                runtime.sleep(Duration::from_secs(1)).await;
-            }
-            Ok(examination.finish(&admin, Some(&given["bootstrap.servers"]), clock).await?)
         };
         let watch = Watch::of_cluster(&runtime, &given)?;
-        let (facts, first_report) = join(watch.run(gather), first_report).await;
-        let mut facts = facts?;
+        let (observed, first_report) = join(watch.run(gather), first_report).await;
+        let Observed { mut facts, mut uncommitted, is_outage } = observed?;
         // A second request would only wait for the lost node again.
         outage_report = first_report.filter(|_| is_outage);
 
