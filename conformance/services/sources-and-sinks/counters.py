@@ -6,7 +6,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from http.client import HTTPException
 from functools import partial
 from pathlib import Path
@@ -16,7 +16,7 @@ from urllib.request import Request
 from shop import PASSWORD, WAIT_S, Node, Shop
 
 from harness.binlog import SERVERS, Server
-from harness.results import Checks, eventually, must, wait_for
+from harness.results import Checks, eventually, must
 from harness.services import OPENER
 from harness.silent_proxy import SilentProxy
 
@@ -45,6 +45,7 @@ class Counter:
         # The times at which the counter has risen in the sink.
         self.rises: list[float] = []
         self.current_reads = 0
+        self.found: dict[str, object] = {}
 
     def url(self, user: str, schema: str) -> str:
         scheme, name = ("postgresql", "postgres?sslmode=disable") if self.is_postgresql else ("mysql", f"{schema}?ssl-mode=disabled")
@@ -139,13 +140,15 @@ class Counter:
 
     def try_view(self, node: Node) -> None:
         # A node can be down, or still be looking for the view's state.
-        with suppress(OSError, HTTPException):
+        try:
             self.read_view(node)
+        except (OSError, HTTPException) as error:
+            self.found[node.id] = error
 
     def read_view(self, node: Node) -> None:
         """The SELECT follows the state, so its stamp is at least as new as that has promised."""
         asked_at, found = time.time(), self.freshness(node)
-        earlier = self.seen["view"]
+        earlier, self.found[node.id] = self.seen["view"], found
         _, row, *_ = self.ask(node, "query-stream", {"sql": "SELECT n, stamp FROM latest;"})
         if not isinstance(row, list):
             return
@@ -161,13 +164,12 @@ class Counter:
 
     def go_on(self) -> None:
         """Waits until both readers have a value that is written from now on, and the view is CURRENT. Reports a reader's failure."""
-        def has_read() -> bool:
+        written, current_reads, end = len(self.commits), self.current_reads, time.monotonic() + WAIT_S
+        while min(self.seen.values()) <= written or self.current_reads == current_reads:
             for worker in self.workers:
                 must(not worker.done(), f"a client has ended: {worker.done() and worker.exception()}")
-            return min(self.seen.values()) > written and self.current_reads > current_reads
-
-        written, current_reads = len(self.commits), self.current_reads
-        wait_for(has_read, WAIT_S, "the pipeline stands still")
+            must(time.monotonic() < end, f"{written} was written {WAIT_S} s ago; the readers have {self.seen}, and last found {self.found}")
+            time.sleep(0.05)
 
     def wait_for_lock(self) -> None:
         with self.session(f"SELECT n FROM {self.sink} FOR UPDATE"):

@@ -1,4 +1,4 @@
-"""The pipeline of `counters` on three nodes. The node of its source or its sink is killed, frozen or cut off, and returns."""
+"""The pipeline of `counters` on three nodes. The node of its source, view or sink is killed, frozen or cut off, and returns."""
 import itertools
 import os
 import signal
@@ -28,6 +28,11 @@ class DistantNode(Node):
     def __init__(self, number: int, network: Namespaces, work: Path) -> None:
         super().__init__(work / str(number), network.host(number))
         self.number, self.shell = number, [*network.enter(number), "env", f"HEADWATER_RUN_DIR={self.directory}/run"]
+        self.environment = {"HEADWATER_LOG": "warn,headwater_streams::thread::worker=info"}
+
+    def last_task_start(self) -> str:
+        """The log's line, which begins with the time."""
+        return max((line for line in self.said().splitlines() if "task is running" in line), default="")
 
     def spawn(self, command: Sequence[str], environment: Mapping[str, str] | None = None) -> None:
         super().spawn([*self.shell, *command, "--allow-public", "--controller-port", "9093"], environment)
@@ -70,9 +75,15 @@ class Losses:
         self.counter.go_on()
         return max(later - earlier for earlier, later in itertools.pairwise([since, *(it for it in self.counter.rises if it > since)]))
 
-    def lose(self, connector: str, fault: Fault) -> None:
-        owner = eventually(lambda: self.nodes[0].request("GET", f"/connect/connectors/{connector}/status")["tasks"][0]["worker_id"], WAIT_S)
-        [node] = [node for node in self.nodes if node.id == owner]
+    def node_of(self, role: str) -> DistantNode:
+        if role == "view":
+            return max(self.nodes, key=DistantNode.last_task_start)
+        path = f"/connect/connectors/{CONNECTORS[role]}/status"
+        owner = eventually(lambda: self.nodes[0].request("GET", path)["tasks"][0]["worker_id"], WAIT_S)
+        return next(node for node in self.nodes if node.id == owner)
+
+    def lose(self, role: str, fault: Fault) -> None:
+        node = self.node_of(role)
         survivor = next(it for it in self.nodes if it is not node)
 
         with fault(node):
@@ -108,6 +119,6 @@ def run(kind: str, checks: Checks, work: Path) -> None:
 
         def check_losses() -> None:
             checks.check(f"{where}: the counter rises through a replacement of the view", counter.replace_view)
-            for (what, fault), (role, connector) in itertools.product(losses.faults().items(), CONNECTORS.items()):
-                checks.check(f"{where}: the node of the {role} {what}", losses.lose, connector, fault)
+            for (what, fault), role in itertools.product(losses.faults().items(), ["view", *CONNECTORS]):
+                checks.check(f"{where}: the node of the {role} {what}", losses.lose, role, fault)
         check_silence(counter, checks, where, check_losses)
