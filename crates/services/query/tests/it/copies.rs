@@ -6,7 +6,7 @@ use headwater_client::Record;
 use headwater_testkit::Random;
 
 use crate::bank::{Bank, record};
-use crate::support::eventually;
+use crate::support::{Server, eventually, options};
 
 const PATIENT: (&str, &str) = ("headwater.sql.query.state.wait.ms", "90000");
 const WITHOUT_COPIES: (&str, &str) = ("headwater.sql.query.copies.max.bytes", "0");
@@ -38,6 +38,11 @@ fn scans_lookups_and_indexes_of_a_copy_equal_a_scan_of_the_topic() {
     connection.rows("CREATE INDEX by_balance ON savings (balance)");
     connection.rows("CREATE UNIQUE INDEX by_owner ON savings (owner, id)");
     connection.refused("CREATE UNIQUE INDEX ON savings (owner)", "42000 Only its database");
+    let server = Server::open(&options(&bank.broker));
+    let export = server.client().send("GET", "/sql/definition", String::new()).text();
+    assert!(export.to_uppercase().contains("CREATE INDEX BY_BALANCE ON"), "{export}");
+    drop(server);
+
     for (query, access) in QUERIES {
         assert!(connection.rows(&format!("EXPLAIN {query}")).contains(access), "{query}");
     }

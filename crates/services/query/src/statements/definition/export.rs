@@ -82,6 +82,9 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
         false => hidden += sources.len() + sinks.len(),
     }
 
+    let captured = catalog.collections().filter(|it| administers && it.capture.is_some());
+    captured.for_each(|table| script.add_indexes(table));
+
     let mut functions = Vec::from_iter(catalog.functions());
     let is_hidden =
         |input: &String| catalog.collection(input).is_some_and(|it| !visible.contains(&it.topic));
@@ -212,7 +215,11 @@ impl Script<'_> {
             }
             (None, _) => self.statements.push(terminated(&source.statement)),
         }
+        self.add_indexes(source);
+    }
 
+    /// Adds the indexes of a view or a captured table.
+    fn add_indexes(&mut self, source: &Collection) {
         for index in self.catalog.indexes_of(&source.name) {
             self.statements.push(terminated(&create_index(self.catalog, index)));
         }
