@@ -49,7 +49,7 @@ class Bank:
         self.sink = "writer.accounts" if self.is_postgresql else "reports.accounts"
         self.turn, self.has_ended, self.pool = threading.Lock(), threading.Event(), ThreadPoolExecutor()
         self.transfers = 0
-        self.reads = {"SELECT": 0, "sink": 0}
+        self.reads = {"SELECT": 0, "SELECT of two relations": 0, "sink": 0}
 
     def url(self, user: str, schema: str) -> str:
         if isinstance(self.database, Shop):
@@ -81,7 +81,7 @@ class Bank:
     def __enter__(self) -> Self:
         self.client = subprocess.Popen(self.database.client(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                                        env={**os.environ, **self.database.environment()})
-        self.workers = [self.pool.submit(work) for work in [self.transfer, self.read_view, self.read_sink]]
+        self.workers = [self.pool.submit(work) for work in [self.transfer, self.read_view, self.read_two_relations, self.read_sink]]
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -114,25 +114,32 @@ class Bank:
                 self.reads[reader] += 1
 
     def read_view(self) -> None:
-        nodes = itertools.cycle(self.nodes)
+        self.select("SELECT", ["SELECT SUM(balance) FROM accounts;"])
+
+    def read_two_relations(self) -> None:
+        savings = ["SELECT SUM(balance) FROM savings", "SELECT balance FROM saved"]
+        self.select("SELECT of two relations", [f"SELECT SUM(balance) + ({query}) FROM checking;" for query in savings])
+
+    def select(self, reader: str, queries: list[str]) -> None:
+        turns = itertools.cycle(itertools.product(queries, self.nodes))
 
         def total() -> object:
             # A node can be down, or still be looking for the view's state.
-            node = next(nodes)
-            body = json.dumps({"sql": "SELECT SUM(balance) FROM accounts;"}).encode()
+            query, node = next(turns)
+            body = json.dumps({"sql": query}).encode()
             request = Request(f"{node.url}/sql/query-stream", body, {"Content-Type": "application/json", "Accept": "application/json"})
             with suppress(OSError, HTTPException), OPENER.open(request, timeout=WAIT_S) as response:
                 _, row, *_ = json.load(response)
                 if isinstance(row, list):
                     return str(row[0])
             return None
-        self.read("SELECT", total)
+        self.read(reader, total)
 
     def read_sink(self) -> None:
         self.read("sink", lambda: self.database.sql(f"SELECT SUM(balance) FROM {self.sink}")[0][0])
 
     def go_on(self) -> None:
-        """Lets transfers run until both readers have seen them, and reports a reader's failure."""
+        """Lets transfers run until all readers have seen them, and reports a reader's failure."""
         def has_read() -> bool:
             for worker in self.workers:
                 must(not worker.done(), f"a client has ended: {worker.done() and worker.exception()}")
