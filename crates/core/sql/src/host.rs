@@ -24,6 +24,11 @@ pub trait Topics {
         None
     }
 
+    /// About the number of rows of the table in a topic, if that is known without a request.
+    fn row_count(&self, _topic: &str) -> Option<u64> {
+        None
+    }
+
     /// The names of the topics that the user may see.
     fn names(&self) -> Result<Vec<String>>;
 

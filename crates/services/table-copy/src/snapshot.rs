@@ -36,6 +36,11 @@ impl Version {
         self.progress.position
     }
 
+    /// The number of versions, which is at least that of the rows of any state.
+    pub fn version_count(&self) -> u64 {
+        self.parts.iter().map(|part| part.run.summary.versions).sum()
+    }
+
     /// The state after the records before `end`. `is_marker` tells whether a transaction is known
     /// to have ended with the record before an offset.
     pub fn at(
@@ -60,11 +65,6 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// The number of versions from which the state is read, which is at least that of its rows.
-    pub fn version_count(&self) -> u64 {
-        self.parts.iter().map(|part| part.run.summary.versions).sum()
-    }
-
     /// Whether a row can have a key below `key`. This reads no block.
     pub fn may_have_key_below(&self, key: &[u8]) -> bool {
         self.parts.iter().any(|part| part.run.blocks_before(key) > 0)

@@ -153,6 +153,8 @@ pub struct World {
     pub host: Arc<dyn Host>,
     pub properties: BTreeMap<String, String>,
     pub queries: BTreeMap<String, Running>,
+    /// The sizes that the planner is told, by topic.
+    pub row_counts: BTreeMap<String, u64>,
 }
 
 pub enum Outcome {
@@ -163,6 +165,10 @@ pub enum Outcome {
 impl Topics for World {
     fn key_placement(&self, _: &str) -> Result<KeyPlacement, Error> {
         Ok(KeyPlacement::Murmur2)
+    }
+
+    fn row_count(&self, topic: &str) -> Option<u64> {
+        self.row_counts.get(topic).copied()
     }
 
     fn processing_log(&self) -> &str {
@@ -197,7 +203,15 @@ impl World {
             registry,
             properties,
             queries,
+            row_counts: BTreeMap::new(),
         }
+    }
+
+    /// Tells the planner that all tables are large, in an order that depends on `seed`.
+    pub fn claim_sizes(&mut self, seed: u64) {
+        let mut random = headwater_testkit::Random::new(seed);
+        let claim = |topic: &String| (topic.clone(), 10_000 << random.below(12));
+        self.row_counts = self.topics.keys().map(claim).collect();
     }
 
     pub fn plan(&self, text: &str) -> Result<Planned, Error> {

@@ -13,6 +13,8 @@ use headwater_table_copy::{Index, Limits, Space, Timeline, Version};
 use tokio::sync::{Notify, OnceCell};
 use tokio::time::Instant;
 
+use crate::mutex::lock;
+
 pub(crate) struct Copies {
     pub limits: Limits,
     pub space: Arc<Space>,
@@ -45,6 +47,15 @@ impl Copies {
 
     pub(crate) fn are_enabled(&self) -> bool {
         self.limits.max_disk_bytes > 0
+    }
+
+    /// About the number of rows in the copy of a topic, if that has been built.
+    pub(crate) fn row_count(&self, topic: &str) -> Option<u64> {
+        let tables = lock(&self.tables);
+        tables.values().filter(|copy| copy.table.topic == topic).find_map(|copy| {
+            let Status::Ready { version, .. } = &*lock(&copy.status) else { return None };
+            Some(version.version_count())
+        })
     }
 
     pub(crate) fn now_ms(&self) -> i64 {

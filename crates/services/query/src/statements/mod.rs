@@ -464,6 +464,11 @@ impl Execution<'_> {
                     return Box::pin(self.select_or_insert(state, deadline)).await;
                 }
 
+                let copies = &self.call.server.copies;
+                let joined = select.inputs.iter().filter(|_| select.inputs.len() > 1);
+                let mut uncounted = Vec::from_iter(joined.map(|it| it.source.topic.clone()));
+                uncounted.retain(|topic| copies.row_count(topic).is_none());
+
                 let query = Query::select(
                     self.call,
                     state,
@@ -474,6 +479,11 @@ impl Execution<'_> {
                     &properties,
                 )
                 .await?;
+                // The query has built copies, whose sizes give its joins a better order.
+                if uncounted.iter().any(|topic| copies.row_count(topic).is_some()) {
+                    drop(query);
+                    return Box::pin(self.select_or_insert(state, deadline)).await;
+                }
                 Ok(Executed::Query(Box::new(query)))
             }
             Planned::Insert(row) => {

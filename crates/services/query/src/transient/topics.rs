@@ -47,6 +47,10 @@ impl Topics for Call {
         Some(Handle::current().block_on(admin.describe_topic(topic)).ok()?.id.to_string())
     }
 
+    fn row_count(&self, topic: &str) -> Option<u64> {
+        self.server.copies.row_count(topic)
+    }
+
     fn names(&self) -> Result<Vec<String>, Error> {
         let topics = Handle::current()
             .block_on(async { self.caller.clients().admin()?.list_topics().await });

@@ -55,6 +55,8 @@ impl Planner<'_> {
         let mut exprs =
             Vec::from_iter(exprs.into_iter().zip(&columns).map(returned).chain(sort_keys));
         binder.apply_time_zone(&mut relation, &mut exprs)?;
+        let counts = binder.inputs.iter().map(|input| self.topics.row_count(&input.source.topic));
+        relation.optimize_joins(&Vec::from_iter(counts));
         let ordered_enums = std::mem::take(&mut binder.orders.ordered_enums);
         let ordered_texts = std::mem::take(&mut binder.orders.ordered_texts);
         let has_planning_time = binder.has_read_clock;

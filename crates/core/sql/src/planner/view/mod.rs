@@ -22,6 +22,7 @@ mod history;
 mod index;
 mod index_scan;
 mod input;
+mod join_order;
 mod json_numbers;
 mod lateral;
 mod lookup;

@@ -12,6 +12,7 @@ mod generator;
 mod generic_plans;
 mod growth;
 mod indexes;
+mod join_order;
 mod limits;
 mod lookups;
 mod oracle;

@@ -65,6 +65,14 @@ pub fn compare_in(
         let [selected, rows] =
             [selected, rows].map(|it| sorted(it.iter().map(String::as_str), &view.columns));
         assert_eq!(selected, rows, "{group}: {query}");
+
+        // In another order of the joins, other rows can reach an expression that fails.
+        world.claim_sizes((query.len() + rows.len()) as u64);
+        if let (Ok(reordered), 0) = (select(&world, &format!("({query})"), usize::MAX), failures) {
+            let reordered = sorted(reordered.iter().map(String::as_str), &view.columns);
+            assert_eq!(reordered, rows, "{group}, reordered: {query}");
+        }
+        world.row_counts.clear();
     }
     assert!(world.registry.warnings.lock().expect("not poisoned").is_empty(), "{query}");
 }

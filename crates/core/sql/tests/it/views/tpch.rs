@@ -102,6 +102,7 @@ fn all_queries_equal_postgresql() {
         without_result.extend(rows.iter().all(|row| row.contains("null")).then_some(number));
         oracle.expect(&format!("Q{number}"), query, &["true".to_owned()], &view.columns, &rows);
 
+        world.claim_sizes(number);
         let normalized = |rows: &[String]| sorted(rows.iter().map(String::as_str), &view.columns);
         let selected = |query: &str| normalized(&select(&world, query, usize::MAX).expect(query));
         assert_eq!(selected(&format!("({query})")), normalized(&rows), "Q{number}");

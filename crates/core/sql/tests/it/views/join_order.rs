@@ -1,0 +1,64 @@
+//! The order of the joins of a SELECT, and the conditions that it derives from them.
+
+use headwater_sql::Planned;
+
+use super::view::{record, select, world};
+use crate::world::World;
+
+const TABLES: [&str; 3] = [
+    "countries (id INT PRIMARY KEY, name STRING)",
+    "customers (id INT PRIMARY KEY, country INT)",
+    "orders (id INT PRIMARY KEY, customer INT)",
+];
+
+fn shop() -> World {
+    let mut world = world(TABLES, 1);
+    let mut add =
+        |table, id: i32, row: String| world.produce(table, record(id, Some(&row))).expect(table);
+    (0..2).for_each(|id| add("countries", id, format!(r#"{{"name":"country {id}"}}"#)));
+    (0..10).for_each(|id| add("customers", id, format!(r#"{{"country":{}}}"#, id % 2)));
+    (0..2_000).for_each(|id| add("orders", id, format!(r#"{{"customer":{}}}"#, id % 10)));
+    world
+}
+
+#[test]
+fn the_largest_table_is_not_kept_in_memory_wherever_it_is_written() {
+    const MAX_BYTES: usize = 100_000;
+    let query = "(SELECT name, count(*) AS n FROM countries JOIN customers c ON c.country = \
+                 countries.id JOIN orders o ON o.customer = c.id GROUP BY name)";
+    let mut world = shop();
+    assert!(select(&world, query, MAX_BYTES).unwrap_err().message.contains("bytes of memory"));
+
+    let counts = [("countries", 2), ("customers", 10), ("orders", 20_000)];
+    world.row_counts = counts.map(|(topic, count)| (topic.to_owned(), count)).into();
+    let rows = [0, 1].map(|id| format!(r#"{{"NAME":"country {id}","N":1000}}"#));
+    assert_eq!(select(&world, query, MAX_BYTES).unwrap(), rows);
+}
+
+#[test]
+fn a_constant_reaches_the_other_side_of_a_join_unless_that_is_preserved() {
+    let world = shop();
+    for (from, looks_up_customers, count) in [
+        ("orders o JOIN customers c ON o.customer = c.id WHERE o.customer = 3", true, 200),
+        (
+            "orders o LEFT JOIN customers c ON o.customer = c.id WHERE o.customer IN (3, 4)",
+            true,
+            400,
+        ),
+        ("orders o RIGHT JOIN customers c ON o.customer = c.id AND o.customer = 3", false, 209),
+        ("orders o JOIN customers c ON o.customer = c.id WHERE o.id = 3", false, 1),
+        (
+            "countries n LEFT JOIN orders o ON o.id = n.id AND o.customer = 1 \
+             LEFT JOIN customers c ON c.id = o.customer",
+            false,
+            2,
+        ),
+    ] {
+        let query = format!("(SELECT count(*) AS n FROM {from})");
+        let Ok(Planned::Select(plan)) = world.plan(&query) else { panic!("{query}") };
+        let customers = plan.inputs.iter().find(|input| input.source.name == "CUSTOMERS").unwrap();
+
+        assert_eq!(customers.bounds.keys.is_some(), looks_up_customers, "{from}");
+        assert_eq!(select(&world, &query, usize::MAX).unwrap(), [format!(r#"{{"N":{count}}}"#)]);
+    }
+}
