@@ -1,5 +1,7 @@
 //! Conversions between types.
 
+use std::borrow::Cow;
+
 use bigdecimal::num_bigint::BigInt;
 use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive, Zero};
 
@@ -51,7 +53,8 @@ pub(crate) fn cast_with(
         (Value::Double(number), _, Type::Integer) => Value::Integer(*number as i32),
         (Value::Double(number), _, Type::BigInt) => Value::BigInt(*number as i64),
         (Value::Decimal(number), _, Type::Integer | Type::BigInt) => {
-            let low_bits = number.with_scale(0).into_bigint_and_scale().0 & BigInt::from(u64::MAX);
+            let low_bits =
+                number.big().with_scale(0).into_bigint_and_scale().0 & BigInt::from(u64::MAX);
             return cast(&Value::BigInt(low_bits.to_u64().unwrap_or(0) as i64), &Type::BigInt, to);
         }
         (_, _, Type::Integer) => Value::Integer(value.as_i64().ok_or_else(unsupported)? as i32),
@@ -61,9 +64,10 @@ pub(crate) fn cast_with(
             return parse(&format!("{number:e}"), to);
         }
         (_, _, &Type::Decimal { precision, scale }) => {
-            let number =
-                value.as_decimal().cloned().or_else(|| value.as_i64().map(BigDecimal::from));
-            return fit_decimal(number.ok_or_else(unsupported)?, precision, scale);
+            if !matches!(value, Value::Decimal(_)) && value.as_i64().is_none() {
+                return Err(unsupported());
+            }
+            return fit_number(value, precision, scale);
         }
         (Value::Timestamp(ms), _, Type::Date) => Value::Date(ms.div_euclid(DAY_MS) as i32),
         (Value::Timestamp(ms), _, Type::Time) => Value::Time(ms.rem_euclid(DAY_MS) as i32),
@@ -145,6 +149,17 @@ pub(crate) fn parse_decimal(text: &str) -> Option<BigDecimal> {
     let number: BigDecimal =
         Some(text).filter(|it| it.len() <= MAX_DIGITS && !it.contains('_'))?.parse().ok()?;
     (number.fractional_digit_count().unsigned_abs() <= MAX_DIGITS as u64).then_some(number)
+}
+
+/// Like [`fit_decimal`], for a decimal or an integer.
+#[inline]
+pub(crate) fn fit_number(number: &Value, precision: u32, scale: u32) -> Outcome {
+    if let Some(fitted) = number.as_exact().and_then(|it| it.fit(precision, scale)) {
+        return Ok(Value::Decimal(fitted));
+    }
+    let big =
+        number.as_decimal().map_or_else(|| number.as_i64().unwrap_or(0).into(), Cow::into_owned);
+    fit_decimal(big, precision, scale)
 }
 
 /// Rounds half up to the scale, and fails if the number has more digits than the precision.

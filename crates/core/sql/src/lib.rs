@@ -27,6 +27,7 @@ mod cautions;
 mod chain;
 mod collation;
 mod collection;
+mod decimal;
 mod dialect;
 mod error;
 mod expr;
@@ -65,6 +66,7 @@ pub use collection::{
     Capture, Collection, CollectionKind, Column, ColumnRole, DatabaseRules, KeyWindow,
     TimestampColumn,
 };
+pub use decimal::Decimal;
 pub use dialect::Dialect;
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{

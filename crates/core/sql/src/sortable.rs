@@ -58,7 +58,7 @@ pub(crate) fn write(value: &Value, direction: Direction, out: &mut Vec<u8>) {
     match value {
         Value::Boolean(value) => out.push((*value).into()),
         Value::Double(number) => write_double(*number, out),
-        Value::Decimal(number) => write_decimal(number, out),
+        Value::Decimal(number) => write_decimal(&number.big(), out),
         Value::String(text) => write_bytes(text.as_bytes(), out),
         Value::Bytes(bytes) => write_bytes(bytes, out),
         Value::Array(items) | Value::Struct(items) => write_list(items.iter(), out),

@@ -1,5 +1,6 @@
 //! SQL values, with their ordering and text representation.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
@@ -10,6 +11,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bigdecimal::{BigDecimal, ToPrimitive};
 
+use crate::decimal::{Decimal, Exact};
 use crate::error::ValueError;
 use crate::temporal;
 use crate::types::Type;
@@ -29,7 +31,7 @@ pub enum Value {
     Integer(i32),
     BigInt(i64),
     Double(f64),
-    Decimal(Arc<BigDecimal>),
+    Decimal(Decimal),
     String(Arc<str>),
     Bytes(Arc<[u8]>),
     /// Days since 1970.
@@ -97,14 +99,26 @@ impl Value {
             Value::Double(number) => Some(*number),
             // Convert a decimal to a double through its text, which rounds correctly.
             Value::Decimal(number) => {
+                let number = number.big();
                 number.to_scientific_notation().parse().ok().or_else(|| number.to_f64())
             }
             _ => None,
         }
     }
 
-    pub fn as_decimal(&self) -> Option<&BigDecimal> {
-        if let Value::Decimal(number) = self { Some(number) } else { None }
+    pub fn as_decimal(&self) -> Option<Cow<'_, BigDecimal>> {
+        if let Value::Decimal(number) = self { Some(number.big()) } else { None }
+    }
+
+    /// An integer or a small decimal, for the operations on machine integers.
+    #[inline]
+    pub(crate) fn as_exact(&self) -> Option<Exact> {
+        match self {
+            Value::Integer(number) => Some(Exact::integer((*number).into())),
+            Value::BigInt(number) => Some(Exact::integer(*number)),
+            Value::Decimal(number) => number.small(),
+            _ => None,
+        }
     }
 
     pub fn as_str(&self) -> Option<&str> {
@@ -191,7 +205,7 @@ impl Value {
     fn heap_size(&self) -> usize {
         const ALLOCATION: usize = 32;
         match self {
-            Value::Decimal(_) => 3 * ALLOCATION,
+            Value::Decimal(number) if number.small().is_none() => 3 * ALLOCATION,
             Value::String(text) => ALLOCATION + text.len(),
             Value::Bytes(bytes) => ALLOCATION + bytes.len(),
             Value::Array(items) | Value::Struct(items) => {

@@ -38,8 +38,12 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: 
             Arithmetic::Remainder => a % b,
         }),
         (Value::Decimal(a), Value::Decimal(b), &Type::Decimal { precision, scale }) => {
-            let a = &**a;
-            let b = &**b;
+            let small = a.small().zip(b.small()).and_then(|(a, b)| a.apply(operator, b));
+            if let Some(result) = small.and_then(|it| it.fit(precision, scale)) {
+                return Ok(Value::Decimal(result));
+            }
+
+            let (a, b) = (&*a.big(), &*b.big());
             let exact = match operator {
                 Arithmetic::Add => a + b,
                 Arithmetic::Subtract => a - b,
@@ -86,7 +90,9 @@ pub(super) fn cast_overflows(value: &Value, from: &Type, to: &Type) -> bool {
     let whole = match (value, from, to) {
         (Value::BigInt(number), _, Type::Integer) => Some(*number),
         (Value::Double(number), _, Type::Integer | Type::BigInt) => number.to_i64(),
-        (Value::Decimal(number), _, Type::Integer | Type::BigInt) => number.with_scale(0).to_i64(),
+        (Value::Decimal(number), _, Type::Integer | Type::BigInt) => {
+            number.big().with_scale(0).to_i64()
+        }
         (Value::Array(items), Type::Array(from), Type::Array(to)) => {
             return items.iter().any(|item| cast_overflows(item, from, to));
         }
@@ -112,6 +118,7 @@ pub(super) fn cast_truncates(value: &Value, to: &Type) -> bool {
             number.is_finite() && number.round_ties_even() != number.trunc()
         }
         (Value::Decimal(number), Type::Integer | Type::BigInt) => {
+            let number = number.big();
             number.with_scale_round(0, RoundingMode::HalfUp) != number.with_scale(0)
         }
         _ => false,
@@ -144,7 +151,7 @@ pub(super) fn negate(value: &Value) -> Value {
         Value::Integer(number) => Value::Integer(number.wrapping_neg()),
         Value::BigInt(number) => Value::BigInt(number.wrapping_neg()),
         Value::Double(number) => Value::Double(-number),
-        Value::Decimal(number) => (-&**number).into(),
+        Value::Decimal(number) => (-&*number.big()).into(),
         _ => Value::Null,
     }
 }

@@ -4,12 +4,11 @@
 //! Numbers and lengths are zigzag varints. Tags are never reused, because stored rows outlive
 //! upgrades.
 
-use bigdecimal::BigDecimal;
-use bigdecimal::num_bigint::BigInt;
 use headwater_schema::binary::avro::{write_bytes, write_long};
 use headwater_schema::binary::{Strictness, from_zigzag, read_varint};
 use headwater_topology::{Field, Format, FormatError};
 
+use crate::decimal::Decimal;
 use crate::error::ValueError;
 use crate::value::{Row, Value};
 
@@ -38,7 +37,7 @@ pub(crate) fn max_size(values: &[Value]) -> usize {
         Value::String(text) => TAG_AND_LENGTH + text.len(),
         Value::Bytes(bytes) => TAG_AND_LENGTH + bytes.len(),
         Value::Decimal(number) => {
-            TAG_AND_LENGTH + 1 + number.as_bigint_and_scale().0.bits() as usize / 8
+            TAG_AND_LENGTH + 1 + number.big().as_bigint_and_scale().0.bits() as usize / 8
         }
         Value::Array(items) | Value::Struct(items) => TAG_AND_LENGTH + max_size(items),
         Value::Map(entries) => {
@@ -81,9 +80,8 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
     match value {
         Value::Double(number) => out.extend(number.to_be_bytes()),
         Value::Decimal(number) => {
-            let (digits, scale) = number.as_bigint_and_scale();
-            write_long(out, scale);
-            write_bytes(out, &digits.to_signed_bytes_be());
+            write_long(out, number.scale());
+            number.with_bytes(|digits| write_bytes(out, digits));
         }
         Value::String(text) => write_bytes(out, text.as_bytes()),
         Value::Bytes(bytes) => write_bytes(out, bytes),
@@ -190,7 +188,7 @@ pub(crate) fn decimal(digits: &[u8], scale: i64) -> Result<Value, ValueError> {
     if digits.len() > MAX || scale.unsigned_abs() > MAX as u64 {
         return Err(ValueError::limit("A decimal has too many digits."));
     }
-    Ok(BigDecimal::new(BigInt::from_signed_bytes_be(digits), scale).into())
+    Ok(Value::Decimal(Decimal::from_bytes(digits, scale)))
 }
 
 #[cfg(test)]
@@ -200,7 +198,7 @@ mod tests {
     /// The row encoding must not change, because it is in the changelogs of running queries.
     #[test]
     fn the_bytes_of_every_type_are_fixed() {
-        let price: BigDecimal = "-1.50".parse().expect("a decimal");
+        let price: bigdecimal::BigDecimal = "-1.50".parse().expect("a decimal");
         let scalars = [
             Value::Null,
             true.into(),

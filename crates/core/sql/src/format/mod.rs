@@ -32,7 +32,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::cast::{cast, fit_decimal, parse};
+use crate::cast::{cast, fit_number, parse};
 use crate::error::{Error, Result, ValueError};
 use crate::temporal::DAY_MS;
 use crate::types::{Field, Type};
@@ -202,10 +202,10 @@ fn adapt(value: Value, ty: &Type) -> Outcome {
         | (Value::Double(_), Type::Double, _)
         | (Value::String(_), Type::String, _)
         | (Value::Bytes(_), Type::Bytes, _) => Ok(value),
-        (Value::Decimal(number), &Type::Decimal { precision, scale }, _) => {
-            fit_decimal((**number).clone(), precision, scale)
+        (Value::Decimal(_), &Type::Decimal { precision, scale }, _) => {
+            fit_number(&value, precision, scale)
         }
-        (Value::Decimal(number), Type::Integer | Type::BigInt, _) if number.is_integer() => {
+        (Value::Decimal(number), Type::Integer | Type::BigInt, _) if number.big().is_integer() => {
             parse(&number.to_plain_string(), ty)
         }
         (Value::String(text), ..) if ty.is_temporal() || ty.is_numeric() => {

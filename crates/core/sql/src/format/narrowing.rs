@@ -61,7 +61,7 @@ impl Loss {
             (Value::Double(number), _) => Loss::of_text(&number.to_string(), ty),
             (_, Some([scale, digits])) => {
                 let number = internal::decimal(digits.as_bytes()?, scale.as_i64()?).ok()?;
-                Loss::of_number(number.as_decimal()?, ty)
+                Loss::of_number(&*number.as_decimal()?, ty)
             }
             _ => None,
         }

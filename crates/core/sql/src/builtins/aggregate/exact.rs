@@ -67,7 +67,7 @@ pub(crate) fn checked_sum(state: &Value) -> Result<Value, ValueError> {
 
 pub(crate) fn decimal(value: &Value) -> BigDecimal {
     match value {
-        Value::Decimal(number) => (**number).clone(),
+        Value::Decimal(number) => number.big().into_owned(),
         _ => value.as_i64().unwrap_or(0).into(),
     }
 }

@@ -77,7 +77,11 @@ impl Sum {
             }
             (Value::Decimal(sum), Value::Decimal(number), &Type::Decimal { precision, scale }) => {
                 fit_decimal(
-                    if sign < 0 { &**sum - &**number } else { &**sum + &**number },
+                    if sign < 0 {
+                        &*sum.big() - &*number.big()
+                    } else {
+                        &*sum.big() + &*number.big()
+                    },
                     precision,
                     scale,
                 )

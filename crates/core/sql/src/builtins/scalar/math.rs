@@ -86,7 +86,7 @@ fn abs(args: &[Value]) -> Outcome {
     Ok(match &args[0] {
         Value::Integer(number) => number.wrapping_abs().into(),
         Value::BigInt(number) => number.wrapping_abs().into(),
-        Value::Decimal(number) => BigDecimal::abs(number).into(),
+        Value::Decimal(number) => BigDecimal::abs(&number.big()).into(),
         _ => double(args, 0).abs().into(),
     })
 }
@@ -95,7 +95,7 @@ fn abs(args: &[Value]) -> Outcome {
 fn whole(value: &Value, mode: RoundingMode, of_double: fn(f64) -> f64) -> Value {
     match value {
         Value::Decimal(number) => {
-            number.with_scale_round(0, mode).with_scale(number.fractional_digit_count()).into()
+            number.big().with_scale_round(0, mode).with_scale(number.scale()).into()
         }
         Value::Double(number) => of_double(*number).into(),
         integer => integer.clone(),
@@ -104,7 +104,7 @@ fn whole(value: &Value, mode: RoundingMode, of_double: fn(f64) -> f64) -> Value 
 
 fn round(args: &[Value]) -> Outcome {
     let is_positive =
-        args[0].as_decimal().map_or_else(|| double(args, 0) > 0.0, BigDecimal::is_positive);
+        args[0].as_decimal().map_or_else(|| double(args, 0) > 0.0, |it| it.is_positive());
     let mode = if is_positive { RoundingMode::HalfUp } else { RoundingMode::HalfDown };
     rounded(args, mode, |x| if x - x.floor() >= 0.5 { x.floor() + 1.0 } else { x.floor() })
 }
@@ -113,9 +113,9 @@ fn rounded(args: &[Value], mode: RoundingMode, of_double: fn(f64) -> f64) -> Out
     // Clamp the decimal places of ROUND: no number has digits beyond the maximum precision.
     let places = integer_or(args, 1, 0).clamp(-i64::from(MAX_PRECISION) - 1, MAX_PRECISION.into());
     Ok(match (&args[0], args.len()) {
-        (Value::Decimal(number), 1) => number.with_scale_round(0, mode).into(),
+        (Value::Decimal(number), 1) => number.big().with_scale_round(0, mode).into(),
         (Value::Decimal(number), _) => {
-            number.with_scale_round(places, mode).with_scale(number.fractional_digit_count()).into()
+            number.big().with_scale_round(places, mode).with_scale(number.scale()).into()
         }
         (Value::Double(number), 1) => (of_double(*number) as i64).into(),
         (Value::Double(number), _) => {

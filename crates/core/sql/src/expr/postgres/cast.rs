@@ -68,8 +68,8 @@ pub(crate) fn convert(value: &Value, from: &Type, to: &Type) -> Outcome {
             parse(&format!("{number:.14e}"), to).ok_or_else(|| out_of_range(to))
         }
         (Value::Double(number), _) => from_integer(number.round_ties_even().to_i64(), to),
-        (Value::Decimal(number), _) => from_decimal((**number).clone(), to),
-        (_, Type::Decimal { .. }) => from_decimal(integer(value).into(), to),
+        (_, &Type::Decimal { precision, scale }) => cast::fit_number(value, precision, scale),
+        (Value::Decimal(number), _) => from_decimal(number.big().into_owned(), to),
         _ => from_integer(value.as_i64(), to),
     }
 }
@@ -134,7 +134,7 @@ pub(super) fn to_result(args: &[Value], ty: &Type) -> Outcome {
             let results = items.iter().map(|item| to_result(std::slice::from_ref(item), ty));
             results.collect::<Result<Vec<_>, _>>()?.into()
         }
-        Value::Decimal(ref number) => numbers::without_padding(number).into(),
+        Value::Decimal(ref number) => numbers::without_padding(&number.big()).into(),
         Value::Date(i32::MAX) | Value::Timestamp(i64::MAX) => "infinity".into(),
         Value::Date(i32::MIN) | Value::Timestamp(i64::MIN) => "-infinity".into(),
         Value::Timestamp(micros) => {
@@ -182,7 +182,8 @@ fn parse(text: &str, to: &Type) -> Option<Value> {
             // A NUMERIC without a precision must not round.
             let number = parse_decimal(text)?;
             let value = from_decimal(number.clone(), to).ok()?;
-            (precision < MAX_PRECISION || value.as_decimal() == Some(&number)).then_some(value)
+            (precision < MAX_PRECISION || value.as_decimal().as_deref() == Some(&number))
+                .then_some(value)
         }
         Type::Array(_) => convert(&arrays::parse(text)?, &Type::array(Type::String), to).ok(),
         REAL => to_real(&parse(text, &Type::Double)?).ok(),

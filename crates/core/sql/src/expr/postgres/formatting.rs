@@ -193,7 +193,7 @@ pub(super) fn real_to_char(args: &[Value], ty: &Type) -> Outcome {
 fn rounded_text(number: &Value, places: usize) -> Option<String> {
     if let Value::Decimal(number) = number {
         return Some(
-            number.with_scale_round(places as i64, RoundingMode::HalfUp).to_plain_string(),
+            number.big().with_scale_round(places as i64, RoundingMode::HalfUp).to_plain_string(),
         );
     }
 

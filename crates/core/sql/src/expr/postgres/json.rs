@@ -102,7 +102,7 @@ pub(super) fn encode(value: &Value, ty: &Type) -> Result<String, ValueError> {
         (Value::Timestamp(_), _) => {
             quoted(&cast::to_text(value, ty)?.replace(' ', "T").replace("+00", "+00:00"))
         }
-        (Value::Decimal(number), _) => numbers::without_padding(number).to_plain_string(),
+        (Value::Decimal(number), _) => numbers::without_padding(&number.big()).to_plain_string(),
         (Value::Double(number), _) if number.is_finite() => {
             let text = cast::to_text(value, ty)?;
             normalized(&text, 0, BigDecimal::to_plain_string)

@@ -16,7 +16,9 @@ pub(crate) fn arithmetic(operator: Arithmetic, args: &[Value], ty: &Type) -> Out
     let is_division = operator == Arithmetic::Divide;
     match (&args[0], &args[1]) {
         (a, b) if operators::overflows(operator, a, b) => Err(out_of_range(ty)),
-        (Value::Decimal(a), Value::Decimal(b)) if is_division && !b.is_zero() => divide(a, b, ty),
+        (Value::Decimal(a), Value::Decimal(b)) if is_division && !b.big().is_zero() => {
+            divide(&a.big(), &b.big(), ty)
+        }
         (&Value::Double(a), &Value::Double(b)) if is_division && b == 0.0 && !a.is_nan() => {
             Err(ValueError::division_by_zero())
         }
@@ -45,7 +47,7 @@ pub(super) fn fit_inexact(number: &BigDecimal, scale: i64, ty: &Type) -> Outcome
 
     let rounded = number.with_scale_round(scale, RoundingMode::HalfUp);
     match from_decimal(rounded.clone(), ty)? {
-        Value::Decimal(kept) if kept.digits() < MIN_DIGITS && *kept != rounded => {
+        Value::Decimal(kept) if kept.big().digits() < MIN_DIGITS && *kept.big() != rounded => {
             Err(out_of_range(ty))
         }
         kept => Ok(kept),
@@ -90,7 +92,7 @@ pub(super) fn abs(args: &[Value], ty: &Type) -> Outcome {
 
 pub(super) fn sign(args: &[Value], ty: &Type) -> Outcome {
     match &args[0] {
-        Value::Decimal(number) => from_decimal(number.signum(), ty),
+        Value::Decimal(number) => from_decimal(number.big().signum(), ty),
         Value::Double(number) if number.abs() > 0.0 => Ok(number.signum().into()),
         _ => Ok(Value::Double(0.0)),
     }
@@ -119,7 +121,7 @@ fn rounded(args: &[Value], ty: &Type, mode: RoundingMode, of_double: fn(f64) -> 
 
     match (&args[0], places) {
         (Value::Decimal(number), _) => {
-            from_decimal(number.with_scale_round(places.unwrap_or(0), mode), ty)
+            from_decimal(number.big().with_scale_round(places.unwrap_or(0), mode), ty)
         }
         // PostgreSQL has no places for a double. Its printed digits are rounded, as in ksqlDB.
         (Value::Double(number), Some(places)) => {

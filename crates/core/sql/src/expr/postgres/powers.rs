@@ -46,7 +46,7 @@ fn without_underflow(args: &[Value], function: fn(f64, f64) -> f64) -> Outcome {
 
 fn places(args: &[Value]) -> i64 {
     let decimals = args.iter().filter_map(Value::as_decimal);
-    decimals.map(BigDecimal::fractional_digit_count).fold(0, i64::max)
+    decimals.map(|it| it.fractional_digit_count()).fold(0, i64::max)
 }
 
 fn estimate(number: &BigDecimal) -> f64 {
@@ -104,6 +104,7 @@ fn exponential(exponent: &BigDecimal, scale: i64) -> BigDecimal {
 
 pub(super) fn sqrt(args: &[Value], ty: &Type) -> Outcome {
     let Some(number) = args[0].as_decimal() else { return of_doubles(args, |x, _| x.sqrt()) };
+    let number = &*number;
     if number.is_negative() {
         return Err(undefined());
     }
@@ -119,16 +120,19 @@ fn fit_logarithm(result: &BigDecimal, args: &[Value], ty: &Type) -> Outcome {
 
 pub(super) fn ln(args: &[Value], ty: &Type) -> Outcome {
     let Some(number) = args[0].as_decimal() else { return of_doubles(args, |x, _| libm::log(x)) };
-    fit_logarithm(&logarithm(number, places(args) + GUARD_PLACES)?, args, ty)
+    fit_logarithm(&logarithm(&number, places(args) + GUARD_PLACES)?, args, ty)
 }
 
 pub(super) fn log(args: &[Value], ty: &Type) -> Outcome {
     let scale = places(args) + GUARD_PLACES;
     let (base, number) = match args {
-        [Value::Decimal(base), Value::Decimal(number)] => (logarithm(base, scale)?, number),
-        [Value::Decimal(number)] => (logarithm(&10.into(), scale)?, number),
+        [Value::Decimal(base), Value::Decimal(number)] => {
+            (logarithm(&base.big(), scale)?, number.big())
+        }
+        [Value::Decimal(number)] => (logarithm(&10.into(), scale)?, number.big()),
         _ => return of_doubles(args, |x, _| libm::log10(x)),
     };
+    let number = &*number;
 
     if base.is_zero() {
         return Err(ValueError::division_by_zero());
@@ -140,6 +144,7 @@ pub(super) fn exp(args: &[Value], ty: &Type) -> Outcome {
     let Some(exponent) = args[0].as_decimal() else {
         return without_underflow(args, |x, _| libm::exp(x));
     };
+    let exponent = &*exponent;
 
     let magnitude = magnitude(exponent, ty)?;
     let result = exponential(exponent, places(args) + magnitude.abs() + GUARD_PLACES);
@@ -154,19 +159,20 @@ pub(super) fn power(args: &[Value], ty: &Type) -> Outcome {
         let is_undefined = x == 0.0 && y < 0.0 || x < 0.0 && y.floor() < y;
         return if is_undefined { Err(undefined()) } else { without_underflow(args, libm::pow) };
     };
+    let (base, exponent) = (&*base.big(), &*exponent.big());
 
     let is_whole = exponent.is_integer();
     let scale_for = |magnitude: i64| (SIGNIFICANT_DIGITS - magnitude).max(places(args));
     if base.is_zero() && exponent.is_negative() || base.is_negative() && !is_whole {
         return Err(undefined());
     } else if let Some(count @ ..=MAX_MULTIPLICATIONS) = exponent.to_u32().filter(|_| is_whole) {
-        let product = (0..count).fold(BigDecimal::one(), |product, _| product * &**base);
+        let product = (0..count).fold(BigDecimal::one(), |product, _| product * base);
         return fit_inexact(&product, scale_for(0), ty);
     } else if base.is_zero() {
         return fit_inexact(base, 0, ty);
     }
 
-    let natural_exponent = |scale| logarithm(&base.abs(), scale).map(|it| it * &**exponent);
+    let natural_exponent = |scale| logarithm(&base.abs(), scale).map(|it| it * exponent);
     let scale = places(args) + exponent.digits() as i64 + GUARD_PLACES;
     let magnitude = magnitude(&natural_exponent(scale)?, ty)?;
     let scale = scale + magnitude.abs();

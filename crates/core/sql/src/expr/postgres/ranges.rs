@@ -79,7 +79,9 @@ impl Bound {
             None => String::new(),
             Some(Value::Date(i32::MAX) | Value::Timestamp(i64::MAX)) => "infinity".to_owned(),
             Some(Value::Date(i32::MIN) | Value::Timestamp(i64::MIN)) => "-infinity".to_owned(),
-            Some(Value::Decimal(number)) => numbers::without_padding(number).to_plain_string(),
+            Some(Value::Decimal(number)) => {
+                numbers::without_padding(&number.big()).to_plain_string()
+            }
             Some(time @ Value::Timestamp(_)) => format!("\"{}\"", cast::to_text(time, ty)?),
             Some(value) => cast::to_text(value, ty)?,
         })
@@ -167,7 +169,7 @@ fn chosen_bound(args: &[Value]) -> Result<Option<Bound>, ValueError> {
 
 pub(super) fn bound(args: &[Value], ty: &Type) -> Outcome {
     match chosen_bound(args)?.as_ref().and_then(Bound::value) {
-        Some(Value::Decimal(number)) => cast::from_decimal((**number).clone(), ty),
+        Some(Value::Decimal(number)) => cast::from_decimal(number.big().into_owned(), ty),
         value => Ok(value.cloned().into()),
     }
 }

@@ -166,6 +166,7 @@ fn to_bytes(value: &Value, own: &Type, size: Option<usize>) -> Option<Vec<u8>> {
         (Value::Bytes(bytes), Type::Bytes) => bytes.to_vec(),
         (Value::Decimal(number), Type::Decimal { scale, .. }) => {
             let digits = number
+                .big()
                 .with_scale_round((*scale).into(), RoundingMode::HalfUp)
                 .into_bigint_and_scale()
                 .0;

@@ -186,7 +186,7 @@ impl Layout {
             (Role::Decimal, Value::Decimal(number), _) => {
                 // A quotient lacks its trailing zeros, and readers expect the scale of the column.
                 let places = ty.digits().map_or(0, |(_, scale)| scale.into());
-                let number = number.with_scale(number.fractional_digit_count().max(places));
+                let number = number.big().with_scale(number.scale().max(places));
                 let (digits, scale) = number.as_bigint_and_scale();
                 self.write_field(
                     id,

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use bigdecimal::BigDecimal;
 
 use super::sort_key;
-use crate::ast::Direction;
+use crate::ast::{Arithmetic, Direction};
 use crate::builtins::aggregate::exact;
+use crate::decimal::Exact;
 use crate::error::ValueError;
 use crate::expr::postgres::cast::from_decimal;
 use crate::expr::postgres::statistics::add_moments;
@@ -74,8 +75,14 @@ impl AggregateCall {
                 exact::add_to_sum(sum, value, count)
             }
             AggregateFunction::Sum => {
-                *sum =
+                let small = || {
+                    let added =
+                        value.as_exact()?.apply(Arithmetic::Multiply, Exact::integer(count))?;
+                    Some(Value::Decimal(sum.as_exact()?.apply(Arithmetic::Add, added)?.into()))
+                };
+                *sum = small().unwrap_or_else(|| {
                     (exact::decimal(sum) + exact::decimal(value) * BigDecimal::from(count)).into()
+                });
             }
             AggregateFunction::Moments => {
                 add_moments(sum, value.as_slice().unwrap_or_default(), count)

@@ -32,7 +32,7 @@ pub(super) fn usable(reading: &Value) -> Option<&Value> {
 fn times_in(row: &[Value], anchor: &Value) -> impl Iterator<Item = Value> {
     let is_date = matches!(anchor, Value::Date(_));
     let numbers = row.iter().filter_map(|value| match value {
-        Value::Decimal(number) => number.to_i64(),
+        Value::Decimal(number) => number.big().to_i64(),
         Value::Double(number) => Some(*number as i64),
         _ => value.as_i64(),
     });
