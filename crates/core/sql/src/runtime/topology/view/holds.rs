@@ -24,7 +24,7 @@ impl Changes {
         let mut total = BigDecimal::zero();
         self.failures.retain(|failure, count| {
             let [Value::Decimal(amount)] = &failure[..] else { return true };
-            total += &**amount * BigDecimal::from(*count);
+            total += &*amount.big() * BigDecimal::from(*count);
             false
         });
         total
