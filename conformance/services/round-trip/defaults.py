@@ -1,6 +1,7 @@
 """A source that has no setting beside its database and its tables keeps its copies equal, and does not harm the database."""
 import json
 import re
+import subprocess
 
 from captured_schema import CapturedSchema
 from harness.connect import JSON_CONVERTER
@@ -17,6 +18,14 @@ def own_settings(schema: CapturedSchema, topic: str) -> Config:
         return headwater("kafka-configs", "--bootstrap-server", schema.servers.bootstrap, "--describe", "--topic", topic).stdout
     schema.eventually(lambda: must(topic in schema.worker.request("GET", f"/connectors/{schema.name}/topics")[schema.name]["topics"], f"{topic} is not used"))
     return dict(re.findall(r"(?m)^  ([\w.]+)=(\S*)", schema.eventually(describe)))
+
+
+def count_records(schema: CapturedSchema, topic: str) -> int:
+    """A topic that does not exist yet has none."""
+    try:
+        return len(schema.servers.read(topic, "%o"))
+    except subprocess.CalledProcessError:
+        return 0
 
 
 def drop_key(schema: CapturedSchema, table: str) -> str:
@@ -239,7 +248,7 @@ def unconverted(schema: CapturedSchema) -> None:
     schema.capture(settings)
 
     def must_have(**counts: int) -> None:
-        found = {table: len(schema.servers.read(schema.topic(table), "%o")) for table in counts}
+        found = {table: count_records(schema, schema.topic(table)) for table in counts}
         must(found == counts, f"the topics have {found} records")
 
     def must_be_stopped(*expected: str) -> None:
@@ -259,4 +268,37 @@ def unconverted(schema: CapturedSchema) -> None:
     schema.eventually(lambda: must_have(elsewhere=4, large=4, other=4))
 
 
-CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived, routed, appended, stopped, unconverted)
+def unregistered(schema: CapturedSchema) -> None:
+    """A schema that the registry refuses stops only its table, and the gap names the setting that admits it."""
+    for table in "items", "other":
+        schema.create(table, 3)
+    settings = {"value.converter": "io.confluent.connect.avro.AvroConverter", "value.converter.schema.registry.url": schema.servers.registry,
+                "value.converter.allow.incompatible.schemas": "false"}
+    schema.capture(settings)
+
+    def must_have(table: str, count: int) -> None:
+        must((found := count_records(schema, schema.topic(table))) == count, f"{table} has {found} records")
+
+    schema.eventually(lambda: must_have("items", 3))
+    schema.sql("ALTER TABLE $.items " + ("ALTER n SET NOT NULL" if schema.is_postgres else "MODIFY n int NOT NULL"),
+               "INSERT INTO $.items VALUES (7, 7)", "INSERT INTO $.other VALUES (7, 7)")
+    schema.eventually(lambda: must_have("other", 4))
+    must("value.converter.allow.incompatible.schemas=true" in schema.await_gap("stopped-table", "OPEN")["cause"], str(schema.gaps()))
+    must_have("items", 3)
+
+    schema.capture(settings | {"value.converter.allow.incompatible.schemas": "true"})
+    schema.await_gap("stopped-table", "REPAIRED")
+    must_have("items", 4)
+
+
+def emptied(schema: CapturedSchema) -> None:
+    """The TRUNCATE of an outbox loses no event, so it is no gap."""
+    schema.sql("CREATE TABLE $.outbox (id int PRIMARY KEY, aggregatetype text, aggregateid text, payload text)")
+    schema.capture(transforms(outbox={"type": "io.debezium.transforms.outbox.EventRouter"}))
+    schema.sql("INSERT INTO $.outbox VALUES (1, '$', 'a', '{}')", "TRUNCATE $.outbox", "INSERT INTO $.outbox VALUES (2, '$', 'a', '{}')")
+    schema.eventually(lambda: must(count_records(schema, f"outbox.event.{schema.name}") == 2, "an event is missing"))
+    must(not schema.gaps(), str(schema.gaps()))
+
+
+CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived, routed, appended, stopped, unconverted,
+         unregistered, emptied)

@@ -208,7 +208,7 @@ pub(super) const ROWS: &[Suite] = &[
         run: "conformance/services/round-trip/run postgresql --from 2 --seeds 2 --planted \
               --repairs locks archive expired resets sums cancelled pruned failover retained \
               unkeyed migrated inherited corrected withheld truncated routed appended stopped \
-              unconverted && \
+              unconverted unregistered emptied && \
               conformance/services/round-trip/run mariadb --from 13 --seeds 1 --repairs locks",
         full: &[
             Area {
