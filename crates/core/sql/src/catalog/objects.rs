@@ -1,4 +1,4 @@
-//! Schemas, plain views, new names and comments (decision 180).
+//! Schemas, plain views, new names and comments (decision 181).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Collects the changes of one statement or transaction, and commits them as one (decision 180).
+//! Collects the changes of one statement or transaction, and commits them as one (decision 181).
 //!
 //! Each change is planned and authorized on a copy of the catalog that has the earlier ones. If
 //! another server changes the catalog meanwhile, all are planned again.

@@ -1,4 +1,4 @@
-//! The definitions of a transaction on the PostgreSQL port (decision 180).
+//! The definitions of a transaction on the PostgreSQL port (decision 181).
 //!
 //! Each is rehearsed when it arrives, so that it reports its error and the later statements see it.
 //! COMMIT runs all again on the latest catalog. No lock is held in between.

@@ -1,4 +1,4 @@
-//! Parses CREATE VIEW, and replaces the name of such a view by its query (decision 180).
+//! Parses CREATE VIEW, and replaces the name of such a view by its query (decision 181).
 
 use std::sync::Arc;
 
