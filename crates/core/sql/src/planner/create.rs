@@ -225,6 +225,19 @@ impl Planner<'_> {
         }
 
         if fields.is_empty() && part == Part::Value && (needs_latest || source.columns.is_empty()) {
+            let lacks_subject = needs_latest && latest.is_none();
+            if lacks_subject
+                && topic_exists
+                && matches!(self.sample_json(&source.topic), Ok(Some(_)))
+            {
+                return Err(Error::new(format!(
+                    "The records of {} are JSON, and the registry has no subject {subject}. Use \
+                     VALUE_FORMAT='JSON', or let the topic's producer write {}.",
+                    source.topic,
+                    spec.format.name()
+                )));
+            }
+
             let reason = if needs_latest && latest.is_some() {
                 format!(", and no field in the schema of {subject} has a SQL type")
             } else if needs_latest {

@@ -375,8 +375,8 @@ impl Planner<'_> {
         let value = infer::from_value_subject(topic, &records, self.infers_payloads(), self.host)?;
         let (value_format, values) = value.ok_or_else(|| {
             Error::new(format!(
-                "The topic {topic} has no records and no schema to take columns from. CREATE a \
-                 STREAM for it."
+                "The topic {topic} has no record with a value and no schema to take columns from. \
+                 CREATE a STREAM for it."
             ))
         })?;
         if key_format.unwrapped && values.iter().any(|value| value.name == keys[0].name) {
