@@ -48,8 +48,8 @@ fn a_backfill_keeps_its_changelog_and_warns_of_expired_results() {
     let it = Fixture::start(&[("s", 1)]);
     it.produce([record("s", 0, json!({"g": 1, "t": recent_ms() - 60 * 24 * 60 * MINUTE}))]);
     it.run(&format!(
-        "{STREAM} CREATE STREAM copy AS SELECT * FROM s;
-         CREATE STREAM kept WITH (retention_ms=-1) AS SELECT * FROM s;
+        "{STREAM} CREATE STREAM copy WITH (retention_ms=604800000) AS SELECT * FROM s;
+         CREATE STREAM kept AS SELECT * FROM s;
          CREATE TABLE t AS SELECT g, COUNT(*) n FROM s WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY g;"
     ));
     it.await_warning("older than the retention of the topic COPY");
