@@ -93,7 +93,10 @@ async fn observe(
 async fn until_a_broker_is_lost(admin: &Admin, runtime: &Runtime) {
     let mut most = 0;
     loop {
-        if let Ok(cluster) = admin.describe_cluster(false).await {
+        // A broker that is cut off from the others still lists them all.
+        if admin.confirm_brokers().await.is_ok()
+            && let Ok(cluster) = admin.describe_cluster(false).await
+        {
             if cluster.brokers.len() < most {
                 return;
             }
