@@ -1,6 +1,7 @@
 //! Statements as the parser returns them. Names without quotes are in upper case, except those of
 //! topics, variables and queries.
 
+mod grant;
 mod managed;
 mod objects;
 pub mod view;
@@ -10,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::collection::{CollectionKind, ColumnRole};
 use crate::error::Position;
 use crate::types::Type;
+pub use grant::{Grant, GrantTarget};
 pub use managed::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name, default_sql_name,
 };
@@ -95,6 +97,7 @@ pub enum Statement {
         kind: CollectionKind,
         extended: bool,
     },
+    Grant(Grant),
     DescribeFunction(Name),
     DescribeConnector(Name),
     ExplainQuery(String),

@@ -19,16 +19,17 @@
 //! | `engine/` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `server/` | the state that all requests share, including the running queries; `peers.rs` announces this server and finds the others |
 //! | `catalog/` | streams, tables, types and plans, following the catalog topic |
-//! | `catalog/owners/` | the user who created each of them; their rights, and the queries that a DENY pauses |
+//! | `catalog/owners/` | the user who created each of them; their rights and grants, and the queries that a DENY pauses |
 //! | `diagnostics/` | the policy for records that a query cannot use, their log, and the counted and stored warnings |
 //! | `properties.rs`, `settings.rs`, `failure.rs` | a query's properties, the service's settings, and errors |
 //! | `ksql/` | the results of statements, and the other bodies of ksqlDB's resources |
 //!
 //! **Invariants.** A SQL command takes effect only on the catalog version against which it was
 //! planned and authorized, and is written only if all running servers and Connect workers read its
-//! version. A transient query reads with its caller's credentials, and no faster
-//! than the client reads the response. Only persistent queries and local copies access users'
-//! topics as the services' principal. No topic or group is created before the first command. When hosted with other
+//! version. A transient query reads with its caller's credentials, unless a GRANT opens one of its
+//! inputs, and no faster than the client reads the response. Only such a query, persistent ones and
+//! local copies access users' topics as the services' principal. No topic or group is created before
+//! the first command. When hosted with other
 //! services, the SQL service starts no connection or thread before its first request.
 //!
 //! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka
@@ -96,6 +97,9 @@ pub const SQL: Service = Service {
 
 fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
     owners::groups::spawn(&server.context, log);
+    server.context.spawn("grants", |stop| {
+        owners::grants::delete_ended(server.context.clone(), log.subscribe(), stop)
+    });
     let states = owners::rights::subscribe(&server.context, &server.denials, log);
     server
         .context

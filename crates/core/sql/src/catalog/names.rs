@@ -30,11 +30,13 @@ pub struct Namespace<'a> {
     pub search_path: SearchPath,
     /// The database to which the client has connected, and which may precede any schema.
     pub database: Option<&'a str>,
+    /// The value of CURRENT_USER.
+    pub user: Option<String>,
 }
 
 impl<'a> From<&'a Catalog> for Namespace<'a> {
     fn from(catalog: &'a Catalog) -> Namespace<'a> {
-        Namespace { catalog, search_path: SearchPath::default(), database: None }
+        Namespace { catalog, search_path: SearchPath::default(), database: None, user: None }
     }
 }
 

@@ -31,6 +31,7 @@ pub(super) struct StreamDialect {
     pub functions: Arc<BTreeMap<String, SqlFunction>>,
     pub indexes: Arc<BTreeMap<String, Arc<Index>>>,
     pub resolver: Resolver,
+    pub user: Option<String>,
     /// Whether the text is a query of PostgreSQL's system catalogs, which has PostgreSQL's tokens.
     pub is_for_catalogs: bool,
 }

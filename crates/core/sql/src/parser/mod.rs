@@ -8,6 +8,7 @@ mod choice;
 mod convert;
 mod cursor;
 mod dialect;
+mod grant;
 mod managed;
 mod names;
 mod objects;
@@ -113,6 +114,7 @@ fn parse_with<T>(
         functions: catalog.shared_functions(),
         indexes: catalog.shared_indexes(),
         resolver: catalog.resolver(),
+        user: catalog.user.clone(),
         is_for_catalogs: false,
     };
     let tokens = tokenize(&dialect, text)?;

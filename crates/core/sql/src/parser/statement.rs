@@ -11,7 +11,7 @@ use crate::expr::postgres::session_zone::TIME_ZONE;
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 
 /// The keyword that starts each kind of statement, with the function that parses the rest of it.
-const STATEMENTS: [(&str, Rule); 21] = [
+const STATEMENTS: &[(&str, Rule)] = &[
     ("CREATE", |it| it.create()),
     ("INSERT", |it| it.insert()),
     ("DROP", |it| it.drop_statement()),
@@ -33,6 +33,8 @@ const STATEMENTS: [(&str, Rule); 21] = [
     ("UNSET", |it| it.string().map(Statement::Unset)),
     ("RUN", |it| it.expect("SCRIPT").and_then(|()| it.string()).map(Statement::RunScript)),
     ("ASSERT", |it| it.assertion()),
+    ("GRANT", |it| it.grant(false)),
+    ("REVOKE", |it| it.grant(true)),
 ];
 
 const KINDS: [(&str, CollectionKind); 2] =

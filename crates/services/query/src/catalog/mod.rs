@@ -297,10 +297,13 @@ impl State {
         self.builds.retain(|name, _| self.catalog.collection(name).is_some());
         self.holds.retain(|id, _| self.origins.contains_key(id));
 
-        self.owners.sources.retain(|name, _| self.catalog.has_relation(name));
+        let dropped =
+            self.owners.sources.extract_if(.., |it, _| !self.catalog.has_relation(it));
+        self.owners.ended_grants.extend(dropped.map(|(_, it)| it.grant_resource));
         self.owners.connectors.retain(|name, _| self.catalog.connector(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));
         self.owners.apply(command, user, entry.may_hide, entry.owner);
+        self.owners.name_grant_resources(entry.nonce);
         self.messages.insert(entry.command_id, entry.message);
         self.nonces.push(entry.nonce);
     }

@@ -30,6 +30,7 @@ use crate::engine::schemas::{Schemas, registry_error};
 use crate::engine::spill::TemporaryFile;
 use crate::failure::Failure;
 use crate::mutex::lock;
+use crate::server::access::UsedGrants;
 use crate::server::{Call, Server};
 
 pub(crate) fn random() -> u64 {
@@ -67,6 +68,9 @@ pub(crate) struct QueryHost {
     pub query_id: String,
     authorization: Option<HeaderValue>,
     registry: Arc<OnceLock<Result<RegistryClient, Error>>>,
+    /// The schemas of these topics are read through `own_registry`, as the services' principal.
+    used_grants: UsedGrants,
+    own_registry: OnceLock<Result<RegistryClient, Error>>,
     schemas: Arc<Schemas>,
     /// The registry's first refusal to send a record's schema.
     denial: OnceLock<Error>,
@@ -93,6 +97,8 @@ impl QueryHost {
             query_id: query_id.to_owned(),
             authorization,
             registry: Arc::default(),
+            used_grants: UsedGrants::default(),
+            own_registry: OnceLock::new(),
             schemas: Arc::default(),
             denial: OnceLock::new(),
             background: OnceLock::new(),
@@ -108,8 +114,9 @@ impl QueryHost {
     /// The host of a statement, with the call's [`SharedSchemas`] if it has any.
     pub(crate) fn of_call(call: &Call, query_id: &str) -> Arc<QueryHost> {
         let mut host = QueryHost::new(&call.server, query_id, call.authorization.clone());
+        let own = Arc::get_mut(&mut host).expect("the host is new");
+        own.used_grants = call.used_grants.clone();
         if let Some(SharedSchemas { registry, schemas }) = call.extensions.get::<SharedSchemas>() {
-            let own = Arc::get_mut(&mut host).expect("the host is new");
             (own.registry, own.schemas) = (Arc::clone(registry), Arc::clone(schemas));
         }
         host
@@ -181,9 +188,27 @@ impl QueryHost {
     }
 
     fn registry(&self) -> Result<&RegistryClient, Error> {
+        self.registry_in(&self.registry, || self.authorization.clone())
+    }
+
+    /// The registry from which the schemas of a subject's records are read.
+    fn registry_of(&self, subject: &str) -> Result<&RegistryClient, Error> {
+        match subject.rsplit_once('-').is_some_and(|(topic, _)| self.used_grants.has(topic)) {
+            true => {
+                self.registry_in(&self.own_registry, || self.server.context.own_authorization())
+            }
+            false => self.registry(),
+        }
+    }
+
+    fn registry_in<'a>(
+        &self,
+        cell: &'a OnceLock<Result<RegistryClient, Error>>,
+        authorization: impl FnOnce() -> Option<HeaderValue>,
+    ) -> Result<&'a RegistryClient, Error> {
         let connect = || {
-            let (url, authorization) = registry_access(&self.server, self.authorization.clone())
-                .ok_or_else(|| {
+            let (url, authorization) =
+                registry_access(&self.server, authorization()).ok_or_else(|| {
                     Error::unavailable(
                         "This format needs a Schema Registry. Set \
                          headwater.sql.schema.registry.url.",
@@ -202,7 +227,7 @@ impl QueryHost {
             }
             builder.build().map_err(|error| Error::from_cause(ErrorKind::Unavailable, error))
         };
-        self.registry.get_or_init(connect).as_ref().map_err(Clone::clone)
+        cell.get_or_init(connect).as_ref().map_err(Clone::clone)
     }
 
     /// The texts of a subject's schemas, oldest first. There are none if one has been deleted.
@@ -234,7 +259,7 @@ impl Host for QueryHost {
     /// Looks up a record's writer schema. Returns `None` if no registry is configured, so that
     /// bytes that only resemble a schema id do not stall a query.
     fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, Error> {
-        let Ok(registry) = self.registry() else { return Ok(None) };
+        let Ok(registry) = self.registry_of(subject) else { return Ok(None) };
         self.schemas.get(registry, subject, id, self.background.get()).inspect_err(|error| {
             if error.kind == ErrorKind::Forbidden {
                 self.denial.get_or_init(|| error.clone());
@@ -243,7 +268,7 @@ impl Host for QueryHost {
     }
 
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, Error> {
-        let Ok(registry) = self.registry() else { return Ok(None) };
+        let Ok(registry) = self.registry_of(subject) else { return Ok(None) };
         let Some(version) = found(subject, block_on(registry.version(subject, Version::Latest)))?
         else {
             return Ok(None);
@@ -254,7 +279,7 @@ impl Host for QueryHost {
     }
 
     fn versions(&self, subject: &str) -> Result<Vec<Arc<WriterSchema>>, Error> {
-        let Ok(registry) = self.registry() else { return Ok(Vec::new()) };
+        let Ok(registry) = self.registry_of(subject) else { return Ok(Vec::new()) };
         self.schemas.versions(registry, subject, self.background.get())
     }
 

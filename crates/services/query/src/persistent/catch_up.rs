@@ -12,7 +12,6 @@ use axum::Json;
 use axum::http::{HeaderValue, Method, StatusCode};
 use headwater_client::TopicPartition;
 use headwater_client::admin::IsolationLevel::{ReadCommitted, ReadUncommitted};
-use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{self, CatchUpRequest};
 use headwater_sql::{ConnectorPhase, PersistentQuery, SourceOrSink};
@@ -345,7 +344,7 @@ pub(crate) async fn serve_drain(
     let conflict = || Failure::http(StatusCode::CONFLICT, "The view has another query here.");
     let state = call.server.catalog().await?.current();
     let view = state.catalog.collection(&request.view).ok_or_else(conflict)?;
-    call.require(AclOperation::Read, &view.topic).await?;
+    call.require_select(&state, view).await?;
 
     let queries = [state.catalog.materializer(&view.name), state.catalog.next_query(&view.name)];
     let mut applications = queries.into_iter().flatten().map(|query| state.application(&query.id));

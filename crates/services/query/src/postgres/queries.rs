@@ -205,6 +205,7 @@ impl Executor {
         self.update_time_zone();
         let Executor { settings, session, server, identity, .. } = self;
         session.database.get_or_insert_with(|| identity.database.clone());
+        session.user.get_or_insert_with(|| identity.user.clone());
 
         // A persistent query stores the property, and an export then repeats it.
         let settings = settings.get_mut();

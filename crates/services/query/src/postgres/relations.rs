@@ -43,6 +43,8 @@ struct Listing {
     state: Arc<State>,
     /// The key in the catalog; `None` for a topic.
     names: BTreeMap<RelationName, Option<String>>,
+    /// The keys of the relations that a grant opens to the user.
+    granted: BTreeSet<String>,
 }
 
 fn wait_for<T>(work: impl Future<Output = crate::failure::Result<T>>) -> Result<T> {
@@ -54,9 +56,11 @@ async fn list(call: &Call) -> crate::failure::Result<Listing> {
     let visible = call.visible_topics(&state).await?;
     let catalog = &state.catalog;
 
+    let granted = call.granted_relations(&state).await?;
+    let is_visible = |it: &&Collection| visible.contains(&it.topic) || granted.contains(&it.name);
     let keys = catalog.collections().map(|source| &source.name);
     let listed = keys.chain(catalog.plain_views().map(|view| &view.key)).filter(|key| {
-        catalog.collections_behind(key).iter().all(|source| visible.contains(&source.topic))
+        catalog.collections_behind(key).iter().all(is_visible)
     });
     let mut names = BTreeMap::from_iter(
         listed.filter_map(|key| Some((catalog.relation_name(key)?.clone(), Some(key.clone())))),
@@ -73,7 +77,7 @@ async fn list(call: &Call) -> crate::failure::Result<Listing> {
             names.entry(RelationName::new(TOPICS_SCHEMA, name)).or_insert(None);
         }
     }
-    Ok(Listing { state, names })
+    Ok(Listing { state, names, granted })
 }
 
 /// The indexes of a view, or the primary key of a table with this name.
@@ -127,7 +131,7 @@ impl<'a> Relations<'a> {
 
 impl Database for Relations<'_> {
     fn relations(&self) -> Result<Vec<Relation>> {
-        let Listing { state, names } = self.listing()?;
+        let Listing { state, names, .. } = self.listing()?;
         let namespace = self.session.namespace(self.call, &state.catalog);
 
         let relation = |(RelationName { schema, name }, key): (&RelationName, &Option<String>)| {
@@ -210,7 +214,8 @@ impl Database for Relations<'_> {
     fn may_read(&self, relation: &Relation) -> Result<bool> {
         let topics = match self.key(relation)? {
             Some(key) => {
-                self.catalog()?.collections_behind(key).iter().map(|it| &it.topic).collect()
+                let (granted, inputs) = (&self.listing()?.granted, self.catalog()?.collections_behind(key));
+                inputs.iter().filter(|it| !granted.contains(&it.name)).map(|it| &it.topic).collect()
             }
             None => vec![&relation.name],
         };

@@ -1,5 +1,6 @@
 //! The state that all requests share, and what a handler knows of its request.
 
+pub(crate) mod access;
 pub(crate) mod copies;
 mod instances;
 pub(crate) mod peers;
@@ -27,6 +28,7 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use crate::catalog::owners::acls::Denials;
+use crate::catalog::owners::grants::GrantCache;
 use crate::catalog::{CatalogLog, State};
 use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
@@ -56,6 +58,7 @@ pub(crate) struct Server {
     /// Held by the statement that changes a source or sink, for all its steps.
     pub connector_turn: tokio::sync::Mutex<()>,
     pub denials: Arc<Denials>,
+    grants: GrantCache,
     /// By the name of a sink, why this server could not pause it or end its pause.
     pub sink_pause_errors: Mutex<BTreeMap<String, String>>,
     pub transient: TransientQueries,
@@ -93,6 +96,7 @@ impl Server {
             switch_errors: Mutex::default(),
             connector_turn: tokio::sync::Mutex::default(),
             denials: Arc::default(),
+            grants: GrantCache::default(),
             sink_pause_errors: Mutex::default(),
             transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
@@ -287,6 +291,7 @@ pub(crate) struct Call {
     pub received_at: Instant,
     /// What the connection keeps between its statements, by type.
     pub extensions: Extensions,
+    pub used_grants: access::UsedGrants,
     is_read_only: bool,
     producer: OnceCell<SharedProducer>,
 }
@@ -309,6 +314,7 @@ impl FromRequestParts<Arc<Server>> for Call {
                 .cloned(),
             received_at: Instant::now(),
             extensions: Extensions::new(),
+            used_grants: Default::default(),
             is_read_only: parts.headers.contains_key(READ_ONLY),
             producer: OnceCell::new(),
             caller,
@@ -334,6 +340,7 @@ impl Call {
             authorization,
             received_at: Instant::now(),
             extensions: Extensions::new(),
+            used_grants: Default::default(),
             is_read_only: false,
             producer: OnceCell::new(),
         }

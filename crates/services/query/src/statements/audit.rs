@@ -4,7 +4,7 @@
 use axum::http::StatusCode;
 use headwater_host::audit::{self, Category, Event, Outcome};
 use headwater_sql::CollectionKind;
-use headwater_sql::ast::{ConnectorKind, Manage, ManageAction, Name, Statement};
+use headwater_sql::ast::{ConnectorKind, GrantTarget, Manage, ManageAction, Name, Statement};
 
 use super::Executed;
 use crate::catalog::State;
@@ -130,6 +130,16 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
                 _ => action.verb(),
             };
             (action, format!("{} {}", kind.keyword(), name.text))
+        }
+        Statement::Grant(grant) => {
+            let target = match &grant.target {
+                GrantTarget::Relations(names) => {
+                    Vec::from_iter(names.iter().map(|name| name.text.as_str())).join(", ")
+                }
+                GrantTarget::Schemas(names) => format!("ALL TABLES IN SCHEMA {}", names.join(", ")),
+                GrantTarget::Entrance => return None,
+            };
+            (grant.verb(), format!("SELECT ON {target} FOR {}", grant.principals.join(", ")))
         }
         Statement::Pause(id) => ("PAUSE", query(id)),
         Statement::Resume(id) => ("RESUME", query(id)),

@@ -24,7 +24,7 @@ pub(crate) async fn select(
         text: "",
         statement,
         properties: session.properties.clone(),
-        host: QueryHost::new(&call.server, "description", call.authorization.clone()),
+        host: QueryHost::of_call(call, "description"),
         wait_until: call.received_at,
     };
 

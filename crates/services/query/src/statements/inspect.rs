@@ -47,21 +47,20 @@ fn topics_of(query: &PersistentQuery) -> Vec<&str> {
         .collect()
 }
 
-/// Lists the streams or tables whose topics the caller may see. The built-in processing log stream
+/// Lists the streams or tables that the caller may see. The built-in processing log stream
 /// comes last, unless a declared stream or table has the same name.
-fn visible_sources(
+async fn visible_sources(
     call: &Call,
     state: &State,
     kind: CollectionKind,
     visible: &BTreeSet<String>,
-) -> Vec<Collection> {
+) -> Result<Vec<Collection>> {
+    let granted = call.granted_relations(state).await?;
     let is_declared = state.catalog.collection(PROCESSING_LOG).is_some();
     let log = (!is_declared).then(|| processing_log_collection(&call.server.processing_log.topic));
     let sources = state.catalog.collections().chain(&log);
-    sources
-        .filter(|source| source.kind == kind && visible.contains(&source.topic))
-        .cloned()
-        .collect()
+    let is_visible = |it: &&Collection| visible.contains(&it.topic) || granted.contains(&it.name);
+    Ok(sources.filter(|source| source.kind == kind).filter(is_visible).cloned().collect())
 }
 
 fn visible_queries<'a>(state: &'a State, visible: &BTreeSet<String>) -> Vec<&'a PersistentQuery> {
@@ -298,7 +297,7 @@ async fn sources(call: &Call, state: &State, kind: CollectionKind) -> Result<Vec
         is_windowed: it.window.is_some(),
         freshness: None,
     };
-    Ok(visible_sources(call, state, kind, &visible).into_iter().map(summary).collect())
+    Ok(visible_sources(call, state, kind, &visible).await?.into_iter().map(summary).collect())
 }
 
 async fn views(call: &Call, state: &State) -> Result<Vec<SourceSummary>> {
@@ -458,7 +457,7 @@ pub(super) async fn describe(
         });
         return Err(unknown(name, format!("There is no stream or table {}.{hint}", name.text)));
     };
-    call.require(AclOperation::Describe, &source.topic).await?;
+    call.require_visible(state, source).await?;
     Ok(Entity::SourceDescription {
         source_description: Box::new(
             source_description(call, state, source, &visible, extended).await?,
@@ -474,7 +473,7 @@ pub(super) async fn describe_all(
 ) -> Result<Entity> {
     let visible = call.visible_topics(state).await?;
     let mut descriptions = Vec::new();
-    for source in visible_sources(call, state, kind, &visible) {
+    for source in visible_sources(call, state, kind, &visible).await? {
         descriptions.push(source_description(call, state, &source, &visible, extended).await?);
     }
     Ok(Entity::SourceDescriptions { source_descriptions: descriptions })

@@ -11,6 +11,7 @@ pub(crate) mod definition;
 pub(crate) mod describe;
 mod draft;
 mod functions;
+mod grant;
 mod indexes;
 pub(crate) mod insert;
 pub(crate) mod inspect;
@@ -62,6 +63,8 @@ pub(crate) struct Session {
     pub variables: BTreeMap<String, String>,
     /// The database that a client of the PostgreSQL port has named.
     pub database: Option<String>,
+    /// The user that such a client has named, which a server without users takes on trust.
+    pub user: Option<String>,
     /// Warnings to attach to the next statement that has a response.
     warnings: Vec<Warning>,
 }
@@ -82,7 +85,8 @@ impl Session {
 
     pub(crate) fn namespace<'a>(&'a self, call: &Call, catalog: &'a Catalog) -> Namespace<'a> {
         let search_path = properties::search_path(call.server.context.settings(), &self.properties);
-        Namespace { catalog, search_path, database: self.database.as_deref() }
+        let user = Some(self.user.as_deref().unwrap_or(call.caller.name()).to_owned());
+        Namespace { catalog, search_path, database: self.database.as_deref(), user }
     }
 
     fn set(&mut self, name: &str, value: &str) -> Result<()> {
@@ -185,6 +189,7 @@ pub(crate) async fn execute_parsed(
     statement: &Statement,
     accepted: Accepted,
 ) -> Result<Executed<StatementResult>> {
+    call.used_grants.clear();
     let host = QueryHost::of_call(call, &transient_id());
     let execution = Execution {
         call,
@@ -260,7 +265,7 @@ impl Execution<'_> {
         for source in
             statement.relations().iter().filter_map(|name| state.catalog.collection(&name.text))
         {
-            self.call.require(AclOperation::Describe, &source.topic).await?;
+            self.call.require_visible(state, source).await?;
         }
         for name in statement.relations() {
             self.require_unambiguous(state, &name.text).await?;
@@ -377,6 +382,7 @@ impl Execution<'_> {
             }
             Statement::RefreshView(name) => Box::pin(self.refresh_view(state, name)).await?,
             Statement::CreateIndex(_) => Box::pin(self.create_index()).await?,
+            Statement::Grant(grant) => Box::pin(self.grant(state, grant)).await?,
             Statement::Acknowledge(id) => self.acknowledge(state, id).await?,
             Statement::Create(create) if create.view.is_some() => {
                 Box::pin(self.create_view(state, create)).await?

@@ -6,7 +6,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_host::AclOperation;
 use headwater_sql::ast::{Create, Name};
 use headwater_sql::{Change, CollectionKind, Select};
 use tokio::time::{Instant, sleep};
@@ -60,7 +59,7 @@ impl Execution<'_> {
             )
         };
         let view = state.catalog.collection(&name.text).ok_or_else(absent)?;
-        self.call.require(AclOperation::Read, &view.topic).await?;
+        self.call.require_select(state, view).await?;
         if !view.is_view {
             return Err(absent());
         }
@@ -97,7 +96,7 @@ impl Execution<'_> {
         }
 
         for input in inputs {
-            self.call.require(AclOperation::Read, &input.topic).await?;
+            self.call.require_select(state, input).await?;
         }
         for table in awaited {
             Box::pin(readers::await_build(self.call, table, deadline)).await?;

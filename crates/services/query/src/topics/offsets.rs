@@ -103,7 +103,7 @@ pub(crate) async fn of_source(
     state: &State,
     source: &Collection,
 ) -> Result<Vec<Range>> {
-    let admin = call.caller.clients().admin()?;
+    let admin = call.reading_clients().admin()?;
     let mut ranges = match ranges(&admin, &source.topic).await {
         // Treat a missing processing log topic as empty, because it is created only with its first
         // entry.

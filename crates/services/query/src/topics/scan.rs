@@ -578,7 +578,7 @@ pub(crate) async fn first_timestamp(
     Ok(earliest)
 }
 
-fn to_raw(record: QueuedRecord<'_>) -> RawRecord {
+pub(crate) fn to_raw(record: QueuedRecord<'_>) -> RawRecord {
     RawRecord {
         key: record.key().map(<[u8]>::to_vec),
         value: record.value().map(<[u8]>::to_vec),

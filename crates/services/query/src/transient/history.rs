@@ -189,7 +189,7 @@ impl Read {
         }
 
         let ranges =
-            offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?;
+            offsets::narrowed(&call.reading_clients().admin()?, ranges, &input.bounds).await?;
         Ok(Read::Topic(ranges, (source.kind == CollectionKind::Table).then(TableScans::default)))
     }
 
@@ -264,10 +264,7 @@ impl History {
                 Err(failure) if is_misfit(&failure) => {}
                 outcome => return outcome,
             }
-            let first = std::mem::replace(
-                host,
-                QueryHost::new(&call.server, &host.query_id, call.authorization.clone()),
-            );
+            let first = std::mem::replace(host, QueryHost::of_call(call, &host.query_id));
             *lock(&host.diagnostics) = std::mem::take(&mut lock(&first.diagnostics));
             for (input, read) in self.select.inputs.iter().zip(&self.reads) {
                 if input.source.is_inferred() {
@@ -364,7 +361,7 @@ impl History {
                     .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
                 let mut scan = match table_scans {
                     Some(scans) => scans.open(call, ranges).await?,
-                    None => Scan::open(call.caller.clients(), ranges.clone(), false).await?,
+                    None => Scan::open(call.reading_clients(), ranges.clone(), false).await?,
                 };
                 let decoder = steps.run().decoder().expect("the run has asked for this input");
                 let mut decoder = ParallelDecoder::new(decoder);

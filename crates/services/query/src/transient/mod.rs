@@ -5,6 +5,7 @@
 //! the response starts, so that a rejected query gets an HTTP error status.
 
 mod copied;
+mod current_rows;
 mod decode;
 mod history;
 mod one_state;
@@ -81,7 +82,7 @@ impl Query {
         properties: &Properties,
     ) -> Result<Query> {
         for input in &select.inputs {
-            call.require(AclOperation::Read, &input.source.topic).await?;
+            call.require_select(state, &input.source).await?;
         }
 
         lock(&host.diagnostics).policy = ErrorPolicy::of_select(properties);
@@ -169,6 +170,7 @@ impl Query {
     pub(crate) async fn run(self, call: &Call, output: &mut dyn RowSink) -> Result<&'static str> {
         let Query { registration, mut host, work } = self;
         let closed = output.until_closed();
+        let followed = host.followed_topics.get().cloned().unwrap_or_default();
         let rows = async {
             match work {
                 Work::Print { ranges, interval, limit } => {
@@ -183,6 +185,7 @@ impl Query {
 
         let ending = tokio::select! {
             ending = rows => ending,
+            failure = call.until_revoked(&followed), if !followed.is_empty() => return Err(failure),
             () = closed => return Err(Failure::unavailable("The client has left.")),
             () = call.server.context.until_stopping() => return Err(
                 Failure::unavailable("The server is stopping.")

@@ -12,7 +12,6 @@ use std::time::Duration;
 use axum::Json;
 use axum::http::Method;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
 use headwater_sql::{Input, TableStore};
 use headwater_streams::topology::{Entry, RawRecord};
@@ -142,12 +141,12 @@ impl Table {
         })
     }
 
-    /// Looks up a table for another server's request, and requires READ on its topic. That server
+    /// Looks up a table for another server's request, and requires the right to read it. That server
     /// forwards the original caller's credentials.
     async fn authorized(call: &Call, name: &str) -> Result<Table> {
         let state = call.server.catalog().await?.current();
         let source = state.catalog.collection(name).ok_or_else(absent)?;
-        call.require(AclOperation::Read, &source.topic).await?;
+        call.require_select(&state, source).await?;
         Table::of(call, &state, name).ok_or_else(absent)
     }
 

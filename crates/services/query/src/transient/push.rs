@@ -4,12 +4,16 @@ use std::iter::Peekable;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_sql::{CollectionKind, InitialRows, QueuedRecord, ResultRow, Run, Select};
+use headwater_host::AclOperation;
+use headwater_sql::{
+    Collection, CollectionKind, InitialRows, QueuedRecord, ResultRow, Run, Select,
+};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
+use super::current_rows::{self, input_of};
 use super::tombstones::Tombstones;
-use super::{Header, MAX_ROW_BYTES, RowSink, row_bytes, skip_to_end};
+use super::{Header, MAX_ROW_BYTES, RowSink, length, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
@@ -85,7 +89,7 @@ impl Push {
                     if select.inputs.len() == 1 && !select.closes_windows() =>
                 {
                     let needed = offsets::narrowed(
-                        &call.caller.clients().admin()?,
+                        &call.reading_clients().admin()?,
                         ranges.clone(),
                         &input.bounds,
                     )
@@ -106,6 +110,13 @@ impl Push {
                 }
                 (CollectionKind::Table, None) => {}
                 _ => skip_to_end(&mut ranges),
+            }
+
+            // A grant does not open the earlier rows of a table.
+            let Collection { kind, topic, .. } = &input.source;
+            if *kind == CollectionKind::Table && length(&ranges) > 0 && call.used_grants.has(topic)
+            {
+                call.require(AclOperation::Read, topic).await?;
             }
             followed.append(&mut ranges);
         }
@@ -138,8 +149,18 @@ impl Push {
         output.header(Header::of(&host.query_id, &self.select)).await;
         if !self.preloaded.is_empty() {
             let preloaded = std::mem::take(&mut self.preloaded);
-            let mut scan = Scan::of_tables(call.caller.clients(), preloaded).await?;
-            self.process_scan(&mut scan, host, output).await?;
+            let mut scan = Scan::of_tables(call.reading_clients(), preloaded).await?;
+            if call.used_grants.is_empty() {
+                self.process_scan(&mut scan, host, output).await?;
+            } else {
+                let max_bytes = call.server.context.settings().size("query.max.bytes");
+                let rows = current_rows::read(&mut scan, &self.select, host, max_bytes).await?;
+                block_in_place(|| {
+                    let mut rows = rows.into_iter();
+                    rows.try_for_each(|it| self.run.feed(it.input, it.partition, it.to_input()))?;
+                    self.run.flush()
+                })?;
+            }
 
             for Range { partition, end, .. } in scan.ranges() {
                 for range in self.followed.iter_mut().filter(|it| it.partition == partition) {
@@ -152,7 +173,7 @@ impl Push {
         }
 
         let mut scan =
-            Scan::open(call.caller.clients(), std::mem::take(&mut self.followed), true).await?;
+            Scan::open(call.reading_clients(), std::mem::take(&mut self.followed), true).await?;
         scan.topics.extend(self.select.inputs.iter().map(|input| input.source.topic.clone()));
         scan.idle_timeout = self.idle_timeout;
         // The rows of the former log would get no tombstones.
@@ -167,13 +188,7 @@ impl Push {
         output: &mut dyn RowSink,
     ) -> Result<()> {
         let Push { select, run, tombstones, .. } = self;
-        let input_of = |record: QueuedRecord<'_>| {
-            select
-                .inputs
-                .iter()
-                .position(|input| input.source.topic == record.topic())
-                .expect("only inputs are scanned")
-        };
+        let input_of = |record: QueuedRecord<'_>| input_of(select, record);
 
         let mut flush_at = Instant::now() + FLUSH_INTERVAL;
         let mut warn_at = Instant::now();

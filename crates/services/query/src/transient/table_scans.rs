@@ -23,7 +23,7 @@ pub(super) struct TableScans(Arc<OnceLock<FirstScan>>);
 impl TableScans {
     /// The first scan may go beyond `ranges`, and later ones end where it has ended.
     pub(super) async fn open(&self, call: &Call, ranges: &[Range]) -> Result<Scan> {
-        let clients = call.caller.clients();
+        let clients = call.reading_clients();
         match self.0.get() {
             Some(first) => Scan::open(clients, first.ranges.clone(), false).await,
             None => Scan::of_tables(clients, ranges.to_vec()).await,
@@ -40,7 +40,7 @@ impl TableScans {
 
         // Without later records, compaction has removed only rows that the ranges replace.
         let partitions = Vec::from_iter(first.ranges.iter().map(|it| it.partition.clone()));
-        let admin = call.caller.clients().admin()?;
+        let admin = call.reading_clients().admin()?;
         let ends = offsets::ends(&admin, partitions, IsolationLevel::ReadCommitted).await?;
         if first.ranges.iter().all(|range| ends.get(&range.partition) == Some(&range.end)) {
             return Ok(());

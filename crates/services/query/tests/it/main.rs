@@ -12,6 +12,7 @@ mod copies;
 mod damaged_topics;
 mod event_time;
 mod freshness;
+mod grants;
 mod indexes;
 mod lost_input;
 mod migrations;

@@ -14,7 +14,7 @@ const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule r
 
 /// Starts a broker with SASL and ACLs: `ann` and `bob` may read `orders`, and `ann` has further
 /// permissions on topics that begin with `ANN`.
-fn start_secured_broker() -> (TestBroker, Options) {
+pub fn start_secured_broker() -> (TestBroker, Options) {
     let users = format!(r#"{PLAIN} user_admin="admin" user_ann="ann" user_bob="bob";"#);
     let broker = broker()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")

@@ -109,6 +109,8 @@ impl ViewParser<'_, '_, '_> {
             && let Some(operand) = self.catalog_operand()?
         {
             return Ok(operand);
+        } else if let Some(user) = self.session_user()? {
+            return Ok(user);
         }
         if [self.peek(1), self.peek(3)] == [&Token::Period, &Token::LParen] {
             // A function of another schema is the user's own, unless it is that of an extension.
@@ -155,6 +157,21 @@ impl ViewParser<'_, '_, '_> {
             _ => self.column_or_keyword()?,
         };
         node(kind, Vec::new(), position)
+    }
+
+    /// Turns CURRENT_USER into a constant, which only a query that runs once can have.
+    fn session_user(&mut self) -> Result<Option<Expr>> {
+        let position = self.position();
+        let names = ["CURRENT_USER", "CURRENT_ROLE", "SESSION_USER"];
+        let Some(name) = names.into_iter().find(|name| self.is(name)) else { return Ok(None) };
+        if !self.reads_topics {
+            return Err(self.refusal(&format!(
+                "{name} in a view or function, whose rows are the same for all users"
+            )));
+        }
+
+        let user = literal(Literal::String(self.current_user()?.unwrap_or_default()), position);
+        node(ExprKind::Cast(CastTarget::Type(Type::String), name), vec![user], position).map(Some)
     }
 
     /// Parses a constant such as `E'\n'`.

@@ -90,7 +90,7 @@ pub(crate) fn covers(acl: &AclBinding, topic: &str) -> bool {
     }
 }
 
-fn decides(acl: &AclBinding, operation: AclOperation, topic: &str) -> bool {
+pub(crate) fn decides(acl: &AclBinding, operation: AclOperation, topic: &str) -> bool {
     [operation, AclOperation::All].contains(&acl.entry.operation) && covers(acl, topic)
 }
 

@@ -3,6 +3,7 @@
 
 pub(crate) mod acls;
 pub(crate) mod connectors;
+pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod rights;
 
@@ -67,6 +68,9 @@ pub(crate) struct Ownership {
     /// The topics read by the statements that created or replaced this stream or table. Like the
     /// statement, they are kept after its query is terminated.
     pub read_topics: BTreeSet<String>,
+    /// The resource of the ACLs that GRANT creates. No topic can have this name, and no later
+    /// relation gets it again.
+    pub grant_resource: String,
 }
 
 /// The user who has created or last adopted a source or sink.
@@ -80,6 +84,8 @@ pub(crate) struct ConnectorOwner {
 #[derive(Clone, Default)]
 pub(crate) struct Owners {
     pub sources: BTreeMap<String, Ownership>,
+    /// The grant resources of the relations that have been dropped, in that order.
+    pub ended_grants: Vec<String>,
     pub types: BTreeMap<String, String>,
     pub functions: BTreeMap<String, String>,
     pub schemas: BTreeMap<String, String>,
@@ -92,7 +98,17 @@ pub(crate) struct Owners {
     memberships: BTreeMap<String, BTreeMap<String, Option<i64>>>,
 }
 
+/// The beginning of each [`Ownership::grant_resource`].
+pub(crate) const GRANT_PREFIX: &str = "sql:";
+
 impl Owners {
+    /// Gives the relations that the command with this nonce has created their grant resources.
+    pub(crate) fn name_grant_resources(&mut self, nonce: u64) {
+        for (key, it) in self.sources.iter_mut().filter(|(_, it)| it.grant_resource.is_empty()) {
+            it.grant_resource = format!("{GRANT_PREFIX}{key}:{nonce:016x}");
+        }
+    }
+
     /// The newest description of `user` as the owner of a query.
     pub(crate) fn of_query(&self, id: &str, user: &str) -> Option<&Owner> {
         Some(self.newest(self.queries.get(id)?, user))

@@ -96,14 +96,9 @@ async fn pausing_acls(context: &Context) -> Result<Vec<AclBinding>> {
     Ok(acls)
 }
 
-/// Reads the ACLs on topics; `None` without an authorizer, or if the services may not read them.
-pub(super) async fn topic_acls(
-    context: &Context,
-    permission_type: AclPermissionType,
-) -> Result<Option<Vec<AclBinding>>> {
-    static WARNING: Once = Once::new();
-
-    let filter = AclBindingFilter {
+/// Matches all ACLs on topics that have this permission.
+pub(crate) fn topic_filter(permission_type: AclPermissionType) -> AclBindingFilter {
+    AclBindingFilter {
         resource_type: AclResourceType::Topic,
         name: None,
         pattern_type: PatternType::Any,
@@ -111,7 +106,23 @@ pub(super) async fn topic_acls(
         host: None,
         operation: AclOperation::Any,
         permission_type,
-    };
+    }
+}
+
+/// Reads the ACLs on topics; `None` without an authorizer, or if the services may not read them.
+pub(crate) async fn topic_acls(
+    context: &Context,
+    permission_type: AclPermissionType,
+) -> Result<Option<Vec<AclBinding>>> {
+    matching_acls(context, topic_filter(permission_type)).await
+}
+
+pub(crate) async fn matching_acls(
+    context: &Context,
+    filter: AclBindingFilter,
+) -> Result<Option<Vec<AclBinding>>> {
+    static WARNING: Once = Once::new();
+
     let admin = context.clients().admin()?;
     match admin.run(async move |admin| admin.describe_acls(&filter).await).await? {
         Ok(acls) => Ok(Some(acls)),
@@ -121,8 +132,8 @@ pub(super) async fn topic_acls(
                 WARNING.call_once(|| {
                     tracing::warn!(
                         %error,
-                        "the SQL service cannot read the ACLs, so no DENY pauses a query; its \
-                         principal needs DESCRIBE on the cluster"
+                        "the SQL service cannot read the ACLs, so no DENY pauses a query and no \
+                         GRANT applies; its principal needs DESCRIBE on the cluster"
                     );
                 });
             }

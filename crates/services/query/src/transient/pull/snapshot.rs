@@ -9,7 +9,6 @@ use std::time::Duration;
 use axum::Json;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use headwater_host::AclOperation;
 use headwater_host::platform::json::to_sorted;
 use headwater_sql::{Input, TableStore};
 use headwater_streams::StoreSnapshot;
@@ -278,8 +277,9 @@ pub(crate) async fn serve_read(
     Json(LeaseRequest { table, lease, step }): Json<LeaseRequest>,
 ) -> Result<Response> {
     let state = call.server.catalog().await?.current();
-    let topic = &state.catalog.collection(&table).ok_or_else(absent)?.topic;
-    call.require(AclOperation::Read, topic).await?;
+    let source = state.catalog.collection(&table).ok_or_else(absent)?;
+    let topic = &source.topic;
+    call.require_select(&state, source).await?;
 
     let expired = || Failure::http(StatusCode::GONE, "The snapshot has expired.");
     let table = call.server.leases.renew(lease).filter(|table| table.topic == *topic);

@@ -1,0 +1,199 @@
+//! GRANT and REVOKE, which create and delete ACLs with their user's own credentials.
+
+use std::time::Duration;
+
+use headwater_client::admin::{
+    AccessControlEntry, AclBinding, AclBindingFilter, AclPermissionType, AclResourceType,
+    PatternType, ResourcePattern,
+};
+use headwater_host::{AclOperation, Resource};
+use headwater_sql::ast::{Grant, GrantTarget, Name};
+use headwater_sql::{Collection, Host as _, TOPICS_SCHEMA};
+use tokio::time::Instant;
+
+use super::Execution;
+use crate::catalog::State;
+use crate::catalog::owners::acls::decides;
+use crate::catalog::owners::grants::grant_filter;
+use crate::catalog::owners::rights::{matching_acls, topic_acls};
+use crate::failure::{Failure, Result};
+use crate::ksql::entity::Entity;
+use crate::ksql::{CommandStatus, SUCCESS};
+use crate::persistent::catch_up::pause;
+use crate::server::access::grant_resource;
+
+/// How long a statement waits until the brokers show its change.
+const PROPAGATION_WAIT: Duration = Duration::from_secs(5);
+
+fn binding((resource, principal): &(&str, &String)) -> AclBinding {
+    AclBinding {
+        pattern: ResourcePattern {
+            resource_type: AclResourceType::Topic,
+            name: (*resource).to_owned(),
+            pattern_type: PatternType::Literal,
+        },
+        entry: AccessControlEntry {
+            principal: (*principal).clone(),
+            host: "*".to_owned(),
+            operation: AclOperation::Read,
+            permission_type: AclPermissionType::Allow,
+        },
+    }
+}
+
+/// Whether a relation can show a topic that neither its owner may read nor an administrator has
+/// chosen. A grant on a whole schema must not open that topic unnoticed.
+fn is_declared_by_user(state: &State, source: &Collection) -> bool {
+    let is_of_user = state.owners.sources.get(&source.name).is_some_and(|it| it.may_hide.is_some());
+    is_of_user && !source.is_view
+}
+
+impl Execution<'_> {
+    pub(super) async fn grant(&self, state: &State, grant: &Grant) -> Result<Entity> {
+        let context = &self.call.server.context;
+        self.call.require_writable()?;
+        self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
+        if !context.authenticates() || matching_acls(context, grant_filter(None)).await?.is_none() {
+            return Err(Failure::statement(format!(
+                "{} needs a server with users and an authorizer, whose ACLs the services may read. \
+                 See `headwater start --secure`.",
+                grant.verb()
+            )));
+        }
+
+        let relations = match &grant.target {
+            GrantTarget::Relations(names) => self.named_relations(state, names, grant).await?,
+            GrantTarget::Schemas(names) => self.relations_in(state, names, grant).await?,
+            GrantTarget::Entrance => Vec::new(),
+        };
+        let resources = relations.iter().filter_map(|source| grant_resource(state, source));
+        let pairs = resources.flat_map(|it| grant.principals.iter().map(move |to| (it, to)));
+        self.change_acls(&Vec::from_iter(pairs), grant.is_revocation).await?;
+        if grant.is_revocation {
+            self.warn_of_remaining_rights(&relations, &grant.principals).await?;
+        }
+
+        let names = Vec::from_iter(relations.iter().map(|it| it.name.as_str())).join(", ");
+        let principals = grant.principals.join(", ");
+        let message = match grant.is_revocation {
+            _ if grant.target == GrantTarget::Entrance => "Every user has this right".to_owned(),
+            _ if relations.is_empty() => "No right has changed".to_owned(),
+            true => format!("Revoked SELECT on {names} from {principals}"),
+            false => format!("Granted SELECT on {names} to {principals}"),
+        };
+        Ok(Entity::CurrentStatus {
+            command_id: format!("{}/select/execute", grant.verb().to_lowercase()),
+            command_status: CommandStatus { message, query_id: None, status: SUCCESS },
+            command_sequence_number: state.sequence().saturating_sub(1),
+        })
+    }
+
+    async fn named_relations<'s>(
+        &self,
+        state: &'s State,
+        names: &[Name],
+        grant: &Grant,
+    ) -> Result<Vec<&'s Collection>> {
+        let mut relations = Vec::new();
+        for name in names {
+            let source = state.catalog.require(&name.text)?;
+            if !grant.is_revocation {
+                self.call.require(AclOperation::Read, &source.topic).await?;
+            }
+            relations.push(source);
+        }
+        Ok(relations)
+    }
+
+    async fn relations_in<'s>(
+        &self,
+        state: &'s State,
+        schemas: &[String],
+        grant: &Grant,
+    ) -> Result<Vec<&'s Collection>> {
+        let mut relations = Vec::new();
+        for schema in schemas {
+            if schema == TOPICS_SCHEMA {
+                let message = "The rights on topics are ACLs: see `headwater acls`.";
+                return Err(Failure::statement(message));
+            }
+
+            let (catalog, before) = (&state.catalog, relations.len());
+            relations.extend(catalog.collections().filter(|source| {
+                catalog.relation_name(&source.name).is_some_and(|name| name.schema == *schema)
+            }));
+            if relations.len() == before {
+                self.host.warn(format!("The schema {schema} has no relations."));
+            }
+        }
+        if grant.is_revocation {
+            return Ok(relations);
+        }
+
+        for source in relations.extract_if(.., |source| is_declared_by_user(state, source)) {
+            self.host.warn(format!(
+                "{} is left out, because a user without ALTER on the cluster has chosen its topic \
+                 {}. Name it in a GRANT of its own.",
+                source.name, source.topic
+            ));
+        }
+        for source in &relations {
+            self.call.require(AclOperation::Read, &source.topic).await?;
+        }
+        Ok(relations)
+    }
+
+    /// Creates or deletes the ACL of each resource and principal.
+    async fn change_acls(&self, pairs: &[(&str, &String)], deletes: bool) -> Result<()> {
+        if pairs.is_empty() {
+            return Ok(());
+        }
+
+        let admin = self.call.caller.clients().admin()?;
+        if deletes {
+            let filters = Vec::from_iter(pairs.iter().map(|(resource, principal)| {
+                let principal = Some((*principal).clone());
+                AclBindingFilter { principal, ..grant_filter(Some(resource)) }
+            }));
+            for (_, acls) in admin.run(async move |it| it.delete_acls(filters).await).await?? {
+                acls?.into_iter().try_for_each(|(_, outcome)| outcome)?;
+            }
+        } else {
+            let acls = Vec::from_iter(pairs.iter().map(binding));
+            let outcomes = admin.run(async move |it| it.create_acls(acls).await).await??;
+            outcomes.into_iter().try_for_each(|(_, outcome)| outcome)?;
+        }
+
+        // A broker applies the change a moment after the controller.
+        let began = Instant::now();
+        loop {
+            let grants = self.call.grants(Duration::ZERO).await?;
+            let is_applied = pairs.iter().all(|(resource, principal)| {
+                grants.principals(resource).any(|it| it == *principal) != deletes
+            });
+            if is_applied || began.elapsed() > PROPAGATION_WAIT {
+                return Ok(());
+            }
+            pause(began).await;
+        }
+    }
+
+    /// REVOKE deletes no ACL on a topic, because other programs may depend on it.
+    async fn warn_of_remaining_rights(
+        &self,
+        relations: &[&Collection],
+        principals: &[String],
+    ) -> Result<()> {
+        let allows = topic_acls(&self.call.server.context, AclPermissionType::Allow).await?;
+        for acl in allows.iter().flatten().filter(|acl| principals.contains(&acl.entry.principal)) {
+            for source in relations.iter().filter(|it| decides(acl, AclOperation::Read, &it.topic))
+            {
+                self.host.warn(format!(
+                    "{} can still read {}, because an ACL allows READ on its topic {}.",
+                    acl.entry.principal, source.name, source.topic
+                ));
+            }
+        }
+        Ok(())
+    }
+}
