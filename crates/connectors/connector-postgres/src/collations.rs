@@ -1,4 +1,4 @@
-//! Reads the database's time zone, and how it sorts the columns of a table.
+//! Reads the database's time zone, and how it declares and sorts the columns of a table.
 //!
 //! The catalogs' columns for locales differ between versions, so the queries read them as JSON.
 //! An underscore marks a locale of the C library, so those of ICU get hyphens instead.
@@ -56,6 +56,25 @@ impl Catalog {
             }
         }
         Ok(orders)
+    }
+
+    /// By column, the schema and the name of its enum.
+    pub async fn enum_types(&mut self, oid: u32) -> Result<BTreeMap<String, (String, String)>> {
+        let sql = format!(
+            "SELECT attname, nspname, typname FROM pg_attribute JOIN pg_type t ON t.oid = atttypid \
+             JOIN pg_namespace n ON n.oid = typnamespace \
+             WHERE attrelid = {oid} AND NOT attisdropped AND typtype = 'e'"
+        );
+        let rows = self.connection.query(&sql).await?;
+        let texts = rows.iter().map(|row| [0, 1, 2].map(|index| row.text(index).to_owned()));
+        Ok(texts.map(|[column, schema, name]| (column, (schema, name))).collect())
+    }
+
+    pub async fn not_null_columns(&mut self, oid: u32) -> Result<Vec<String>> {
+        let sql = format!(
+            "SELECT attname FROM pg_attribute WHERE attrelid = {oid} AND attnum > 0 AND attnotnull"
+        );
+        Ok(self.connection.query(&sql).await?.iter().map(|row| row.text(0).to_owned()).collect())
     }
 
     async fn collations(&mut self, oid: u32) -> Result<BTreeMap<String, ColumnOrder>> {

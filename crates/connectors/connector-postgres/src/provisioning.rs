@@ -89,6 +89,9 @@ impl Provisioner for PostgresConnector {
                 .found
                 .column_orders
                 .push(inspector.catalog.column_orders(table.id.oid).await?);
+            inspector.found.enum_types.push(inspector.catalog.enum_types(table.id.oid).await?);
+            let not_null = inspector.catalog.not_null_columns(table.id.oid).await?;
+            inspector.found.not_null_columns.push(not_null);
             let request = columns.get(index).cloned().unwrap_or_default();
             let captured = inspector.choose_columns(table, &request).await?;
             inspector.check_access(table, &captured).await?;

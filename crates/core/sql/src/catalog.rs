@@ -2,6 +2,7 @@
 
 mod cascade;
 mod consistency;
+mod declarations;
 mod functions;
 mod indexes;
 mod managed;

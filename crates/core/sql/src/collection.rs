@@ -7,6 +7,7 @@ use headwater_topology::Part;
 use serde::{Deserialize, Serialize};
 
 use crate::collation::{Collation, ColumnOrder};
+use crate::declaration::Declarations;
 use crate::error::{Error, Result};
 use crate::format::{Format, FormatSpec};
 use crate::identifier::Spellings;
@@ -76,6 +77,8 @@ pub struct DatabaseRules {
     /// By name, the columns with a collation of their own, as the schema of their records names it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub collation_names: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "Declarations::is_empty")]
+    pub declarations: Declarations,
     /// In the input of a running query that follows collations, the texts whose order it uses.
     #[serde(skip)]
     pub(crate) checked_texts: Option<BTreeSet<String>>,
@@ -90,7 +93,7 @@ impl DatabaseRules {
     }
 
     fn is_unknown(&self) -> bool {
-        *self == DatabaseRules::default()
+        *self == DatabaseRules::default() && self.declarations.is_empty()
     }
 }
 

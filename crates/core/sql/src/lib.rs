@@ -28,6 +28,7 @@ mod chain;
 mod collation;
 mod collection;
 mod decimal;
+mod declaration;
 mod dialect;
 mod error;
 mod expr;
@@ -67,6 +68,7 @@ pub use collection::{
     TimestampColumn,
 };
 pub use decimal::Decimal;
+pub use declaration::{ColumnDeclaration, Declarations, DeclaredType, EnumType};
 pub use dialect::Dialect;
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{

@@ -16,6 +16,7 @@ use crate::value::Value;
 
 pub use crate::ast::view::{Parameter, SYSTEM_SCHEMAS};
 pub use crate::error::Condition;
+pub use crate::expr::postgres::interval::{ISO_INTERVALS, iso_text as iso_interval_text};
 pub use crate::expr::postgres::session_zone::{TIME_ZONE, name_of as time_zone_name};
 pub use crate::planner::{Description, GenericPlan};
 

@@ -183,6 +183,10 @@ pub struct Inspection {
     pub locale: Option<String>,
     /// For each of [`Self::tables`], by name, the columns that have an order of their own.
     pub column_orders: Vec<BTreeMap<String, ColumnOrder>>,
+    /// For each of [`Self::tables`], by column, the schema and the name of an enum.
+    pub enum_types: Vec<BTreeMap<String, (String, String)>>,
+    /// For each of [`Self::tables`], the columns that are NOT NULL.
+    pub not_null_columns: Vec<Vec<String>>,
 }
 
 /// How a database sorts the values of a column.

@@ -207,6 +207,20 @@ pub struct SourceTable {
     /// By name, the columns whose schema in the records names a collation.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub collation_names: BTreeMap<String, String>,
+    /// By name, what the database declares about the columns beyond their values' types.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub declarations: BTreeMap<String, Declaration>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Declaration {
+    pub is_not_null: bool,
+    pub is_varchar: bool,
+    /// The length of a VARCHAR or CHAR that has one.
+    pub length: Option<i32>,
+    /// The schema and the name of an enum.
+    pub enum_type: Option<(String, String)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

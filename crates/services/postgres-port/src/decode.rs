@@ -25,6 +25,7 @@ pub fn parameter(
 ) -> Result<Parameter> {
     // The context gives an array of decimals its scale, and the system catalogs read the others.
     let is_left_to_context = matches!(declared, Type::UNSPECIFIED | Type::UNKNOWN)
+        || declared.is_user_defined()
         || declared.element().unwrap_or(declared).definition().is_some();
     let ty = declared.to_sql();
     if ty.is_none() && !is_left_to_context {
@@ -112,6 +113,11 @@ impl<'a> Reader<'a> {
                 self.text_of(&Value::Double(number))
             }
             Type::NUMERIC => self.numeric(),
+            Type::BYTEA => {
+                let bytes = std::mem::take(&mut self.bytes).iter();
+                Ok(bytes.fold("\\x".to_owned(), |text, byte| text + &format!("{byte:02x}")))
+            }
+            ty if ty.is_user_defined() => self.rest(),
             Type::TEXT | Type::VARCHAR | Type::BPCHAR | Type::NAME | Type::CHAR | Type::JSON => {
                 self.rest()
             }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use headwater_sql::postgres::{from_text, instant_to_text, to_text};
+use headwater_sql::postgres::{from_text, instant_to_text, iso_interval_text, to_text};
 use headwater_sql::{JsonStyle, Type as SqlType, Value, write_json};
 
 use crate::error::{Error, Result, state};
@@ -81,26 +81,7 @@ pub(crate) fn styled<'a>(value: &'a Value, column: &Column) -> Result<(Cow<'a, V
 
 /// The text of an interval with `IntervalStyle = iso_8601`.
 fn iso_interval(value: &Value) -> Result<Value> {
-    const MINUTE_MICROS: i64 = 60_000_000;
-    if value.is_null() {
-        return Ok(Value::Null);
-    }
-    let interval = temporal(value, Type::INTERVAL)?;
-    let parts = interval.as_slice().into_iter().flatten().filter_map(Value::as_i64);
-    let [.., months, days, micros] = Vec::from_iter(parts)[..] else {
-        return Err(mismatch(Type::INTERVAL));
-    };
-
-    let joined = |parts: &[(i64, char)]| {
-        String::from_iter(parts.iter().filter(|it| it.0 != 0).map(|(n, unit)| format!("{n}{unit}")))
-    };
-    let (minutes, micros) = (micros / MINUTE_MICROS, micros % MINUTE_MICROS);
-    let date = joined(&[(months / 12, 'Y'), (months % 12, 'M'), (days, 'D')]);
-    let mut time = joined(&[(minutes / 60, 'H'), (minutes % 60, 'M')]);
-    if micros != 0 || date.is_empty() && time.is_empty() {
-        time += &format!("{}S", micros as f64 / 1e6);
-    }
-    Ok(format!("P{date}{}{time}", if time.is_empty() { "" } else { "T" }).into())
+    Ok(iso_interval_text(&temporal(value, Type::INTERVAL)?))
 }
 
 /// A column's value, or its JSON if it is nested.

@@ -75,7 +75,9 @@ types! {
 }
 
 /// The size of a value's header, which PostgreSQL adds to a type modifier.
-const MODIFIER_OFFSET: i32 = 4;
+pub(crate) const MODIFIER_OFFSET: i32 = 4;
+/// PostgreSQL's own objects have lower OIDs.
+pub(crate) const FIRST_USER_OID: i64 = 16_384;
 /// The engine marks a NUMERIC without a precision by this one or a higher one.
 const UNCONSTRAINED_PRECISION: u32 = headwater_sql::limits::MAX_PRECISION - 1;
 
@@ -93,6 +95,11 @@ impl Type {
             return Some(Type::INT2);
         }
         DEFINITIONS.iter().find(|it| it.array == self.0 && it.array != 0).map(|it| it.ty)
+    }
+
+    /// Whether the type can be an enum of the catalogs.
+    pub(crate) fn is_user_defined(self) -> bool {
+        i64::from(self.0) >= FIRST_USER_OID
     }
 
     pub(crate) fn first_subscript(self) -> i64 {
@@ -124,6 +131,9 @@ impl Type {
         match (self, modifier, modifier.and_then(numeric_digits)) {
             (Type::NUMERIC, _, Some((precision, scale))) => format!("numeric({precision},{scale})"),
             (Type::BPCHAR, Some(-1), _) => "bpchar".to_owned(),
+            (Type::BPCHAR | Type::VARCHAR, Some(modifier @ MODIFIER_OFFSET..), _) => {
+                format!("{}({})", self.format(None), modifier - MODIFIER_OFFSET)
+            }
             (Type::UNSPECIFIED, ..) => "-".to_owned(),
             _ => self.definition().map_or("???", |it| it.sql_name).to_owned(),
         }
@@ -202,6 +212,8 @@ pub struct Column {
     pub ty: Type,
     /// -1 if the type has none.
     pub modifier: i32,
+    /// Whether the column of a relation is declared NOT NULL.
+    pub(crate) is_not_null: bool,
     /// The type of a struct, map or nested array, which is sent as JSON.
     pub(crate) nested: Option<SqlType>,
     /// Whether the text of an interval is that of ISO 8601.
@@ -210,7 +222,8 @@ pub struct Column {
 
 impl Column {
     pub fn new(name: impl Into<String>, ty: Type) -> Column {
-        Column { name: name.into(), ty, modifier: -1, nested: None, has_iso_intervals: false }
+        let (is_not_null, has_iso_intervals) = (false, false);
+        Column { name: name.into(), ty, modifier: -1, is_not_null, nested: None, has_iso_intervals }
     }
 
     pub fn of(Field { name, ty }: &Field) -> Column {
@@ -221,7 +234,7 @@ impl Column {
             _ => -1,
         };
         let nested = Type::of_plain(ty).is_none().then(|| with_presented_names(ty));
-        Column { name: name.clone(), ty: Type::of(ty), modifier, nested, has_iso_intervals: false }
+        Column { modifier, nested, ..Column::new(name, Type::of(ty)) }
     }
 
     /// Makes the text of the column's values follow the settings of a session.

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use headwater_host::Settings;
 use headwater_host::definition::Definition;
 pub(crate) use headwater_sql::ERROR_POLICY;
+use headwater_sql::postgres::ISO_INTERVALS;
 use headwater_sql::{Dialect, SEARCH_PATH, SearchPath};
 
 use crate::failure::{Failure, Result};
@@ -156,6 +157,7 @@ pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
         properties.extend(of_server.map(|name| (Dialect::DEFAULT_PROPERTY.to_owned(), name)));
     }
     properties.remove(TOMBSTONES);
+    properties.remove(ISO_INTERVALS);
     properties.retain(|name, _| !follows_server(name) || session.contains_key(name));
     properties
 }
@@ -163,7 +165,13 @@ pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
 /// Combines the server's settings with the overrides, and returns the SQL properties that then have
 /// a value.
 pub(crate) fn effective(settings: &Settings, overrides: &Properties) -> Properties {
-    all(settings, overrides).filter_map(|(name, value)| Some((name, value?))).collect()
+    let known = all(settings, overrides).filter_map(|(name, value)| Some((name, value?)));
+    known.chain(of_select(overrides)).collect()
+}
+
+/// The property with which the PostgreSQL port passes its IntervalStyle to a SELECT.
+pub(crate) fn of_select(session: &Properties) -> Option<(String, String)> {
+    session.get_key_value(ISO_INTERVALS).map(|(name, value)| (name.clone(), value.clone()))
 }
 
 #[cfg(test)]

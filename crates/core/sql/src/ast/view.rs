@@ -329,6 +329,9 @@ pub enum CastTarget {
     Opaque(&'static str),
     /// A type with a schema, as pg_dump writes it for the label of an enum.
     Qualified,
+    /// The schema and the exact name of a type that is not built in, for any other value than a
+    /// constant without a type.
+    Named(Option<String>, String),
     Array(Box<CastTarget>),
 }
 

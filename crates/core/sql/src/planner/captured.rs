@@ -3,6 +3,7 @@
 use super::Planner;
 use crate::collation::ColumnOrder;
 use crate::collection::{Capture, Collection, CollectionKind, Column, ColumnRole};
+use crate::declaration::ColumnDeclaration;
 use crate::error::{Error, Result};
 use crate::expr::scope::is_pseudo_column;
 use crate::format::{Format, FormatSpec};
@@ -20,6 +21,7 @@ pub struct CapturedColumn {
     pub order: Option<ColumnOrder>,
     /// The collation as the schema of the records names it, unless it is the default one.
     pub collation_name: Option<String>,
+    pub declaration: ColumnDeclaration,
     pub is_key: bool,
 }
 
@@ -42,9 +44,9 @@ impl Planner<'_> {
     ) -> Result<Collection> {
         let mut format = FormatSpec::new(Format::Avro);
         let (mut declared, mut spellings) = (Vec::new(), Spellings::default());
-        for CapturedColumn { name, field, ty, postgres_type, order, collation_name, is_key } in
-            columns
-        {
+        for column in columns {
+            let CapturedColumn { name, field, ty, postgres_type, order, collation_name, .. } =
+                column;
             let (name, spelling) = (sql_name(name, columns), name);
             spellings.insert(&name, spelling);
             if !name.eq_ignore_ascii_case(field) {
@@ -57,7 +59,11 @@ impl Planner<'_> {
                 .collation_names
                 .extend(collation_name.clone().map(|it| (name.clone(), it)));
 
-            let role = if *is_key { ColumnRole::Key } else { ColumnRole::Value };
+            if column.declaration != ColumnDeclaration::default() {
+                capture.rules.declarations.0.insert(name.clone(), column.declaration.clone());
+            }
+
+            let role = if column.is_key { ColumnRole::Key } else { ColumnRole::Value };
             declared.push(Column { name, ty: ty.clone(), role });
         }
 

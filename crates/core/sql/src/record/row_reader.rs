@@ -392,7 +392,9 @@ impl RowReader {
 
     fn corrected(&self, mut row: Row, corrections: &[Correction]) -> Result<Row, ValueError> {
         let warn = |code, warning: &str| {
-            if !self.is_quiet {
+            // A captured row without a column is older than that column, or else gets a note.
+            let is_expected = self.captured.is_some() && code == WarningCode::ColumnMissing;
+            if !self.is_quiet && !is_expected {
                 self.host.count_warning(code, warning);
             }
         };

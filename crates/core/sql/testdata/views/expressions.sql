@@ -213,6 +213,8 @@ concat_ws('|', array_to_json(ARRAY[i1] || ARRAY[n2] || '{5}')::jsonb, to_jsonb(a
 concat_ws('|', to_jsonb((ARRAY[1, 2, 3])[i1:i2]), to_jsonb((ARRAY[1, 2, 3])[:i1]), to_jsonb((string_to_array(s1, ' '))[2:]))
 concat_ws('|', '{"a":1,"bb":2}' || jsonb_build_object('a', s1, 'c', i1), to_jsonb(i1) || '[1]', to_jsonb(s1) || '{}', '{"a":1,"1":2}'::jsonb - s1, '["a",1,"a"]'::jsonb - s1)
 to_jsonb(ARRAY[s1]) - $1
+concat_ws('|', encode(s1::bytea, 'hex'), y1 = '\x00 0000', y1 IN ('', '\377\377\377'), y1 = ANY ('{"\\xFFffFF",NULL}'::bytea[]), encode('a\\\001é', 'hex'))
+encode(('\x' || s1)::bytea, 'hex')
 concat(jsonb_strip_nulls(jsonb_build_object('a', b1, 'b', '[null,{"c":null}]'::jsonb)), jsonb_extract_path('{"a":["x"]}', s1, '0'))
 
 -- The trailing zeros of decimals

@@ -36,6 +36,7 @@ fn capture(world: &mut World, source: &str, tables: &str) -> Vec<String> {
         postgres_type: None,
         order: None,
         collation_name: None,
+        declaration: Default::default(),
         is_key: name == "id",
     });
     let mut declared = Vec::new();

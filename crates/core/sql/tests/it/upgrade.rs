@@ -387,3 +387,13 @@ fn the_reader_of_a_view_keeps_whole_transactions_during_its_replacement() {
     }
     assert!(reader.is_some());
 }
+
+#[test]
+fn the_declarations_of_a_captured_table_are_read_as_stored_and_make_no_other_table() {
+    let stored = include_str!("../../testdata/declarations-5.json").trim_end();
+    let rules: headwater_sql::DatabaseRules = serde_json::from_str(stored).expect("valid");
+    assert_eq!(serde_json::to_string(&rules).expect("JSON"), stored);
+
+    // 0.5.0 writes its plans without them.
+    assert_eq!((rules.declarations.0.len(), &rules), (4, &Default::default()));
+}

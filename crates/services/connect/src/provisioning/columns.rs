@@ -5,12 +5,15 @@ use std::collections::BTreeMap;
 use headwater_connect_data::{Field, Logical, Schema, SchemaBuilder, SchemaType, Value};
 use headwater_connector_api::provisioning::{self as api, COLUMN_NAME};
 use headwater_connector_api::tables::CapturedTable;
-use headwater_host::platform::provisioning::{Column, ColumnOrder, ColumnType, SourceTable};
+use headwater_host::platform::provisioning::{
+    Column, ColumnOrder, ColumnType, Declaration, SourceTable,
+};
 
 /// The scale that a sink declares for decimals without one. Only MySQL needs it, and has no larger.
 const OPEN_SCALE: i32 = 30;
 const PRECISION: &str = "connect.decimal.precision";
 const DECLARED_TYPE: &str = "__debezium.source.column.type";
+const DECLARED_LENGTH: &str = "__debezium.source.column.length";
 const COLLATION: &str = "headwater.column.collation";
 const OPAQUE_TYPES: [&str; 5] = ["CIDR", "HSTORE", "INET", "LTREE", "TSVECTOR"];
 
@@ -36,6 +39,8 @@ pub(super) fn describe(
     (schema, name): (String, String),
     table: &CapturedTable,
     orders: BTreeMap<String, api::ColumnOrder>,
+    mut enum_types: BTreeMap<String, (String, String)>,
+    not_null: &[String],
 ) -> SourceTable {
     let order = |order| match order {
         api::ColumnOrder::Collation { locale, is_deterministic } => {
@@ -69,7 +74,22 @@ pub(super) fn describe(
         }
     }
 
+    let declaration = |api::Column { name, schema, .. }| {
+        let declared = schema.parameter(DECLARED_TYPE).unwrap_or_default();
+        // A text without a limit has the greatest length.
+        let length = schema.parameter(DECLARED_LENGTH).and_then(|it| it.parse().ok());
+        let has_length = |length: &i32| *length < i32::MAX && declared.ends_with("CHAR");
+        let declaration = Declaration {
+            is_not_null: not_null.contains(&name),
+            is_varchar: declared == "VARCHAR",
+            length: length.filter(has_length),
+            enum_type: enum_types.remove(&name),
+        };
+        (declaration != Declaration::default()).then_some((name, declaration))
+    };
+
     SourceTable {
+        declarations: captured(table).into_iter().filter_map(declaration).collect(),
         schema,
         name,
         topic: table.blank.topic.to_string(),

@@ -161,6 +161,8 @@ impl<'a> Draft<'a> {
 
         (self.plan.time_zone, self.plan.locale) = (found.time_zone, found.locale);
         let mut orders = found.column_orders.into_iter();
+        let mut enum_types = found.enum_types.into_iter();
+        let mut not_null = found.not_null_columns.into_iter();
         for (schema, name) in found.tables {
             let table = find_table(&listing, &format!("{schema}.{name}"))?;
             let omitted =
@@ -173,6 +175,8 @@ impl<'a> Draft<'a> {
                 (schema, name),
                 table,
                 orders.next().unwrap_or_default(),
+                enum_types.next().unwrap_or_default(),
+                &not_null.next().unwrap_or_default(),
             ));
         }
         Ok(Plan { topic_settings: properties(TOPIC_SETTINGS), ..self.plan })

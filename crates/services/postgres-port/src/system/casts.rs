@@ -13,7 +13,7 @@ use crate::tokens::{Tokens, parse_boolean};
 use crate::types::Type;
 
 /// The keywords of PostgreSQL that need quotes as a name, as far as they are likely in one.
-const KEYWORDS: &str = "all analyze and any array as asc between bigint bit boolean both case cast \
+pub(super) const KEYWORDS: &str = "all analyze and any array as asc between bigint bit boolean both case cast \
     char character check collate column constraint create cross current_date current_time \
     current_timestamp current_user decimal default desc distinct do else end except exists extract \
     false fetch float for foreign from full grant group having ilike in inner int integer intersect \
@@ -159,7 +159,11 @@ impl Catalog<'_> {
     pub(super) fn object_oid(&self, text: &str, kind: Type) -> Result<Option<i64>> {
         if kind == Type::REGTYPE {
             let name = text.trim().trim_start_matches("pg_catalog.").to_ascii_lowercase();
-            return Ok(Type::named(&name).map(|ty| ty.0.into()));
+            if let Some(ty) = Type::named(&name) {
+                return Ok(Some(ty.0.into()));
+            } else if name.contains(['(', '[']) || name.contains(' ') && !name.contains('"') {
+                return Ok(None);
+            }
         }
 
         // No function here has overloads.
@@ -173,6 +177,7 @@ impl Catalog<'_> {
 
         Ok(match kind {
             Type::REGCLASS => self.class_named(schema.as_deref(), &name)?.map(|class| class.oid),
+            Type::REGTYPE => self.enum_named(schema.as_deref(), &name)?,
             Type::REGPROC | Type::REGPROCEDURE => {
                 procedures().find(|(_, own)| *own == name).map(|(oid, _)| oid)
             }
@@ -185,7 +190,9 @@ impl Catalog<'_> {
             _ if oid == 0 => Some("-".to_owned()),
             Type::REGCLASS => self.class(&oid.into())?.map(Class::shortest_name),
             Type::REGPROCEDURE => return Err(Error::unsupported("the text of a regprocedure")),
-            Type::REGTYPE => Some(Type(oid as u32).format(None)).filter(|name| name != "???"),
+            Type::REGTYPE => {
+                Some(self.format_type(Type(oid as u32), None)?).filter(|name| name != "???")
+            }
             Type::REGPROC => procedures().find(|it| it.0 == oid).map(|it| it.1.to_owned()),
             _ => self.schemas()?.get(&oid).map(|name| quote_identifier(name)),
         })

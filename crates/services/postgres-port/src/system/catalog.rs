@@ -6,21 +6,20 @@ use std::rc::Rc;
 use std::sync::LazyLock;
 
 pub(super) use headwater_sql::postgres::SYSTEM_SCHEMAS;
-use headwater_sql::{RelationName, Value};
+use headwater_sql::{EnumType, RelationName, Value};
 
+use super::activity::Activity;
 use super::casts::quote_identifier;
 use super::indexes::Index;
 use super::objects::Comments;
 use crate::error::{Error, Result, state};
 use crate::limits::{MAX_BYTES, MAX_STEPS};
 use crate::settings::Settings;
-use crate::types::{Column, Type};
+use crate::types::{Column, FIRST_USER_OID, Type};
 
 pub(super) const PG_CATALOG: i64 = 11;
 /// The role that is shown as the owner of everything.
 pub(super) const OWNER: (i64, &str) = (10, "headwater");
-/// PostgreSQL's own objects have lower OIDs.
-const FIRST_USER_OID: i64 = 16_384;
 
 pub(super) type Row = Vec<Value>;
 pub(super) type Rows = Rc<Vec<Row>>;
@@ -39,6 +38,31 @@ pub struct Relation {
 /// The relations that the session's user may describe. The calls may block.
 pub trait Database {
     fn relations(&self) -> Result<Vec<Relation>>;
+
+    /// The enums of the relations' columns.
+    fn enums(&self) -> Result<Vec<EnumType>> {
+        Ok(Vec::new())
+    }
+
+    /// An estimate, for a relation that the user may read. It can read a part of the topic.
+    fn row_count(&self, _: &Relation) -> Result<Option<i64>> {
+        Ok(None)
+    }
+
+    /// The size of one replica of the topic, for a relation that the user may read.
+    fn byte_size(&self, _: &Relation) -> Result<Option<i64>> {
+        Ok(None)
+    }
+
+    /// The grants of SELECT on a relation that the user may know of.
+    fn grants(&self, _: &Relation) -> Result<Grants> {
+        Ok(Grants::default())
+    }
+
+    /// The sessions of this server that the user may see.
+    fn sessions(&self) -> Result<Vec<Activity>> {
+        Ok(Vec::new())
+    }
 
     /// Is called only if a query needs the columns, because a topic's come from its records.
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>>;
@@ -70,6 +94,14 @@ pub trait Database {
     }
 
     fn may_read(&self, relation: &Relation) -> Result<bool>;
+}
+
+#[derive(Default)]
+pub struct Grants {
+    /// Kafka's principals, such as `User:ann`.
+    pub principals: Vec<String>,
+    /// Whether the user could have given them, and can revoke them.
+    pub are_own: bool,
 }
 
 /// What a query can find out about its connection.
@@ -117,6 +149,10 @@ pub(super) fn oid_of(kind: &str, name: &str) -> i64 {
     FIRST_USER_OID + i64::from(hash >> 2)
 }
 
+pub(super) fn enum_oid(schema: &str, name: &str) -> i64 {
+    oid_of(&format!("type {schema}"), name)
+}
+
 pub(super) fn schema_oid(name: &str) -> i64 {
     match name {
         "pg_catalog" => PG_CATALOG,
@@ -146,16 +182,19 @@ impl Class {
         if *is_visible { quote_identifier(name) } else { self.qualified_name() }
     }
 
-    /// Only the columns of a primary key are known to have no NULL.
     pub fn is_not_null(&self, column: &Column) -> bool {
         let mut keys = self.relation.indexes.iter().filter(|index| index.is_primary);
-        keys.any(|key| key.columns.iter().any(|(name, _)| *name == column.name))
+        column.is_not_null
+            || keys.any(|key| key.columns.iter().any(|(name, _)| *name == column.name))
     }
 }
 
 pub(super) struct Catalog<'a> {
     pub session: &'a Session<'a>,
     classes: OnceCell<BTreeMap<i64, Class>>,
+    pub enums: OnceCell<BTreeMap<i64, EnumType>>,
+    /// Whether the query names `reltuples`. Otherwise `pg_class` spares the work of estimates.
+    pub needs_estimates: bool,
     /// The rows of the system relations that have been read in full.
     pub tables: RefCell<BTreeMap<&'static str, Rows>>,
     steps: Cell<usize>,
@@ -183,8 +222,8 @@ fn add(counter: &Cell<usize>, amount: usize, limit: usize) -> Result<()> {
 
 impl<'a> Catalog<'a> {
     pub fn new(session: &'a Session<'a>) -> Catalog<'a> {
-        let (classes, tables, steps, bytes) = Default::default();
-        Catalog { session, classes, tables, steps, bytes }
+        let (classes, enums, tables, steps, bytes) = Default::default();
+        Catalog { session, classes, enums, needs_estimates: false, tables, steps, bytes }
     }
 
     pub fn count_steps(&self, steps: usize) -> Result<()> {
@@ -290,8 +329,16 @@ impl<'a> Catalog<'a> {
     }
 
     /// Counts a call that may ask a broker.
-    fn count_request(&self) -> Result<()> {
+    pub fn count_request(&self) -> Result<()> {
         self.count_steps(MAX_STEPS / 50_000)
+    }
+
+    /// The enums by their OIDs.
+    pub fn enums(&self) -> Result<&BTreeMap<i64, EnumType>> {
+        get_or_try_init(&self.enums, || {
+            let all = self.session.database.enums()?.into_iter();
+            Ok(all.map(|it| (enum_oid(&it.schema, &it.name), it)).collect())
+        })
     }
 
     pub fn schemas(&self) -> Result<BTreeMap<i64, &str>> {
@@ -299,6 +346,7 @@ impl<'a> Catalog<'a> {
         self.count_steps(classes.len())?;
         let names = classes.values().map(|class| class.relation.schema.as_str()).chain(["public"]);
         let names = names.chain(self.session.database.created_schemas()?);
+        let names = names.chain(self.enums()?.values().map(|it| it.schema.as_str()));
         Ok(names.map(|name| (schema_oid(name), name)).collect())
     }
 

@@ -86,19 +86,20 @@ static SESSION_FUNCTIONS: &[Function] = &[
     }),
     Function {
         takes_nulls: true,
-        ..strict("format_type", &["oid int4 -> text"], |_, args| {
+        ..strict("format_type", &["oid int4 -> text"], |catalog, args| {
             let modifier = args[1].as_i64().map(|modifier| modifier as i32);
-            Ok(args[0].as_i64().map(|oid| Type(oid as u32).format(modifier)).into())
+            let name = args[0].as_i64().map(|oid| catalog.format_type(Type(oid as u32), modifier));
+            Ok(name.transpose()?.into())
         })
     },
     strict("pg_table_is_visible", &["oid -> bool"], |catalog, args| {
         Ok(catalog.class(&args[0])?.map(|class| class.relation.is_visible).into())
     }),
-    strict(
-        "pg_type_is_visible pg_function_is_visible pg_collation_is_visible",
-        &["oid -> bool"],
-        TRUE,
-    ),
+    strict("pg_type_is_visible", &["oid -> bool"], |catalog, args| {
+        let own = catalog.enum_of(Type(integer(&args[0]) as u32))?;
+        Ok(own.is_none_or(|it| catalog.is_on_path(it)).into())
+    }),
+    strict("pg_function_is_visible pg_collation_is_visible", &["oid -> bool"], TRUE),
     strict("to_regclass", &["text -> regclass"], |catalog, args| {
         Ok(catalog.object_oid(text(&args[0]), Type::REGCLASS)?.into())
     }),
@@ -160,12 +161,13 @@ static SESSION_FUNCTIONS: &[Function] = &[
         NULL,
     ),
     strict("pg_get_serial_sequence", &["text text -> text"], NULL),
-    // The sizes of topics are not known here.
     strict(
-        "pg_table_size pg_relation_size pg_total_relation_size pg_indexes_size",
+        "pg_table_size pg_relation_size pg_total_relation_size",
         &["regclass -> int8"],
-        NULL,
+        |catalog, args| catalog.byte_size(&args[0]),
     ),
+    // Indexes are a part of each server's local state, and not of a topic.
+    strict("pg_indexes_size", &["regclass -> int8"], NULL),
     strict(
         "pg_size_pretty",
         &["int8 -> text"],
@@ -183,7 +185,10 @@ static COMMON_FUNCTIONS: &[Function] = &[
     strict("length char_length", &["text -> int4"], |_, args| {
         Ok(Value::BigInt(text(&args[0]).chars().count() as i64))
     }),
-    strict("trim btrim", &["text -> text"], |_, args| Ok(text(&args[0]).trim_matches(' ').into())),
+    strict("trim btrim", &["text -> text", "text text -> text"], |_, args| {
+        let letters = BTreeSet::from_iter(args.get(1).map_or(" ", text).chars());
+        Ok(text(&args[0]).trim_matches(|letter| letters.contains(&letter)).into())
+    }),
     strict("rtrim", &["text text -> text"], |_, args| {
         let letters = BTreeSet::from_iter(text(&args[1]).chars());
         Ok(text(&args[0]).trim_end_matches(|letter| letters.contains(&letter)).into())
@@ -248,7 +253,8 @@ pub(super) fn find(name: &str) -> Option<&'static Function> {
 
 pub(super) fn is_about_session(name: &str) -> bool {
     static NAMES: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
-        SESSION_FUNCTIONS.iter().flat_map(|function| function.names.split(' ')).collect()
+        let names = SESSION_FUNCTIONS.iter().flat_map(|function| function.names.split(' '));
+        names.chain(["pg_get_keywords"]).collect()
     });
     NAMES.contains(name)
 }

@@ -10,23 +10,28 @@
 //! | `binder.rs`, `binder/` | resolves names and types, and turns the tree into closures |
 //! | `functions.rs`, `casts.rs` | compute single values |
 //! | `rows.rs`, `indexes.rs`, `objects.rs` | the contents of the relations |
+//! | `enums.rs`, `usage.rs`, `activity.rs` | those about enums; about grants, sizes and sessions |
 //! | `catalog.rs`, `relations.txt` | the relations and their OIDs, and the limits of one query |
 
+mod activity;
 mod binder;
 mod casts;
 mod catalog;
 mod choice;
+mod enums;
 mod functions;
 mod indexes;
 mod objects;
 mod rows;
+mod usage;
 
 use headwater_sql::Value;
 use headwater_sql::ast::view as ast;
 use headwater_sql::postgres::Parameter;
 
+pub use activity::Activity;
 pub(crate) use casts::quote_identifier;
-pub use catalog::{Database, Relation, Session};
+pub use catalog::{Database, Grants, Relation, Session};
 pub use indexes::Index;
 pub use objects::Comments;
 
@@ -46,12 +51,18 @@ pub fn view_query(statement: &str) -> Option<&str> {
 
 /// A SELECT of system relations or of functions about the session.
 #[derive(Debug)]
-pub struct Query(ast::Query);
+pub struct Query {
+    tree: ast::Query,
+    needs_estimates: bool,
+}
 
 impl Query {
     /// Returns `None` for a query that is for the SQL engine.
     pub(crate) fn parse(tokens: &Tokens<'_>) -> Result<Option<Query>> {
-        Ok(choice::system_query(tokens)?.map(Query))
+        let needs_estimates = tokens.all.iter().any(|(token, _)| {
+            matches!(token, Token::Word(name) | Token::Quoted(name) if name == "reltuples")
+        });
+        Ok(choice::system_query(tokens)?.map(|tree| Query { tree, needs_estimates }))
     }
 
     /// The result's columns, and the type of each parameter. `declared` has the types that the
@@ -63,7 +74,7 @@ impl Query {
     ) -> Result<(Vec<Column>, Vec<Type>)> {
         let catalog = Catalog::new(session);
         let mut binder = Binder::new(&catalog, declared, &[]);
-        let columns = binder.statement(&self.0)?.columns;
+        let columns = binder.statement(&self.tree)?.columns;
         Ok((columns, binder.parameter_types))
     }
 
@@ -73,9 +84,10 @@ impl Query {
         declared: &[Type],
         parameters: &[Parameter],
     ) -> Result<(Vec<Column>, Vec<Vec<Value>>)> {
-        let catalog = Catalog::new(session);
+        let mut catalog = Catalog::new(session);
+        catalog.needs_estimates = self.needs_estimates;
         let mut binder = Binder::new(&catalog, declared, parameters);
-        let plan = binder.statement(&self.0)?;
+        let plan = binder.statement(&self.tree)?;
         let rows = (plan.produce)(&mut vec![Value::Null; binder.slot_count])?;
         Ok((plan.columns, std::rc::Rc::unwrap_or_clone(rows)))
     }

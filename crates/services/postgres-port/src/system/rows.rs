@@ -8,7 +8,7 @@ use headwater_sql::Value;
 
 use super::catalog::{Catalog, Class, OWNER, PG_CATALOG, Row, Rows, Table, oid_of, schema_oid};
 use crate::error::Result;
-use crate::types::{Column, DEFINITIONS, Definition, Type, numeric_digits};
+use crate::types::{Column, DEFINITIONS, Definition, MODIFIER_OFFSET, Type, numeric_digits};
 
 pub(super) const UTF8: i64 = 6;
 const DEFAULT_TABLESPACE: i64 = 1_663;
@@ -87,7 +87,7 @@ pub(super) fn procedures() -> impl Iterator<Item = (i64, &'static str)> {
         DEFINITIONS
             .iter()
             .map(|it| it.receive)
-            .chain([ARRAY_RECEIVE])
+            .chain([ARRAY_RECEIVE, "enum_recv"])
             .flat_map(conversions)
             .collect()
     });
@@ -210,7 +210,7 @@ impl Catalog<'_> {
             for (column, number) in self.columns(class)?.iter().zip(1..) {
                 self.count_steps(table.columns.len())?;
                 rows.push(match table.name {
-                    "columns" => self.standard_column(table, class, number, column),
+                    "columns" => self.standard_column(table, class, number, column)?,
                     _ => attribute(table, class, number, column),
                 });
             }
@@ -218,9 +218,20 @@ impl Catalog<'_> {
         Ok(rows)
     }
 
-    fn standard_column(&self, table: &Table, class: &Class, number: i64, column: &Column) -> Row {
+    fn standard_column(
+        &self,
+        table: &Table,
+        class: &Class,
+        number: i64,
+        column: &Column,
+    ) -> Result<Row> {
         let (database, ty) = (self.session.database_name, column.ty);
-        let data_type = if ty.element().is_some() { "ARRAY".to_owned() } else { ty.format(None) };
+        let (data_type, type_schema, type_name) = match self.enum_of(ty)? {
+            Some(it) => ("USER-DEFINED".to_owned(), it.schema.as_str(), it.name.clone()),
+            None if ty.element().is_some() => ("ARRAY".to_owned(), "pg_catalog", type_name(ty)),
+            None => (ty.format(None), "pg_catalog", type_name(ty)),
+        };
+        let has_length = matches!(ty, Type::VARCHAR | Type::BPCHAR) && column.modifier >= 0;
         let [precision, radix, scale] = precision(column);
         let datetime_precision = match ty {
             Type::DATE => Some(0),
@@ -228,16 +239,17 @@ impl Catalog<'_> {
             _ => None,
         };
 
-        row!(table,
+        Ok(row!(table,
             table_catalog: database, table_schema: &*class.relation.schema,
             table_name: &*class.relation.name, column_name: &*column.name, ordinal_position: number,
             is_nullable: if class.is_not_null(column) { "NO" } else { "YES" },
             data_type: data_type, numeric_precision: precision,
             numeric_precision_radix: radix, numeric_scale: scale,
-            datetime_precision: datetime_precision, udt_catalog: database, udt_schema: "pg_catalog",
-            udt_name: type_name(ty), dtd_identifier: number.to_string(), is_self_referencing: "NO",
+            datetime_precision: datetime_precision, udt_catalog: database, udt_schema: type_schema,
+            character_maximum_length: has_length.then(|| column.modifier - MODIFIER_OFFSET),
+            udt_name: type_name, dtd_identifier: number.to_string(), is_self_referencing: "NO",
             is_identity: "NO", identity_cycle: "NO", is_generated: "NEVER", is_updatable: "NO",
-        )
+        ))
     }
 
     fn relation_row(&self, table: &Table, class: &Class) -> Result<Option<Row>> {
@@ -260,15 +272,20 @@ impl Catalog<'_> {
             _ if class.index_of.is_some() => return Ok(None),
             ("pg_class", _) => row!(table,
                 oid: class.oid, relname: name, relnamespace: schema_oid(schema), relowner: OWNER.0,
-                reltuples: -1.0, relpersistence: "p", relkind: if is_view { view_kind } else { "r" },
+                relpersistence: "p", relkind: if is_view { view_kind } else { "r" },
                 relispopulated: true, relreplident: if is_view { "n" } else { "d" },
                 relnatts: class.table.map(|table| table.columns.len() as i64),
                 relhasindex: has_indexes, relhasrules: is_own_view,
+                reltuples: self.tuple_count(class)?, relacl: self.access_list(class)?,
             ),
             ("pg_tables", false) => row!(table,
                 schemaname: schema, tablename: name, tableowner: OWNER.1, hasindexes: has_indexes,
             ),
-            ("pg_stat_user_tables" | "pg_statio_all_tables", false) if class.table.is_none() => {
+            ("pg_stat_user_tables", false) if class.table.is_none() => row!(table,
+                relid: class.oid, schemaname: schema, relname: name,
+                n_live_tup: self.row_count(class)?,
+            ),
+            ("pg_statio_all_tables", false) if class.table.is_none() => {
                 row!(table, relid: class.oid, schemaname: schema, relname: name)
             }
             ("pg_matviews", true) if is_materialized => row!(table,
@@ -300,7 +317,10 @@ impl Catalog<'_> {
         let is_user = |name: &str| name == self.session.user;
 
         Ok(match table.name {
-            "pg_type" => types(table),
+            "pg_type" => [types(table), self.enum_rows(table)?].concat(),
+            "pg_enum" => self.enum_rows(table)?,
+            "pg_stat_activity" => self.activity_rows(table)?,
+            "role_table_grants" | "table_privileges" => self.grant_rows(table)?,
             "pg_proc" => Vec::from_iter(procedures().map(|(oid, name)| {
                 row!(table,
                     oid: oid, proname: name, pronamespace: PG_CATALOG, proowner: OWNER.0, prokind: "f",

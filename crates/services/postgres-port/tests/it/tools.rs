@@ -26,6 +26,7 @@ fn the_queries_of_tools_find_keys_and_indexes() {
         ("SELECT relname, relkind, relhasindex, tableoid FROM pg_class WHERE relnamespace = 2200 ORDER BY 1",
          "relname,relkind,relhasindex,tableoid | Odd name,r,f,1259 | by_note,i,f,1259 | orders,r,t,1259 | orders_pkey,i,f,1259"),
         ("SELECT c.relname FROM pg_class c JOIN pg_stat_user_tables s ON s.relid = c.oid ORDER BY 1", "relname | Odd name | orders"),
+        ("SELECT string_agg(word, ',') AS w FROM pg_catalog.pg_get_keywords() WHERE word <> ALL ('{when}'::text[]) AND word > 'w'", "w | where,window,with"),
         ("SELECT format('%I.%I %s%L %L %%', 'a', 'B', NULL, 'it''s', NULL) AS f, parse_ident('A.\"B c\"') AS p, user", "f,p,user | a.\"B\" 'it''s' NULL %,{a,\"B c\"},ann"),
         ("SELECT typname[0] = '_' AS a, array_remove(ARRAY['x', 'y'], 'x') AS r, acldefault('n', 10) AS d, \
           ARRAY(SELECT option_value FROM pg_options_to_table(ARRAY['k=v=w'])) AS o FROM pg_type WHERE oid = 1007",

@@ -17,6 +17,7 @@ use pgwire::messages::response::{EmptyQueryResponse, ReadyForQuery};
 use pgwire::messages::startup::{Authentication, BackendKeyData, ParameterStatus, SecretKey};
 use tokio::sync::Notify;
 
+use super::activity::OwnActivity;
 use super::commands::Session;
 use super::portals::{Description, Portal, Prepared};
 use super::queries::Executor;
@@ -46,6 +47,7 @@ impl Connection<'_> {
         server: Arc<Server>,
         client: Client,
         key: (i32, i32),
+        activity: OwnActivity,
         cancel: &Notify,
     ) {
         let Client { reader, mut writer, login, identity, settings } = client;
@@ -58,6 +60,7 @@ impl Connection<'_> {
             login: login.clone(),
             identity,
             process_id: key.0,
+            activity,
             settings: RefCell::new(settings),
             session: Default::default(),
             recent: None,
@@ -199,6 +202,8 @@ impl Connection<'_> {
                 *last = Some(value.to_owned());
             }
         }
+        let application = executor.settings.get_mut().get("application_name")?.1;
+        executor.activity.await_client(transaction.status(), application);
         writer.send(&ReadyForQuery::new(transaction.status()));
         writer.flush().await
     }
@@ -253,6 +258,7 @@ impl Session {
         for text in statements {
             self.transaction.ensure_started(&mut self.executor);
             let statement = Prepared::parse(text, Vec::new())?;
+            self.executor.activity.begin_statement(&statement.shown_text);
             self.check_not_failed(&statement.command)?;
             if !statement.declared.is_empty() {
                 let message = "A simple query cannot have parameters.";
@@ -354,6 +360,7 @@ impl Session {
     async fn bind(&mut self, bind: Bind) -> Result<()> {
         let statement = self.portals.statement(&bind.statement_name.unwrap_or_default())?;
         self.check_not_failed(&statement.command)?;
+        self.executor.activity.begin_statement(&statement.shown_text);
         let name = bind.portal_name.unwrap_or_default();
         self.portals.admit(&name)?;
 

@@ -9,12 +9,14 @@
 //! | `portals.rs` | prepared statements and cursors, within their limits |
 //! | `queries.rs`, `rows.rs` | start a query, and buffer its rows |
 //! | `relations.rs` | what the system catalogs show a user |
+//! | `activity.rs` | what each session is doing |
 //! | `startup.rs`, `wire.rs` | TLS and authentication; frames |
 //! | `socket.rs` | the socket, and the thread of a session |
 //!
 //! A connection is a task until its user has logged in, and then has a thread. A query blocks
 //! several times, which on a worker of the runtime would cost more than a lookup does.
 
+mod activity;
 mod commands;
 mod connection;
 mod definitions;
@@ -61,6 +63,7 @@ struct Port {
     startups: Arc<Semaphore>,
     slots: Arc<Semaphore>,
     sessions: Mutex<HashMap<Key, Arc<Notify>>>,
+    activities: activity::Activities,
 }
 
 /// Keeps a session counted, and open to cancellation, until it is dropped.
@@ -85,6 +88,7 @@ pub(crate) fn listen(server: &Arc<Server>) {
         startups: Arc::new(Semaphore::new(MAX_STARTUPS)),
         slots: Arc::new(Semaphore::new(limit)),
         sessions: Mutex::default(),
+        activities: Default::default(),
     });
 
     let slots = Arc::clone(&port.slots);
@@ -149,13 +153,15 @@ impl Port {
         let key = ((random() >> 33) as i32, random() as i32);
         let cancel = Arc::<Notify>::default();
         lock(&self.sessions).insert(key, Arc::clone(&cancel));
+        let activity = self.activities.add(key, &client.identity, stream.peer_addr().ok());
         let registration = Registration { port: self, key, _slot: slot };
 
         let session_thread = SessionThread::new(stream)?;
         let thread = std::thread::Builder::new().name("postgresql".to_owned());
         let serve = move || {
             let server = Arc::clone(&registration.port.server);
-            session_thread.run(Connection::serve(server, *client, registration.key, &cancel));
+            let key = registration.key;
+            session_thread.run(Connection::serve(server, *client, key, activity, &cancel));
             drop(registration);
         };
         thread.stack_size(STACK_BYTES).spawn(serve).map(drop)

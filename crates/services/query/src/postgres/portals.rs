@@ -4,7 +4,7 @@ use std::cell::{Cell, OnceCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use headwater_postgres_port::{Column, Command, Error, Format, Result, Type, state};
+use headwater_postgres_port::{Column, Command, Error, Format, Query, Result, Type, state};
 use headwater_sql::postgres::Parameter;
 
 use super::rows::Rows;
@@ -12,6 +12,8 @@ use super::rows::Rows;
 const MAX_STATEMENTS: usize = 1_000;
 /// The limit on the texts, names and parameter types of all prepared statements together.
 const MAX_STATEMENT_BYTES: usize = 2 << 20;
+/// As PostgreSQL's `track_activity_query_size`.
+const MAX_SHOWN_BYTES: usize = 1 << 10;
 const MAX_PORTALS: usize = 64;
 /// No portal is added while the others hold this much in rows, parameters and statements.
 const MAX_PORTAL_BYTES: usize = 16 << 20;
@@ -22,6 +24,8 @@ pub(super) struct Prepared {
     pub declared: Vec<Type>,
     pub description: OnceCell<Description>,
     pub has_run: Cell<bool>,
+    /// What `pg_stat_activity` shows. For a definition, which can have a password, that is its tag.
+    pub shown_text: String,
     pub bytes: usize,
 }
 
@@ -41,12 +45,18 @@ impl Prepared {
             .filter(|ty| **ty == Type::UNKNOWN)
             .for_each(|ty| *ty = Type::UNSPECIFIED);
 
+        let shown_text = match &command {
+            Command::Definition { tag, .. } => tag.clone(),
+            Command::Query(Query::Inspection(_)) => text.split_ascii_whitespace().take(1).collect(),
+            _ => text[..text.floor_char_boundary(MAX_SHOWN_BYTES)].to_owned(),
+        };
         let bytes = text.len() + size_of_val(&declared[..]);
         Ok(Prepared {
             command,
             declared,
             description: OnceCell::new(),
             has_run: Cell::new(false),
+            shown_text,
             bytes,
         })
     }

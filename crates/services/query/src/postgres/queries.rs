@@ -12,6 +12,7 @@ use headwater_sql::postgres::{self, Parameter, TIME_ZONE};
 use headwater_sql::{ErrorPolicy, Row, SEARCH_PATH, Value};
 use tokio::task::block_in_place;
 
+use super::activity::OwnActivity;
 use super::definitions::Definitions;
 use super::relations::{Relations, error_of};
 use super::rows::{Rows, Sink};
@@ -35,6 +36,7 @@ pub(super) struct Executor {
     pub login: Login,
     pub identity: Identity,
     pub process_id: i32,
+    pub activity: OwnActivity,
     pub settings: RefCell<Settings>,
     /// The properties of Headwater's queries.
     pub session: Session,
@@ -207,8 +209,13 @@ impl Executor {
         session.database.get_or_insert_with(|| identity.database.clone());
         session.user.get_or_insert_with(|| identity.user.clone());
 
-        // A persistent query stores the property, and an export then repeats it.
         let settings = settings.get_mut();
+        match settings.has_value("IntervalStyle", "iso_8601") {
+            true => session.properties.insert(postgres::ISO_INTERVALS.to_owned(), String::new()),
+            false => session.properties.remove(postgres::ISO_INTERVALS),
+        };
+
+        // A persistent query stores the property, and an export then repeats it.
         let of_server = properties::search_path(server.context.settings(), &Properties::new());
         match settings.get("search_path") {
             Ok((_, path)) if settings.search_path() != of_server => {
@@ -222,7 +229,7 @@ impl Executor {
     fn with_catalogs<T>(&self, work: impl FnOnce(&system::Session<'_>) -> T) -> T {
         let call = self.call();
         let session = system::Session {
-            database: &Relations::new(&call, &self.session),
+            database: &Relations::new(&call, &self.session, &self.activity.all),
             database_name: &self.identity.database,
             user: &self.identity.user,
             process_id: self.process_id,

@@ -5,16 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_host::{AclOperation, Resource};
-use headwater_postgres_port::system::{Comments, Database, Index, Relation};
+use headwater_postgres_port::system::{Activity, Comments, Database, Grants, Index, Relation};
 use headwater_postgres_port::{Column, Error, Result, state};
 use headwater_sql::ast::Subject;
-use headwater_sql::{Catalog, Collection, ColumnRole, RelationName, TOPICS_SCHEMA, presented_name};
+use headwater_sql::{Catalog, Collection, ColumnRole, EnumType, RelationName, TOPICS_SCHEMA, presented_name};
 use tokio::runtime::Handle;
 
+use super::activity::Activities;
 use crate::catalog::State;
+use crate::catalog::owners::grants::{MAX_AGE, includes};
 use crate::failure::{Failure, SNAPSHOT_LOST, TOO_MANY_REQUESTS};
 use crate::server::Call;
+use crate::server::access::grant_resource;
 use crate::statements::{Session, describe, visible_statement};
+use crate::topics::sizes;
 
 /// Converts a failure of a statement that has been parsed.
 pub(super) fn error_of(failure: Failure) -> Error {
@@ -36,6 +40,8 @@ pub(super) fn error_of(failure: Failure) -> Error {
 pub(super) struct Relations<'a> {
     call: &'a Call,
     session: &'a Session,
+    activities: &'a Activities,
+    is_administrator: OnceCell<bool>,
     listing: OnceCell<Listing>,
 }
 
@@ -103,8 +109,30 @@ fn indexes(catalog: &Catalog, source: &Collection, name: &str) -> Vec<Index> {
 }
 
 impl<'a> Relations<'a> {
-    pub(super) fn new(call: &'a Call, session: &'a Session) -> Relations<'a> {
-        Relations { call, session, listing: OnceCell::new() }
+    pub(super) fn new(
+        call: &'a Call,
+        session: &'a Session,
+        activities: &'a Activities,
+    ) -> Relations<'a> {
+        let (is_administrator, listing) = Default::default();
+        Relations { call, session, activities, is_administrator, listing }
+    }
+
+    fn is_administrator(&self) -> Result<bool> {
+        if let Some(known) = self.is_administrator.get() {
+            return Ok(*known);
+        }
+        let may_alter = self.call.caller.may(AclOperation::Alter, Resource::Cluster);
+        wait_for(async { Ok(may_alter.await?) }).map(|it| *self.is_administrator.get_or_init(|| it))
+    }
+
+    /// The topic of a relation that the user may read.
+    fn readable_topic<'r>(&'r self, relation: &'r Relation) -> Result<Option<&'r String>> {
+        let topic = match self.key(relation)? {
+            Some(_) => self.collection(relation)?.map(|source| &source.topic),
+            None => Some(&relation.name),
+        };
+        Ok(if self.may_read(relation)? { topic } else { None })
     }
 
     fn listing(&self) -> Result<&Listing> {
@@ -147,6 +175,42 @@ impl Database for Relations<'_> {
         Ok(names.iter().map(relation).collect())
     }
 
+    fn enums(&self) -> Result<Vec<EnumType>> {
+        let Listing { state, names, .. } = self.listing()?;
+        let listed = names.values().flatten().filter_map(|key| state.catalog.collection(key));
+        Ok(EnumType::merged(listed.flat_map(Collection::enums)))
+    }
+
+    // A topic that is missing or unavailable has no size, and must not fail the listing of others.
+    fn row_count(&self, relation: &Relation) -> Result<Option<i64>> {
+        let Some(topic) = self.readable_topic(relation)? else { return Ok(None) };
+        let (state, source) = (&self.listing()?.state, self.collection(relation)?);
+        Ok(wait_for(sizes::row_count(&self.call.server, state, topic, source)).ok())
+    }
+
+    fn byte_size(&self, relation: &Relation) -> Result<Option<i64>> {
+        let Some(topic) = self.readable_topic(relation)? else { return Ok(None) };
+        Ok(wait_for(sizes::byte_size(&self.call.server, topic)).ok().flatten())
+    }
+
+    fn grants(&self, relation: &Relation) -> Result<Grants> {
+        let state = &self.listing()?.state;
+        let resource = self.collection(relation)?.and_then(|source| grant_resource(state, source));
+        let Some(resource) = resource else { return Ok(Grants::default()) };
+
+        let grants = wait_for(self.call.grants(MAX_AGE))?;
+        let mut principals = Vec::from_iter(grants.principals(resource).cloned());
+        let are_own = !principals.is_empty() && self.is_administrator()?;
+        principals.retain(|principal| are_own || includes(principal, &self.call.caller));
+        Ok(Grants { principals, are_own })
+    }
+
+    fn sessions(&self) -> Result<Vec<Activity>> {
+        let (mut sessions, sees_all) = (self.activities.list(), self.is_administrator()?);
+        sessions.retain(|session| sees_all || session.user == self.call.caller.name());
+        Ok(sessions)
+    }
+
     /// The columns of `SELECT *`. A relation that the dialect cannot read in full has none.
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>> {
         // A topic's columns are inferred from its records.
@@ -162,7 +226,17 @@ impl Database for Relations<'_> {
             describe::select(self.call, self.session, state, &statement).await
         });
         match described {
-            Ok(description) => Ok(description.columns.iter().map(Column::of).collect()),
+            Ok(description) => {
+                let mut columns = Vec::from_iter(description.columns.iter().map(Column::of));
+                if let Some(source) = self.collection(relation)? {
+                    for (key, declaration) in source.declarations() {
+                        let name = source.spellings.of(key);
+                        let column = columns.iter_mut().find(|column| column.name == name);
+                        column.into_iter().for_each(|column| column.declare(declaration));
+                    }
+                }
+                Ok(columns)
+            }
             Err(failure) if failure.status().is_server_error() => Err(error_of(failure)),
             Err(_) => Ok(Vec::new()),
         }

@@ -62,6 +62,8 @@ pub(crate) struct Server {
     /// By the name of a sink, why this server could not pause it or end its pause.
     pub sink_pause_errors: Mutex<BTreeMap<String, String>>,
     pub transient: TransientQueries,
+    /// By topic, the estimated rows of a large table, with the time of that estimate.
+    pub row_estimates: Mutex<BTreeMap<String, (Instant, i64)>>,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
     pub leases: Leases,
@@ -99,6 +101,7 @@ impl Server {
             grants: GrantCache::default(),
             sink_pause_errors: Mutex::default(),
             transient: TransientQueries::new(context.settings()),
+            row_estimates: Mutex::default(),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
             leases: Leases::default(),

@@ -284,7 +284,11 @@ impl Execution<'_> {
         topics: &(dyn Topics + Sync),
     ) -> Result<Planned> {
         self.authorize_planning(state, statement).await?;
-        let properties = properties::stored(self.call.server.context.settings(), &self.properties);
+        let mut properties =
+            properties::stored(self.call.server.context.settings(), &self.properties);
+        if matches!(statement, Statement::PostgresSelect(_)) {
+            properties.extend(properties::of_select(&self.properties));
+        }
         let planned = tokio::task::block_in_place(|| {
             let host = &self.host.as_host();
             Planner { catalog: &state.catalog, topics, host, properties: &properties }

@@ -5,5 +5,6 @@ pub(crate) mod keys;
 pub(crate) mod new_topics;
 pub(crate) mod offsets;
 pub(crate) mod scan;
+pub(crate) mod sizes;
 pub(crate) mod table_topics;
 pub(crate) mod topic_settings;

@@ -8,10 +8,12 @@ use std::f64::consts::PI;
 
 use serde::{Deserialize, Serialize};
 
+use super::json_path::Answer;
 use super::powers::of_doubles;
 use super::{
-    addresses, arrays, cast, formatting, interval, is_between, is_in, json, not_null, numbers,
-    order, powers, ranges, regexp, statistics, string, text, time, uuids, zoned,
+    addresses, arrays, bytea, cast, formatting, interval, is_between, is_in, json, json_path,
+    json_tree, not_null, numbers, order, powers, ranges, regexp, statistics, string, text, time,
+    uuids, zoned,
 };
 use crate::ast::{Arithmetic, Comparison};
 use crate::builtins::{Bound, instr, split_part, starts_with, text_end};
@@ -140,6 +142,19 @@ const ROUNDED: &[&str] = &["double -> double", "numeric -> whole", "numeric int 
 const TRIMMED: &[&str] = &["text -> text", "text text -> text"];
 const PADDED: &[&str] = &["text int -> text", "text int text -> text"];
 const NAMED: &[&str] = &["uuid text -> uuid"];
+const EDITED: &[&str] = &["jsonb text[] jsonb -> jsonb", "jsonb text[] jsonb boolean -> jsonb"];
+const PATH_TEST: &[&str] = &[
+    "jsonb text -> boolean",
+    "jsonb text jsonb -> boolean",
+    "jsonb text jsonb boolean -> boolean",
+];
+const PATH_VALUE: &[&str] =
+    &["jsonb text -> jsonb", "jsonb text jsonb -> jsonb", "jsonb text jsonb boolean -> jsonb"];
+const PATH_ROWS: &[&str] = &[
+    "jsonb text -> jsonb[]",
+    "jsonb text jsonb -> jsonb[]",
+    "jsonb text jsonb boolean -> jsonb[]",
+];
 const SHIFTED: &[&str] = &["int int -> int", "bigint int -> bigint"];
 
 functions! {
@@ -409,6 +424,27 @@ functions! {
     Instr = "INSTR IN CHARACTERS", strict(&[], |args, _| instr(args, |_| 1));
     RoundDouble = "ROUND DOUBLE", strict(&[], numbers::round);
     TruncDouble = "TRUNC DOUBLE", strict(&[], numbers::trunc);
+    JsonbKey = "JSONB KEY", prepared(&[], order::prepare_json_key);
+    JsonbSet = "JSONB_SET", strict(EDITED, json_tree::set);
+    JsonbInsert = "JSONB_INSERT", strict(EDITED, json_tree::insert);
+    JsonbWithoutPath = "#-", strict(&["jsonb text[] -> jsonb"], json_tree::without_path);
+    JsonbWithoutParts = "JSONB WITHOUT PARTS",
+        strict(&["jsonb int -> jsonb", "jsonb text[] -> jsonb"], json_tree::without_parts);
+    JsonbPathExists = "JSONB_PATH_EXISTS",
+        prepared(PATH_TEST, |call| json_path::prepare(call, Answer::Exists));
+    JsonbPathMatch = "JSONB_PATH_MATCH",
+        prepared(PATH_TEST, |call| json_path::prepare(call, Answer::Match));
+    JsonbPathItems = "JSONB PATH ITEMS",
+        prepared(PATH_ROWS, |call| json_path::prepare(call, Answer::Rows));
+    JsonbPathQueryArray = "JSONB_PATH_QUERY_ARRAY",
+        prepared(PATH_VALUE, |call| json_path::prepare(call, Answer::Array));
+    JsonbPathQueryFirst = "JSONB_PATH_QUERY_FIRST",
+        prepared(PATH_VALUE, |call| json_path::prepare(call, Answer::First));
+    CastToEnum = "CAST TO ENUM", prepared(&[], order::prepare_enum_cast);
+    ByteaOfText = "BYTEA OF TEXT", strict(&[], |args, _| bytea::of_text(&args[0]));
+    IsoInterval = "ISO INTERVAL", strict(&[], |args, _| Ok(interval::iso_text(&args[0])));
+    ArrayInZone = "ARRAY IN ZONE", strict(&[], zoned::parse_array);
+    BoundsInZone = "BOUNDS IN ZONE", strict(&[], zoned::bounds_with_offsets);
     JsonbInZone = "JSONB IN ZONE", strict(&[], zoned::to_json);
     CollatedLike = "LIKE BY KEY", prepared(&[], order::prepare_like);
     InMilliseconds = "IN MILLISECONDS", strict(&[], time::in_milliseconds);

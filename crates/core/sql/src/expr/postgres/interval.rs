@@ -12,6 +12,9 @@ use crate::temporal::{self, civil};
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
+/// The property that is set in a session with `IntervalStyle = iso_8601`. No view stores it.
+pub const ISO_INTERVALS: &str = "ksql.iso.intervals";
+
 const MONTH_DAYS: i64 = 30;
 
 /// The spellings of each unit in the singular, and its months, days and microseconds.
@@ -165,6 +168,26 @@ impl fmt::Display for Interval {
         }
         f.write_str(&parts.join(" "))
     }
+}
+
+/// The text of an interval with `IntervalStyle = iso_8601`, or an array of such texts.
+pub fn iso_text(value: &Value) -> Value {
+    let Interval { months, days, micros } = match value {
+        Value::Null => return Value::Null,
+        Value::Array(items) => return Value::array(items.iter().map(iso_text)),
+        _ => Interval::of(value),
+    };
+
+    let joined = |parts: &[(i64, char)]| {
+        String::from_iter(parts.iter().filter(|it| it.0 != 0).map(|(n, unit)| format!("{n}{unit}")))
+    };
+    let (minutes, micros) = (micros / MINUTE, micros % MINUTE);
+    let date = joined(&[(months / 12, 'Y'), (months % 12, 'M'), (days, 'D')]);
+    let mut time = joined(&[(minutes / 60, 'H'), (minutes % 60, 'M')]);
+    if micros != 0 || date.is_empty() && time.is_empty() {
+        time += &format!("{}S", micros as f64 / SECOND as f64);
+    }
+    format!("P{date}{}{time}", if time.is_empty() { "" } else { "T" }).into()
 }
 
 fn checked(interval: Option<Interval>) -> Outcome {

@@ -14,17 +14,17 @@ use crate::limits::MAX_VALUE_BYTES;
 use crate::types::{PostgresType, Type};
 use crate::value::{Outcome, Value};
 
-const MAX_DEPTH: usize = 64;
+pub(super) const MAX_DEPTH: usize = 64;
 
-fn members(json: &str) -> Option<BTreeMap<String, &RawValue>> {
+pub(super) fn members(json: &str) -> Option<BTreeMap<String, &RawValue>> {
     serde_json::from_str(json).ok()
 }
 
-fn elements(json: &str) -> Option<Vec<&RawValue>> {
+pub(super) fn elements(json: &str) -> Option<Vec<&RawValue>> {
     serde_json::from_str(json).ok()
 }
 
-fn quoted(text: &str) -> String {
+pub(super) fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
@@ -87,7 +87,7 @@ pub(super) fn type_name(args: &[Value], _: &Type) -> Outcome {
     Ok(name.into())
 }
 
-fn too_long() -> ValueError {
+pub(super) fn too_long() -> ValueError {
     ValueError::limit(format!("The JSON would be longer than {MAX_VALUE_BYTES} bytes."))
 }
 

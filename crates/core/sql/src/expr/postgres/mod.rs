@@ -2,11 +2,14 @@
 
 mod addresses;
 mod arrays;
+pub(crate) mod bytea;
 pub(crate) mod cast;
 mod formatting;
 mod functions;
-mod interval;
+pub(crate) mod interval;
 mod json;
+mod json_path;
+mod json_tree;
 pub(crate) mod numbers;
 mod order;
 mod powers;

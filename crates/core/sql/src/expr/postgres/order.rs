@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use super::json_tree::Json;
 use super::{CHAR, constant_text, string};
 use crate::builtins::Bound;
 use crate::collation::Keys;
@@ -69,6 +70,24 @@ pub(super) fn prepare_key(call: &Expr, has_text: bool) -> Result<Bound, ValueErr
         let key = keys.of(if is_padded { text.trim_end_matches(' ') } else { text });
         Ok(if has_text { with_text(key, text) } else { Value::Bytes(key.into()) })
     }))
+}
+
+/// The key of a JSONB. If a collation orders its strings, its locale and fingerprint follow.
+pub(super) fn prepare_json_key(call: &Expr) -> Result<Bound, ValueError> {
+    let keys = (call.args.len() > 1).then(|| keys(call, 1)).transpose()?;
+    Ok(Box::new(move |args| {
+        let text_key = |text: &str| match &keys {
+            Some(keys) => with_text(keys.of(text), text),
+            None => text.into(),
+        };
+        Ok(Value::Bytes(Json::of(&args[0])?.sort_key(&text_key).into()))
+    }))
+}
+
+/// A text as an enum. It has the arguments of [`prepare_enum_key`], which refuses an unknown label.
+pub(super) fn prepare_enum_cast(call: &Expr) -> Result<Bound, ValueError> {
+    let key = prepare_enum_key(call)?;
+    Ok(Box::new(move |args| key(args).map(|_| args[0].clone())))
 }
 
 /// The arguments are the label, and a JSON array of all labels.

@@ -133,7 +133,7 @@ pub(super) struct Pattern {
 }
 
 impl Pattern {
-    fn new(pattern: &str, flags: &str, needs_extent: bool) -> Result<Pattern, ValueError> {
+    pub fn new(pattern: &str, flags: &str, needs_extent: bool) -> Result<Pattern, ValueError> {
         if flags.contains(|flag| !matches!(flag, 'g' | 'i')) {
             return Err(unsupported("flags", flags));
         }

@@ -95,6 +95,35 @@ pub(super) fn parse(args: &[Value], ty: &Type) -> Outcome {
     if is_instant(string(&args[1])) { Ok(parsed) } else { to_instant(&args[0], &parsed) }
 }
 
+/// Like [`parse`], for each of an array of texts.
+pub(super) fn parse_array(args: &[Value], _: &Type) -> Outcome {
+    let instants = args[1].as_slice().unwrap_or_default().iter().map(|text| match text {
+        Value::Null => Ok(Value::Null),
+        _ => parse(&[args[0].clone(), text.clone()], &TIMESTAMPTZ),
+    });
+    instants.collect::<Result<Vec<_>, _>>().map(Value::from)
+}
+
+/// The text of a TSTZRANGE, with the offset of UTC in each bound that was a local time.
+pub(super) fn bounds_with_offsets(args: &[Value], _: &Type) -> Outcome {
+    let text = string(&args[1]).trim_ascii();
+    let inner = text.strip_prefix(['[', '(']).and_then(|it| it.strip_suffix([']', ')']));
+    let Some((low, high)) = inner.and_then(|it| it.split_once(',')) else {
+        return Ok(args[1].clone());
+    };
+
+    let with_offset = |bound: &str| match bound.trim_matches('"') {
+        local if local.is_empty() || local.trim_ascii().ends_with("infinity") => {
+            Ok(bound.to_owned())
+        }
+        local => {
+            cast::to_text(&parse(&[args[0].clone(), local.into()], &TIMESTAMPTZ)?, &TIMESTAMPTZ)
+        }
+    };
+    let (opening, closing) = (&text[..1], &text[text.len() - 1..]);
+    Ok(format!("{opening}{},{}{closing}", with_offset(low)?, with_offset(high)?).into())
+}
+
 /// Whether the text of a timestamp has the same meaning in all zones.
 pub(crate) fn is_instant(text: &str) -> bool {
     let text = text.trim_ascii();

@@ -10,6 +10,7 @@ use crate::error::{Error, Position, Result};
 use crate::expr::postgres::{
     AGGREGATES, CHAR, CITEXT, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ, UUID,
 };
+use crate::identifier::Identifier;
 use crate::limits::MAX_PRECISION;
 use crate::parser::cursor::Cursor;
 use crate::types::Type;
@@ -18,7 +19,7 @@ const CLOCK_WORDS: [&str; 5] =
     ["CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP"];
 
 /// The spellings of each type, the longer ones first and PostgreSQL's internal name last.
-const TYPES: [(&[&str], CastTarget); 30] = [
+const TYPES: [(&[&str], CastTarget); 31] = [
     (&["BOOLEAN", "BOOL"], CastTarget::Type(Type::Boolean)),
     (&["SMALLINT", "INT2"], CastTarget::SmallInt),
     (&["INTEGER", "INT", "INT4"], CastTarget::Type(Type::Integer)),
@@ -39,6 +40,7 @@ const TYPES: [(&[&str], CastTarget); 30] = [
     (&["INTERVAL"], CastTarget::Type(INTERVAL)),
     (&["JSON"], CastTarget::Type(JSONB)),
     (&["JSONB"], CastTarget::Type(JSONB)),
+    (&["JSONPATH"], CastTarget::Type(Type::String)),
     (&["BYTEA"], CastTarget::Type(Type::Bytes)),
     (&["INET"], CastTarget::Opaque("INET")),
     (&["CIDR"], CastTarget::Opaque("CIDR")),
@@ -315,10 +317,52 @@ impl ViewParser<'_, '_, '_> {
             && (self.is_custom_type() || *self.peek(1) == Token::Period)
         {
             ExprKind::Cast(CastTarget::Type(self.composite_type()?), "ROW")
+        } else if let Some(named) = self.named_type(&value)? {
+            ExprKind::Cast(named, "TEXT")
         } else {
             self.cast_target()?
         };
         self.with_interval_unit(node(kind, vec![value], position)?)
+    }
+
+    /// Parses the name of a type that is not built in, or of an array of one, if that is next.
+    fn named_type(&mut self, value: &Expr) -> Result<Option<CastTarget>> {
+        let word = |token: &Token| match token {
+            Token::Word(word) => Some(Identifier::of(word).in_postgres()),
+            _ => None,
+        };
+        let is_qualified = *self.peek(1) == Token::Period;
+        let (schema, name) = match is_qualified {
+            true => (word(self.peek(0)), word(self.peek(2))),
+            false => (None, word(self.peek(0))),
+        };
+        let Some(name) = name else { return Ok(None) };
+
+        // pg_dump writes constants with the qualified names of other types than enums too.
+        let is_written = |it: &Expr| matches!(it.kind, ExprKind::Literal(_));
+        let is_dumped = is_qualified && is_written(value)
+            || is_qualified && value.kind == ExprKind::Call("ARRAY".to_owned());
+        let is_other = match is_qualified {
+            true => schema.as_deref() != Some("pg_catalog") && name != "citext",
+            false => self.is_identifier() && !self.is_built_in_type() && name != "char",
+        };
+        if is_dumped || !is_other {
+            return Ok(None);
+        }
+
+        (0..if is_qualified { 3 } else { 1 }).for_each(|_| self.advance());
+        let named = CastTarget::Named(schema, name);
+        Ok(Some(match self.take_token(&Token::LBracket) {
+            true => {
+                self.expect_token(&Token::RBracket).map(|()| CastTarget::Array(named.into()))?
+            }
+            false => named,
+        }))
+    }
+
+    fn is_built_in_type(&self) -> bool {
+        let supported = TYPES.into_iter().flat_map(|(names, _)| names).copied();
+        supported.chain(UNSUPPORTED_TYPES.split(' ')).any(|name| self.is_type(name))
     }
 
     /// Parses the name of a composite type, whose fields only CREATE TYPE can tell.
@@ -340,10 +384,9 @@ impl ViewParser<'_, '_, '_> {
 
     /// Whether the next word names no built-in type. psql shows a view's enums without their schema.
     pub(super) fn is_custom_type(&self) -> bool {
-        let supported = TYPES.into_iter().flat_map(|(names, _)| names).copied();
         self.is_identifier()
             && !matches!(self.peek(1), Token::Period | Token::LParen | Token::LBracket)
-            && !supported.chain(UNSUPPORTED_TYPES.split(' ')).any(|name| self.is_type(name))
+            && !self.is_built_in_type()
     }
 
     /// Whether the name of a type is next, also in the quotes of `pg_dump --quote-all-identifiers`.

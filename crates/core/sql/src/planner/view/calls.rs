@@ -258,6 +258,7 @@ pub(super) fn returned_rows(name: &str, args: &[Expr]) -> Result<Option<Expr>> {
         ("JSON_ARRAY_ELEMENTS_TEXT" | "JSONB_ARRAY_ELEMENTS_TEXT", _) => Function::JsonbTexts,
         ("JSON_EACH" | "JSONB_EACH", _) => Function::JsonbMembers,
         ("JSON_EACH_TEXT" | "JSONB_EACH_TEXT", _) => Function::JsonbMemberTexts,
+        ("JSONB_PATH_QUERY", _) => Function::JsonbPathItems,
         ("JSON_OBJECT_KEYS" | "JSONB_OBJECT_KEYS", _) => Function::JsonbKeys,
         _ => return Ok(None),
     };
@@ -332,6 +333,10 @@ pub(super) fn to_jsonb(value: Expr) -> Result<Expr> {
     match if let Type::Array(item) = &value.ty { &**item } else { &value.ty } {
         Type::Timestamp => Err(types::unknown_zone(&value)),
         _ if types::mixes_scales(&value) => types::convert_branches(value, to_jsonb),
+        _ if value.ty == Type::Bytes => {
+            let digits = overload(Function::Encode, vec![value, text("hex")])?;
+            to_jsonb(operator("||", vec![text("\\x"), digits])?)
+        }
         // TO_JSONB would take the zeros of such a scale for padding.
         ty if i64::from(types::scale(ty)) >= MIN_PADDED_PLACES && !types::has_varying_scale(ty) => {
             let [text, json] = [Type::String, JSONB]

@@ -374,6 +374,8 @@ impl Orders {
                     *key = self.compared(key, &derived)?;
                 }
             }
+            Function::JsonbKey if expr.args.len() == 1 => self.add_string_key(expr)?,
+            Function::CastToEnum => return Ok(Derived::of_labels(&expr.args[1])),
             Function::ArrayKey if expr.args.len() == 1 => self.add_element_key(expr, &derived)?,
             Function::InArray if expr.args[0].ty == OPAQUE => {
                 self.warnings
@@ -412,6 +414,13 @@ impl Orders {
                 *arg = addresses::address_text(arg.clone());
             }
         }
+        Ok(())
+    }
+
+    /// Completes the key of a JSONB, whose strings have the collation of the database.
+    fn add_string_key(&mut self, json_key: &mut Expr) -> Result<()> {
+        let key = self.key(&text(""), &Derived::default(), Key::Reversible)?;
+        json_key.args.extend(key.into_iter().flat_map(|key| key.args).skip(1));
         Ok(())
     }
 

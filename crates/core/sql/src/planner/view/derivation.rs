@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::collation::{Collation, ColumnOrder};
-use crate::expr::postgres::{CHAR, CITEXT, ENUM, MYSQL_ENUM, OPAQUE};
+use crate::expr::Expr;
+use crate::expr::postgres::{CHAR, CITEXT, ENUM, MYSQL_ENUM, OPAQUE, constant_text};
 use crate::types::Type;
 
 /// Of two collations in one expression, the stronger one applies.
@@ -91,6 +92,13 @@ impl Labels {
 }
 
 impl Derived {
+    /// The order of an enum whose labels a constant lists in JSON.
+    pub fn of_labels(list: &Expr) -> Derived {
+        let labels = constant_text(list).and_then(|list| serde_json::from_str(list).ok());
+        let labels = labels.map(|in_order| Labels { in_order, ..Labels::default() });
+        Derived { labels, ..Derived::default() }
+    }
+
     pub fn merged<'a>(all: impl IntoIterator<Item = &'a Derived> + Clone) -> Derived {
         Derived {
             text: all.clone().into_iter().filter_map(|it| it.text.clone()).reduce(Text::merged),

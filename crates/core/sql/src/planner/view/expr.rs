@@ -22,6 +22,16 @@ use crate::value::Value;
 const COMPARISONS: [&str; 10] =
     ["=", "<>", "<", "<=", ">", ">=", "IS DISTINCT FROM", "BETWEEN", "IN", "= ANY"];
 
+/// The functions that turn a whole row into an object. Each also has JSONB in its name.
+const TAKE_ROWS: [&str; 6] = [
+    "ROW_TO_JSON",
+    "TO_JSON",
+    "JSON_AGG",
+    "JSON_OBJECT_AGG",
+    "JSON_BUILD_ARRAY",
+    "JSON_BUILD_OBJECT",
+];
+
 /// The conditions that all hold if `condition` does. One that is in each branch of an OR is among
 /// them, because it may be the equality that a join needs.
 pub(super) fn implied_conditions(condition: &Expr) -> Vec<Expr> {
@@ -66,7 +76,7 @@ fn whole_row(function: &str, arg: &ast::Expr, cx: &Context<'_>) -> Result<Option
 
     match function {
         "COUNT" => Ok(Some(row.is_present.clone())),
-        "ROW_TO_JSON" | "TO_JSON" | "TO_JSONB" | "JSON_AGG" | "JSONB_AGG" => {
+        _ if TAKE_ROWS.contains(&function.replace("JSONB", "JSON").as_str()) => {
             let members = scope
                 .visible(Some(alias))
                 .into_iter()
@@ -140,12 +150,11 @@ impl Binder<'_> {
         cx: &Context<'_>,
         needs: &mut Prerequisites,
     ) -> Result<Vec<Expr>> {
-        if let [only] = args
-            && let Some(row) = whole_row(function, only, cx)?
-        {
-            return Ok(vec![self.counted(row)?]);
-        }
-        self.exprs(args, cx, needs)
+        let bind = |arg| match whole_row(function, arg, cx)? {
+            Some(row) => self.counted(row),
+            None => self.expr(arg, cx, needs),
+        };
+        args.iter().map(bind).collect()
     }
 
     pub fn sort_keys(
@@ -236,6 +245,9 @@ impl Binder<'_> {
             }
             ExprKind::Cast(CastTarget::Type(ty), _) if args[0].op == Op::Struct => {
                 calls::cast_row(args.remove(0), ty)
+            }
+            ExprKind::Cast(target @ (CastTarget::Named(..) | CastTarget::Array(_)), _) => {
+                self.cast_to_enum(args.remove(0), target)
             }
             ExprKind::Cast(target, _) => types::explicit_cast(args.remove(0), target),
             ExprKind::Case { has_operand } => self.case(args, *has_operand),

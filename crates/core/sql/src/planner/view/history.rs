@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 
 use super::binder::{Binder, Bound};
+use super::interval_style::use_iso_style;
 use super::output::stored_columns;
 use super::scope::ColumnName;
 use super::selection::{FirstRows, Selection};
@@ -12,6 +13,7 @@ use crate::collection::Collection;
 use crate::dialect::Dialect;
 use crate::error::Result;
 use crate::expr::postgres::Function;
+use crate::expr::postgres::interval::ISO_INTERVALS;
 use crate::expr::{Expr, Op};
 use crate::plan::view::{Operator, View};
 use crate::plan::{Pipeline, Step};
@@ -55,6 +57,9 @@ impl Planner<'_> {
         let mut exprs =
             Vec::from_iter(exprs.into_iter().zip(&columns).map(returned).chain(sort_keys));
         binder.apply_time_zone(&mut relation, &mut exprs)?;
+        if self.properties.contains_key(ISO_INTERVALS) {
+            use_iso_style(&mut relation, &mut exprs);
+        }
         let counts = binder.inputs.iter().map(|input| self.topics.row_count(&input.source.topic));
         relation.optimize_joins(&Vec::from_iter(counts));
         let ordered_enums = std::mem::take(&mut binder.orders.ordered_enums);

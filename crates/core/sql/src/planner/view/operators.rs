@@ -75,7 +75,8 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         }
         ("OF EXTENSION", [value]) => of_extension(value)?,
         ("->" | "?", [store @ Expr { ty: OPAQUE, .. }, key]) => of_hstore(name, store, key)?,
-        ("?|" | "?&", _) => overload(named(name)?, args)?,
+        ("@?" | "@@" | "[]" | "-", [Expr { ty: JSONB, .. }, _]) => of_jsonb(name, args)?,
+        ("?|" | "?&" | "#-", _) => overload(named(name)?, args)?,
         ("<@", [part, whole]) => operator("@>", vec![whole.clone(), part.clone()])?,
         ("->" | "#>" | "@>" | "?" | "&&" | "&" | "|" | "<<" | ">>", _) => {
             overload(named(name)?, args)?
@@ -88,10 +89,9 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         )?,
         ("[]", _) => overload(Function::ArrayElement, args)?,
         ("[:]", _) => overload(Function::ArraySlice, args)?,
-        ("OVERLAPS" | "<<=" | ">>=", _) => return Err(no_overload(name, &args)),
+        ("OVERLAPS" | "<<=" | ">>=" | "@?" | "@@", _) => return Err(no_overload(name, &args)),
         ("IN ARRAY", [value, array]) => is_in_array(value, array)?,
         ("||", _) => concatenation(args)?,
-        ("-", [Expr { ty: JSONB, .. }, _]) => overload(Function::JsonbWithoutKey, args)?,
         ("+", [value]) if is_number(&value.ty) => value.clone(),
         ("+", [_]) => return Err(no_overload(name, &args)),
         ("-", [Expr { ty: INTERVAL, .. }]) => overload(Function::NegateInterval, args)?,
@@ -108,6 +108,27 @@ pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("= ANY", _) => comparison(Function::In, real_array(args)?)?,
         _ => comparison(named(name)?, args)?,
     })
+}
+
+/// The operators that mean something else for other types than JSONB.
+fn of_jsonb(name: &str, mut args: Vec<Expr>) -> Result<Expr> {
+    match (name, &args[1].ty) {
+        ("[]", Type::String | Type::Integer) => {
+            let key = cast(args.remove(1), &Type::String)?;
+            operator("#>", vec![args.remove(0), types::array(vec![key])])
+        }
+        ("[]", _) => Err(no_overload(name, &args)),
+        ("-", Type::Integer | Type::Array(_)) => overload(Function::JsonbWithoutParts, args),
+        ("-", _) => overload(Function::JsonbWithoutKey, args),
+        _ => {
+            // The operators of paths have no variables, and are silent.
+            args.extend([types::text("{}"), boolean(true)]);
+            overload(
+                if name == "@?" { Function::JsonbPathExists } else { Function::JsonbPathMatch },
+                args,
+            )
+        }
+    }
 }
 
 /// Whether a value is `ROW(…)` without a cast. The values of a composite type have other rules

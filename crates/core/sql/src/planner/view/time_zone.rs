@@ -95,7 +95,14 @@ fn in_zone(expr: &Expr, zone: Zone<'_>) -> Result<Expr> {
         (Function::RangeOfText, [name, written])
             if constant_text(name) == Some("TSTZRANGE") && written.ty == Type::String =>
         {
-            return Err(unsupported("a cast from text to TSTZRANGE in another time zone than UTC"));
+            let written = zoned(Function::BoundsInZone, Type::String, &args[1..]);
+            call(function, ty, vec![name.clone(), written])
+        }
+        (Function::Cast, [texts])
+            if ty == Type::array(TIMESTAMPTZ) && *texts.ty.item_or_self() == Type::String =>
+        {
+            let texts = types::cast(texts.clone(), &Type::array(Type::String))?;
+            zoned(Function::ArrayInZone, ty, &[texts])
         }
         (Function::ToTimestamp, _) => instant(call(function, LOCAL_TIMESTAMP, args)),
         (

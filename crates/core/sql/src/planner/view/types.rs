@@ -12,7 +12,7 @@ use crate::expr::postgres::cast::{convert, is_supported};
 pub(super) use crate::expr::postgres::constant_text;
 use crate::expr::postgres::{
     CHAR, CITEXT, ENUM, Function, INTERVAL, JSONB, LOCAL_TIMESTAMP, MYSQL_ENUM, OPAQUE, REAL,
-    TIMESTAMPTZ, UUID, is_number, is_timestamp, refusal,
+    TIMESTAMPTZ, UUID, bytea, is_number, is_timestamp, refusal,
 };
 pub(super) use crate::expr::standard::varying_scale;
 use crate::expr::{Expr, Op};
@@ -213,6 +213,16 @@ pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
         }
         Type::Null => return Ok(null(to)),
         from if from == to => return Ok(value),
+        Type::String if *to == Type::array(Type::Bytes) => {
+            return cast(cast(value, &Type::array(Type::String))?, to);
+        }
+        from if *from.item_or_self() == Type::String
+            && *to.item_or_self() == Type::Bytes
+            && from.is_nested() == to.is_nested() =>
+        {
+            constant_text(&value).map(|text| bytea::of_text(&text.into())).transpose()?;
+            return Ok(call(Function::ByteaOfText, to.clone(), vec![value]));
+        }
         Type::Timestamp if *to == Type::String => return Err(unknown_zone(&value)),
         Type::Array(_) if let (Op::Array, Type::Array(item)) = (&value.op, to) => {
             let items = value.args.into_iter().map(|it| cast(it, item));
@@ -315,7 +325,9 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
         CastTarget::Array(_) => {
             Err(unsupported(format_args!("a cast from {} to this type of array", value.ty)))
         }
-        CastTarget::Custom(name) => Err(unsupported(format_args!("a cast to {name}"))),
+        CastTarget::Custom(name) | CastTarget::Named(_, name) => {
+            Err(unsupported(format_args!("a cast to {name}")))
+        }
         CastTarget::Char(length) => {
             let args = vec![cast(value, &Type::String)?, integer(*length)];
             cast(call(Function::Rpad, Type::String, args), &CHAR)
@@ -426,6 +438,12 @@ pub(super) fn ordered(value: Expr) -> Result<Expr> {
 
 /// Converts values so that they sort among each other as in PostgreSQL.
 pub(super) fn sort_keys(values: Vec<Expr>) -> Result<Vec<Expr>> {
+    if values.iter().any(|value| value.ty == JSONB) {
+        let key = |value| call(Function::JsonbKey, Type::Bytes, vec![value]);
+        return operand_type(&values)
+            .and_then(|_| Ok(unify(values)?.into_iter().map(key).collect()));
+    }
+
     let is_array = |value: &Expr| matches!(value.ty, Type::Array(_));
     if !values.iter().any(is_array) {
         let checked = |value: Expr| if value.ty == CITEXT { Ok(value) } else { ordered(value) };

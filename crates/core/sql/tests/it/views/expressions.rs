@@ -97,6 +97,10 @@ fn every_function_and_operator_equals_postgresql() {
     // `database_types` and `addresses_and_ranges` compare these.
     untested.retain(|name| !["ADDRESS ", "RANGE ", "UUID_"].iter().any(|it| name.starts_with(it)));
     untested.retain(|name| !["LOWER ELEMENTS", "LIKE BY KEY"].contains(name));
+    // `json` compares these, and `conformance/services/postgres-port` those of enums and sessions.
+    let of_json = ["JSONB_PATH_", "JSONB PATH", "JSONB_SET", "JSONB_INSERT", "#-", "JSONB KEY"];
+    untested.retain(|name| !of_json.iter().any(|it| name.starts_with(it)));
+    untested.retain(|name| !["JSONB WITHOUT PARTS", "CAST TO ENUM", "ISO INTERVAL"].contains(name));
     // `clock` and `collations` compare these.
     let is_for_order = |name: &str| {
         name.ends_with(" KEY") && !name.ends_with("BY KEY") && !name.starts_with("JSONB")

@@ -89,6 +89,8 @@ fn argument(name: &str, ty: &str) -> Option<&'static str> {
         (_, "DOUBLE") => "1::float8",
         (_, "BOOLEAN") => "true",
         (_, "TEXT") => "'a'::text",
+        (_, "JSONPATH") => "'$'",
+        (_, "TEXT[]") => "'{a}'",
         (_, "T[]") => "ARRAY[1]",
         (_, "UUID") => "UUID_NS_URL()",
         (_, "INET") => "'::1'::inet",

@@ -13,6 +13,7 @@ mod generic_plans;
 mod growth;
 mod indexes;
 mod join_order;
+mod json;
 mod limits;
 mod lookups;
 mod oracle;

@@ -14,6 +14,7 @@ use super::{
     Binder, Entry, NAMED_ROWS_SLOT, Origin, Plan, Produce, Typed, get_all, renamed, unsupported,
 };
 use crate::error::{Error, Result, state};
+use crate::system::casts::KEYWORDS;
 use crate::system::casts::text_array;
 use crate::system::catalog::{Catalog, Row, Rows, Table, find_table, get_or_try_init};
 use crate::types::{Column, Type};
@@ -416,6 +417,11 @@ impl<'a> Binder<'a> {
                     (Some(name), parts, Type::TEXT)
                 };
                 Ok(["option_name", "option_value"].into_iter().enumerate().map(column).collect())
+            }
+            ("pg_get_keywords", []) => {
+                let words = Value::array(KEYWORDS.split(' ').map(Value::from));
+                let words = Typed::new(text_array(), move |_| Ok(words.clone()));
+                Ok(vec![(Some("word"), words, Type::TEXT)])
             }
             _ if let Some((values, ty)) = self.set_function(name, &args)? => {
                 Ok(vec![(None, values, ty)])

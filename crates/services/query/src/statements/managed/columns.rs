@@ -4,8 +4,8 @@ use headwater_host::platform::provisioning::{self, ColumnType, Rows, SourceTable
 use headwater_sql::ast::{TableMapping, database_name};
 use headwater_sql::limits::MAX_PRECISION;
 use headwater_sql::{
-    CapturedColumn, Catalog, Collation, Collection, Column, ColumnOrder, ColumnRole, DatabaseRules,
-    Field, Format, PersistentQuery, PostgresType, Type,
+    CapturedColumn, Catalog, Collation, Collection, Column, ColumnDeclaration, ColumnOrder,
+    ColumnRole, DatabaseRules, DeclaredType, Field, Format, PersistentQuery, PostgresType, Type,
 };
 
 use crate::failure::{Failure, Result};
@@ -27,9 +27,22 @@ pub(super) fn captured(table: &SourceTable) -> Vec<CapturedColumn> {
         postgres_type: postgres_type(&column.column_type),
         order: table.column_orders.get(&column.name).cloned().map(column_order),
         collation_name: table.collation_names.get(&column.name).cloned(),
+        declaration: declaration(table, column),
         is_key: table.key_fields.contains(&column.field),
     };
     table.columns.iter().map(column).collect()
+}
+
+fn declaration(table: &SourceTable, column: &provisioning::Column) -> ColumnDeclaration {
+    let found = table.declarations.get(&column.name).cloned().unwrap_or_default();
+    let ty = match found.enum_type {
+        Some((schema, name)) => Some(DeclaredType::Enum { schema, name }),
+        None if found.is_varchar => Some(DeclaredType::Varchar(found.length)),
+        None => {
+            found.length.filter(|_| column.column_type == ColumnType::Char).map(DeclaredType::Char)
+        }
+    };
+    ColumnDeclaration { is_not_null: found.is_not_null, ty }
 }
 
 pub(super) fn rules(plan: &provisioning::Plan) -> DatabaseRules {

@@ -402,7 +402,12 @@ impl Execution<'_> {
 
             // Equal columns need the later offset too: a migration may have been reverted, or the
             // source may have been behind at the last declaration.
-            if known.is_none_or(|it| *it != table || it.spellings.differs_from(&table.spellings)) {
+            let differs = |it: &Collection| {
+                *it != table
+                    || it.spellings.differs_from(&table.spellings)
+                    || !it.declarations().eq(table.declarations())
+            };
+            if known.is_none_or(differs) {
                 tables.push(table);
             }
         }

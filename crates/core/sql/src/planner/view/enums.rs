@@ -1,0 +1,58 @@
+//! Casts to the enums of a source's database.
+
+use super::binder::Binder;
+use super::types::{self, call, cast, constant_text, text, unsupported};
+use crate::ast::Literal;
+use crate::ast::view::CastTarget;
+use crate::error::Result;
+use crate::expr::postgres::{ENUM, Function};
+use crate::expr::{Expr, Op};
+use crate::types::Type;
+
+/// Whether a value is NULL, or consists of string constants.
+fn is_constant(value: &Expr) -> bool {
+    match &value.op {
+        Op::Array | Op::Postgres(Function::Cast) => value.args.iter().all(is_constant),
+        op => *op == Op::Literal(Literal::Null) || constant_text(value).is_some(),
+    }
+}
+
+impl Binder<'_> {
+    /// The cast to a type that is not built in, or to an array of one.
+    ///
+    /// A constant is not checked against the labels, because the database may have added it since
+    /// the source has read them.
+    pub(super) fn cast_to_enum(&self, value: Expr, target: &CastTarget) -> Result<Expr> {
+        let (item, ty) = match target {
+            CastTarget::Array(item) => (&**item, Type::array(ENUM)),
+            _ => (target, ENUM),
+        };
+        let CastTarget::Named(schema, name) = item else {
+            return types::explicit_cast(value, target);
+        };
+
+        let enums = self.planner.catalog.enums();
+        let mut named = enums.iter().filter(|it| {
+            it.name == *name && schema.as_ref().is_none_or(|schema| it.schema == *schema)
+        });
+        let (known, is_ambiguous) = (named.next(), named.next().is_some());
+        // The sources of earlier releases have not stored the names of their enums.
+        let may_be_enum = known.is_some()
+            || schema.is_some()
+            || self.columns.iter().any(|it| *it.ty.item_or_self() == ENUM);
+
+        match known.filter(|_| !is_ambiguous && ty == ENUM) {
+            _ if !may_be_enum => Err(unsupported(format_args!("a cast to {name}"))),
+            _ if value.ty == ty => Ok(value),
+            _ if is_constant(&value) && ty != ENUM => cast(value, &ty),
+            _ if is_constant(&value) && matches!(value.ty, Type::String | Type::Null) => {
+                Ok(call(Function::AsEnum, Type::String, vec![types::typed(value)]))
+            }
+            Some(known) if value.ty == Type::String => {
+                let labels = serde_json::to_string(&known.labels).expect("labels are JSON");
+                Ok(call(Function::CastToEnum, ENUM, vec![value, text(&labels)]))
+            }
+            _ => Err(unsupported(format_args!("a cast from {} to a user-defined type", value.ty))),
+        }
+    }
+}
