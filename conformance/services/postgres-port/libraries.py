@@ -23,7 +23,7 @@ FILTERS: list[tuple[str, object]] = [
     ("clock = {}", datetime.time(12)), ("local = {}", datetime.datetime.fromisoformat("2024-01-31 10:00:00.123456")),
     ("at = {}", datetime.datetime.fromisoformat("2024-01-31 09:00+01:00")), ("token = {}", uuid.UUID(int=0)),
     ("at - local < {}", datetime.timedelta(hours=-1)), ("id = ANY({})", [1, 3]), ("customer = ANY({})", ["ann", "o'b\"r\\i\te,n\nü"]),
-    ("id = {}", None), ("true ORDER BY id LIMIT {}", 2),
+    ("raw = {}", b"\x00\xff"), ("id = {}", None), ("true ORDER BY id LIMIT {}", 2),
 ]
 
 

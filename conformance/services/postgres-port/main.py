@@ -6,6 +6,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
+import frameworks
 import safety
 from harness.databases import PostgreSQL
 from harness.results import Checks, Failed
@@ -21,6 +22,17 @@ def create_view(servers: Servers) -> None:
              "CREATE VIEW totals AS SELECT customer, orders, latest, span FROM stored.totals"]
     psql(servers.postgresql, SCHEMA, *views)
     psql(servers.headwater, f"CREATE SOURCE shop FROM '{servers.postgresql}' FOR TABLES (orders)", *views)
+
+
+def compare_frameworks(checks: Checks, work: Path, parts: list[str]) -> None:
+    with PostgreSQL() as database, Node(work / "frameworks") as node:
+        servers = Servers(f"postgresql://postgres@127.0.0.1:{database.port}/postgres", node.postgresql)
+        checks.check("a source of the frameworks' tables is created", frameworks.create, servers)
+
+        for part in parts:
+            for name, check in frameworks.CHECKS[part].items():
+                with suppress(Failed):
+                    checks.check(f"{part}: {name}", check, servers)
 
 
 def compare(checks: Checks, work: Path, parts: list[str]) -> None:
@@ -41,9 +53,12 @@ def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     work, parts = Path(sys.argv[1]), sys.argv[2:]
     checks = Checks()
-    if clients := [part for part in parts if part != "safety"]:
+    if clients := [part for part in parts if part in MODULES]:
         with suppress(Failed):
             compare(checks, work, clients)
+    if programs := [part for part in parts if part in frameworks.CHECKS]:
+        with suppress(Failed):
+            compare_frameworks(checks, work, programs)
     if "safety" in parts:
         with suppress(Failed):
             safety.run(checks, work / "secured")

@@ -101,6 +101,29 @@ def authorizes(node: Secured) -> None:
     node.must_audit("User:ann", "Statement", "on topic secret")
 
 
+def grants(node: Secured) -> None:
+    rights = ("SELECT has_table_privilege(oid, 'select'), relacl::text, reltuples, (SELECT array_agg(grantee::text) FROM "
+              "information_schema.role_table_grants WHERE table_name = relname) FROM pg_class WHERE relname = 'counts'")
+    users = "SELECT DISTINCT usename FROM pg_stat_activity ORDER BY 1"
+    with node.admin() as admin, node.ann() as ann:
+        admin.execute("CREATE MATERIALIZED VIEW counts AS SELECT secret_column AS n, 'ann' AS reader FROM hidden")
+        admin.execute("GRANT SELECT ON counts TO ann, bob")
+        for prepare in (False, True, True):
+            rows = ann.execute("SELECT n FROM counts WHERE reader = current_user AND n = %s", [1], prepare=prepare).fetchall()
+            must(rows == [(1,)], f"ann reads {rows}")
+
+        found = [connection.execute(query).fetchall() for query in (rights, users) for connection in (admin, ann)]
+        must(found == [[(True, "{ann=r/admin,bob=r/admin}", 1, ["ann", "bob"])], [(True, "{ann=r/headwater}", 1, ["ann"])],
+                       [("admin",), ("ann",)], [("ann",)]], f"the catalogs have {found}")
+        must(state_of(ann, "GRANT SELECT ON hidden TO ann") == state_of(ann, "SELECT * FROM hidden") == "42501", "ann reaches the view's input")
+
+        admin.execute("REVOKE SELECT ON counts FROM ann")
+        must(state_of(ann, "SELECT n FROM counts") == "42501" and not ann.execute(rights).fetchall(), "ann keeps the view")
+        admin.execute("DROP MATERIALIZED VIEW counts")
+    node.must_audit("User:admin", "GRANT", "SELECT ON COUNTS FOR User:ann, User:bob")
+    eventually(lambda: must("sql:" not in node.headwater("acls", "list"), "a grant has outlived its view"), WAIT_S)
+
+
 def frame(kind: bytes, body: bytes) -> bytes:
     return kind + struct.pack("!i", len(body) + 4) + body
 
@@ -148,7 +171,8 @@ def run(checks: Checks, directory: Path) -> None:
     node = Secured(directory)
     try:
         checks.check("safety: a secured node starts", node.start)
-        for name, check in {"TLS and passwords": authenticates, "ACLs and catalogs": authorizes, "limits": limits, "revocation": revokes}.items():
+        for name, check in {"TLS and passwords": authenticates, "ACLs and catalogs": authorizes, "grants": grants, "limits": limits,
+                            "revocation": revokes}.items():
             with suppress(Failed):
                 checks.check(f"safety: {name}", check, node)
     finally:

@@ -111,7 +111,20 @@ pub(super) const ROWS: &[Suite] = &[
         ],
         ..DEFAULTS
     },
-    Suite { name: "postgres-port", run: "conformance/services/postgres-port/run", ..DEFAULTS },
+    Suite {
+        name: "postgres-port",
+        run: "conformance/services/postgres-port/run",
+        full: &[Area {
+            name: "frameworks",
+            what: "Prisma, Rails and Hibernate on the PostgreSQL port and on PostgreSQL",
+            build: &[RELEASE],
+            parts: Parts::Named {
+                names: &["prisma", "rails", "hibernate"],
+                run: "conformance/services/postgres-port/run $part",
+            },
+        }],
+        ..DEFAULTS
+    },
     Suite {
         name: "sources-and-sinks",
         run: "conformance/services/sources-and-sinks/run postgresql domains entrances freshness \
