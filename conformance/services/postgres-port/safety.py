@@ -119,7 +119,15 @@ def grants(node: Secured) -> None:
 
         admin.execute("REVOKE SELECT ON counts FROM ann")
         must(state_of(ann, "SELECT n FROM counts") == "42501" and not ann.execute(rights).fetchall(), "ann keeps the view")
-        admin.execute("DROP MATERIALIZED VIEW counts")
+
+        create = "CREATE MATERIALIZED VIEW counts AS SELECT secret_column AS n FROM hidden"
+        admin.execute(f"BEGIN; GRANT SELECT ON counts TO ann; DROP MATERIALIZED VIEW counts; {create}; COMMIT")
+        admin.execute("BEGIN; GRANT SELECT ON counts TO ann; ROLLBACK")
+        must(state_of(ann, "SELECT n FROM counts") == "42501", "a grant has reached a later view, or has survived a rollback")
+        admin.execute(f"BEGIN; DROP MATERIALIZED VIEW counts; {create}; GRANT SELECT ON counts TO ann; COMMIT")
+        admin.execute("ALTER MATERIALIZED VIEW counts RENAME TO renamed; CREATE VIEW plain AS SELECT n FROM renamed")
+        must(ann.execute("SELECT * FROM renamed, plain").fetchall() == [(1, 1)], "a renamed view has lost its grant")
+        admin.execute("DROP MATERIALIZED VIEW renamed CASCADE")
     node.must_audit("User:admin", "GRANT", "SELECT ON COUNTS FOR User:ann, User:bob")
     eventually(lambda: must("sql:" not in node.headwater("acls", "list"), "a grant has outlived its view"), WAIT_S)
 

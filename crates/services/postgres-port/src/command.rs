@@ -105,8 +105,18 @@ pub fn split(text: &str) -> Result<Vec<&str>> {
 
 const WRITES: &[&str] = &["insert", "update", "delete", "merge", "truncate"];
 const QUERIES: &[&str] = &["select", "with", "values", "("];
-const DEFINITIONS: &[&str] =
-    &["create", "drop", "alter", "comment", "pause", "resume", "terminate", "acknowledge", "grant", "revoke"];
+const DEFINITIONS: &[&str] = &[
+    "create",
+    "drop",
+    "alter",
+    "comment",
+    "pause",
+    "resume",
+    "terminate",
+    "acknowledge",
+    "grant",
+    "revoke",
+];
 /// PostgreSQL's other statements, and Headwater's that need another entrance.
 const UNSUPPORTED: &str = "analyze call checkpoint cluster define do import \
     listen load notify print reassign reindex run security table undefine vacuum";

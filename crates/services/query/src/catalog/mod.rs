@@ -297,8 +297,7 @@ impl State {
         self.builds.retain(|name, _| self.catalog.collection(name).is_some());
         self.holds.retain(|id, _| self.origins.contains_key(id));
 
-        let dropped =
-            self.owners.sources.extract_if(.., |it, _| !self.catalog.has_relation(it));
+        let dropped = self.owners.sources.extract_if(.., |it, _| !self.catalog.has_relation(it));
         self.owners.ended_grants.extend(dropped.map(|(_, it)| it.grant_resource));
         self.owners.connectors.retain(|name, _| self.catalog.connector(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));

@@ -8,7 +8,9 @@ use headwater_host::{AclOperation, Resource};
 use headwater_postgres_port::system::{Activity, Comments, Database, Grants, Index, Relation};
 use headwater_postgres_port::{Column, Error, Result, state};
 use headwater_sql::ast::Subject;
-use headwater_sql::{Catalog, Collection, ColumnRole, EnumType, RelationName, TOPICS_SCHEMA, presented_name};
+use headwater_sql::{
+    Catalog, Collection, ColumnRole, EnumType, RelationName, TOPICS_SCHEMA, presented_name,
+};
 use tokio::runtime::Handle;
 
 use super::activity::Activities;
@@ -65,9 +67,9 @@ async fn list(call: &Call) -> crate::failure::Result<Listing> {
     let granted = call.granted_relations(&state).await?;
     let is_visible = |it: &&Collection| visible.contains(&it.topic) || granted.contains(&it.name);
     let keys = catalog.collections().map(|source| &source.name);
-    let listed = keys.chain(catalog.plain_views().map(|view| &view.key)).filter(|key| {
-        catalog.collections_behind(key).iter().all(is_visible)
-    });
+    let listed = keys
+        .chain(catalog.plain_views().map(|view| &view.key))
+        .filter(|key| catalog.collections_behind(key).iter().all(is_visible));
     let mut names = BTreeMap::from_iter(
         listed.filter_map(|key| Some((catalog.relation_name(key)?.clone(), Some(key.clone())))),
     );
@@ -288,7 +290,8 @@ impl Database for Relations<'_> {
     fn may_read(&self, relation: &Relation) -> Result<bool> {
         let topics = match self.key(relation)? {
             Some(key) => {
-                let (granted, inputs) = (&self.listing()?.granted, self.catalog()?.collections_behind(key));
+                let (granted, inputs) =
+                    (&self.listing()?.granted, self.catalog()?.collections_behind(key));
                 inputs.iter().filter(|it| !granted.contains(&it.name)).map(|it| &it.topic).collect()
             }
             None => vec![&relation.name],

@@ -8,7 +8,7 @@ use headwater_client::admin::{
 };
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{Grant, GrantTarget, Name};
-use headwater_sql::{Collection, Host as _, TOPICS_SCHEMA};
+use headwater_sql::{Collection, Host as _, Position, TOPICS_SCHEMA};
 use tokio::time::Instant;
 
 use super::Execution;
@@ -49,7 +49,12 @@ fn is_declared_by_user(state: &State, source: &Collection) -> bool {
 }
 
 impl Execution<'_> {
-    pub(super) async fn grant(&self, state: &State, grant: &Grant) -> Result<Entity> {
+    /// Authorizes the statement, and finds its relations.
+    async fn relations_of<'s>(
+        &self,
+        state: &'s State,
+        grant: &Grant,
+    ) -> Result<Vec<&'s Collection>> {
         let context = &self.call.server.context;
         self.call.require_writable()?;
         self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
@@ -61,11 +66,24 @@ impl Execution<'_> {
             )));
         }
 
-        let relations = match &grant.target {
-            GrantTarget::Relations(names) => self.named_relations(state, names, grant).await?,
-            GrantTarget::Schemas(names) => self.relations_in(state, names, grant).await?,
-            GrantTarget::Entrance => Vec::new(),
-        };
+        match &grant.target {
+            GrantTarget::Relations(names) => self.named_relations(state, names, grant).await,
+            GrantTarget::Schemas(names) => self.relations_in(state, names, grant).await,
+            GrantTarget::Entrance => Ok(Vec::new()),
+        }
+    }
+
+    /// The statement that a transaction runs after its commit. It names the relations that `grant`
+    /// means at its own place in the transaction.
+    pub(super) async fn deferred_grant(&self, state: &State, grant: &Grant) -> Result<Grant> {
+        let position = Position { line: 1, column: 1, length: 1 };
+        let name = |source: &Collection| Name { text: source.name.clone(), position };
+        let names = self.relations_of(state, grant).await?.into_iter().map(name).collect();
+        Ok(Grant { target: GrantTarget::Relations(names), ..grant.clone() })
+    }
+
+    pub(super) async fn grant(&self, state: &State, grant: &Grant) -> Result<Entity> {
+        let relations = self.relations_of(state, grant).await?;
         let resources = relations.iter().filter_map(|source| grant_resource(state, source));
         let pairs = resources.flat_map(|it| grant.principals.iter().map(move |to| (it, to)));
         self.change_acls(&Vec::from_iter(pairs), grant.is_revocation).await?;
@@ -96,6 +114,16 @@ impl Execution<'_> {
     ) -> Result<Vec<&'s Collection>> {
         let mut relations = Vec::new();
         for name in names {
+            if state.catalog.collection(&name.text).is_none()
+                && state.catalog.has_relation(&name.text)
+            {
+                return Err(Failure::statement(format!(
+                    "{} is a plain view, whose readers need the rights on its inputs. Grant those, or \
+                     make it a materialized view.",
+                    state.catalog.shown_name(&name.text)
+                )));
+            }
+
             let source = state.catalog.require(&name.text)?;
             if !grant.is_revocation {
                 self.call.require(AclOperation::Read, &source.topic).await?;

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use headwater_sql::ast::Statement;
+use headwater_sql::ast::{Grant, GrantTarget, Statement};
 use headwater_sql::{Host as _, parse};
 use tokio::time::Instant;
 
@@ -106,7 +106,7 @@ impl Draft {
 
     /// Whether a statement can run only on its own, at COMMIT.
     pub(crate) fn has_separate_statement(&self) -> bool {
-        !self.afterwards.is_empty()
+        self.afterwards.iter().any(|(_, statement)| !matches!(statement, Statement::Grant(_)))
     }
 
     /// The catalog as the queries of the transaction see it.
@@ -136,7 +136,16 @@ impl Draft {
     ) -> Result<()> {
         let state = Arc::clone(&self.state);
         let statement = definition.parse(call, &state)?;
-        if !is_transactional(&statement) {
+        if let Statement::Grant(grant) = &statement {
+            let execution = definition.execution(call, &statement);
+            let deferred =
+                execution.deferred_grant(&state, grant).await.inspect_err(|failure| {
+                    audit::record(call, &state, &statement, &Err(failure.clone()));
+                })?;
+            self.messages.extend(execution.host.take_warnings());
+            self.afterwards.push((definition.clone(), Statement::Grant(deferred)));
+            return Ok(());
+        } else if !is_transactional(&statement) {
             self.afterwards.push((definition.clone(), statement));
             return Ok(());
         }
@@ -152,6 +161,14 @@ impl Draft {
             }
         }
         self.messages.extend(execution.host.take_warnings());
+
+        // A grant must not reach a later relation with the name of a dropped one.
+        for (_, statement) in &mut self.afterwards {
+            if let Statement::Grant(Grant { target: GrantTarget::Relations(names), .. }) = statement
+            {
+                names.retain(|name| self.state.catalog.collection(&name.text).is_some());
+            }
+        }
         Ok(())
     }
 }
