@@ -90,8 +90,8 @@ impl Provisioner for BinlogConnector {
             || settings.common.captured_columns.has_lists();
         let [zone, of_system] =
             connection.row("SELECT @@GLOBAL.time_zone, @@GLOBAL.system_time_zone").await?;
-        let found =
-            Inspection { time_zone: Some(time_zone(&zone, &of_system)), ..Inspection::default() };
+        let mut found = Inspection::default();
+        found.time_zone = Some(time_zone(&zone, &of_system));
         let mut inspector =
             Inspector { connection, server, account, grants, has_column_lists, found };
 
