@@ -5,6 +5,7 @@ from functools import partial
 from pathlib import Path
 
 import addresses
+import all_tables
 import application
 import binlog_source
 import collations
@@ -61,6 +62,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     **{f"silence-{kind}": partial(counters.run, kind) for kind in SERVERS},
     **{f"losses-{kind}": partial(losses.run, kind) for kind in SERVERS},
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
+    **{f"all-{kind}": partial(all_tables.run, kind) for kind in SERVERS},
     **{f"stopped-{kind}": partial(stopped_tables.run, kind) for kind in SERVERS},
     **{f"columns-{kind}": partial(column_lists.run, kind) for kind in SERVERS},
     **{f"remedies-{kind}": partial(remedies.run, kind) for kind in SERVERS},

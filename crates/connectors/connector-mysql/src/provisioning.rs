@@ -1,10 +1,10 @@
 //! Checks a server for a source that the worker configures. That source creates nothing there.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_change_events::CommonSettings;
 use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
-use headwater_connect_data::{Properties, Result};
+use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{
     ColumnOrder, ColumnRequest, Inspection, Provisioner, TableName,
 };
@@ -50,6 +50,33 @@ impl Provisioner for BinlogConnector {
 
     fn without_tables(&self, properties: &Properties, tables: &[String]) -> Result<Properties> {
         provisioning::without_tables(properties, tables)
+    }
+
+    async fn list_tables(
+        &self,
+        properties: &Properties,
+        context: &Context,
+    ) -> Result<Vec<(TableName, bool)>> {
+        // The server also marks a unique key without NULL as PRI if the table has no primary key.
+        const KEYED: &str = "SELECT DISTINCT table_schema, table_name FROM \
+                             information_schema.columns WHERE column_key = 'PRI'";
+        let settings = Settings::parse(*self, properties, context)?;
+        let Some(database) = &settings.url_database else {
+            return Err(ConnectError::config("FOR ALL TABLES needs a database in the URL."));
+        };
+
+        let mut connection = Connection::open(&settings).await?;
+        let server = Server::inspect(&mut connection).await?;
+        let keyed = connection.rows(KEYED).await?.into_iter();
+        let keyed =
+            BTreeSet::from_iter(keyed.map(|[schema, name]| server.table_id(&schema, &name)));
+
+        let all = connection.tables(&server).await?.into_iter().map(|(id, _)| id);
+        let own = all.filter(|id| *id == server.table_id(database, &id.name)).map(|id| {
+            let (schema, name) = (Some(id.database.to_string()), id.name.to_string());
+            (TableName { schema, name }, keyed.contains(&id))
+        });
+        Ok(own.collect())
     }
 
     async fn check_address(

@@ -106,6 +106,31 @@ impl Provisioner for PostgresConnector {
         Ok(inspector.found)
     }
 
+    async fn list_tables(
+        &self,
+        properties: &Properties,
+        context: &Context,
+    ) -> Result<Vec<(TableName, bool)>> {
+        let mut catalog = Catalog::new(Settings::parse(properties, context)?.connect(false).await?);
+        let all = catalog.tables().await?;
+        let sql =
+            "SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e'";
+        let rows = catalog.connection.query(sql).await?;
+        let of_extensions = rows.iter().map(|row| row.parse(0)).collect::<Result<Vec<u32>>>()?;
+        catalog.connection.close().await;
+
+        // The log has no changes of an unlogged table.
+        let own = all.into_iter().filter(|table| {
+            table.is_logged && table.ancestors.is_empty() && !of_extensions.contains(&table.id.oid)
+        });
+        let listed = |table: TableEntry| {
+            let has_key = table.has_primary_key || table.replica_identity.starts_with("USING");
+            let (schema, name) = (Some(table.id.schema.to_string()), table.id.name.to_string());
+            (TableName { schema, name }, has_key && table.has_identity)
+        };
+        Ok(own.map(listed).collect())
+    }
+
     async fn check_address(
         &self,
         former: &Properties,

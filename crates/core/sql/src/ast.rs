@@ -13,7 +13,8 @@ use crate::error::Position;
 use crate::types::Type;
 pub use grant::{Grant, GrantTarget};
 pub use managed::{
-    ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name, default_sql_name,
+    AllTables, ConnectorKind, DatabaseUrl, Manage, ManageAction, TableMapping, database_name,
+    default_sql_name,
 };
 pub use objects::{ObjectStatement, Subject};
 pub use view::{CreateFunction, ViewDefinition};

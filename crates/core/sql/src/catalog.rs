@@ -128,6 +128,7 @@ impl From<Change> for Command {
     fn from(change: Change) -> Command {
         let mut command = Command { version: 4, change };
         if matches!(command.change, Change::SetProperties(..) | Change::Object(_))
+            || matches!(&command.change, Change::PutConnector(it, _) if it.all_tables.is_some())
             || command.query().is_some_and(PersistentQuery::inherits_topic)
             || command.query().is_some_and(|query| query.plan.has_values_of_format_5())
         {

@@ -67,6 +67,16 @@ pub trait Provisioner: Sync {
         self.inspect(properties, tables, context).await
     }
 
+    /// Lists the tables of a source's database, without partitions. The flag of each says whether it
+    /// has a key, so that capturing it blocks none of its updates. It changes nothing.
+    async fn list_tables(
+        &self,
+        _properties: &Properties,
+        _context: &Context,
+    ) -> Result<Vec<(TableName, bool)>> {
+        Err(ConnectError::config("This connector cannot list its database's tables."))
+    }
+
     /// Checks that a connector with the `former` settings can continue at the address in `properties`
     /// without losing a change. A sink has no `offsets`. It changes nothing.
     async fn check_address(

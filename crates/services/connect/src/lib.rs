@@ -93,7 +93,9 @@ pub fn start(context: Context, connectors: &'static [Plugin]) -> axum::Router {
     context.exempt_from_audit(|method, path| {
         let is_catch_up =
             method == "POST" && path.starts_with("/provisioning/") && path.ends_with("/catch-up");
-        is_catch_up || path.starts_with("/connector-plugins/")
+        is_catch_up
+            || path == "/provisioning/source/tables"
+            || path.starts_with("/connector-plugins/")
     });
     let instance = instance::Instance::start(context, settings::Mode::Service, connectors);
     rest::router(instance.clone()).merge(rest::iceberg::router(instance))

@@ -64,7 +64,7 @@ use catalog::{CatalogLog, owners};
 use ksql::{DELIMITED, V1_JSON};
 use persistent::{builds, cleanup, replacement};
 use server::{Server, peers};
-use statements::conversion;
+use statements::{all_tables, conversion};
 
 /// The definition of the SQL service.
 pub const SQL: Service = Service {
@@ -118,6 +118,9 @@ fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
         .context
         .spawn("conversion", |stop| conversion::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("stored-copies", |_| copies::resume(Arc::clone(server)));
+    server
+        .context
+        .spawn("all-tables", |stop| all_tables::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("builds", |stop| builds::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
 }

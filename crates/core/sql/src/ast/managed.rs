@@ -1,5 +1,6 @@
 //! The statements about sources and sinks, whose connectors SQL manages.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -38,7 +39,9 @@ pub enum ManageAction {
     CreateSource {
         if_not_exists: bool,
         url: DatabaseUrl,
+        /// Empty with FOR ALL TABLES.
         tables: Vec<TableMapping>,
+        all_tables: Option<AllTables>,
     },
     CreateSink {
         if_not_exists: bool,
@@ -79,6 +82,24 @@ impl ManageAction {
             ManageAction::Drop { .. } => "DROP",
             _ => "ALTER",
         }
+    }
+}
+
+/// FOR ALL TABLES.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AllTables {
+    /// The schemas and names of the tables after EXCEPT, and of those that DROP TABLES has removed.
+    /// Without a schema, a name means the tables of all schemas.
+    pub excluded: BTreeSet<(Option<String>, String)>,
+}
+
+impl AllTables {
+    /// Case is ignored, because a misspelled exclusion would publish a table.
+    pub fn excludes(&self, schema: &str, table: &str) -> bool {
+        let equals = |left: &str, right: &str| left.to_lowercase() == right.to_lowercase();
+        self.excluded.iter().any(|(own_schema, own_table)| {
+            equals(own_table, table) && own_schema.as_ref().is_none_or(|it| equals(it, schema))
+        })
     }
 }
 

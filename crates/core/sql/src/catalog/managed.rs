@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{Catalog, Change, Command};
-use crate::ast::{ConnectorKind, TableMapping};
+use crate::ast::{AllTables, ConnectorKind, TableMapping, default_sql_name};
 use crate::collection::Collection;
 use crate::error::{Error, Result};
 
@@ -31,6 +31,9 @@ pub struct SourceOrSink {
     /// server converts a stored source that does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub writes_cuts: bool,
+    /// Set if the source also gets each new table of its database.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub all_tables: Option<AllTables>,
 }
 
 /// A statement stores its phase before it changes Connect, so that it can be repeated.
@@ -56,6 +59,12 @@ impl SourceOrSink {
         self.tables.iter().find(|table| table.sql_name == sql_name)
     }
 
+    /// Whether FOR ALL TABLES has yet to add this table of the database.
+    pub fn awaits_table(&self, schema: &str, name: &str) -> bool {
+        self.all_tables.as_ref().is_some_and(|all| !all.excludes(schema, name))
+            && self.tables.iter().all(|it| it.table != name || it.schema.as_deref() != Some(schema))
+    }
+
     /// What a user has to do if the last statement has not completed.
     pub fn unfinished_statement(&self) -> Option<String> {
         let object = format!("{} {}", self.kind.keyword(), self.name);
@@ -77,6 +86,26 @@ impl SourceOrSink {
 }
 
 impl Catalog {
+    /// The mappings that these schemas and tables of a database would get in a list without AS.
+    pub fn default_mappings(&self, names: Vec<(String, String)>) -> Vec<Result<TableMapping>> {
+        let mut tables = Vec::from_iter(names.into_iter().map(|(schema, table)| TableMapping {
+            schema: Some(schema),
+            sql_name: default_sql_name(&table),
+            table,
+            columns: Vec::new(),
+        }));
+        crate::parser::qualify_tables(&super::Namespace::from(self).resolver(), &mut tables);
+
+        let checked = |table: TableMapping| match crate::parser::is_table_key(&table.sql_name) {
+            true => Ok(table),
+            false => Err(Error::new(format!(
+                "SQL does not allow the name of the table {}. ADD TABLES can give it another with AS.",
+                table.qualified_table()
+            ))),
+        };
+        tables.into_iter().map(checked).collect()
+    }
+
     pub fn connector(&self, name: &str) -> Option<&SourceOrSink> {
         self.connectors.get(name).map(|connector| &**connector)
     }

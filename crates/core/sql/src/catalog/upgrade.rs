@@ -11,7 +11,7 @@
 //! | 2 | plans that restore the order of their sources |
 //! | 3 | views, sources and sinks |
 //! | 4 | functions, the clock, collations and time zones |
-//! | 5 | PostgreSQL's values in streams, ALTER QUERY, NULL groups, views that hold results back, schemas, plain views, RENAME, comments, and views on remaining topics |
+//! | 5 | PostgreSQL's values in streams, ALTER QUERY, NULL groups, views that hold results back, schemas, plain views, RENAME, comments, sources of all tables, and views on remaining topics |
 //!
 //! These are the formats of commands. Plans of formats 1 and 2 came in commands of format 1, and
 //! those of format 3 in commands of format 2 or higher.

@@ -3,10 +3,10 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
-use super::names::require_collection_name;
+use super::names::{qualify_tables, require_collection_name};
 use crate::ast::{
-    ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement, TableMapping, database_name,
-    default_sql_name,
+    AllTables, ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement, TableMapping,
+    database_name, default_sql_name,
 };
 use crate::error::{Error, Result};
 
@@ -31,7 +31,9 @@ impl Cursor<'_, '_> {
         let action = if kind == ConnectorKind::Source {
             let url = DatabaseUrl(self.string()?);
             self.expect("FOR")?;
-            ManageAction::CreateSource { if_not_exists, url, tables: self.source_tables()? }
+            let all_tables = self.clause("ALL TABLES", Self::all_tables)?;
+            let tables = if all_tables.is_some() { Vec::new() } else { self.source_tables()? };
+            ManageAction::CreateSource { if_not_exists, url, tables, all_tables }
         } else {
             let input = self.dotted_name(Self::name)?;
             let sql_name = self.relation_key(&input).text;
@@ -139,9 +141,15 @@ impl Cursor<'_, '_> {
         Ok(tables)
     }
 
+    fn all_tables(&mut self) -> Result<AllTables> {
+        let table = |it: &mut Self| Ok((it.database_schema()?, it.database_identifier()?));
+        let excluded = self.clause("EXCEPT", |it| it.parenthesized(table))?;
+        Ok(AllTables { excluded: excluded.into_iter().flatten().collect() })
+    }
+
     fn source_tables(&mut self) -> Result<Vec<TableMapping>> {
         let mut tables = self.table_list(Self::source_table)?;
-        self.qualify_tables(&mut tables);
+        qualify_tables(&self.dialect.resolver, &mut tables);
         Ok(tables)
     }
 

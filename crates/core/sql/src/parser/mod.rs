@@ -36,6 +36,7 @@ use cursor::Cursor;
 use dialect::StreamDialect;
 
 pub(crate) use cursor::quoted;
+pub(crate) use names::{is_table_key, qualify_tables};
 pub use passwords::{may_have_password, without_password};
 pub use script::{is_complete, split, substitute};
 

@@ -66,6 +66,7 @@ fn capture(world: &mut World, source: &str, tables: &str) -> Vec<String> {
         database: String::new(),
         tables,
         writes_cuts: false,
+        all_tables: None,
     };
     let command = headwater_sql::Command::from(Change::PutConnector(connector.into(), declared));
     world.apply(&serde_json::to_string(&command).expect("it is valid")).expect("it is valid");

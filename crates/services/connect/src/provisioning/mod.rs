@@ -138,18 +138,38 @@ impl<'a> Draft<'a> {
         self.former.as_ref().is_some_and(|former| url(former).as_ref() != Some(&self.plan.database))
     }
 
-    pub(crate) async fn into_source(mut self, request: &SourceRequest) -> Result<Plan> {
-        let is_new = self.is_new;
-        if is_new && request.tables.is_empty() {
-            return Err(ConnectError::config("A source needs at least one table."));
-        }
-        if is_new {
+    /// The tables of a source's database, each with whether it has a key.
+    pub(crate) async fn into_tables(
+        mut self,
+        request: &SourceRequest,
+    ) -> Result<Vec<(TableName, bool)>> {
+        self.complete_source(request);
+        let connector = self.connector()?;
+        let context = connector.context(&self.worker.config);
+
+        let listed = provisioner(&connector)?.list_tables(connector.properties(), &context).await;
+        let listed = listed.map_err(|error| scrubbed(&connector, &error))?.into_iter();
+        Ok(listed
+            .map(|(it, has_key)| (TableName { schema: it.schema, name: it.name }, has_key))
+            .collect())
+    }
+
+    /// Adds the settings that every new source has.
+    fn complete_source(&mut self, request: &SourceRequest) {
+        if self.is_new {
             self.set(SOURCE_SETTINGS);
             self.set(&[("topic.prefix", &request.topic_prefix)]);
             for (name, value) in TOPIC_SETTINGS {
                 self.set(&[(&format!("topic.creation.default.{name}"), value)]);
             }
         }
+    }
+
+    pub(crate) async fn into_source(mut self, request: &SourceRequest) -> Result<Plan> {
+        if self.is_new && request.tables.is_empty() {
+            return Err(ConnectError::config("A source needs at least one table."));
+        }
+        self.complete_source(request);
 
         let columns = request.columns.iter().cloned();
         let columns =

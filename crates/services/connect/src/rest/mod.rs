@@ -81,6 +81,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connectors/{name}/tasks/{task}/restart", post(status::restart_task)),
         ("/provisioning/workers", get(provisioning::workers)),
         ("/provisioning/source", post(provisioning::source)),
+        ("/provisioning/source/tables", post(provisioning::source_tables)),
         ("/provisioning/sink", post(provisioning::sink)),
         ("/provisioning/connectors/{name}", delete(provisioning::remove)),
         ("/provisioning/connectors/{name}/catch-up", post(catch_up::serve)),

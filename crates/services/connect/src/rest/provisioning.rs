@@ -18,7 +18,7 @@ use headwater_host::audit::Effect;
 use headwater_host::platform::connect::OUTPUT_TOPICS;
 use headwater_host::platform::json::{from_object, to_sorted};
 use headwater_host::platform::provisioning::{
-    ExclusionRequest, OWNER, Plan, SinkRequest, SourceRequest,
+    ExclusionRequest, OWNER, Plan, SinkRequest, SourceRequest, TableName,
 };
 use headwater_host::platform::releases::Peer;
 use serde::de::DeserializeOwned;
@@ -60,6 +60,20 @@ pub(super) async fn source(instance: State, body: Bytes) -> Result<PlanResponse>
     let worker = instance.for_writing().await?;
     let draft = draft(&worker, Direction::Source, connector, owner, url.as_deref()).await?;
     Ok((disclosure(&draft), Json(in_time(draft.into_source(&request)).await?)))
+}
+
+/// Lists the tables of a source's database, each with whether it has a key.
+pub(super) async fn source_tables(
+    instance: State,
+    body: Bytes,
+) -> Result<Json<Vec<(TableName, bool)>>> {
+    let request: SourceRequest = parse(&body)?;
+    let SourceRequest { connector, owner, url, .. } = &request;
+
+    instance.prepare_files_directory();
+    let worker = instance.for_writing().await?;
+    let draft = draft(&worker, Direction::Source, connector, owner, url.as_deref()).await?;
+    in_time(draft.into_tables(&request)).await.map(Json)
 }
 
 pub(super) async fn sink(instance: State, body: Bytes) -> Result<PlanResponse> {

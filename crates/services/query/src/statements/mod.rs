@@ -42,7 +42,7 @@ use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
 pub(crate) use draft::Draft;
-pub(crate) use managed::conversion;
+pub(crate) use managed::{all_tables, conversion};
 pub(crate) use names::visible_statement;
 pub(crate) use prepared::Plans;
 pub(crate) use transaction::Definition;

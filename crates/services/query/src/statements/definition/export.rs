@@ -251,6 +251,11 @@ impl Script<'_> {
         self.statements.push(all.map(|statement| terminated(&statement)).collect());
     }
 
+    fn has_own_name(&self, table: &TableMapping) -> bool {
+        let name = self.catalog.relation_name(&table.sql_name);
+        name.is_some_and(|it| it.name == table.table && Some(&it.schema) == table.schema.as_ref())
+    }
+
     fn add_connector(&mut self, connector: &SourceOrSink) {
         let (own_name, url) = (name(&connector.name), string(&connector.database));
 
@@ -259,6 +264,19 @@ impl Script<'_> {
                 let (input, table) =
                     (relation(self.catalog, &table.sql_name), database_table(table));
                 format!("CREATE SINK {own_name} FROM {input} INTO {url} TABLE {table}")
+            }
+            // FOR ALL TABLES cannot express a column list or another name.
+            (_, tables)
+                if let Some(all) = &connector.all_tables
+                    && tables.iter().all(|it| it.columns.is_empty() && self.has_own_name(it)) =>
+            {
+                let excluded = joined(all.excluded.iter().map(|(schema, table)| {
+                    let schema = schema.iter().map(|schema| in_database(schema) + ".");
+                    schema.chain([in_database(table)]).collect()
+                }));
+                let except =
+                    if excluded.is_empty() { excluded } else { format!(" EXCEPT ({excluded})") };
+                format!("CREATE SOURCE {own_name} FROM {url}\n  FOR ALL TABLES{except}")
             }
             (_, tables) => {
                 let tables = joined(tables.iter().map(source_table));

@@ -54,7 +54,9 @@ impl Execution<'_> {
     ) -> Result<Difference> {
         self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
 
+        let listed = self.tables_of_all(run, manage).await?;
         let (url, tables) = match &manage.action {
+            ManageAction::CreateSource { url, all_tables: Some(_), .. } => (url, &listed[..]),
             ManageAction::CreateSource { url, tables, .. } => (url, &tables[..]),
             ManageAction::CreateSink { url, table, .. } => (url, std::slice::from_ref(table)),
             _ => return Err(Failure::statement("This statement cannot be compared.")),
@@ -73,6 +75,36 @@ impl Execution<'_> {
             }
             // The statement also completes an interrupted creation.
             _ => self.check_new(run, manage, url, tables).await,
+        }
+    }
+
+    /// The tables that FOR ALL TABLES would give a new source. An existing one adds its own.
+    async fn tables_of_all(&self, run: &DryRun<'_>, manage: &Manage) -> Result<Vec<TableMapping>> {
+        let ManageAction::CreateSource { url, all_tables: Some(all), .. } = &manage.action else {
+            return Ok(Vec::new());
+        };
+
+        let name = &manage.name;
+        match run.state.catalog.connector(&name.text) {
+            Some(known) if known.phase != ConnectorPhase::Creating => {
+                if known
+                    .all_tables
+                    .as_ref()
+                    .is_some_and(|it| it.excluded.is_superset(&all.excluded))
+                {
+                    return Ok(Vec::new());
+                }
+                Err(Failure::statement(format!(
+                    "{0} was created with other tables. Name each table of EXCEPT as in `headwater \
+                     apply --export`, after ALTER SOURCE {0} DROP TABLES, or DROP the source first.",
+                    name.text
+                )))
+            }
+            _ => {
+                let draft = self.draft(run.state, manage.kind, name).await?;
+                let source = SourceOrSink { all_tables: Some(all.clone()), ..draft };
+                self.first_tables(run.state, &source, url).await
+            }
         }
     }
 

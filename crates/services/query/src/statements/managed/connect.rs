@@ -9,7 +9,7 @@ use headwater_host::HttpError;
 use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{
-    ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest, TableColumns,
+    ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest, TableColumns, TableName,
 };
 use headwater_host::platform::releases::Need;
 use headwater_sql::ast::{DatabaseUrl, TableMapping};
@@ -79,15 +79,25 @@ impl Connector<'_> {
         // An unsupported worker ignores a column list, and would write every column.
         let has_list = columns.iter().any(|table| !table.listed.is_empty());
         self.require_workers(if has_list { Need::Supported } else { Need::NoneTooOld }).await?;
-        self.plan(to_sorted(&SourceRequest {
+        let tables = tables.iter().map(table_name).collect();
+        self.plan("", to_sorted(&SourceRequest { tables, columns, ..self.source_request(url) }))
+            .await
+    }
+
+    /// The tables of a source's database, each with whether it has a key.
+    pub async fn list_tables(&self, url: Option<&DatabaseUrl>) -> Result<Vec<(TableName, bool)>> {
+        self.require_workers(Need::Supported).await?;
+        self.plan("/tables", to_sorted(&self.source_request(url))).await
+    }
+
+    fn source_request(&self, url: Option<&DatabaseUrl>) -> SourceRequest {
+        SourceRequest {
             connector: self.managed.connector_name(),
             owner: self.managed.token.clone(),
             url: url.map(|url| url.expose().to_owned()),
             topic_prefix: self.managed.connector_name(),
-            tables: tables.iter().map(table_name).collect(),
-            columns,
-        }))
-        .await
+            ..SourceRequest::default()
+        }
     }
 
     pub async fn plan_sink(
@@ -97,14 +107,17 @@ impl Connector<'_> {
         rows: Rows,
     ) -> Result<Plan> {
         self.require_workers(Need::NoneTooOld).await?;
-        self.plan(to_sorted(&SinkRequest {
-            connector: self.managed.connector_name(),
-            owner: self.managed.token.clone(),
-            url: url.map(|url| url.expose().to_owned()),
-            topic: topic.to_owned(),
-            table: table_name(&self.managed.tables[0]),
-            rows,
-        }))
+        self.plan(
+            "",
+            to_sorted(&SinkRequest {
+                connector: self.managed.connector_name(),
+                owner: self.managed.token.clone(),
+                url: url.map(|url| url.expose().to_owned()),
+                topic: topic.to_owned(),
+                table: table_name(&self.managed.tables[0]),
+                rows,
+            }),
+        )
         .await
     }
 
@@ -133,9 +146,16 @@ impl Connector<'_> {
         }
     }
 
-    async fn plan(&self, body: Value) -> Result<Plan> {
+    async fn plan<T: DeserializeOwned>(&self, resource: &str, body: Value) -> Result<T> {
         let kind = self.managed.kind;
-        match request(self.call, Method::POST, &format!("/provisioning/{kind}"), Some(body)).await {
+        match request(
+            self.call,
+            Method::POST,
+            &format!("/provisioning/{kind}{resource}"),
+            Some(body),
+        )
+        .await
+        {
             Ok(plan) => parse(&plan),
             Err(failure) => Err(match failure.status() {
                 StatusCode::BAD_REQUEST | StatusCode::CONFLICT => {

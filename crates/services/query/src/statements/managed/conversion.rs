@@ -111,7 +111,7 @@ fn tables_without_rules(state: &State, source: &SourceOrSink) -> Vec<TableMappin
     source.tables.iter().filter(lacks_rules).cloned().collect()
 }
 
-fn can_ask_connect(server: &Server) -> bool {
+pub(super) fn can_ask_connect(server: &Server) -> bool {
     !server.context.authenticates() || server.context.own_authorization().is_some()
 }
 

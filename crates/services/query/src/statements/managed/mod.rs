@@ -3,6 +3,7 @@
 //! A statement asks Connect for a plan, stores its phase in the catalog, applies the plan, and
 //! stores that it has completed. Each step can be repeated. Connect does all work in the database.
 
+pub(crate) mod all_tables;
 mod backlog;
 mod built_input;
 mod columns;
@@ -74,6 +75,7 @@ fn require_same_definition(state: &State, new: &SourceOrSink) -> Result<()> {
     match state.catalog.connector(&new.name) {
         Some(old)
             if old.tables != new.tables
+                || old.all_tables != new.all_tables
                 || canonical_url(&old.database) != canonical_url(&new.database) =>
         {
             Err(Failure::statement(format!(
@@ -108,8 +110,14 @@ impl Execution<'_> {
             {
                 Ok(warning(format!("The {kind} {} exists already.", name.text)))
             }
-            ManageAction::CreateSource { url, tables, .. } => {
-                self.create_source(state, self.draft(state, *kind, name).await?, url, tables).await
+            ManageAction::CreateSource { url, tables, all_tables, .. } => {
+                let draft = self.draft(state, *kind, name).await?;
+                let source = SourceOrSink { all_tables: all_tables.clone(), ..draft };
+                let tables = match all_tables {
+                    Some(_) => &self.first_tables(state, &source, url).await?,
+                    None => tables,
+                };
+                self.create_source(state, source, url, tables).await
             }
             ManageAction::CreateSink { url, table, .. } => {
                 self.create_sink(state, self.draft(state, *kind, name).await?, url, table).await
@@ -242,6 +250,7 @@ impl Execution<'_> {
             database: String::new(),
             tables: Vec::new(),
             writes_cuts: kind == ConnectorKind::Source,
+            all_tables: None,
         })
     }
 

@@ -117,6 +117,9 @@ impl Execution<'_> {
         let mut source = in_phase(old, ConnectorPhase::Adding(added.clone()));
         let mut relisted = Vec::new();
         for table in added {
+            if let Some(all) = &mut source.all_tables {
+                all.excluded.remove(&(table.schema.clone(), table.table.clone()));
+            }
             match source.tables.iter_mut().find(|known| is_same_table(known, &table)) {
                 // An equal list can mean other columns, after a migration that has replaced one.
                 Some(known) if *known == table && table.columns.is_empty() => {}
@@ -209,6 +212,9 @@ impl Execution<'_> {
 
         let mut new = in_phase(old, ConnectorPhase::Ready);
         new.tables.retain(|table| !removed.contains(table));
+        if let Some(all) = &mut new.all_tables {
+            all.excluded.extend(removed.iter().map(|it| (it.schema.clone(), it.table.clone())));
+        }
         if new.tables.is_empty() {
             return Err(Failure::statement(format!(
                 "A source needs at least one table. Add another first, or run DROP SOURCE {}.",
@@ -247,6 +253,7 @@ impl Execution<'_> {
         let failure = match self.refresh_tables(state, source, &source.tables).await {
             Ok(()) => {
                 self.enable_missing_cuts(source).await?;
+                self.add_new_tables(&source.name).await?;
                 return self.completed("Refreshed", source).await;
             }
             Err(failure) => failure,
