@@ -192,3 +192,19 @@ fn a_connect_that_hangs_delays_only_the_first_select() {
     select();
     headwater_testkit::wait_until("a SELECT does not wait for Connect", select);
 }
+
+#[test]
+fn a_backfill_waits_for_the_build_of_its_table() {
+    let delay = "group.streams.initial.rebalance.delay.ms";
+    let broker = broker().set(delay, "2000").topic("sales", 1).start().unwrap();
+    let fixture = Fixture { server: Server::open(&options(&broker)), broker };
+    fixture.produce([sale(1, 5), sale(1, 7)]);
+
+    let statements = format!(
+        "{SALES} {RANKS} CREATE TABLE shops AS SELECT shop, COUNT(*) AS n FROM ranks GROUP BY shop;
+         SET 'ksql.source.table.backfill' = 'true';
+         CREATE STREAM j AS SELECT s.shop, n FROM sales s LEFT JOIN shops t ON s.shop = t.shop;"
+    );
+    script(&fixture.server, &statements);
+    assert_ne!(freshness(&fixture, "RANKS")["state"], "BUILDING");
+}
