@@ -10,8 +10,6 @@ use std::sync::Arc;
 use bigdecimal::num_bigint::BigInt;
 use bigdecimal::{BigDecimal, ToPrimitive as _};
 
-use crate::ast::Arithmetic;
-
 /// Decimals compare without regard to their scale.
 #[derive(Clone)]
 pub struct Decimal(Digits);
@@ -64,21 +62,21 @@ impl Exact {
         }
     }
 
-    /// `None` after an overflow, and for a quotient or a remainder.
     #[inline]
-    pub fn apply(self, operator: Arithmetic, other: Exact) -> Option<Exact> {
+    pub fn checked_add(self, other: Exact) -> Option<Exact> {
         let scale = self.scale.max(other.scale);
-        let (unscaled, scale) = match operator {
-            Arithmetic::Add => (self.widened(scale)?.checked_add(other.widened(scale)?)?, scale),
-            Arithmetic::Subtract => {
-                (self.widened(scale)?.checked_sub(other.widened(scale)?)?, scale)
-            }
-            Arithmetic::Multiply => {
-                (self.unscaled.checked_mul(other.unscaled)?, self.scale + other.scale)
-            }
-            Arithmetic::Divide | Arithmetic::Remainder => return None,
-        };
-        Some(Exact { unscaled, scale })
+        Some(Exact { unscaled: self.widened(scale)?.checked_add(other.widened(scale)?)?, scale })
+    }
+
+    #[inline]
+    pub fn checked_sub(self, other: Exact) -> Option<Exact> {
+        self.checked_add(Exact { unscaled: other.unscaled.checked_neg()?, ..other })
+    }
+
+    #[inline]
+    pub fn checked_mul(self, other: Exact) -> Option<Exact> {
+        let unscaled = self.unscaled.checked_mul(other.unscaled)?;
+        Some(Exact { unscaled, scale: self.scale + other.scale })
     }
 
     /// Rounds away from zero at a half. `None` if the result does not fit the precision, which the
@@ -277,12 +275,12 @@ mod tests {
             assert!(padded == x && hash(&padded) == hash(&x), "seed {seed}");
 
             let (precision, scale) = (1 + random.below(45) as u32, random.below(8) as u32);
-            for (operator, exact) in [
-                (Arithmetic::Add, &a + &b),
-                (Arithmetic::Subtract, &a - &b),
-                (Arithmetic::Multiply, &a * &b),
+            let Some((x, y)) = x.small().zip(y.small()) else { continue };
+            for (result, exact) in [
+                (x.checked_add(y), &a + &b),
+                (x.checked_sub(y), &a - &b),
+                (x.checked_mul(y), &a * &b),
             ] {
-                let result = x.small().zip(y.small()).and_then(|(x, y)| x.apply(operator, y));
                 let Some(result) = result.and_then(|it| it.fit(precision, scale)) else { continue };
                 let rounded = exact.with_scale_round(scale.into(), RoundingMode::HalfUp);
                 assert_eq!(result.to_plain_string(), rounded.to_plain_string(), "seed {seed}");

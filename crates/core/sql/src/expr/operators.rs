@@ -38,7 +38,12 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: 
             Arithmetic::Remainder => a % b,
         }),
         (Value::Decimal(a), Value::Decimal(b), &Type::Decimal { precision, scale }) => {
-            let small = a.small().zip(b.small()).and_then(|(a, b)| a.apply(operator, b));
+            let small = a.small().zip(b.small()).and_then(|(a, b)| match operator {
+                Arithmetic::Add => a.checked_add(b),
+                Arithmetic::Subtract => a.checked_sub(b),
+                Arithmetic::Multiply => a.checked_mul(b),
+                Arithmetic::Divide | Arithmetic::Remainder => None,
+            });
             if let Some(result) = small.and_then(|it| it.fit(precision, scale)) {
                 return Ok(Value::Decimal(result));
             }

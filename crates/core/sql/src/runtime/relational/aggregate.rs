@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bigdecimal::BigDecimal;
 
 use super::sort_key;
-use crate::ast::{Arithmetic, Direction};
+use crate::ast::Direction;
 use crate::builtins::aggregate::exact;
 use crate::decimal::Exact;
 use crate::error::ValueError;
@@ -76,9 +76,8 @@ impl AggregateCall {
             }
             AggregateFunction::Sum => {
                 let small = || {
-                    let added =
-                        value.as_exact()?.apply(Arithmetic::Multiply, Exact::integer(count))?;
-                    Some(Value::Decimal(sum.as_exact()?.apply(Arithmetic::Add, added)?.into()))
+                    let added = value.as_exact()?.checked_mul(Exact::integer(count))?;
+                    Some(Value::Decimal(sum.as_exact()?.checked_add(added)?.into()))
                 };
                 *sum = small().unwrap_or_else(|| {
                     (exact::decimal(sum) + exact::decimal(value) * BigDecimal::from(count)).into()
