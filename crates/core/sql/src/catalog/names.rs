@@ -373,8 +373,8 @@ impl Catalog {
             self.names.by_key.get(*key).is_some_and(|it| it.is_renamed || it.topic.is_empty())
         };
         for table in tables.filter(|table| self.capturer(&table.sql_name).is_none()) {
-            let keys = self.key_of(&captured_name(table)).into_iter().chain([&*table.sql_name]);
-            if let Some(key) = keys.into_iter().find(is_view) {
+            let mut keys = self.key_of(&captured_name(table)).into_iter().chain([&*table.sql_name]);
+            if let Some(key) = keys.find(is_view) {
                 return Err(self.duplicate(key));
             }
         }
