@@ -15,7 +15,9 @@ models:
   - name: revenue
     description: "One row for each customer;\nthe total is in $."
     columns:
-      - {name: customer, description: The name., data_tests: [unique, not_null]}
+      # It has no description, which dbt would store only in Headwater: it looks for the column in
+      # information_schema, where PostgreSQL lists no materialized views.
+      - {name: customer, data_tests: [unique, not_null]}
   - name: regulars
     columns:
       - name: last_order
