@@ -8,6 +8,10 @@ SELECT id FROM "User" WHERE role > CAST('USER'::varchar AS "Role") AND role IS D
 SELECT t.typname, t.oid::regtype, format_type(t.oid, NULL), array_agg(e.enumlabel ORDER BY e.enumsortorder)
 FROM pg_type t JOIN pg_enum e ON e.enumtypid = t.oid WHERE t.oid IN ('"Role"'::regtype, to_regtype('public.state')) GROUP BY 1, t.oid ORDER BY 1;
 
+-- Patterns without an escape character
+SELECT id, 'a\b' LIKE 'a\_' ESCAPE '' AS plain, 'a_' LIKE 'a\_' ESCAPE '' AS other, 'a_' LIKE 'a!_' ESCAPE '!' AS own FROM orders
+WHERE state::text ILIKE lower('%A%') ESCAPE '' ORDER BY 1;
+
 -- Whole rows, and the order of JSONB
 SELECT to_jsonb(u) - 'prefs', to_jsonb(u.*) #- '{prefs,ui}' FROM "User" u ORDER BY u.prefs -> 'n' DESC NULLS LAST;
 SELECT u.id, jsonb_agg(o ORDER BY o.id) FILTER (WHERE o.id IS NOT NULL), count(o.*) FROM "User" u

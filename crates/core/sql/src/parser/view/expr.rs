@@ -288,20 +288,35 @@ impl ViewParser<'_, '_, '_> {
 
     /// Parses a pattern of LIKE, and rewrites one with ESCAPE for the default escape character.
     fn like_pattern(&mut self, level: Precedence) -> Result<Expr> {
-        if !self.word(1).is_some_and(|word| word.eq_ignore_ascii_case("ESCAPE")) {
-            return self.expr_above(level);
+        let given = self.expr_above(level)?;
+        if !self.take("ESCAPE") {
+            return Ok(given);
         }
 
-        let (position, written) = (self.position(), self.string()?);
-        self.expect("ESCAPE")?;
-        let escape: char = self.string()?.parse().map_err(|_| self.refusal("this ESCAPE"))?;
+        let (position, escape) = (given.position, self.string()?);
+        let text = |text: &str| literal(Literal::String(text.to_owned()), position);
+        let (written, escape) = match (&given.kind, escape.parse::<char>()) {
+            (_, Ok('\\')) => return Ok(given),
+            // No character escapes another. Hibernate writes this after each pattern.
+            _ if escape.is_empty() => {
+                let args = vec![given, text("\\"), text("\\\\")];
+                return node(ExprKind::Call("REPLACE".to_owned()), args, position);
+            }
+            (ExprKind::Literal(Literal::String(written)), Ok(escape))
+                if given.parameter.is_none() =>
+            {
+                (written, escape)
+            }
+            _ => return Err(self.refusal("this ESCAPE")),
+        };
+
         let mut pattern = String::new();
         let mut letters = written.chars();
         while let Some(letter) = letters.next() {
             pattern.extend((letter == escape || letter == '\\').then_some('\\'));
             pattern.extend(if letter == escape { letters.next() } else { Some(letter) });
         }
-        Ok(literal(Literal::String(pattern), position))
+        Ok(text(&pattern))
     }
 
     /// Parses ANY or ALL after an operator. ALL is the negation of ANY with the opposite operator.
