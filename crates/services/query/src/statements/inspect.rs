@@ -520,7 +520,10 @@ pub(super) async fn explain(
                 sources: select.inputs.iter().map(|it| it.source.name.clone()).collect(),
                 ..QueryDescription::default()
             };
-            (description, select.inputs.iter().map(|it| it.source.topic.as_str()).collect())
+            for input in &select.inputs {
+                call.require_visible(state, &input.source).await?;
+            }
+            (description, Vec::new())
         }
         Planned::Command(prepared) if let Some(query) = prepared.command.query() => {
             (plan_description(state, query, prepared.create_topic.as_ref()), topics_of(query))

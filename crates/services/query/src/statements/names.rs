@@ -139,8 +139,18 @@ impl Execution<'_> {
 
         self.require_owner(key, state.owners.sources.get(key).map(|it| &it.user))?;
         let Some(name) = new_name else { return Ok(None) };
+        let name = name.in_ksqldb();
+
+        // No broker checks these, because they create no topic. Without this, any user could take
+        // the name of a table that a source will capture.
+        let is_new = matches!(change, ObjectChange::Rename { .. })
+            || !state.owners.sources.contains_key(key);
+        if is_new && !self.call.caller.may(AclOperation::Create, Resource::Cluster).await? {
+            self.call.caller.require(AclOperation::Create, Resource::Topic(&name)).await?;
+        }
+
         let own = state.catalog.collection(key).map(|view| view.topic.as_str());
-        self.authorize_hiding(&name.in_ksqldb(), own).await.map(Some)
+        self.authorize_hiding(&name, own).await.map(Some)
     }
 
     fn require_owner(&self, name: &str, owner: Option<&String>) -> Result<()> {

@@ -76,7 +76,8 @@ fn a_grant_opens_the_current_rows_and_later_changes_but_not_the_topic() {
         assert_eq!(bob.rows(&format!("SELECT pay FROM staff WHERE {bound};")), "", "{bound}");
     }
     assert_eq!(bob.run("SHOW TABLES;")[0]["tables"][0]["name"], "STAFF");
-    bob.run("DESCRIBE staff;");
+    bob.run("DESCRIBE staff; EXPLAIN SELECT * FROM staff;");
+    bob.refused("CREATE VIEW invoices AS SELECT 1 AS id;", 40300, "on topic INVOICES");
 
     ann.refused("SELECT * FROM staff;", 40300, "on topic staff");
     for statement in [
