@@ -78,7 +78,7 @@ impl Execution<'_> {
         let other = (2..).map(|number| format!("{topic}-{number}")).find(is_free);
         let mut create = create.clone();
         let property = Name { text: "KAFKA_TOPIC".to_owned(), position: create.name.position };
-        create.properties.extend(other.map(|it| (property, Literal::String(it.into()))));
+        create.properties.extend(other.map(|it| (property, Literal::String(it))));
         self.plan_with(&draft.state, &Statement::Create(create), &topics).await
     }
 

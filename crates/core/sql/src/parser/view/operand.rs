@@ -340,8 +340,8 @@ impl ViewParser<'_, '_, '_> {
 
         // pg_dump writes constants with the qualified names of other types than enums too.
         let is_written = |it: &Expr| matches!(it.kind, ExprKind::Literal(_));
-        let is_dumped = is_qualified && is_written(value)
-            || is_qualified && value.kind == ExprKind::Call("ARRAY".to_owned());
+        let is_dumped =
+            is_qualified && (is_written(value) || value.kind == ExprKind::Call("ARRAY".to_owned()));
         let is_other = match is_qualified {
             true => schema.as_deref() != Some("pg_catalog") && name != "citext",
             false => self.is_identifier() && !self.is_built_in_type() && name != "char",
