@@ -107,7 +107,7 @@ impl ViewParser<'_, '_, '_> {
     pub(super) fn expr_above(&mut self, floor: Precedence) -> Result<Expr> {
         self.nested(|parser| {
             let mut left = parser.prefixed()?;
-            while let Some(operator) = parser.next_operator()?.filter(|it| it.1 > floor) {
+            while let Some(operator) = parser.next_operator().filter(|it| it.1 > floor) {
                 left = match operator.0 {
                     "OPERATOR" => parser.qualified_operator(left)?,
                     _ => parser.infix(left, operator)?,
@@ -136,8 +136,8 @@ impl ViewParser<'_, '_, '_> {
     }
 
     /// The operator that comes next. The name of a negated one begins with NOT.
-    fn next_operator(&self) -> Result<Option<(&'static str, Precedence)>> {
-        Ok(Some(match self.peek(0) {
+    fn next_operator(&self) -> Option<(&'static str, Precedence)> {
+        Some(match self.peek(0) {
             Token::ShiftLeft if *self.peek(1) == Token::Eq => ("<<=", Precedence::Other),
             Token::ShiftLeft => ("<<", Precedence::Other),
             Token::Gt if self.parser.peek_nth_token_ref(1).span == self.span() => {
@@ -189,11 +189,8 @@ impl ViewParser<'_, '_, '_> {
             }
             Token::Ampersand => ("&", Precedence::Other),
             Token::Pipe => ("|", Precedence::Other),
-            _ => {
-                self.refuse_any(&["ESCAPE"])?;
-                return Ok(WORD_OPERATORS.into_iter().find(|(words, _)| self.is(words)));
-            }
-        }))
+            _ => return WORD_OPERATORS.into_iter().find(|(words, _)| self.is(words)),
+        })
     }
 
     fn skip_operator(&mut self, name: &str) {
@@ -213,7 +210,7 @@ impl ViewParser<'_, '_, '_> {
         self.expect("OPERATOR")?;
         let (schema, name) = self.enclosed(|parser| {
             let schema = parser.skip_schema()?;
-            let symbol = parser.next_operator()?.filter(|_| parser.word(0).is_none());
+            let symbol = parser.next_operator().filter(|_| parser.word(0).is_none());
             let (name, _) = symbol.ok_or_else(|| parser.refusal("this operator"))?;
             parser.skip_operator(name);
             Ok((schema, name))

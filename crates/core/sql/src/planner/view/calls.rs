@@ -50,6 +50,9 @@ pub(crate) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
         ("ROUND" | "TRUNC", [Expr { ty: Type::Double, .. }, Expr { ty: Type::Integer, .. }]) => {
             Ok(with_places(name, &args))
         }
+        ("CHAR_LENGTH" | "CHARACTER_LENGTH", [Expr { ty: Type::Bytes, .. }]) => {
+            Err(no_overload(name, &args))
+        }
         // Only the equality of integers is the same in every dialect and collation.
         ("NULLIF", [first, second])
             if [Type::Integer, Type::BigInt].contains(&first.ty)
