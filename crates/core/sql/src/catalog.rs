@@ -9,6 +9,7 @@ mod managed;
 mod names;
 mod objects;
 mod replacement;
+mod table_keys;
 mod upgrade;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +30,7 @@ pub(crate) use names::Resolver;
 pub use names::{FormerView, Namespace};
 pub use objects::{ObjectChange, PlainView};
 pub use replacement::{Replacement, Switch};
+pub(crate) use table_keys::qualify_tables;
 pub use upgrade::PLAN_VERSION;
 
 /// A query that runs until it is terminated.

@@ -10,8 +10,10 @@ use serde::{Deserialize, Serialize};
 use sqlparser::dialect::GenericDialect;
 use sqlparser::tokenizer::{Token, Tokenizer, Word};
 
-use crate::ast::view::SYSTEM_SCHEMAS;
+use crate::reserved::is_plain_name;
 
+/// The schemas of PostgreSQL's catalogs.
+pub const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
 /// The schema of a relation that was created without one.
 pub const PUBLIC_SCHEMA: &str = "public";
 /// The schema of the topics, which follows every search path.
@@ -95,7 +97,7 @@ impl fmt::Display for RelationName {
 /// An identifier of PostgreSQL, in double quotes if either grammar needs them.
 pub fn written_identifier(name: &str) -> String {
     let folded = folded_name(name);
-    match folded != name && crate::parser::is_plain_name(&folded) {
+    match folded != name && is_plain_name(&folded) {
         true => name.to_owned(),
         false => format!("\"{}\"", name.replace('"', "\"\"")),
     }

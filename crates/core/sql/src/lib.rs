@@ -44,6 +44,7 @@ mod policy;
 pub mod postgres;
 mod record;
 mod reference;
+mod reserved;
 mod runtime;
 mod sortable;
 mod temporal;

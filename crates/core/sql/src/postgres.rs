@@ -14,10 +14,11 @@ use crate::temporal::{DAY_MS, civil};
 use crate::types::{Field, Type};
 use crate::value::Value;
 
-pub use crate::ast::view::{Parameter, SYSTEM_SCHEMAS};
+pub use crate::ast::view::Parameter;
 pub use crate::error::Condition;
 pub use crate::expr::postgres::interval::{ISO_INTERVALS, iso_text as iso_interval_text};
 pub use crate::expr::postgres::session_zone::{TIME_ZONE, name_of as time_zone_name};
+pub use crate::identifier::SYSTEM_SCHEMAS;
 pub use crate::planner::{Description, GenericPlan};
 
 const DAY_MICROS: i64 = DAY_MS * 1_000;

@@ -9,9 +9,6 @@ use crate::error::Position;
 use crate::identifier::Identifier;
 use crate::types::Type;
 
-/// The schemas whose tables a [`CatalogQuery`] reads.
-pub const SYSTEM_SCHEMAS: [&str; 2] = ["pg_catalog", "information_schema"];
-
 /// What follows the name in the CREATE of a view, or a SELECT with PostgreSQL's rules.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ViewDefinition {

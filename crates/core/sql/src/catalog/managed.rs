@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::table_keys::{is_table_key, qualify_tables};
 use super::{Catalog, Change, Command};
 use crate::ast::{AllTables, ConnectorKind, TableMapping, default_sql_name};
 use crate::collection::Collection;
@@ -94,9 +95,9 @@ impl Catalog {
             table,
             columns: Vec::new(),
         }));
-        crate::parser::qualify_tables(&super::Namespace::from(self).resolver(), &mut tables);
+        qualify_tables(&super::Namespace::from(self).resolver(), &mut tables);
 
-        let checked = |table: TableMapping| match crate::parser::is_table_key(&table.sql_name) {
+        let checked = |table: TableMapping| match is_table_key(&table.sql_name) {
             true => Ok(table),
             false => Err(Error::new(format!(
                 "SQL does not allow the name of the table {}. ADD TABLES can give it another with AS.",

@@ -9,15 +9,8 @@ use super::{KEYWORDS, convert};
 use crate::ast::{Expr, ExprKind, Literal, Name};
 use crate::error::{Error, Position, Result, suggestion};
 use crate::limits::{MAX_DURATION_MS, MAX_NESTING};
+use crate::reserved::IN_KSQLDB;
 use crate::temporal;
-
-/// The reserved words, which must be quoted to be used as identifiers.
-#[rustfmt::skip]
-const RESERVED: &[&str] = &[
-    "AND", "AS", "BETWEEN", "BY", "CASE", "CAST", "CREATE", "DISTINCT", "ELSE", "EMIT", "END", "FALSE", "FROM", "FULL", "GROUP",
-    "HAVING", "IN", "INNER", "IS", "JOIN", "LEFT", "LIKE", "LIMIT", "NOT", "NULL", "ON", "OR", "OUTER", "RIGHT", "SELECT", "THEN",
-    "TRUE", "WHEN", "WHERE", "WINDOW", "WITH", "WITHIN",
-];
 
 /// The separator between the text and the position in `sqlparser`'s error messages.
 const AT_LINE: &str = " at Line: ";
@@ -25,14 +18,6 @@ const AT_LINE: &str = " at Line: ";
 pub(super) struct Cursor<'p, 'd> {
     pub parser: &'p mut Parser<'d>,
     pub dialect: &'p StreamDialect,
-}
-
-/// A name as a statement must spell it, in backquotes if it needs them.
-pub(crate) fn quoted(name: &str) -> String {
-    let is_plain = name.starts_with(|first: char| first.is_ascii_uppercase())
-        && name.chars().all(|it| it.is_ascii_uppercase() || it.is_ascii_digit() || it == '_')
-        && !RESERVED.contains(&name);
-    if is_plain { name.to_owned() } else { format!("`{}`", name.replace('`', "``")) }
 }
 
 pub(super) fn position(span: Span) -> Position {
@@ -180,8 +165,9 @@ impl Cursor<'_, '_> {
     }
 
     pub fn is_reserved(&self) -> bool {
-        self.word(0)
-            .is_some_and(|word| RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(word)))
+        self.word(0).is_some_and(|word| {
+            IN_KSQLDB.iter().any(|reserved| reserved.eq_ignore_ascii_case(word))
+        })
     }
 
     pub fn name(&mut self) -> Result<Name> {

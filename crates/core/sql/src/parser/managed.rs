@@ -3,11 +3,12 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
-use super::names::{qualify_tables, require_collection_name};
+use super::names::require_collection_name;
 use crate::ast::{
     AllTables, ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement, TableMapping,
     database_name, default_sql_name,
 };
+use crate::catalog::qualify_tables;
 use crate::error::{Error, Result};
 
 /// A source's name precedes those of a schema and a table in a topic's name, which has 249 bytes.

@@ -35,8 +35,6 @@ use crate::limits::{MAX_NESTING, MAX_OPERATORS, MAX_STATEMENT_BYTES};
 use cursor::Cursor;
 use dialect::StreamDialect;
 
-pub(crate) use cursor::quoted;
-pub(crate) use names::{is_table_key, qualify_tables};
 pub use passwords::{may_have_password, without_password};
 pub use script::{is_complete, split, substitute};
 
@@ -54,11 +52,6 @@ pub const KEYWORDS: &[&str] = &[
     "TOPICS", "TRUE", "TUMBLING", "TYPE", "TYPES", "UNDEFINE", "UNSET", "VALUES", "VARCHAR", "VARIABLES", "WHEN", "WHERE", "WINDOW",
     "WINDOWEND", "WINDOWSTART", "WITH", "WITHIN",
 ];
-
-/// Whether a name in upper case needs no quotes in either grammar.
-pub(crate) fn is_plain_name(name: &str) -> bool {
-    quoted(name) == name && !view::RESERVED.split(' ').any(|word| word == name)
-}
 
 /// Parses one statement, with or without its semicolon. `catalog` resolves the names of relations,
 /// types and functions.

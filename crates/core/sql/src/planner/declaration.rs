@@ -7,7 +7,7 @@ use crate::collection::{Collection, ColumnRole};
 use crate::error::{Condition, Error, Result};
 use crate::format::Format;
 use crate::identifier::{PUBLIC_SCHEMA, TOPICS_SCHEMA};
-use crate::parser::quoted;
+use crate::reserved::quoted;
 
 /// The CREATE STREAM for the inferred `source` of a topic.
 fn declaration(source: &Collection) -> String {

@@ -7,8 +7,8 @@ use crate::collection::Collection;
 use crate::dialect::Dialect;
 use crate::expr::postgres::{Function, constant_text};
 use crate::expr::{Expr, Op};
-use crate::parser::quoted;
 use crate::plan::Pipeline;
+use crate::reserved::quoted;
 
 /// How a query's results can differ from those of a new one.
 #[derive(Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::catalog::{Catalog, PersistentQuery};
 use crate::error::Error;
-use crate::parser::quoted;
+use crate::reserved::quoted;
 
 /// Appends to a refusal of OR REPLACE the statements that rebuild the stream or table `name`.
 pub(super) fn with_rebuild_steps(refusal: Error, catalog: &Catalog, name: &str) -> Error {

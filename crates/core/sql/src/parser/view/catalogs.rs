@@ -5,11 +5,11 @@ use sqlparser::tokenizer::Token;
 use super::ViewParser;
 use super::expr::{literal, negated_if, node};
 use crate::ast::view::{
-    CatalogQuery, Expr, ExprKind, FromItem, InputName, SYSTEM_SCHEMAS, SubqueryKind, TableFunction,
+    CatalogQuery, Expr, ExprKind, FromItem, InputName, SubqueryKind, TableFunction,
 };
 use crate::ast::{Literal, Name};
 use crate::error::Result;
-use crate::identifier::Identifier;
+use crate::identifier::{Identifier, SYSTEM_SCHEMAS};
 use crate::parser::cursor::Cursor;
 
 /// The functions about the session that need no parentheses.

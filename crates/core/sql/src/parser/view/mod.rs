@@ -32,12 +32,7 @@ use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::refusal;
 use crate::identifier::{Identifier, folded_name, presented_name};
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
-
-/// The words that need quotes as the name of a column or relation.
-pub(super) const RESERVED: &str = "ALL AND ANY ARRAY AS ASC CASE CAST COLLATE CROSS DESC DISTINCT ELSE END \
-    EXCEPT FALSE FETCH FOR FROM FULL GROUP HAVING ILIKE IN INNER INTERSECT INTO IS ISNULL JOIN \
-    LATERAL LEFT LIKE LIMIT NATURAL NOT NOTNULL NULL OFFSET ON ONLY OR ORDER OUTER RIGHT SELECT \
-    SIMILAR SOME SYMMETRIC TABLESAMPLE THEN TRUE UNION USING WHEN WHERE WINDOW WITH";
+use crate::reserved::IN_POSTGRES;
 
 struct ViewParser<'c, 'p, 'd> {
     cursor: &'c mut Cursor<'p, 'd>,
@@ -246,7 +241,8 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     }
 
     fn is_identifier(&self) -> bool {
-        let is_reserved = |word: &str| RESERVED.split(' ').any(|it| it.eq_ignore_ascii_case(word));
+        let is_reserved =
+            |word: &str| IN_POSTGRES.split(' ').any(|it| it.eq_ignore_ascii_case(word));
         matches!(self.peek(0), Token::Word(_))
             && !self.word(0).is_some_and(is_reserved)
             && !self.is("EMIT CHANGES")
