@@ -109,7 +109,8 @@ class Counter:
         self.nodes[0].must_become_healthy()
 
     def __enter__(self) -> Self:
-        self.workers = [self.pool.submit(self.repeat, step) for step in [self.write, self.read_sink, *(partial(self.try_view, node) for node in self.nodes)]]
+        steps: list[Callable[[], None]] = [self.write, self.read_sink, *(partial(self.try_view, node) for node in self.nodes)]
+        self.workers = [self.pool.submit(self.repeat, step) for step in steps]
         return self
 
     def __exit__(self, *_: object) -> None:
