@@ -80,7 +80,9 @@ def adds_column(servers: Servers) -> None:
 
 
 def compared(**readers: Callable[[str], object]) -> dict[str, Callable[[Servers], None]]:
-    return {name: lambda servers, read=read: servers.compare(read) for name, read in readers.items()}
+    def check(read: Callable[[str], object]) -> Callable[[Servers], None]:
+        return lambda servers: servers.compare(read)
+    return {name: check(read) for name, read in readers.items()}
 
 
 CHECKS = {

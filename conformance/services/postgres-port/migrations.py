@@ -35,7 +35,7 @@ def view_topics(servers: Servers, prefixes: str) -> list[str]:
     return sorted(re.findall(rf"(?im)^ ((?:{prefixes})\.\S+)", psql(servers.headwater, "SHOW TOPICS")))
 
 
-def dbt(url: str, work: str, *arguments: str) -> list[object]:
+def dbt(url: str, work: str, *arguments: str) -> list[tuple[str, str, int | None]]:
     """The status of each model and test, and the number of rows that each test has found."""
     variables = {"PYTHONPATH": f"{os.environ['CLIENTS']}/dbt", "PORT": str(urlsplit(url).port), "DBT_TARGET_PATH": work, "DBT_LOG_PATH": work,
                  "DBT_PROJECT_DIR": str(PROJECT), "DBT_PROFILES_DIR": str(PROJECT)}
