@@ -38,6 +38,7 @@ pub(super) struct Push {
     /// records of a stream are to get the rows of their own time.
     preloaded: Vec<Range>,
     followed: Vec<Range>,
+    hides_initial_rows: bool,
     idle_timeout: Option<Duration>,
     tombstones: Tombstones,
 }
@@ -136,7 +137,8 @@ impl Push {
         let idle_timeout =
             select.closes_windows().then_some(idle_ms.map_or(IDLE_TIMEOUT, Duration::from_millis));
         let tombstones = Tombstones::of(properties);
-        Ok(Push { select, run, preloaded, followed, idle_timeout, tombstones })
+        let hides_initial_rows = matches!(initial, Some(InitialRows::Hidden));
+        Ok(Push { select, run, preloaded, followed, hides_initial_rows, idle_timeout, tombstones })
     }
 
     pub(super) async fn run(
@@ -146,7 +148,11 @@ impl Push {
         output: &mut dyn RowSink,
     ) -> Result<()> {
         output.warn(host.take_warnings());
-        output.header(Header::of(&host.query_id, &self.select)).await;
+        // The scan of the initial rows can include later changes. If its rows are hidden, the
+        // header follows it, so that a client gets every change that is made after the header.
+        if !self.hides_initial_rows {
+            output.header(Header::of(&host.query_id, &self.select)).await;
+        }
         if !self.preloaded.is_empty() {
             let preloaded = std::mem::take(&mut self.preloaded);
             let mut scan = Scan::of_tables(call.reading_clients(), preloaded).await?;
@@ -167,6 +173,9 @@ impl Push {
                     (range.start, range.end) = (end, end);
                 }
             }
+        }
+        if self.hides_initial_rows {
+            output.header(Header::of(&host.query_id, &self.select)).await;
         }
         while !self.run.is_done() && block_in_place(|| self.run.release_initial_rows())? {
             output.rows(self.run.take_rows()).await;
@@ -214,6 +223,7 @@ impl Push {
             }
             tombstones.write(run.take_rows(), output).await?;
             if !run.is_done()
+                && output.is_live()
                 && Instant::now() >= warn_at
                 && output.warn_while_live(&|| host.take_warnings())
             {

@@ -46,7 +46,10 @@ fn subscribe<'a>(client: &Client<'a>, path: &str, select: &str, properties: Valu
 
 /// The next items of a response, in sorted order.
 fn items(reply: &mut Reply<'_>, count: usize) -> String {
-    let lines = std::iter::from_fn(|| reply.line());
+    // Empty lines keep the response alive, so the wait for one line never times out.
+    let deadline = std::time::Instant::now() + TIMEOUT;
+    let lines =
+        std::iter::from_fn(|| reply.line().filter(|_| std::time::Instant::now() < deadline));
     let lines = lines.filter(|line| !line.is_empty() && !line.starts_with(r#"{"message""#));
     let mut items = Vec::from_iter(lines.take(count).map(|it| it.trim_end_matches(',').to_owned()));
     items.sort();
@@ -82,6 +85,18 @@ fn a_subscriber_gets_the_current_rows_and_then_each_deletion_with_its_row() {
     for (mut reply, select, deleted) in replies {
         assert_eq!(items(&mut reply, 1), format!(r#"{{"tombstone":{deleted}}}"#), "{select}");
     }
+}
+
+#[test]
+fn a_subscriber_of_new_changes_gets_one_that_is_made_right_after_its_header() {
+    let it = accounts();
+    it.produce((0..12_000).map(|n| row(&n.to_string(), n)));
+    it.run("REFRESH MATERIALIZED VIEW copy;");
+
+    let latest = json!({"auto.offset.reset": "latest"});
+    let mut reply = subscribe(&it.server.client(), "/sql/script", "SELECT id, v FROM copy", latest);
+    it.produce([deletion("a")]);
+    assert_eq!(items(&mut reply, 1), r#"{"tombstone":["a",2]}"#);
 }
 
 #[test]
