@@ -183,6 +183,12 @@ impl Context {
         self.warnings().add(Kind::Other, message.into());
     }
 
+    /// Removes a warning from the task's status, because its cause is gone. It is shown and logged
+    /// again if it is reported again.
+    pub fn withdraw_warning(&self, message: &str) {
+        self.warnings().withdraw(message);
+    }
+
     /// Reports that data may be missing from the destination, as a gap of the whole connector that
     /// only an acknowledgement ends. [`Self::report_gap`] can name a table, a position and a repair.
     pub fn warn_of_gap(&self, message: impl Into<String>) {

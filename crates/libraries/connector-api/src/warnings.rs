@@ -60,6 +60,11 @@ impl Warnings {
         self.unlogged.push(kind, message);
     }
 
+    pub(crate) fn withdraw(&mut self, message: &str) {
+        self.shown.by_kind[Kind::Other as usize].retain(|it| it != message);
+        self.remembered.retain(|it| it != message);
+    }
+
     /// Adds the message of a gap to the log only. The status shows it for as long as it is open.
     pub(crate) fn log_gap(&mut self, message: String) {
         self.unlogged.push(Kind::Gap, message);
@@ -101,6 +106,19 @@ mod tests {
             ["Warnings omitted because too many occurred at once: 6.", "gap", "other"]
         );
         assert_eq!(logged[3..], ["skipped"; 1024]);
+    }
+
+    #[test]
+    fn a_withdrawn_warning_leaves_the_status_until_it_is_reported_again() {
+        let context = Context::new("c", 0, FileAccess::Unrestricted);
+        context.warn("other");
+        for _ in 0..2 {
+            context.warn("locked");
+            assert_eq!(context.report().warnings, ["other", "locked"]);
+            context.withdraw_warning("locked");
+            assert_eq!(context.report().warnings, ["other"]);
+        }
+        assert_eq!(context.take_unlogged_warnings(), ["other", "locked", "locked"]);
     }
 
     #[test]
