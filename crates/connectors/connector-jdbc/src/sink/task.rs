@@ -511,14 +511,16 @@ async fn warn_if_slow<T>(work: impl Future<Output = T>, context: &Context) -> T 
         return outcome;
     }
 
-    context.warn(format!(
+    let warning = format!(
         "A batch has waited over {} s for the database. Another transaction may hold locks on its \
          tables or rows.",
         LONG_WAIT.as_secs()
-    ));
+    );
+    context.warn(&warning);
     context.set_gauge("blocked_batches", 1);
     let outcome = work.await;
     context.set_gauge("blocked_batches", 0);
+    context.withdraw_warning(&warning);
     outcome
 }
 

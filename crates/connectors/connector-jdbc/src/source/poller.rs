@@ -199,15 +199,21 @@ impl Poller {
         let mut condition = order.condition(self.last, range.end) + &range.restriction;
         let keys = order.expressions().join(", ");
 
-        if !range.writers.have_ended(connection, settings, &self.subject, &keys, &condition).await?
-        {
-            if range.since.elapsed() > LONG_WAIT {
-                context.warn(format!(
-                    "A poll of {} has waited over a minute for an open transaction \
-                     ({WAIT_FOR_WRITERS}).",
-                    self.subject
-                ));
+        let writers =
+            range.writers.have_ended(connection, settings, &self.subject, &keys, &condition);
+        let have_ended = writers.await?;
+        if range.since.elapsed() > LONG_WAIT {
+            let warning = format!(
+                "A poll of {} has waited over a minute for an open transaction \
+                 ({WAIT_FOR_WRITERS}).",
+                self.subject
+            );
+            match have_ended {
+                true => context.withdraw_warning(&warning),
+                false => context.warn(warning),
             }
+        }
+        if !have_ended {
             return Ok(None);
         }
 

@@ -90,13 +90,14 @@ async fn a_batch_that_waits_for_a_lock_is_shown_until_it_is_written() {
         while blocked() != Some(1) {
             sleep(Duration::from_millis(100)).await;
         }
+        assert!(context.report().warnings.concat().contains("may hold locks"));
         database.run("COMMIT").await;
     };
     let both = async { tokio::join!(put(&mut *task, write("new")), release) };
     timeout(PATIENCE, both).await.expect("the wait is shown");
 
     assert_eq!(blocked(), Some(0));
-    assert!(context.report().warnings.concat().contains("may hold locks"));
+    assert!(!context.report().warnings.concat().contains("may hold locks"));
     assert_eq!(database.rows("SELECT t FROM locked").await, ["new"]);
 }
 
