@@ -77,8 +77,8 @@ settings! {
         /// offset also has GTIDs.
         ignores_gtids: bool = boolean("gtid.ignore.on.recovery").default(false).low();
         /// How long the task waits for a binlog event or server heartbeat before it reconnects, in
-        /// milliseconds. It waits at least 5 seconds.
-        max_silence: Duration = long("connect.keep.alive.interval.ms").default(60_000).at_least(1).low();
+        /// milliseconds. It waits at least 5 seconds, and three times as long until it has caught up.
+        max_silence: Duration = long("connect.keep.alive.interval.ms").default(20_000).at_least(1).low();
         heartbeat: HeartbeatConfig = HeartbeatConfig::declaration();
         /// Whether change events include the SQL statement that caused them. Requires MySQL with
         /// binlog_rows_query_log_events=ON.

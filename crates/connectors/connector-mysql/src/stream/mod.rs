@@ -169,7 +169,11 @@ impl Stream {
         if let Some(offset) = self.read_offset.filter(|_| has_event) {
             self.marks.pass(|end| end.is_reached_at(&self.changes.source.file, offset));
         }
-        if self.silence > MIN_SILENCE.max(self.session.settings.config.max_silence) {
+        // A server can be silent while it searches its log for the first position.
+        let patience = if self.complete_at_ms().is_some() { 1 } else { 3 };
+        if self.silence
+            > MIN_SILENCE.max(self.session.settings.config.max_silence).saturating_mul(patience)
+        {
             return Err(ConnectError::retriable("The server has stopped sending heartbeats."));
         }
 

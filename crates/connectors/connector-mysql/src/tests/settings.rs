@@ -13,8 +13,9 @@ fn problems(class: BinlogConnector, settings: &[(&str, &str)]) -> Vec<String> {
         .collect()
 }
 
-/// The settings for which Debezium's default would disclose or change data.
-const OWN_DEFAULTS: [&str; 4] = [
+/// The settings for which Debezium's default would disclose or change data, or prolong an outage.
+const OWN_DEFAULTS: [&str; 5] = [
+    "connect.keep.alive.interval.ms",
     "enable.time.adjuster",
     "event.converting.failure.handling.mode",
     "schema.history.internal.store.only.captured.databases.ddl",

@@ -26,6 +26,7 @@ const RELEASES: &[&str] = &["ec0ba18"];
 /// it. `docs/reference/changes.md` has their upgrade steps.
 const CHANGED_DEFAULTS: &[(&str, &str)] = &[
     ("capture.mode.full.update.type", "null"),
+    ("connect.keep.alive.interval.ms", "\"20000\""),
     ("event.converting.failure.handling.mode", "null"),
     ("gaps.auto.repair", "null"),
     ("headwater.reselect.unchanged.values", "null"),
