@@ -318,7 +318,9 @@ async fn draft<'a>(
 async fn in_time<T>(work: impl Future<Output = Result<T, ConnectError>>) -> Result<T> {
     let seconds = DATABASE_TIMEOUT.as_secs();
     let outcome = timeout(DATABASE_TIMEOUT, work).await;
-    outcome
-        .map_err(|_| bad_request(format!("The database did not respond within {seconds} s.")))?
-        .map_err(bad_request)
+    let message = format!(
+        "The database did not respond within {seconds} s. If it is reachable, another transaction \
+         may hold a lock on one of the tables."
+    );
+    outcome.map_err(|_| bad_request(message))?.map_err(bad_request)
 }
