@@ -115,7 +115,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
 
     if acks == Some(Acks::None) {
-        return finish_without_acks(&topics);
+        return finish_without_acks(topics, request.peer);
     }
 
     if topics.iter().flat_map(|topic| &topic.appends).all(|it| it.append.is_over()) {
@@ -304,15 +304,18 @@ fn admit<'b>(
 
 /// Completes an acks=0 Produce request without a response. If an append failed, closes the
 /// connection: that is the only way to report the error, and makes the client refresh its metadata.
-fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
-    for topic in topics {
-        for PartitionAppend { index, append, .. } in &topic.appends {
-            if let PendingAppend::Made(Err(refused)) = append {
-                let (name, id) = (&topic.answer.name, topic.answer.topic_id);
-                let code = refused.code.name();
-                return Err(Close(format!(
-                    "Produce with acks=0 failed: {name}({id})-{index}: {code}"
-                )));
+fn finish_without_acks(topics: Vec<Topic>, peer: &Peer) -> Result<Reply, Close> {
+    for Topic { answer, appends } in topics {
+        for PartitionAppend { index, append, .. } in appends {
+            match append {
+                PendingAppend::Made(Ok(_)) => {}
+                PendingAppend::Queued(result) => peer.unsynced_appends.note_queued(result),
+                PendingAppend::Made(Err(refused)) => {
+                    let (name, id, code) = (answer.name, answer.topic_id, refused.code.name());
+                    return Err(Close(format!(
+                        "Produce with acks=0 failed: {name}({id})-{index}: {code}"
+                    )));
+                }
             }
         }
     }

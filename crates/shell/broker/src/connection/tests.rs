@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use headwater_protocol::header::{read_response_header, write_request_header};
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
+use headwater_protocol::messages::create_topics_request::CreatableTopicConfig;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::produce_request::ProduceRequest;
 use headwater_protocol::{ApiKey, Message, Reader, Request, Writer};
@@ -153,5 +154,31 @@ fn a_fetch_sees_the_records_of_the_produce_before_it_and_delays_no_later_one() {
         let unsynced = frame(9, &ProduceRequest { acks: 1, ..production("t", "v") });
         client.write_all(&[unsynced, fetch(0, 0)].concat()).await.expect("sent");
         assert_eq!(high_watermark().await, 4);
+    });
+}
+
+#[test]
+fn a_fetch_sees_each_record_without_acks_that_has_had_to_wait_for_its_segment() {
+    with_node(|broker| async move {
+        let admin = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
+        let mut topic = creation("t");
+        let (name, value) = ("segment.bytes".into(), Some("1048576".into()));
+        topic.topics[0].configs.push(CreatableTopicConfig { name, value });
+        admin.ask(7, &topic).await;
+        let (mut connection, client) = connect(&broker, "PLAINTEXT").await;
+        broker.runtime.spawn_detached("connection", async move {
+            connection.run().await;
+        });
+
+        let partitions = vec![FetchPartition { partition_max_bytes: 1_000, ..Default::default() }];
+        let topics = vec![FetchTopic { topic: "t".into(), partitions, ..Default::default() }];
+        let fetch = frame(11, &FetchRequest { topics, ..Default::default() });
+        let produce =
+            frame(9, &ProduceRequest { acks: 0, ..production("t", &"v".repeat(600_000)) });
+        for count in 1..=3 {
+            client.write_all(&[produce.clone(), fetch.clone()].concat()).await.expect("sent");
+            let fetched = message::<FetchRequest>(11, &body(&client).await);
+            assert_eq!(fetched.responses[0].partitions[0].high_watermark, count);
+        }
     });
 }
