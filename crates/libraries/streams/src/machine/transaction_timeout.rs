@@ -1,8 +1,8 @@
 //! Adapts a thread's transaction timeout to the work that one record causes.
 //!
 //! A record is never split between transactions, so one that takes longer than the timeout would be
-//! rolled back forever. But after a crash, readers wait for the timeout, so it is long only while
-//! such records occur.
+//! rolled back forever. But after a crash without a successor, readers wait for the timeout, so it
+//! is long only while such records occur.
 
 use std::time::Duration;
 

@@ -9,6 +9,7 @@
 mod active;
 mod cuts;
 mod drain;
+mod fencing;
 mod opening;
 mod output;
 mod probe;

@@ -14,6 +14,7 @@ use headwater_runtime::sync::{lock, oneshot};
 use headwater_topology::{Order, ReadStore as _, StoreSpec};
 
 use super::AbortOnDrop;
+use super::fencing::fence_former_members;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
 use crate::lookup::{self, LogRanges, Topics};
@@ -74,6 +75,8 @@ pub(super) struct Opening {
     pub(super) consumer: Rc<Consumer>,
     waiting: Assignment,
     lookup: Option<Lookup>,
+    /// Outlasts the lookup, because a former member can hold back only the output's readers.
+    fencing: Option<AbortOnDrop>,
     restoring: Vec<RestoringTask>,
 }
 
@@ -255,14 +258,29 @@ impl Opening {
         consumer: Consumer,
     ) -> Opening {
         let consumer = Rc::new(consumer);
-        let waiting = Assignment::new();
-        Opening { instance, thread, admin, consumer, waiting, lookup: None, restoring: Vec::new() }
+        let (waiting, restoring) = (Assignment::new(), Vec::new());
+        Opening {
+            instance,
+            thread,
+            admin,
+            consumer,
+            waiting,
+            lookup: None,
+            fencing: None,
+            restoring,
+        }
     }
 
     /// Applies a new assignment: tasks that are still assigned keep restoring, new ones are queued
     /// for opening, and the rest are closed.
     pub(super) fn assign(&mut self, mut tasks: Assignment) {
         self.restoring.retain(|task| tasks.remove(&(task.id, task.role)));
+        if self.instance.config.exactly_once && tasks.iter().any(|it| it.1 == Role::Active) {
+            let (instance, admin) = (Arc::clone(&self.instance), self.admin.clone());
+            let fence = async move { fence_former_members(&instance, &admin).await };
+            self.fencing =
+                Some(AbortOnDrop(self.instance.runtime.spawn_local("streams-fencing", fence)));
+        }
         (self.waiting, self.lookup) = (tasks, None);
         self.assign_consumer();
     }

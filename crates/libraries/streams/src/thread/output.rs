@@ -56,11 +56,8 @@ impl ThreadProducer {
             return Ok(ThreadProducer::AtLeastOnce(producer));
         }
 
-        let id = format!(
-            "{}-{}-{number}",
-            instance.topology.application_id(),
-            instance.state.process_id
-        );
+        let application = instance.topology.application_id();
+        let id = super::fencing::transactional_id(application, instance.state.process_id, number);
         overrides.insert("transactional.id".to_owned(), id);
         overrides.insert("transaction.timeout.ms".to_owned(), timeout.as_millis().to_string());
         let producer = clients.base.local_transactional_producer(&instance.runtime, &overrides);

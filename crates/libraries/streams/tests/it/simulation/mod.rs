@@ -3,6 +3,7 @@
 //! are in memory, but survive their instance as a state directory would.
 
 mod deposed_brokers;
+mod fencing;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
