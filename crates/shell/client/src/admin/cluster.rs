@@ -1,6 +1,8 @@
 //! Admin operations on the cluster: brokers, features, the metadata quorum, API versions and log
 //! directories.
 
+use std::time::Duration;
+
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_link::Link;
 use headwater_macros::boxed;
@@ -127,6 +129,17 @@ impl Admin {
     #[boxed]
     pub async fn confirm_brokers(&self) -> Result<()> {
         self.cluster.look_up_leaders(&Topics::None).await.map(drop)
+    }
+
+    /// Waits until most brokers have answered, or three of a cluster of more than five. A client
+    /// that is cut off from the cluster together with a broker cannot otherwise tell that this
+    /// broker's offsets are outdated.
+    ///
+    /// # Errors
+    /// Too few brokers answer within `timeout`.
+    #[boxed]
+    pub async fn confirm_majority(&self, timeout: Duration) -> Result<()> {
+        self.cluster.confirm_majority(self.cluster.now() + timeout).await
     }
 
     /// A node's API versions and its supported and finalized features.

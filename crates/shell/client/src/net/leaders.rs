@@ -15,12 +15,17 @@ use headwater_runtime::sync::{Notify, select2};
 
 use super::cluster::{Cluster, NodeKey, Topics};
 use super::together::together;
-use crate::error::Result;
+use crate::error::{Error, Result};
 
 /// The number of brokers whose metadata is compared. One more is asked, because one may be down.
 const ANSWERS: usize = 2;
 /// How long to wait for those answers. A cluster may have only one broker that responds.
 const WAIT: Duration = Duration::from_secs(1);
+/// A larger cluster is represented by this many of its brokers.
+const MAX_POLLED_BROKERS: usize = 5;
+const POLL_BACKOFF: Duration = Duration::from_millis(100);
+
+type Answer = (NodeKey, MetadataResponse);
 
 impl Cluster {
     /// Updates the cached brokers, and the leaders of `topics`, from two of the known brokers, if
@@ -34,13 +39,61 @@ impl Cluster {
         fetch_wait: Duration,
         deadline: Tick,
     ) -> Vec<MetadataResponse> {
-        let mut brokers: Vec<NodeKey> = self.candidates();
-        brokers.retain(|node| *node >= 0);
-        brokers.truncate(ANSWERS + 1);
+        let brokers = self.some_brokers(ANSWERS + 1);
         if brokers.len() < ANSWERS {
             return Vec::new();
         }
 
+        let is_enough = |answers: &[Answer]| answers.len() == ANSWERS;
+        let answers = self.poll(brokers, topics, WAIT + fetch_wait, deadline, is_enough).await;
+        let responses = stalest_first(answers);
+        self.apply_metadata(&responses);
+        responses
+    }
+
+    /// Waits until most of the brokers that one of them lists have answered.
+    #[boxed]
+    pub(crate) async fn confirm_majority(&self, deadline: Tick) -> Result<()> {
+        let mut wait = WAIT;
+        while self.now() < deadline {
+            let brokers = self.some_brokers(MAX_POLLED_BROKERS);
+            let began = self.now();
+            let answers = self.poll(brokers, &Topics::None, wait, deadline, has_majority).await;
+            let (is_confirmed, is_silent) = (has_majority(&answers), answers.is_empty());
+            self.apply_metadata(&stalest_first(answers));
+            if is_confirmed {
+                return Ok(());
+            }
+
+            if self.now() >= began + wait {
+                wait *= 2;
+            }
+            // A new client knows only its bootstrap servers.
+            let is_new = self.some_brokers(1).is_empty();
+            if is_silent {
+                let refresh = async || self.refresh(&Topics::None, false, deadline).await;
+                self.attempts("metadata", deadline, refresh).await?;
+            }
+            if !is_new {
+                self.runtime().sleep(POLL_BACKOFF).await;
+            }
+        }
+        Err(Error::timeout("too few brokers have responded"))
+    }
+
+    fn some_brokers(&self, count: usize) -> Vec<NodeKey> {
+        self.candidates().into_iter().filter(|node| *node >= 0).take(count).collect()
+    }
+
+    /// Asks `brokers` at once, and returns when their answers are enough, or after `wait`.
+    async fn poll(
+        &self,
+        brokers: Vec<NodeKey>,
+        topics: &Topics,
+        wait: Duration,
+        deadline: Tick,
+        is_enough: impl Fn(&[Answer]) -> bool,
+    ) -> Vec<Answer> {
         let answers = RefCell::new(Vec::new());
         let enough = Notify::new();
         let asked = together(brokers.into_iter().map(async |node| {
@@ -48,16 +101,13 @@ impl Cluster {
             let Ok(Ok(link)) = self.link(node) else { return };
             let answer = self.metadata_at(&link, topics, false, deadline).await;
             answers.borrow_mut().extend(answer.map(|it| (node, it)));
-            if answers.borrow().len() == ANSWERS {
+            if is_enough(&answers.borrow()) {
                 enough.notify_one();
             }
         }));
         // Ignore a timeout: the answers so far are the newest that this client can learn of.
-        let _ = self.runtime().timeout(WAIT + fetch_wait, select2(asked, enough.notified())).await;
-
-        let responses = stalest_first(answers.take());
-        self.apply_metadata(&responses);
-        responses
+        let _ = self.runtime().timeout(wait, select2(asked, enough.notified())).await;
+        answers.take()
     }
 
     /// As [`Cluster::confirm_leaders`], for a client without fetches that may know no broker yet.
@@ -84,9 +134,17 @@ impl Cluster {
     }
 }
 
+/// A cut-off broker still lists the others, which do not answer. Theirs omit it once it is fenced.
+fn has_majority(answers: &[Answer]) -> bool {
+    answers.iter().any(|(_, MetadataResponse { brokers, .. })| {
+        let answered = brokers.iter().filter(|it| answers.iter().any(|own| own.0 == it.node_id));
+        answered.count() > brokers.len().min(MAX_POLLED_BROKERS) / 2
+    })
+}
+
 /// Orders the answers so that those of fenced brokers come first, and are overwritten. Omits topics
 /// with errors, because a broker that lags would remove a new topic from the cache.
-fn stalest_first(answers: Vec<(NodeKey, MetadataResponse)>) -> Vec<MetadataResponse> {
+fn stalest_first(answers: Vec<Answer>) -> Vec<MetadataResponse> {
     let listed: Vec<NodeKey> =
         answers.iter().flat_map(|(_, it)| &it.brokers).map(|it| it.node_id).collect();
     let count = answers.len();

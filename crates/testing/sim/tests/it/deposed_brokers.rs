@@ -284,6 +284,28 @@ fn confirmed_brokers_exclude_the_deposed_one_whichever_answers_last() {
 }
 
 #[test]
+fn only_the_clients_on_the_side_of_most_brokers_confirm_a_majority() {
+    let three = ThreeNodes::new(1, &[]);
+    let nodes = Vec::from_iter(three.nodes.iter().map(Server::node));
+    nodes[1..].iter().for_each(|other| three.sim.set_link(nodes[0], *other, false));
+
+    for (own, side) in [(0, &nodes[..1]), (1, &nodes[1..])] {
+        let machine = three.sim.add_node(&format!("beside{own}"), 1);
+        let others = nodes.iter().filter(|node| !side.contains(node));
+        others.for_each(|other| three.sim.set_link(machine, *other, false));
+
+        let runtime = three.sim.start(machine, |_| async {});
+        let address = three.nodes[own].address().to_string();
+        let settings = properties([("bootstrap.servers", address.as_str())]);
+        let confirmed = three.sim.run_until(async move {
+            let admin = Admin::from_properties(&runtime, &settings).unwrap();
+            admin.confirm_majority(5 * SECOND).await
+        });
+        assert_eq!(confirmed.is_ok(), side.len() == 2, "{confirmed:?}");
+    }
+}
+
+#[test]
 fn a_consumer_leaves_a_deposed_leader_when_its_metadata_expires() {
     with_deposed_leader(async |Clients { consumer, runtime, .. }| {
         runtime.sleep(330 * SECOND).await;
