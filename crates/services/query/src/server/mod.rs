@@ -1,6 +1,7 @@
 //! The state that all requests share, and what a handler knows of its request.
 
 pub(crate) mod access;
+mod contact;
 pub(crate) mod copies;
 mod instances;
 pub(crate) mod peers;
@@ -32,6 +33,7 @@ use crate::catalog::owners::grants::GrantCache;
 use crate::catalog::{CatalogLog, State};
 use crate::diagnostics::processing_log::ProcessingLog;
 use crate::failure::{Failure, Result};
+use contact::Contact;
 use copies::Copies;
 use instances::Instances;
 use recent::RecentChecks;
@@ -68,6 +70,7 @@ pub(crate) struct Server {
     pub lookups: Lookups,
     pub leases: Leases,
     pub copies: Copies,
+    pub contact: Contact,
     /// What `health` keeps between requests. Its type is private to that module.
     pub health: OnceLock<Box<dyn Any + Send + Sync>>,
 }
@@ -106,6 +109,7 @@ impl Server {
             lookups: Lookups::default(),
             leases: Leases::default(),
             copies: Copies::new(context.settings()),
+            contact: Contact::default(),
             health: OnceLock::new(),
             service_id,
             context,

@@ -84,6 +84,9 @@ impl Query {
         for input in &select.inputs {
             call.require_select(state, &input.source).await?;
         }
+        if !select.inputs.is_empty() {
+            call.server.contact.require(&call.server.context).await?;
+        }
 
         lock(&host.diagnostics).policy = ErrorPolicy::of_select(properties);
         let (work, kind) = if select.is_push {
