@@ -67,9 +67,11 @@ pub fn continuation(id: &str, cause: Cause) -> String {
     if !has_dead_letter(cause) {
         return format!("To continue regardless, run {skip}");
     }
+    let longer = " To have them in the result, create the query again with a longer GRACE PERIOD.";
     format!(
         "To continue without such records, run {skip} To keep them in an existing topic, run ALTER \
-         QUERY {id} SET '{DEAD_LETTER_TOPIC}' = 'TOPIC';"
+         QUERY {id} SET '{DEAD_LETTER_TOPIC}' = 'TOPIC';{}",
+        if cause == Cause::Late { longer } else { "" }
     )
 }
 

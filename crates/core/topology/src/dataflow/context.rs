@@ -194,10 +194,21 @@ impl Context<'_> {
 
     /// Reports a late record. `time` is the stream time that made it late. That fails the task unless
     /// the application has chosen a grace period, or receives the records that cannot be used.
-    pub fn report_late(&mut self, record: &AnyRecord, time: i64, has_grace: bool) -> Result<()> {
+    pub fn report_late(
+        &mut self,
+        record: &AnyRecord,
+        time: i64,
+        grace_ms: Option<i64>,
+    ) -> Result<()> {
         let delay_ms = time - record.timestamp;
-        let reason = || format!("It is {delay_ms} ms late, and its window has closed.");
-        if !has_grace && self.task.unusable.is_none() {
+        let reason = || {
+            let after = grace_ms.map(|ms| format!(" after the grace period of {ms} ms"));
+            format!(
+                "It is {delay_ms} ms late, and its window has closed{}.",
+                after.unwrap_or_default()
+            )
+        };
+        if grace_ms.is_none() && self.task.unusable.is_none() {
             return Err(Error::Processor(format!(
                 "{} The window has no grace period. To drop such records, call \
                  grace(Duration::ZERO) on it. To include them, give it a longer one, and reset the \

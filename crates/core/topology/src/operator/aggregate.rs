@@ -191,7 +191,8 @@ impl Operator for WindowAggregate {
             let close_time = time - self.windows.grace_ms;
             for window in self.windows.containing(record.timestamp) {
                 if window.end <= close_time {
-                    cx.report_late(&record, time, self.windows.has_grace)?;
+                    let TimeWindows { grace_ms, has_grace, .. } = self.windows;
+                    cx.report_late(&record, time, has_grace.then_some(grace_ms))?;
                     cx.drop_record()?;
                     continue;
                 }
@@ -249,7 +250,11 @@ impl Operator for SessionAggregate {
                 end: merged.end.max(session.end),
             });
             if merged.end < close_time {
-                cx.report_late(&record, close_time + grace_ms + gap_ms, has_grace)?;
+                cx.report_late(
+                    &record,
+                    close_time + grace_ms + gap_ms,
+                    has_grace.then_some(grace_ms),
+                )?;
                 cx.drop_record()?;
                 return self.aggregator.after_record(cx, node, &record, close_time, 1);
             }

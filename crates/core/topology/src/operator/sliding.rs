@@ -27,7 +27,7 @@ impl Operator for SlidingAggregate {
             let close_time = cx.observe_windowed(node.id, &record) - self.windows.grace_ms;
             if time < close_time - size_ms || time == i64::MAX {
                 let SlidingWindows { grace_ms, has_grace, .. } = self.windows;
-                cx.report_late(&record, close_time + grace_ms, has_grace)?;
+                cx.report_late(&record, close_time + grace_ms, has_grace.then_some(grace_ms))?;
                 return cx.drop_record();
             }
             let stored = cx.store(table.table_store()).fetch(key, time - 2 * size_ms..=time + 1)?;

@@ -128,7 +128,8 @@ impl StreamJoin {
     ) -> Result<()> {
         if record.value.is_some() {
             if !self.is_open(record.timestamp, side, stream_time) {
-                cx.report_late(record, stream_time, self.within.has_grace)?;
+                let Within { grace_ms, has_grace, .. } = self.within;
+                cx.report_late(record, stream_time, has_grace.then_some(grace_ms))?;
             } else if record.timestamp >= stream_time && cx.task.watermark.is_none() {
                 self.emit_unmatched(cx, side, record, stream_time)?;
             }

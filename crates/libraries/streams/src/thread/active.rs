@@ -569,8 +569,9 @@ impl ActiveTask {
         instance: &Instance,
         output: &mut Output<'_>,
     ) -> Result<()> {
-        for found in self.task.take_unusable().into_iter().chain(std::mem::take(&mut self.unusable))
-        {
+        let (mut sources, own) =
+            (unusable::SourceReader::default(), std::mem::take(&mut self.unusable));
+        for mut found in self.task.take_unusable().into_iter().chain(own) {
             if unusable::decide(&instance.config, &found).is_break() {
                 // Fail without committing earlier work, because the bad record may already have
                 // changed a state store. The exception is a record that could not be deserialized,
@@ -590,6 +591,7 @@ impl ActiveTask {
             {
                 self.has_uncommitted_output = true;
                 instance.metrics().produced_records += 1;
+                sources.complete(instance, &mut found).await?;
                 unusable::send_dead_letter(topic, found, output, &mut self.deliveries).await?;
             }
         }

@@ -1,16 +1,18 @@
 //! The error handling policy for records that cannot be deserialized or processed.
 
 use std::ops::ControlFlow;
+use std::time::Duration;
 
-use headwater_client::ConsumedRecord;
-use headwater_client::TopicPartition;
 use headwater_client::consumer::Discontinuity;
+use headwater_client::{ConsumedRecord, Consumer, TopicPartition};
 use headwater_records::partitioner::partition_for_key;
 use headwater_topology::{BadRecord, Cause, OutputRecord, Partitioning, UnusableRecord};
 
 use super::output::{Deliveries, Output};
-use crate::config::{BadRecords, Config};
-use crate::error::Result;
+use crate::config::{BadRecords, Config, with_client_id};
+use crate::error::{Error, ErrorKind, Result};
+use crate::instance::Instance;
+use crate::lookup;
 
 /// Whether Kafka's default partitioner (murmur2) would assign `key` to a partition other than
 /// `partition`.
@@ -78,6 +80,65 @@ pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<
         _ => tracing::debug!(topic, partition, offset, reason, "skipping a record"),
     }
     ControlFlow::Continue(())
+}
+
+/// Reads source records again for their dead letters. A repartition topic has the bytes of a source
+/// record only if the application had a dead-letter topic when it wrote there.
+#[derive(Default)]
+pub(super) struct SourceReader(Option<Consumer>);
+
+impl SourceReader {
+    /// Gives a record without a key and a value those at its offset, unless they have been deleted.
+    pub(super) async fn complete(
+        &mut self,
+        instance: &Instance,
+        UnusableRecord { cause, record }: &mut UnusableRecord,
+    ) -> Result<()> {
+        const POLL_TIMEOUT: Duration = Duration::from_millis(100);
+        const TIMEOUT: Duration = Duration::from_secs(10);
+
+        let has_bytes = record.key.is_some() || record.value.is_some();
+        if has_bytes || *cause == Cause::Unreadable || record.topic.is_empty() || record.offset < 0
+        {
+            return Ok(());
+        }
+
+        let consumer = self.consumer(instance)?;
+        let partition = lookup::partition(&record.topic, record.partition);
+        consumer.assign(vec![partition.clone()]);
+        consumer.seek(&partition, record.offset)?;
+
+        let deadline = instance.runtime.now() + TIMEOUT;
+        while consumer.position(&partition).await? == record.offset {
+            if instance.runtime.now() >= deadline {
+                let message = format!("cannot read {partition} for a dead letter");
+                return Err(Error::new(ErrorKind::Unavailable, message));
+            }
+
+            let batch = consumer.poll(POLL_TIMEOUT).await?;
+            if let Some(source) = batch.records().find(|it| it.offset() == record.offset) {
+                record.timestamp = source.timestamp();
+                record.key = source.key().map(<[u8]>::to_vec);
+                record.value = source.value().map(<[u8]>::to_vec);
+            }
+        }
+        Ok(())
+    }
+
+    fn consumer(&mut self, instance: &Instance) -> Result<&Consumer> {
+        if let Some(consumer) = self.0.take() {
+            return Ok(self.0.insert(consumer));
+        }
+
+        let clients = &instance.config.clients;
+        let id = instance.client_id("dead-letter-consumer");
+        let mut overrides = with_client_id(&clients.restore_consumer, id);
+        // A fetch returns at least one batch, and one for a deleted offset moves the position.
+        for (key, value) in [("max.partition.fetch.bytes", "1"), ("auto.offset.reset", "latest")] {
+            overrides.insert(key.to_owned(), value.to_owned());
+        }
+        Ok(self.0.insert(clients.base.local_consumer(&instance.runtime, &overrides)?))
+    }
 }
 
 /// Writes an unprocessable record to the dead letter topic, with the error headers that Kafka
