@@ -181,6 +181,16 @@ impl Collection {
         self.statement.is_empty() && self.value_format.sampled
     }
 
+    /// Whether the columns come from a topic's records or its schema, and not from a statement.
+    pub(crate) fn has_inferred_columns(&self) -> bool {
+        self.statement.is_empty() && self.capture.is_none() || self.value_format.sampled
+    }
+
+    /// The number of columns up to the last one of the key.
+    pub(crate) fn columns_through_key(&self) -> usize {
+        self.columns.iter().rposition(|it| it.role == ColumnRole::Key).map_or(0, |last| last + 1)
+    }
+
     pub fn column(&self, name: &str) -> Option<&Column> {
         self.columns.iter().find(|column| column.name == name)
     }

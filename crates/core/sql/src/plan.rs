@@ -199,6 +199,16 @@ pub(crate) enum JoinMethod {
     },
 }
 
+impl Join {
+    /// What a history query tests on the joined row, beside the keys.
+    pub fn condition(&self) -> Option<&Expr> {
+        match &self.method {
+            JoinMethod::InMemory { condition, .. } => condition.as_ref(),
+            _ => None,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Aggregate {
     pub keys: Vec<Expr>,

@@ -70,6 +70,8 @@ impl Field {
 impl Type {
     /// The target of `CAST(x AS NUMERIC)` in a syntax tree. The analyzer chooses its digits.
     pub(crate) const ANY_NUMERIC: Type = Type::Decimal { precision: 0, scale: 0 };
+    /// The target of `CAST(x AS SMALLINT)` in a syntax tree. Its values are INTEGERs.
+    pub(crate) const SMALLINT: Type = Type::Decimal { precision: 0, scale: 1 };
 
     pub fn array(item: Type) -> Type {
         Type::Array(Box::new(item))
@@ -103,6 +105,11 @@ impl Type {
 
     pub fn is_temporal(&self) -> bool {
         matches!(self, Type::Date | Type::Time | Type::Timestamp)
+    }
+
+    /// Whether the type is or contains TIME or TIMESTAMP, whose unit depends on the planner.
+    pub(crate) fn has_time(&self) -> bool {
+        self.contains(&|it| matches!(it, Type::Time | Type::Timestamp))
     }
 
     /// The type of an array's elements, or else this type.

@@ -1,5 +1,5 @@
-//! The mean and deviation of integers and decimals. As in PostgreSQL, they are decimals, and nothing
-//! is rounded before the result.
+//! The mean, variance and deviation of integers and decimals. As in PostgreSQL, they are decimals,
+//! and nothing is rounded before the result.
 
 use crate::ast::Arithmetic;
 use crate::builtins::Aggregator;
@@ -12,21 +12,24 @@ use crate::types::Type;
 use crate::value::Value;
 
 /// `None` for other functions, and for a result of type DOUBLE.
-pub(super) fn of_decimals(name: &str, result: &Type) -> Option<Box<dyn Aggregator>> {
+pub(super) fn of_decimals(name: &'static str, result: &Type) -> Option<Box<dyn Aggregator>> {
     let statistic = match (name, result) {
         (_, Type::Double) => return None,
         ("AVG", _) => DecimalStatistic::Mean(result.clone()),
-        ("STDDEV_SAMPLE", _) => DecimalStatistic::Deviation(result.clone()),
+        ("STDDEV_SAMPLE", _) => DecimalStatistic::Spread("STDDEV_SAMP", result.clone()),
+        ("STDDEV_POP" | "VAR_POP" | "VAR_SAMP", _) => {
+            DecimalStatistic::Spread(name, result.clone())
+        }
         _ => return None,
     };
     Some(Box::new(statistic))
 }
 
-/// The mean or the sample deviation, with the type of the result. The state has the count, the sum
-/// and, for the deviation, the sum of the squares.
+/// The mean, or a variance or deviation with its name in PostgreSQL. Each has the type of its result.
+/// The state has the count, the sum and, except for the mean, the sum of the squares.
 enum DecimalStatistic {
     Mean(Type),
-    Deviation(Type),
+    Spread(&'static str, Type),
 }
 
 impl DecimalStatistic {
@@ -74,7 +77,7 @@ impl Aggregator for DecimalStatistic {
                 let operands = [&sums[1], &sums[0]].map(|it| decimal(it).into());
                 numbers::arithmetic(Arithmetic::Divide, &operands, ty)
             }
-            DecimalStatistic::Deviation(ty) => statistics::sample_deviation(sums, ty),
+            DecimalStatistic::Spread(name, ty) => statistics::spread(name, sums, ty),
         };
         result.unwrap_or_default()
     }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::differences::DIFFERENCE;
-use super::postgres::{Function, TIMESTAMPTZ, constant_text};
+use super::postgres::{Function, REAL, TIMESTAMPTZ, constant_text};
 use super::{Expr, Op};
 use crate::ast::Arithmetic;
 use crate::collation::Collation;
@@ -17,6 +17,8 @@ use crate::types::Type;
 pub(crate) enum Meaning {
     /// The milliseconds between two timestamps.
     Difference,
+    /// A double that has only single precision.
+    Real,
     /// A TIMESTAMPTZ, whose date and time of day depend on a zone.
     Instant,
     /// A TIMESTAMP WITHOUT TIME ZONE. A declared TIMESTAMP is neither, and has the time of UTC.
@@ -91,6 +93,37 @@ fn is_difference(expr: &Expr, columns: &Meanings) -> bool {
         }
 }
 
+/// The functions whose result consists of their arguments' values.
+#[rustfmt::skip]
+const SELECTING: &[&str] = &[
+    "COALESCE", "COLLECT_LIST", "COLLECT_SET", "EARLIEST_BY_OFFSET", "GREATEST", "IFNULL",
+    "LATEST_BY_OFFSET", "LEAST", "MAX", "MAX_BY", "MIN", "MIN_BY", "NULLIF", "PERCENTILE_DISC",
+    "TOPK", "TOPKDISTINCT",
+];
+
+/// Whether PostgreSQL has a REAL, or an array of them, for an expression with these operands.
+fn is_real(expr: &Expr, operands: &[Expr], columns: &Meanings) -> bool {
+    let is_double = |it: &Expr| *it.ty.item_or_self() == Type::Double;
+    let is_converted = |it: &Expr| it.op == Op::Cast && !is_double(&it.args[0]);
+    let selects = expr.is_call_of(SELECTING)
+        || matches!(expr.op, Op::Case { .. } | Op::Array)
+        || matches!(
+            expr.op,
+            Op::Postgres(Function::Abs | Function::ArrayElement | Function::UnaryMinus)
+        );
+
+    let mut doubles = operands.iter().filter(|it| is_double(it) && !is_converted(it)).peekable();
+    is_double(expr)
+        && match expr.op {
+            Op::Postgres(Function::Cast) => operands[0].ty == REAL,
+            _ => {
+                selects
+                    && doubles.peek().is_some()
+                    && doubles.all(|it| of(it, columns) == Some(Meaning::Real))
+            }
+        }
+}
+
 fn has_timestamp(ty: &Type) -> bool {
     ty.contains(&|it| *it == Type::Timestamp)
 }
@@ -106,11 +139,12 @@ fn of_timestamp(operands: &[Expr], columns: &Meanings) -> Option<Meaning> {
 }
 
 pub(crate) fn of(expr: &Expr, columns: &Meanings) -> Option<Meaning> {
-    let selects_by = expr.is_call_of(&["MAX_BY", "MIN_BY", "STRING_AGG"]);
+    let selects_by = expr.is_call_of(&["MAX_BY", "MIN_BY", "PERCENTILE_DISC", "STRING_AGG"]);
     let operands = if selects_by { &expr.args[..1] } else { &expr.args[..] };
 
     match (&expr.op, operands) {
         (Op::Column(index, _), _) => columns.get(index).cloned(),
+        _ if is_real(expr, operands, columns) => Some(Meaning::Real),
         _ if expr.ty.is_numeric() => is_difference(expr, columns).then_some(Meaning::Difference),
         (Op::Postgres(Function::InMilliseconds), [time]) => {
             Some(if time.ty == TIMESTAMPTZ { Meaning::Instant } else { Meaning::LocalTime })

@@ -7,7 +7,7 @@
 use super::postgres::{Function, LOCAL_TIMESTAMP, MIN_PADDED_PLACES, QUOTIENT_PLACES};
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::types::Type;
 
 pub(crate) const COMPARISONS: [(Comparison, Function); 6] = [
@@ -102,6 +102,24 @@ pub(crate) fn varying_scale() -> Error {
     Error::new("This decimal has no fixed scale in PostgreSQL. ROUND it before it becomes text.")
 }
 
+/// The refusal of what a query of streams would compute in another way than PostgreSQL. A SELECT
+/// without EMIT then goes to the planner of views.
+pub(crate) fn only_in_views(message: impl Into<String>) -> Error {
+    Error::new(message).with_cause(Condition::Unsupported)
+}
+
+/// Whether a decimal is one of several values, some of which have fewer places in PostgreSQL.
+fn mixes_scales(number: &Expr) -> bool {
+    let scale = |expr: &Expr| expr.ty.digits().map(|(_, scale)| scale);
+    let is_rounded =
+        matches!(number.op, Op::Postgres(Function::Cast | Function::Round | Function::Trunc));
+    scale(number).is_some_and(|own| own > 0 && !is_rounded)
+        && number.args.iter().any(|arg| match (&arg.op, &arg.args[..]) {
+            (Op::Cast, [inner]) if scale(inner).is_some() && scale(inner) < scale(arg) => true,
+            _ => mixes_scales(arg),
+        })
+}
+
 /// An explicit cast, which the analyzer has found possible.
 pub(crate) fn cast(value: Expr, to: &Type) -> Result<Expr> {
     let is_widening = value.ty == Type::Integer && *to == Type::BigInt;
@@ -111,6 +129,9 @@ pub(crate) fn cast(value: Expr, to: &Type) -> Result<Expr> {
         (Type::Time | Type::Timestamp, Type::String) => (Function::Cast, in_microseconds(value)),
         (_, Type::String) if is_padded && value.as_column().is_none() => {
             return Err(varying_scale());
+        }
+        (_, Type::String) if mixes_scales(&value) => {
+            return Err(only_in_views(varying_scale().message));
         }
         (from, _) if from.is_nested() && to.is_nested() => (Function::CastOfParts, value),
         (from, _) if is_widening || !has_own_cast(from, to) => {
@@ -167,7 +188,8 @@ pub(crate) fn exact_result(name: &str, argument: &Type) -> Option<Type> {
     let (whole, scale) = match name {
         "SUM" if *argument != Type::Integer => (whole + COUNT_DIGITS, scale),
         "AVG" => (whole, scale + QUOTIENT_PLACES),
-        "STDDEV_SAMPLE" => (whole + 1, 2 * scale + QUOTIENT_PLACES),
+        "STDDEV_POP" | "STDDEV_SAMPLE" => (whole + 1, 2 * scale + QUOTIENT_PLACES),
+        "VAR_POP" | "VAR_SAMP" => (2 * whole + 1, 2 * scale + QUOTIENT_PLACES),
         _ => return None,
     };
     Some(Type::decimal(whole + scale, scale))

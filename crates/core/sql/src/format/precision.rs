@@ -42,6 +42,11 @@ pub(crate) fn is_truncated(time: &Value, stored: &Value) -> bool {
     cut_nanoseconds(ms, stored) != 0
 }
 
+/// Whether the text of a time has more than milliseconds.
+pub(crate) fn has_microseconds(text: &str) -> bool {
+    text.contains('.') && cut_nanoseconds(0, &text.into()) != 0
+}
+
 /// What `stored` has beyond the milliseconds that were read from it.
 pub(super) fn cut_nanoseconds(ms: i64, stored: &Value) -> i64 {
     let remainder = |units: i64| {

@@ -1,10 +1,9 @@
-//! Chooses the grammar, and so the planner, of a SELECT without EMIT.
+//! Chooses the grammar, and so the planner, that a SELECT without EMIT tries first.
 //!
-//! Both planners compute the same values, but they accept different clauses and have different
-//! types. That of views has the types, collations and time zones of a database, so it reads views
-//! and the tables of sources. That of streams has windows, structs, lambdas and ksqlDB's functions.
-//! Only it can compute ksqlDB's values. `planner/parity.rs` corrects the choice where a value would
-//! depend on it.
+//! The choice changes no name, type or value of the result, which `planner/parity.rs` ensures. The
+//! planners accept different clauses. That of views has subqueries, window functions, indexes and
+//! the local copies of tables. That of streams has WINDOW, WITHIN, lambdas and ksqlDB's aggregates,
+//! and only it can compute ksqlDB's values.
 
 use sqlparser::keywords::Keyword;
 use sqlparser::tokenizer::{Token, Word};
@@ -38,7 +37,6 @@ pub(super) fn statement(
         Ok(select) if named.is_some() || needs_views(&select) => {
             Ok(as_postgres().unwrap_or(select))
         }
-        // The size of a statement must not decide the names and types of its columns.
         Err(first) if named.is_some() || !is_above_limit(&first) => {
             as_postgres().map_err(|second| further(first, second))
         }

@@ -26,12 +26,17 @@ const FILTERABLE: &[&str] = &[
     "MIN",
     "PERCENTILE_CONT",
     "PERCENTILE_DISC",
+    "STDDEV",
+    "STDDEV_POP",
     "STDDEV_SAMP",
     "STDDEV_SAMPLE",
     "STRING_AGG",
     "SUM",
     "TOPK",
     "TOPKDISTINCT",
+    "VARIANCE",
+    "VAR_POP",
+    "VAR_SAMP",
 ];
 
 fn text(text: String, span: Span) -> Expr {

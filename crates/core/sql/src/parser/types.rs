@@ -38,7 +38,8 @@ impl Cursor<'_, '_> {
         self.type_at(0)
     }
 
-    /// Parses the type of a CAST, which can also be NUMERIC without a precision, TIMESTAMPTZ or REAL.
+    /// Parses the type of a CAST, which can also be NUMERIC without a precision, TIMESTAMPTZ, REAL
+    /// or SMALLINT.
     pub(super) fn cast_type(&mut self) -> Result<Type> {
         if *self.peek(1) != Token::LParen && self.take_synonym("NUMERIC") {
             return Ok(Type::ANY_NUMERIC);
@@ -46,6 +47,8 @@ impl Cursor<'_, '_> {
             return Ok(Type::Postgres(PostgresType::TimestampTz));
         } else if self.take_synonym("REAL") {
             return Ok(Type::Postgres(PostgresType::Real));
+        } else if self.take_synonym("SMALLINT") {
+            return Ok(Type::SMALLINT);
         }
         self.data_type()
     }

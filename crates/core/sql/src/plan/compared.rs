@@ -4,15 +4,28 @@
 use headwater_topology::Part;
 
 use super::{Pipeline, Step};
-use crate::collection::{Collection, CollectionKind};
+use crate::collection::{Collection, CollectionKind, Column, ColumnRole};
 use crate::expr::{Expr, Op};
+use crate::types::Type;
 
 /// The position of a column, followed by those of the struct fields below it.
 type Path = Vec<usize>;
 
 /// The source columns that a query compares unchanged, each with its topic.
 #[derive(Default)]
-pub(crate) struct ComparedColumns(Vec<(String, Path)>);
+pub(crate) struct ComparedColumns {
+    paths: Vec<(String, Path)>,
+    /// Whether a query fails at a value that it would cut, instead of counting that.
+    pub is_strict: bool,
+}
+
+/// The functions whose result does not depend on the microseconds of their arguments. Those of ksqlDB
+/// take milliseconds by definition.
+#[rustfmt::skip]
+const COARSE: &[&str] = &[
+    "CONVERT_TZ", "COUNT", "DATE_TRUNC", "FORMAT_TIME", "FORMAT_TIMESTAMP", "TIMEADD",
+    "TIMESTAMPADD", "TIMESTAMPSUB", "TIMESUB", "UNIX_TIMESTAMP",
+];
 
 fn path_of(expr: &Expr) -> Option<Path> {
     match expr.op {
@@ -22,7 +35,57 @@ fn path_of(expr: &Expr) -> Option<Path> {
     }
 }
 
+/// Collects the columns and fields with times on whose microseconds an expression depends.
+fn find_exact_times(expr: &Expr, found: &mut Vec<Path>) {
+    if let Some(path) = path_of(expr) {
+        return found.extend(expr.ty.has_time().then_some(path));
+    }
+
+    let is_coarse = expr.is_call_of(COARSE)
+        || expr.op == Op::IsNull
+        || expr.op == Op::Cast && expr.ty == Type::Date;
+    let args = expr.args.iter().filter(|arg| !is_coarse || path_of(arg).is_none());
+    args.for_each(|arg| find_exact_times(arg, found));
+}
+
 impl ComparedColumns {
+    /// The times on whose microseconds the result of a history query depends.
+    pub fn exact_times(pipeline: &Pipeline) -> ComparedColumns {
+        let mut paths = Vec::new();
+        for step in &pipeline.steps {
+            if let Step::Join(join) = step {
+                let right = join.right_keys.iter().map(|key| key.shifted(join.left_width));
+                right.for_each(|key| find_exact_times(&key, &mut paths));
+                let others = join.left_keys.iter().chain(join.condition());
+                others.for_each(|expr| find_exact_times(expr, &mut paths));
+                continue;
+            }
+
+            let exprs = step.values().into_iter().chain(step.condition());
+            exprs.for_each(|expr| find_exact_times(expr, &mut paths));
+            if matches!(step, Step::Project(_) | Step::Aggregate(_)) {
+                break;
+            }
+        }
+
+        let joined = pipeline.joins().map(|join| (&join.right, join.left_width));
+        let mut columns = ComparedColumns { paths: Vec::new(), is_strict: true };
+        for (Pipeline { source, used, .. }, offset) in joined.chain([(pipeline, 0)]) {
+            for path in paths.iter().filter(|it| (offset..offset + used.len()).contains(&it[0])) {
+                let own = [&[path[0] - offset], &path[1..]].concat();
+                columns.paths.push((source.topic.clone(), own));
+            }
+        }
+        columns
+    }
+
+    /// Whether any time of `source` is among the columns, as one in a table's key always is.
+    pub fn is_of(&self, source: &Collection) -> bool {
+        let is_time_key = |it: &Column| it.role == ColumnRole::Key && it.ty.has_time();
+        source.kind == CollectionKind::Table && source.columns.iter().any(is_time_key)
+            || self.paths.iter().any(|(topic, _)| *topic == source.topic)
+    }
+
     /// `sorted` has the result columns of an ORDER BY.
     pub fn of(pipeline: &Pipeline, sorted: std::ops::Range<usize>) -> ComparedColumns {
         let mut columns = ComparedColumns::default();
@@ -63,7 +126,7 @@ impl ComparedColumns {
             }
         }
 
-        self.0.extend(paths.into_iter().map(|path| (pipeline.source.topic.clone(), path)));
+        self.paths.extend(paths.into_iter().map(|path| (pipeline.source.topic.clone(), path)));
     }
 
     /// Whether the field at `path` of a source's key or value is compared.
@@ -74,6 +137,6 @@ impl ComparedColumns {
         }
 
         part == Part::Key && source.kind == CollectionKind::Table
-            || self.0.iter().any(|(topic, it)| *topic == source.topic && in_row.starts_with(it))
+            || self.paths.iter().any(|(topic, it)| *topic == source.topic && in_row.starts_with(it))
     }
 }

@@ -89,7 +89,7 @@ fn collect(expr: &Expr, is_condition: bool, found: &mut BTreeSet<&'static str>) 
 }
 
 impl Step {
-    fn condition(&self) -> Option<&Expr> {
+    pub(super) fn condition(&self) -> Option<&Expr> {
         match self {
             Step::Filter(condition) | Step::ToFilteredTable(condition) => Some(condition),
             _ => None,
@@ -97,13 +97,15 @@ impl Step {
     }
 
     /// The expressions that are no conditions.
-    fn values(&self) -> Vec<&Expr> {
+    pub(super) fn values(&self) -> Vec<&Expr> {
         match self {
             Step::Explode(all) | Step::Project(all) | Step::PartitionBy { keys: all, .. } => {
                 all.iter().collect()
             }
             Step::Aggregate(aggregate) => aggregate.keys.iter().chain(&aggregate.calls).collect(),
-            Step::Join(join) => join.left_keys.iter().chain(&join.right_keys).collect(),
+            Step::Join(join) => {
+                join.left_keys.iter().chain(&join.right_keys).chain(join.condition()).collect()
+            }
             _ => Vec::new(),
         }
     }

@@ -145,6 +145,9 @@ pub(crate) enum AggregateFunction {
     Mode(Direction),
     /// The sums for statistics. The argument is an array of one or two numbers.
     Moments,
+    /// The value that has arrived first or last. Only a history query has them, and retracts no row.
+    Earliest,
+    Latest,
 }
 
 /// The first rows of each partition. A row begins with its partition and sort columns. The result
@@ -403,6 +406,8 @@ impl fmt::Display for AggregateCall {
             AggregateFunction::PercentileDisc(_) => "PERCENTILE_DISC",
             AggregateFunction::Mode(_) => "MODE",
             AggregateFunction::Moments => "MOMENTS",
+            AggregateFunction::Earliest => "EARLIEST_BY_OFFSET",
+            AggregateFunction::Latest => "LATEST_BY_OFFSET",
         })?;
         f.write_str(if self.is_distinct { " DISTINCT" } else { "" })
     }

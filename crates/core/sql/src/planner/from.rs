@@ -144,7 +144,7 @@ impl Flow {
             entries: entries.collect(),
             sources: vec![alias.to_owned()],
             merged: Vec::new(),
-            has_inferred_columns: source.statement.is_empty() || source.value_format.sampled,
+            has_inferred_columns: source.has_inferred_columns(),
             meanings: Default::default(),
         };
         let keys = scope
@@ -237,8 +237,11 @@ impl Planner<'_> {
             if mode != Mode::Persistent {
                 let declared =
                     |entry: &Entry| source.columns.iter().position(|it| it.name == entry.name);
-                flow.scope.entries[..source.columns.len()]
-                    .sort_by_cached_key(|it| (it.origin == Origin::Key, declared(it)));
+                flow.scope.entries[..source.columns.len()].sort_by_cached_key(declared);
+            }
+            // The bounds of a window, which are the last two entries, belong to the key.
+            if source.window.is_some() && mode == Mode::History {
+                flow.scope.entries[source.columns_through_key()..].rotate_right(2);
             }
             // A view's key is selected only by its name, unless the result has tombstones.
             if source.is_view && mode == Mode::History {
@@ -261,6 +264,8 @@ impl Planner<'_> {
         let mut flow = Flow::new(&source, alias, !query.joins.is_empty());
         flow.scope.entries.retain(|entry| entry.origin == Origin::Value);
         flow.scope.meanings = Lineage::new(self).of_branches(&branches);
+        let mut inputs = branches.iter().flat_map(|branch| &branch.inputs);
+        flow.scope.has_inferred_columns = inputs.any(|it| it.source.has_inferred_columns());
         flow.subqueries = vec![Some(branches)];
         Ok(flow)
     }

@@ -215,7 +215,7 @@ impl Planner<'_> {
         };
 
         let plan = sink::check_loop(Plan {
-            pipeline: query::finish(shaped.flow.pipeline, converted),
+            pipeline: self.with_results(shaped.flow.pipeline, converted),
             sink: Some(sink.clone()),
             options,
         })?;

@@ -5,7 +5,9 @@ use crate::collation::{Collation, ColumnOrder};
 use crate::collection::Collection;
 use crate::expr::Expr;
 use crate::expr::meaning::{self, Meaning, Meanings};
-use crate::expr::postgres::{CHAR, CITEXT, ENUM, LOCAL_TIMESTAMP, MYSQL_ENUM, OPAQUE, TIMESTAMPTZ};
+use crate::expr::postgres::{
+    CHAR, CITEXT, ENUM, LOCAL_TIMESTAMP, MYSQL_ENUM, OPAQUE, REAL, TIMESTAMPTZ,
+};
 use crate::plan::{Pipeline, Step};
 use crate::types::Type;
 
@@ -22,6 +24,7 @@ fn of_type(ty: &Type, order: Option<&ColumnOrder>, default: Option<&Collation>) 
     Some(match (ty.item_or_self(), order) {
         (&TIMESTAMPTZ, _) => Meaning::Instant,
         (&LOCAL_TIMESTAMP, _) => Meaning::LocalTime,
+        (&REAL, _) => Meaning::Real,
         (&CITEXT, _) => Meaning::Incomparable("the type CITEXT"),
         (&CHAR, _) => Meaning::Incomparable("the type CHAR(n)"),
         (&ENUM | &MYSQL_ENUM, _) | (_, Some(ColumnOrder::Labels(_))) => {

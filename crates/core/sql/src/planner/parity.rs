@@ -1,32 +1,111 @@
-//! Keeps the value of a SELECT without EMIT from depending on the grammar that has accepted it.
+//! Keeps the result of a SELECT without EMIT from depending on the planner that has taken it.
 //!
-//! The planner of streams has no intervals, gives all results of CASE one scale, and lacks some
-//! overloads. Where that would show, the planner of views gets the statement if it accepts it.
+//! The planner of views defines the names, types and values. That of streams gives the same, or else
+//! declines: its times have milliseconds, and it has no intervals. The statement then goes to the
+//! planner of views, and is refused if that does not accept it either. `tests/it/parity.rs` compares
+//! the two.
 
 use super::{Planner, Select};
-use crate::ast::{Query, SelectItem, Statement};
+use crate::ast::{Query, Statement};
 use crate::dialect::Dialect;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::expr::differences::DIFFERENCE;
-use crate::expr::postgres::Function;
-use crate::expr::{Expr, Op};
+use crate::expr::postgres::{Function, constant_text};
+use crate::expr::{Expr, Op, standard};
+use crate::format::precision::has_microseconds;
+use crate::limits::MAX_PRECISION;
 use crate::parser::parse_postgres;
+use crate::plan::{ComparedColumns, Step};
 use crate::types::Type;
 
-fn depends_on_planner(expr: &Expr) -> bool {
+/// The text that an expression converts to a time or a timestamp.
+fn parsed_text(expr: &Expr) -> Option<&Expr> {
+    let is_time = matches!(expr.ty, Type::Time | Type::Timestamp);
+    match (&expr.op, &expr.args[..]) {
+        (Op::Cast, [text]) if is_time && text.ty == Type::String => Some(text),
+        (Op::Postgres(Function::ParseInZone), [_, text]) => Some(text),
+        _ => None,
+    }
+}
+
+fn is_cut_constant(expr: &Expr) -> bool {
+    parsed_text(expr).and_then(constant_text).is_some_and(has_microseconds)
+}
+
+/// Whether the planner of views can have more digits for an expression, for some records.
+fn may_differ(expr: &Expr) -> bool {
     match (&expr.op, &expr.args[..]) {
         (Op::Postgres(Function::Cast), [number @ Expr { ty: Type::Decimal { .. }, .. }]) => {
             expr.ty == Type::String && number.as_column().is_none()
         }
+        _ if let Some(text) = parsed_text(expr) => constant_text(text).is_none(),
         _ => expr.is_call_of(&[DIFFERENCE]),
     }
 }
 
+/// Whether an expression has a decimal that PostgreSQL would not limit to a precision.
+fn is_unlimited(expr: &Expr) -> bool {
+    use Function::{
+        Add, Cast, Ceil, Divide, Extract, Floor, Multiply, Remainder, Round, Sign, Subtract, Trunc,
+    };
+    const COMPUTING: &[&str] =
+        &["AVG", "STDDEV_POP", "STDDEV_SAMPLE", "SUM", "VAR_POP", "VAR_SAMP"];
+
+    let Type::Decimal { precision, .. } = expr.ty.item_or_self() else { return false };
+    *precision == MAX_PRECISION
+        || match expr.op {
+            Op::Postgres(Cast) => false,
+            Op::Postgres(Add | Subtract | Multiply | Divide | Remainder) => true,
+            Op::Postgres(Ceil | Floor | Round | Sign | Trunc | Extract) => true,
+            // An implicit conversion to the common type of several values.
+            Op::Cast => ![&Type::Null, &expr.ty].contains(&&expr.args[0].ty),
+            _ if expr.is_call_of(&["MAX_BY", "MIN_BY", "NULLIF"]) => is_unlimited(&expr.args[0]),
+            _ => expr.is_call_of(COMPUTING) || expr.args.iter().any(is_unlimited),
+        }
+}
+
+/// A decimal, or an array of decimals, with the largest precision.
+pub(super) fn without_precision(ty: &Type) -> Type {
+    match ty {
+        Type::Decimal { scale, .. } => Type::decimal(MAX_PRECISION, *scale),
+        Type::Array(item) => Type::array(without_precision(item)),
+        _ => ty.clone(),
+    }
+}
+
+/// The type that the planner of views gives a result column with this expression.
+pub(super) fn result_type(expr: &Expr) -> Type {
+    if is_unlimited(expr) { without_precision(&expr.ty) } else { expr.ty.clone() }
+}
+
 impl Select {
-    fn depends_on_planner(&self) -> bool {
-        let mut branches = self.subqueries.iter().flatten().flatten();
-        self.pipeline.exprs().iter().any(|expr| expr.find(&depends_on_planner).is_some())
-            || branches.any(Select::depends_on_planner)
+    /// This query, and its subqueries at any depth.
+    fn with_subqueries(&self) -> Vec<&Select> {
+        let branches = self.subqueries.iter().flatten().flatten();
+        branches.flat_map(Select::with_subqueries).chain([self]).collect()
+    }
+
+    fn find(&self, test: fn(&Expr) -> bool) -> Option<&Expr> {
+        let mut exprs = self.with_subqueries().into_iter().flat_map(|it| it.pipeline.exprs());
+        exprs.find_map(|expr| expr.find(&test))
+    }
+
+    /// Whether the result depends on the microseconds of a column. If it is computed nevertheless,
+    /// it fails at a record that has some.
+    fn reads_microseconds(&self) -> bool {
+        self.with_subqueries().into_iter().any(|select| {
+            let times = ComparedColumns::exact_times(&select.pipeline);
+            self.inputs.iter().any(|it| !it.has_milliseconds && times.is_of(&it.source))
+        })
+    }
+
+    /// Gives each TIME of the result PostgreSQL's text, which always has the seconds.
+    fn print_times(&mut self) {
+        let Some(Step::Project(results)) = self.pipeline.steps.last_mut() else { return };
+        for result in results[..self.columns.len()].iter_mut().filter(|it| it.ty == Type::Time) {
+            let time = standard::in_microseconds(result.clone());
+            *result = standard::call(Function::Cast, Type::String, vec![time]);
+        }
     }
 }
 
@@ -34,22 +113,24 @@ impl Planner<'_> {
     /// Plans a SELECT in the grammar of streams with either planner. `text` is that statement, or
     /// its EXPLAIN.
     pub(super) fn either(&self, query: &Query, text: &str) -> Result<Select> {
-        let planned = self.select(query);
-        let has_choice = query.emit.is_none() && self.dialect() == Dialect::Postgres;
-        let differs =
-            || planned.as_ref().map_or_else(Error::is_unsupported, Select::depends_on_planner);
-        let Some(mut other) = (has_choice && differs()).then(|| self.as_postgres(text)).flatten()
-        else {
+        let planned = self.select(query).map(|mut select| {
+            self.print_reals(&mut select.pipeline, &select.subqueries, select.columns.len());
+            select
+        });
+        if query.emit.is_some() || self.dialect() != Dialect::Postgres {
             return planned;
-        };
-
-        // The statement keeps the names that its grammar gives to the columns.
-        if let Ok(own) = planned
-            && query.items.iter().all(|item| matches!(item, SelectItem::Expr(..)))
-        {
-            other.columns.iter_mut().zip(own.columns).for_each(|(it, own)| it.name = own.name);
         }
-        Ok(other)
+
+        let mut own = match planned.and_then(without_cut_constants) {
+            Err(error) if error.is_unsupported() => return self.as_postgres(text).ok_or(error),
+            planned => planned?,
+        };
+        let differs = own.find(may_differ).is_some() || own.reads_microseconds();
+        if let Some(other) = differs.then(|| self.as_postgres(text)).flatten() {
+            return Ok(Select { key_columns: own.key_columns, ..other });
+        }
+        own.print_times();
+        Ok(own)
     }
 
     fn as_postgres(&self, text: &str) -> Option<Select> {
@@ -59,5 +140,15 @@ impl Planner<'_> {
         };
         let Statement::PostgresSelect(select) = select else { return None };
         self.postgres_select(&select.query).ok()
+    }
+}
+
+fn without_cut_constants(select: Select) -> Result<Select> {
+    match select.find(is_cut_constant).and_then(parsed_text) {
+        Some(text) => Err(standard::only_in_views(format!(
+            "Beside a clause or function that only ksqlDB has, a time has milliseconds. Give {text} \
+             at most three places."
+        ))),
+        None => Ok(select),
     }
 }

@@ -1,13 +1,18 @@
 //! The SELECT list: expands `*`, and names the result columns.
+//!
+//! A SELECT without EMIT has the columns that the planner of views would give it, which are
+//! PostgreSQL's. A continuous query has ksqlDB's, which are unique and begin with the key.
 
 use std::collections::BTreeSet;
 
 use super::analyzer::{self, Analyzer};
 use super::from::Flow;
 use super::query::Mode;
-use crate::ast::{self, Name, SelectItem};
+use crate::ast::{self, COLLATE, ExprKind, Name, SelectItem};
 use crate::error::{Error, Position, Result};
+use crate::expr::postgres::REAL;
 use crate::expr::scope::{Entry, Origin, Scope, is_pseudo_column};
+use crate::expr::standard::only_in_views;
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_COLUMNS;
 use crate::types::Type;
@@ -20,8 +25,55 @@ pub(super) struct Item {
     pub position: Position,
 }
 
+/// The name that PostgreSQL takes from a column, a field or a function, if the expression has one.
+fn inherited_name<'a>(expr: &'a ast::Expr, scope: &'a Scope) -> Option<&'a str> {
+    Some(match &expr.kind {
+        ExprKind::Column { source, name } => {
+            scope.resolve(source.as_deref(), name).map_or(name, |entry| &entry.name)
+        }
+        ExprKind::Field(name) => name,
+        ExprKind::Call(name) => match name.as_str() {
+            "||" => return None,
+            COLLATE => return inherited_name(&expr.args[0], scope),
+            "COUNT_DISTINCT" => "COUNT",
+            "TRIM" => "BTRIM",
+            name => name,
+        },
+        ExprKind::Subscript => return inherited_name(&expr.args[0], scope),
+        ExprKind::Cast(_) | ExprKind::Case { .. } => {
+            return inherited_name(expr.args.last()?, scope);
+        }
+        ExprKind::Array => "ARRAY",
+        ExprKind::Map => "MAP",
+        ExprKind::Struct(_) => "STRUCT",
+        ExprKind::RowNumber { .. } => "ROW_NUMBER",
+        _ => return None,
+    })
+}
+
+/// The name that PostgreSQL gives a column without an alias.
+fn postgres_name<'a>(expr: &'a ast::Expr, scope: &'a Scope) -> &'a str {
+    inherited_name(expr, scope).unwrap_or(match &expr.kind {
+        ExprKind::Cast(ty) => match *ty {
+            Type::Boolean => "BOOL",
+            Type::SMALLINT => "INT2",
+            Type::Integer => "INT4",
+            Type::BigInt => "INT8",
+            REAL => "FLOAT4",
+            Type::Double => "FLOAT8",
+            Type::Decimal { .. } => "NUMERIC",
+            Type::String => "TEXT",
+            Type::Bytes => "BYTEA",
+            _ => ty.base_name(),
+        },
+        ExprKind::Case { .. } => "CASE",
+        _ => "?column?",
+    })
+}
+
 struct Namer<'a> {
     scope: &'a Scope,
+    follows_views: bool,
     generated: BTreeSet<String>,
     /// The next number to try for `KSQL_COL_n`.
     next: usize,
@@ -37,8 +89,10 @@ impl Namer<'_> {
                 .iter()
                 .any(|other| other.name == entry.name && other.source != entry.source)
         };
-        let has_prefix =
-            self.scope.sources.len() > 1 && !entry.source.is_empty() && (by_star || is_shared());
+        let has_prefix = !self.follows_views
+            && self.scope.sources.len() > 1
+            && !entry.source.is_empty()
+            && (by_star || is_shared());
         if has_prefix { format!("{}_{}", entry.source, entry.name) } else { entry.name.clone() }
     }
 
@@ -46,7 +100,8 @@ impl Namer<'_> {
     /// plain name, without the stream or table as a prefix.
     fn selected(&mut self, written: &ast::Expr, typed: &Expr) -> String {
         match &written.kind {
-            ast::ExprKind::Column { source: None, name }
+            _ if self.follows_views => postgres_name(written, self.scope).to_owned(),
+            ExprKind::Column { source: None, name }
                 if self.scope.merged.iter().any(|it| it.name == *name) =>
             {
                 name.clone()
@@ -87,13 +142,17 @@ pub(super) fn items(
     list: &[SelectItem],
     flow: &Flow,
     new_keys: Option<&[Expr]>,
-    mode: Mode,
+    (mode, follows_views): (Mode, bool),
     analyzer: &mut Analyzer<'_>,
 ) -> Result<Vec<Item>> {
-    let mut namer = Namer { scope: &flow.scope, generated: BTreeSet::new(), next: 0 };
+    let mut namer =
+        Namer { scope: &flow.scope, follows_views, generated: BTreeSet::new(), next: 0 };
     let mut items = Vec::new();
 
     for item in list {
+        if follows_views {
+            check_as_in_views(item, &flow.scope)?;
+        }
         match item {
             SelectItem::Expr(expr, alias) => {
                 let typed = analyzer.expr(expr)?;
@@ -102,6 +161,7 @@ pub(super) fn items(
                     .as_ref()
                     .map_or_else(|| namer.selected(expr, &typed), |alias| alias.text.clone());
                 if is_pseudo_column(&name)
+                    && !follows_views
                     && (mode == Mode::Persistent
                         || flow.scope.entry(&typed).is_none_or(|it| it.name != name))
                 {
@@ -138,7 +198,8 @@ pub(super) fn items(
                     expr: key.clone(),
                     position,
                 }));
-                let entries = star(&flow.scope, source.as_ref(), new_keys.is_some(), mode)?;
+                let entries =
+                    star(&flow.scope, source.as_ref(), new_keys.is_some(), (mode, follows_views))?;
                 items.extend(entries.iter().map(|entry| Item {
                     name: namer.column(entry, true),
                     expr: entry.expr.clone(),
@@ -155,13 +216,31 @@ pub(super) fn items(
     Ok(items)
 }
 
-/// Expands `*` to the key, window and value columns of each source. If the query changes the key,
-/// the original key columns come last.
+/// Declines the items that have another meaning in PostgreSQL.
+fn check_as_in_views(item: &SelectItem, scope: &Scope) -> Result<()> {
+    match item {
+        SelectItem::All(None) if !scope.merged.is_empty() => Err(only_in_views(
+            "Beside a clause or function that only ksqlDB has, * cannot merge the columns of USING. \
+             List the columns.",
+        )),
+        SelectItem::Expr(ast::Expr { kind: ExprKind::Call(name), position, .. }, _)
+            if name == "GENERATE_SERIES" =>
+        {
+            let message = "As a column, GENERATE_SERIES returns rows. Beside a clause or function \
+                           that only ksqlDB has, write EXPLODE(GENERATE_SERIES(…)).";
+            Err(only_in_views(message).or_at(*position))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Expands `*` to the columns of each source. In ksqlDB those of the key and the window come first,
+/// or last if the query changes the key.
 fn star<'a>(
     scope: &'a Scope,
     source: Option<&Name>,
     has_new_key: bool,
-    mode: Mode,
+    (mode, follows_views): (Mode, bool),
 ) -> Result<Vec<&'a Entry>> {
     if let Some(source) = source {
         scope.check_source(&source.text).map_err(|error| error.or_at(source.position))?;
@@ -177,6 +256,7 @@ fn star<'a>(
     let mut entries: Vec<&Entry> = scope.entries.iter().filter(is_selected).collect();
     entries.sort_by_key(|entry| {
         let rank = match entry.origin {
+            _ if follows_views => 0,
             Origin::Key if has_new_key => 3,
             Origin::Key | Origin::JoinKey => 0,
             Origin::Value => 2,

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use super::Planner;
 use super::analyzer::Analyzer;
 use super::from::{Flow, KeyColumn, internal_encoding};
 use super::projection::{self, Item};
 use super::pushdown::push_down;
 use super::row_number::{check_limits, is_row_number};
+use super::{Planner, parity};
 use crate::aggregation::Aggregation;
 use crate::ast::{self, Comparison, Direction, Emit, ExprKind, Literal, Query, WindowShape};
 use crate::builtins::{self, Body};
@@ -33,6 +33,8 @@ pub(super) enum Mode {
 pub(super) struct QueryBody {
     pub flow: Flow,
     pub items: Vec<Item>,
+    /// The type of each item in the result of a SELECT.
+    pub result_types: Vec<Type>,
     pub order: Vec<(Item, Direction)>,
     /// The condition of WHERE, over the joined row.
     pub filter: Option<Expr>,
@@ -154,7 +156,16 @@ fn check_equality(analyzer: &Analyzer<'_>, groups: &[Item], distinct: &[Item]) -
 /// The result column to which a name or a number in GROUP BY or ORDER BY refers.
 fn selected<'a>(expr: &ast::Expr, items: &'a [Item]) -> Result<Option<&'a Item>> {
     match &expr.kind {
-        ExprKind::Column { source: None, name } => Ok(items.iter().find(|item| item.name == *name)),
+        ExprKind::Column { source: None, name } => {
+            let mut found = items.iter().filter(|item| item.name == *name);
+            let first = found.next();
+            match found.any(|other| first.is_some_and(|it| it.expr != other.expr)) {
+                true => {
+                    Err(Error::at(expr.position, format!("SELECT has several columns {name}.")))
+                }
+                false => Ok(first),
+            }
+        }
         ExprKind::Literal(Literal::Integer(number)) => {
             let item =
                 usize::try_from(*number).ok().and_then(|number| items.get(number.checked_sub(1)?));
@@ -222,13 +233,13 @@ impl Planner<'_> {
 
         let analyzer = &mut self.analyzer(&scope);
         analyzer.widens_sums = mode == Mode::History;
-        let items = projection::items(
-            &query.items,
-            &flow,
-            has_new_keys.then_some(&new_keys),
-            mode,
-            analyzer,
-        )?;
+        let follows_views = mode == Mode::History && self.dialect() == Dialect::Postgres;
+        let keys = has_new_keys.then_some(&new_keys[..]);
+        let items = projection::items(&query.items, &flow, keys, (mode, follows_views), analyzer)?;
+        let result_type = |it: &Item| {
+            if follows_views { parity::result_type(&it.expr) } else { it.expr.ty.clone() }
+        };
+        let result_types = items.iter().map(result_type).collect();
 
         let item = |expr, position| Item { name: String::new(), expr, position };
         analyzer.aliases =
@@ -262,7 +273,7 @@ impl Planner<'_> {
             .map(|it| analyzer.condition(it, "HAVING").map(|typed| item(typed, it.position)))
             .transpose()?;
 
-        let mut shaped = QueryBody { flow, items, order, filter };
+        let mut shaped = QueryBody { flow, items, result_types, order, filter };
         shaped.outputs().try_for_each(|item| check_outside_lambdas(item))?;
 
         let has_aggregate = shaped.outputs().any(|item| item.expr.find(&is_aggregate).is_some());
@@ -526,11 +537,12 @@ impl AggregateRewriter {
         Expr::column(self.keys.len() + index, label, ty)
     }
 
-    /// Rewrites SUM, AVG and STDDEV_SAMP to return NULL if they have too few input values. Only a
+    /// Rewrites SUM, AVG and the variances to return NULL if they have too few input values. Only a
     /// continuous query with ksqlDB's dialect has 0 instead.
     fn with_standard_null_result(&mut self, name: &str, call: &Expr) -> Expr {
         let (name, least) = match name {
-            "SUM" | "AVG" => (name, 1),
+            "SUM" | "AVG" | "STDDEV_POP" | "VAR_POP" => (name, 1),
+            "VAR_SAMP" => (name, 2),
             "STDDEV_SAMP" | "STDDEV_SAMPLE" => ("STDDEV_SAMPLE", 2),
             _ => return self.result(call.clone()),
         };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::ast::view::{Mention, ViewDefinition};
 use crate::ast::{Create, ObjectStatement, Statement};
 use crate::catalog::{Catalog, PersistentQuery, PlainView};
-use crate::error::{Error, Result};
+use crate::error::{Condition, Error, Result};
 use crate::parser::parse;
 
 /// The byte offset of a line and a column, which count characters from 1.
@@ -48,7 +48,9 @@ fn definition_in(statement: Statement) -> Result<ViewDefinition> {
         },
         _ => None,
     };
-    definition.map(|it| *it).ok_or_else(|| Error::new("The statement creates no view."))
+    let no_view =
+        || Error::new("The statement creates no view.").with_cause(Condition::WrongObjectType);
+    definition.map(|it| *it).ok_or_else(no_view)
 }
 
 impl Catalog {

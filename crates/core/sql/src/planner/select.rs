@@ -79,6 +79,8 @@ pub struct Input {
     pub index: Option<IndexScan>,
     /// Whether a persistent query has the source's rows in a state store, or a local copy has them.
     has_state: bool,
+    /// Whether a query of streams writes the source, so that its times have no microseconds.
+    pub(crate) has_milliseconds: bool,
 }
 
 impl Input {
@@ -167,13 +169,15 @@ fn with_one_group(query: &Query) -> Option<Query> {
 impl Planner<'_> {
     /// `used` tells which of the source's columns and pseudo columns the query reads.
     pub(super) fn input(&self, source: &Collection, used: &[bool], bounds: Bounds) -> Input {
+        let writer = self.catalog.materializer(&source.name);
         Input {
             source: source.clone(),
+            has_milliseconds: writer.is_some_and(|it| it.plan.sink.is_some() && !it.plan.is_view()),
             bounds,
             reads_positions: used[source.columns.len()..][1..3].contains(&true),
             index: None,
             has_state: source.kind == CollectionKind::Table
-                && self.catalog.materializer(&source.name).map_or_else(
+                && writer.map_or_else(
                     || self.catalog.has_copied_table(&source.name),
                     |it| it.plan.serves_pull_queries(),
                 ),
@@ -213,7 +217,7 @@ impl Planner<'_> {
 
     pub(super) fn select(&self, query: &Query) -> Result<Select> {
         let mode = if query.emit.is_some() { Mode::Push } else { Mode::History };
-        let query::QueryBody { mut flow, items, order, filter } =
+        let query::QueryBody { mut flow, items, result_types, order, filter } =
             self.shape(with_one_group(query).as_ref().unwrap_or(query), mode, &BTreeSet::new())?;
 
         if let Some(item) = items.iter().find(|item| item.expr.ty.contains(&|ty| *ty == Type::Null))
@@ -247,7 +251,7 @@ impl Planner<'_> {
         let has_key =
             flow.keys.iter().all(|key| items.iter().any(|it| key.names.contains(&it.expr)));
         let columns =
-            items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
+            items.iter().zip(result_types).map(|(item, ty)| Field::new(&item.name, ty)).collect();
 
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
         let sorted_text: Vec<_> = sort_keys.iter().filter_map(|it| text_column(&it.expr)).collect();

@@ -16,7 +16,7 @@ use crate::catalog::Change;
 use crate::collection::{Collection, CollectionKind};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
-use crate::expr::joined;
+use crate::expr::{Expr, joined};
 use crate::format::{self, Format, FormatSpec, ProtobufNulls};
 use crate::limits::MAX_DURATION_MS;
 use crate::plan::{JoinMethod, Options, Pipeline, Plan, Step, retention_ms};
@@ -33,11 +33,6 @@ fn default_retention(
 ) -> Vec<String> {
     if sink.keeps_rows() {
         return Vec::new();
-    } else if let Some(window) = query.window {
-        topic.configs.push(("retention.ms".to_owned(), retention_ms(&window).to_string()));
-        if window.retention_ms.is_some() {
-            return Vec::new();
-        }
     }
 
     // A joined table does not determine the timestamps of the results.
@@ -46,8 +41,13 @@ fn default_retention(
 
     // With a TIMESTAMP column a new result can have any age, and the broker would delete it at once.
     let has_own_times = streams.iter().chain([&sink]).any(|it| it.timestamp.is_some());
-    if has_own_times && sink.kind == CollectionKind::Stream {
-        topic.configs.push(("retention.ms".to_owned(), "-1".to_owned()));
+    let is_named = query.window.is_some_and(|window| window.retention_ms.is_some());
+    let own_ms = match query.window {
+        _ if has_own_times && !is_named => Some(-1),
+        window => window.as_ref().map(retention_ms),
+    };
+    topic.configs.extend(own_ms.map(|ms| ("retention.ms".to_owned(), ms.to_string())));
+    if has_own_times || is_named {
         return Vec::new();
     }
     streams.iter().map(|it| it.topic.clone()).collect()
@@ -146,6 +146,14 @@ impl Planner<'_> {
         Ok((shaped, Options { retention_ms, ..options }))
     }
 
+    /// Ends the pipeline of a persistent query with the values that it writes.
+    pub(super) fn with_results(&self, pipeline: Pipeline, values: Vec<Expr>) -> Pipeline {
+        let width = values.len();
+        let mut pipeline = query::finish(pipeline, values);
+        self.print_reals(&mut pipeline, &[], width);
+        pipeline
+    }
+
     fn create_as(&self, create: &Create, query: &Query, text: &str) -> Result<Prepared> {
         let with = WithClause::new(&create.properties)?;
         let name = &create.name.text;
@@ -170,7 +178,7 @@ impl Planner<'_> {
         let keys = fields(&shaped.take_keys()?);
         let values = fields(&shaped.items);
         let columns = shaped.items.into_iter().map(|item| self.result(item.expr)).collect();
-        let mut pipeline = query::finish(shaped.flow.pipeline, columns);
+        let mut pipeline = self.with_results(shaped.flow.pipeline, columns);
         volatile::prepare_persistent(&mut pipeline, &mut options);
 
         let prefix =

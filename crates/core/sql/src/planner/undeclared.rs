@@ -4,9 +4,11 @@
 use headwater_topology::Part;
 
 use super::create::to_columns;
+use super::parity::without_precision;
 use super::{Planner, Select};
 use crate::ast::{Query, Relation};
 use crate::collection::Collection;
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::plan::Step;
 use crate::types::{Field, Type};
@@ -69,7 +71,9 @@ impl Planner<'_> {
                         other.ty
                     ))
                 };
-                *ty = ty.common(&other.ty).ok_or_else(mismatch)?;
+                let common = ty.common(&other.ty).ok_or_else(mismatch)?;
+                let is_unlimited = *ty != other.ty && self.dialect() == Dialect::Postgres;
+                *ty = if is_unlimited { without_precision(&common) } else { common };
             }
         }
 

@@ -1,7 +1,7 @@
 //! Finds the columns of each source that a query reads. The others are not decoded or stored.
 
 use crate::expr::Expr;
-use crate::plan::{JoinMethod, Pipeline, Step};
+use crate::plan::{Pipeline, Step};
 
 /// The positions of the columns that a step reads. For a join they refer to the joined row.
 fn columns_read_by(step: &Step) -> Vec<usize> {
@@ -19,12 +19,8 @@ fn columns_read_by(step: &Step) -> Vec<usize> {
         | Step::Rank(_)
         | Step::RepartitionTable(_) => Vec::new(),
         Step::Join(join) => {
-            let condition = match &join.method {
-                JoinMethod::InMemory { condition, .. } => condition.as_ref(),
-                _ => None,
-            };
             let right = join.right_keys.iter().flat_map(Expr::columns);
-            let left = join.left_keys.iter().chain(condition).flat_map(Expr::columns);
+            let left = join.left_keys.iter().chain(join.condition()).flat_map(Expr::columns);
             return left.chain(right.map(|index| index + join.left_width)).collect();
         }
         Step::Aggregate(aggregate) => aggregate.keys.iter().chain(&aggregate.calls).collect(),

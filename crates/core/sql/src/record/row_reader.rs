@@ -53,6 +53,8 @@ pub(crate) struct RowReader {
     is_quiet: bool,
     /// Whether timestamps are read as [`microseconds`], for a materialized view.
     pub keeps_microseconds: bool,
+    /// Whether a compared time that has microseconds makes its record unreadable.
+    pub refuses_microseconds: bool,
     /// Whether such a row has the time 24:00 instead of midnight.
     pub keeps_end_of_day: bool,
     /// Whether a row whose schema does not fit the columns gets a note, as [`migration`] describes.
@@ -99,6 +101,7 @@ impl RowReader {
             compared_times: None,
             is_quiet: false,
             keeps_microseconds: false,
+            refuses_microseconds: false,
             keeps_end_of_day: true,
             notes_migrations: false,
             captured: None,
@@ -185,21 +188,35 @@ impl RowReader {
     }
 
     /// Counts the compared times that have lost digits, or restores their microseconds.
-    fn check_compared_times(&self, field: topology::Field<'_>, bytes: &[u8], row: &mut [Value]) {
+    fn check_compared_times(
+        &self,
+        field: topology::Field<'_>,
+        bytes: &[u8],
+        row: &mut [Value],
+    ) -> Result<(), FormatError> {
         let compared = self.compared_times.as_deref();
         let stored =
             compared.and_then(|it| it.reader.decode(field, bytes).ok()).unwrap_or_default();
 
         if self.keeps_microseconds {
-            return microseconds::restore(row, &stored, self.keeps_end_of_day);
+            microseconds::restore(row, &stored, self.keeps_end_of_day);
+            return Ok(());
         }
 
         for (path, warning) in compared.iter().flat_map(|it| &it.paths) {
             let is_cut = |time: &Value| path.any(&stored, &|it| precision::is_truncated(time, it));
-            if path.any(row, &is_cut) {
-                self.host.count_warning(WarningCode::TimeTruncated, warning);
+            if !path.any(row, &is_cut) {
+                continue;
+            } else if self.refuses_microseconds {
+                return Err(FormatError::Invalid(format!(
+                    "{path} has microseconds, which a SELECT cannot keep beside a clause or \
+                     function that only ksqlDB has. For its milliseconds, write \
+                     FROM_UNIXTIME(UNIX_TIMESTAMP({path}))."
+                )));
             }
+            self.host.count_warning(WarningCode::TimeTruncated, warning);
         }
+        Ok(())
     }
 
     pub fn removed_columns(
@@ -261,7 +278,7 @@ impl RowReader {
         let mut row = self.decode(field, bytes)?;
         self.check_timestamps(field.topic, &row);
         self.check_texts(field.topic, &row);
-        self.check_compared_times(field, bytes, &mut row);
+        self.check_compared_times(field, bytes, &mut row)?;
         if field.part == Part::Key && bytes.starts_with(b"{\"") {
             self.check_whole_key(field.topic, bytes, &row);
         }

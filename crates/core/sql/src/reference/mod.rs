@@ -39,7 +39,7 @@ impl Reference {
 /// the table of the built-in functions. A test compares each with the analyzer.
 #[rustfmt::skip]
 const STANDARD_SIGNATURES: &[(&[&str], &[&str])] = &[
-    (&["AVG", "STDDEV_SAMP", "STDDEV_SAMPLE"],
+    (&["AVG", "STDDEV_POP", "STDDEV_SAMP", "STDDEV_SAMPLE", "VAR_POP", "VAR_SAMP"],
         &["(x INT) DECIMAL", "(x BIGINT) DECIMAL", "(x DECIMAL) DECIMAL", "(x DOUBLE) DOUBLE"]),
     (&["CEIL", "FLOOR", "SIGN", "EXP", "LN", "SQRT"], &["(x DOUBLE) DOUBLE", "(x DECIMAL) DECIMAL"]),
     (&["DATE_PART"], &["(field STRING, timestamp TIMESTAMP) DOUBLE"]),

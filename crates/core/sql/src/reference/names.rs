@@ -5,7 +5,7 @@ use crate::builtins;
 use crate::expr::standard;
 
 /// The names that other dialects have for some functions.
-const SYNONYMS: [(&str, &str); 16] = [
+const SYNONYMS: [(&str, &str); 17] = [
     ("ARG_MAX", "MAX_BY"),
     ("ARG_MIN", "MIN_BY"),
     ("ARRAY_AGG", "COLLECT_LIST"),
@@ -22,6 +22,7 @@ const SYNONYMS: [(&str, &str); 16] = [
     ("STDDEV", "STDDEV_SAMPLE"),
     ("SUBSTR", "SUBSTRING"),
     ("UPPER", "UCASE"),
+    ("VARIANCE", "VAR_SAMP"),
 ];
 
 /// The name in the table of built-in functions.

@@ -39,6 +39,7 @@ impl TopicFormat {
             format.reader.count_truncated_times(&source.topic, |path| {
                 compared.contains(source, part, path)
             })?;
+            format.reader.refuses_microseconds = compared.is_strict && !host.skips_errors();
         }
         Ok([key, value])
     }

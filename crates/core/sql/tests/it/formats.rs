@@ -95,7 +95,7 @@ fn what_another_encoder_writes_is_read() {
             avro,
             r#"{"at":"1970-01-01T00:00:01.002003Z","either":"x","tags":{"a":0.5},"kind":"B","fare":-1.25,
                 "next":{"at":"1970-01-01T00:00:00Z","either":1,"next":null,"tags":{"b":1},"kind":"A","fare":0}}"#,
-            r#""1970-01-01T00:00:01.002" | {"INT":null,"STRING":"x"} | {"a":0.5} | "B" | -1.25"#,
+            r#""1970-01-01T00:00:01.002003" | {"INT":null,"STRING":"x"} | {"a":0.5} | "B" | -1.25"#,
         ),
         (
             protobuf,

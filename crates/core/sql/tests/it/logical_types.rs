@@ -268,6 +268,9 @@ fn every_logical_type_is_read_in_every_format() {
             session.world.produce("t", record).expect("no query");
 
             for (ty, expected) in *columns {
+                // Only with ksqlDB's dialect does a SELECT read times as a continuous query does.
+                let dialect = if ty.starts_with("TIME") { "ksqldb" } else { "auto" };
+                session.run(&format!("set ksql.dialect {dialect}"));
                 let lines = session.run(&format!(
                     "CREATE STREAM s (v {ty}, s STRUCT<a ARRAY<{ty}>>) WITH (KAFKA_TOPIC='t', \
                      VALUE_FORMAT='{format}'); SELECT v, s->a[1] FROM s; DROP STREAM s;"

@@ -8,6 +8,7 @@ mod functions;
 mod logical_types;
 mod names;
 mod nested;
+mod parity;
 mod scripts;
 mod seeded;
 mod spill;

@@ -32,7 +32,9 @@ pub(crate) fn without_rounding(name: &str, result: &Type) -> Option<Box<dyn Aggr
         _ if *result != Type::Double => return None,
         "SUM" | "SUM_LIST" => None,
         "AVG" => Some(Statistic::Mean),
-        "STDDEV_SAMP" => Some(Statistic::Variance),
+        "STDDEV_SAMP" | "VAR_SAMP" => Some(Statistic::Variance),
+        "VAR_POP" => Some(Statistic::PopulationVariance),
+        "STDDEV_POP" => Some(Statistic::PopulationDeviation),
         "STDDEV_SAMPLE" => Some(Statistic::Deviation),
         "CORRELATION" => Some(Statistic::Correlation),
         _ => return None,
@@ -120,8 +122,8 @@ impl Aggregator for Exact {
     fn initial(&self) -> Value {
         let last = match self.0 {
             None | Some(Statistic::Mean) => X,
-            Some(Statistic::Variance | Statistic::Deviation) => XX,
             Some(Statistic::Correlation) => XY,
+            Some(_) => XX,
         };
         let mut state = vec![Value::BigInt(0); X];
         state.resize(last + 1, Value::Decimal(BigDecimal::from(0).into()));
@@ -165,12 +167,15 @@ impl Aggregator for Exact {
             if not_finite.is_some() { f64::NAN } else { rounded(rows * products - a * b) }
         };
         let variance = || if rows < 2.0 { 0.0 } else { spread(XX, X, X) / (rows * (rows - 1.0)) };
+        let of_population = || spread(XX, X, X) / (rows * rows).max(1.0);
 
         Value::Double(match self.0 {
             None => sum(),
             Some(Statistic::Mean) => sum() / rows.max(1.0),
             Some(Statistic::Variance) => variance(),
             Some(Statistic::Deviation) => variance().sqrt(),
+            Some(Statistic::PopulationVariance) => of_population(),
+            Some(Statistic::PopulationDeviation) => of_population().sqrt(),
             Some(Statistic::Correlation) => {
                 spread(XY, X, Y) / (spread(XX, X, X) * spread(YY, Y, Y)).sqrt()
             }
@@ -189,6 +194,7 @@ mod tests {
             ("AVG", 3.0),
             ("STDDEV_SAMP", 4.0),
             ("STDDEV_SAMPLE", 2.0),
+            ("VAR_POP", 8.0 / 3.0),
             ("CORRELATION", -1.0),
         ];
         let visitors = [0.1, 1e20, f64::MAX, 5e-324, f64::INFINITY, f64::NEG_INFINITY, f64::NAN];

@@ -238,6 +238,13 @@ pub(super) const ROWS: &[Function] = &[
         Body::Aggregate(|call| boxed(Percentile::new(call, false)?)),
     ),
     Function::new(
+        "STDDEV_POP",
+        NUMBER,
+        "The population standard deviation of the values that are not NULL.",
+        ("STDDEV_POP(COALESCE(x, 1))", "1"),
+        Body::Aggregate(|_| boxed(Moments(Statistic::PopulationDeviation))),
+    ),
+    Function::new(
         "STDDEV_SAMP",
         NUMBER,
         "The same as STDDEV_SAMPLE.",
@@ -300,5 +307,19 @@ pub(super) const ROWS: &[Function] = &[
         "The `k` largest distinct values, largest first. Not for tables.",
         ("TOPKDISTINCT(x, 2)", "[3, 1]"),
         Body::Aggregate(|call| boxed(TopK::new(call, true)?)),
+    ),
+    Function::new(
+        "VAR_POP",
+        NUMBER,
+        "The population variance of the values that are not NULL.",
+        ("VAR_POP(x * 3)", "8"),
+        Body::Aggregate(|_| boxed(Moments(Statistic::PopulationVariance))),
+    ),
+    Function::new(
+        "VAR_SAMP",
+        NUMBER,
+        "The sample variance of the values that are not NULL; also written VARIANCE.",
+        ("VAR_SAMP(x * 3)", "12"),
+        Body::Aggregate(|_| boxed(Moments(Statistic::Variance))),
     ),
 ];

@@ -153,6 +153,8 @@ pub(super) enum Statistic {
     Mean,
     Variance,
     Deviation,
+    PopulationVariance,
+    PopulationDeviation,
     Correlation,
 }
 
@@ -212,8 +214,8 @@ impl Aggregator for Moments {
     fn initial(&self) -> Value {
         let count = match self.0 {
             Statistic::Mean => 2,
-            Statistic::Variance | Statistic::Deviation => 3,
             Statistic::Correlation => 6,
+            _ => 3,
         };
         Value::structure(vec![Value::Double(0.0); count])
     }
@@ -236,12 +238,16 @@ impl Aggregator for Moments {
 
     fn result(&self, state: &Value) -> Value {
         let [count, sum, xx, _, yy, xy] = Moments::read(state);
-        let variance = if count < 2.0 { 0.0 } else { xx.max(0.0) / (count - 1.0) };
+        // As in PostgreSQL, an infinite value has no distance from the mean.
+        let squares = if sum.is_finite() { xx.max(0.0) } else { f64::NAN };
+        let variance = if count < 2.0 { 0.0 } else { squares / (count - 1.0) };
         Value::Double(match self.0 {
             Statistic::Mean if count == 0.0 => 0.0,
             Statistic::Mean => sum / count,
             Statistic::Variance => variance,
             Statistic::Deviation => variance.sqrt(),
+            Statistic::PopulationVariance => squares / count.max(1.0),
+            Statistic::PopulationDeviation => (squares / count.max(1.0)).sqrt(),
             Statistic::Correlation => xy / (xx * yy).sqrt(),
         })
     }

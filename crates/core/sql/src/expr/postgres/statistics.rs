@@ -39,11 +39,11 @@ pub(crate) fn add_moments(sums: &mut Value, numbers: &[Value], count: i64) {
     *sums = Value::structure(totals);
 }
 
-/// STDDEV_SAMP from the count, the sum, and the sum of the squares.
-pub(crate) fn sample_deviation(sums: &[Value], ty: &Type) -> Outcome {
+/// The variance or deviation `name`, from the count, the sum, and the sum of the squares.
+pub(crate) fn spread(name: &str, sums: &[Value], ty: &Type) -> Outcome {
     let mut all = vec![Value::Null; XY + 1];
     all[ROWS..=YY].clone_from_slice(sums);
-    statistic(&["STDDEV_SAMP".into(), Value::structure(all)], ty)
+    statistic(&[name.into(), Value::structure(all)], ty)
 }
 
 /// Computes the aggregate function that the first argument names from the sums in the second.

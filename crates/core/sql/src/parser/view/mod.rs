@@ -485,8 +485,10 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             }
             _ => None,
         });
+        // The result of a SELECT has a quoted alias as it is written, in both grammars.
+        let is_kept = self.reads_topics && matches!(item, SelectItem::Expr(_, Some(_)));
         let is_irregular = |it: &Identifier| presented_name(&it.in_ksqldb()) != it.in_postgres();
-        Ok((item, words.filter(is_irregular).collect()))
+        Ok((item, words.filter(|it| is_kept || is_irregular(it)).collect()))
     }
 
     fn select_item(&mut self) -> Result<SelectItem> {

@@ -504,6 +504,12 @@ impl ViewParser<'_, '_, '_> {
             "ROW" => node(ExprKind::Row, self.enclosed(|it| it.separated(Self::expr))?, position),
             "TRIM" => self.enclosed(|it| it.trim(position)),
             known if AGGREGATES.contains(&known) => self.aggregate(name, false, position),
+            "EARLIEST_BY_OFFSET" | "LATEST_BY_OFFSET"
+                if !self.dialect.functions.contains_key(&name) =>
+            {
+                let call = self.aggregate(name, false, position)?;
+                self.refuse_any(&["OVER"]).map(|()| call)
+            }
             "COUNT_DISTINCT" => self.aggregate("COUNT".to_owned(), true, position),
             _ => {
                 let args = self.enclosed(|it| it.arguments(&name))?;

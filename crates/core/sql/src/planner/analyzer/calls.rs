@@ -36,6 +36,11 @@ impl Analyzer<'_> {
             name => name,
         };
 
+        // A plan with ksqlDB's dialect has an earlier format, whose readers lack these functions.
+        if !is_standard && ["STDDEV_POP", "VAR_POP", "VAR_SAMP"].contains(&name) {
+            return Err(Error::new(format!("ksqlDB's dialect has no function {written}.")));
+        }
+
         let Some(function) = builtins::find(name) else {
             let further = (is_standard && is_only_of_views(name)).then(|| self.all(args));
             let resolved = further.transpose()?.and_then(|it| shared::further_function(name, it));
@@ -67,8 +72,10 @@ impl Analyzer<'_> {
             }
             _ if !is_standard => self.resolve(function, typed, &arguments),
             _ if written == "||" => {
-                let as_text =
-                    |arg| if self.is_instant(&arg) { self.text_of_instant(arg) } else { Ok(arg) };
+                let as_text = |arg| match self.is_instant(&arg) || self.is_real(&arg) {
+                    true => self.cast(arg, &Type::String),
+                    false => Ok(arg),
+                };
                 standard::concatenation(typed.into_iter().map(as_text).collect::<Result<_>>()?)
             }
             ("DATE_PART", [field, time]) if self.is_instant(time) && !is_epoch(field) => {
@@ -147,7 +154,7 @@ impl Analyzer<'_> {
     }
 
     /// Chooses the overload of a built-in function, and converts its arguments.
-    fn resolve(
+    pub(super) fn resolve(
         &self,
         function: &Function,
         typed: Vec<Expr>,

@@ -3,6 +3,7 @@
 mod calls;
 mod coerce;
 mod instants;
+mod reals;
 mod shared;
 mod texts;
 
@@ -14,7 +15,7 @@ use crate::ast::{self, Arithmetic, Comparison, ExprKind, Literal};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result, suggestion};
 use crate::expr::meaning::{self, Meaning};
-use crate::expr::postgres::{REAL, TIMESTAMPTZ};
+use crate::expr::postgres::{Function, REAL, TIMESTAMPTZ};
 use crate::expr::scope::{ROWTIME, Scope, WINDOWEND, WINDOWSTART};
 use crate::expr::{Expr, Op, differences, standard};
 use crate::host::Host;
@@ -24,6 +25,7 @@ use crate::{cast, temporal};
 use coerce::unify;
 
 pub(crate) use coerce::assign;
+pub(super) use shared::ksqldb_function;
 
 pub(crate) struct Analyzer<'a> {
     pub scope: &'a Scope,
@@ -34,6 +36,9 @@ pub(crate) struct Analyzer<'a> {
     /// Whether SUM returns a wider type with ksqlDB's dialect too, in which it otherwise returns the
     /// type of its argument.
     pub widens_sums: bool,
+    /// Whether the expression is an operand of EXTRACT or is compared with an INTERVAL. Only there
+    /// does a difference of timestamps not show that it is a number.
+    is_interval_operand: bool,
     /// The SELECT aliases, which resolve names in HAVING and ORDER BY that are not source columns.
     pub aliases: Vec<(String, Expr)>,
     /// The number of expression nodes copied so far by expanding column aliases.
@@ -50,6 +55,7 @@ impl<'a> Analyzer<'a> {
             planner: None,
             dialect,
             widens_sums: false,
+            is_interval_operand: false,
             aliases: Vec::new(),
             copied_nodes: 0,
             variables: Vec::new(),
@@ -68,6 +74,9 @@ impl<'a> Analyzer<'a> {
             ExprKind::Call(name) if name == "MOD" && expr.args.len() == 2 => {
                 self.operator(&ExprKind::Arithmetic(Arithmetic::Remainder), &expr.args)
             }
+            ExprKind::Call(name) if name == "EXTRACT" || name == "DATE_PART" => {
+                self.with_differences(|it| it.call(name, &expr.args))
+            }
             ExprKind::Call(name) => self.call(name, &expr.args),
             ExprKind::Arithmetic(operator)
                 if let Some((time, interval)) = interval_operands(*operator, &expr.args) =>
@@ -77,7 +86,8 @@ impl<'a> Analyzer<'a> {
             kind @ (ExprKind::Compare(_) | ExprKind::Between)
                 if expr.args.iter().any(|arg| matches!(arg.kind, ExprKind::Interval { .. })) =>
             {
-                self.with_intervals(&expr.args).and_then(|args| self.apply(kind, args))
+                let args = self.with_differences(|it| it.with_intervals(&expr.args));
+                args.and_then(|args| self.apply(kind, args))
             }
             ExprKind::Cast(ty) => self.expr(&expr.args[0]).and_then(|value| self.cast(value, ty)),
             // PostgreSQL has no literal of a double.
@@ -87,7 +97,14 @@ impl<'a> Analyzer<'a> {
             kind => self.operator(kind, &expr.args),
         };
         let followed = typed.and_then(|it| self.follow_collation(self.unify_instants(it)?));
-        followed.map_err(|error| error.or_at(expr.position))
+        followed.map(|it| self.follow_reals(it)).map_err(|error| error.or_at(expr.position))
+    }
+
+    fn with_differences<T>(&mut self, analyze: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = std::mem::replace(&mut self.is_interval_operand, true);
+        let analyzed = analyze(self);
+        self.is_interval_operand = outer;
+        analyzed
     }
 
     /// Adds months, days and milliseconds. A day has 24 hours, except in the zone of an instant.
@@ -111,25 +128,54 @@ impl<'a> Analyzer<'a> {
         self.apply(kind, args)
     }
 
-    fn apply(&self, kind: &ExprKind, args: Vec<Expr>) -> Result<Expr> {
+    fn apply(&self, kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
+        let is_standard = self.dialect == Dialect::Postgres;
+        if is_standard && matches!(kind, ExprKind::Compare(_) | ExprKind::Between) {
+            convert_texts_beside_date(&mut args);
+        }
         let typed = match self.scope.has_inferred_columns {
             true => inferred_operator(kind, args)?,
             false => operator(kind, args)?,
         };
-        if self.dialect == Dialect::Postgres { standard::operator(typed) } else { Ok(typed) }
+
+        if !is_standard {
+            return Ok(typed);
+        } else if typed.is_call_of(&[differences::DIFFERENCE]) && !self.is_interval_operand {
+            let [end, start] = [&typed.args[0], &typed.args[1]];
+            return Err(standard::only_in_views(format!(
+                "Two timestamps differ by an INTERVAL, which only a view and a SELECT with \
+                 PostgreSQL's clauses have. Write EXTRACT(EPOCH FROM {end} - {start}) for the \
+                 seconds, or TIMESTAMP_DIFFERENCE({end}, {start}) for the milliseconds."
+            )));
+        }
+        standard::operator(typed)
     }
 
     fn cast(&self, value: Expr, to: &Type) -> Result<Expr> {
         /// The type of `CAST(x AS NUMERIC)` with ksqlDB's dialect, as in BigQuery.
         const NUMERIC: Type = Type::Decimal { precision: 38, scale: 9 };
 
-        let is_any_numeric = *to == Type::ANY_NUMERIC;
+        let (is_any_numeric, is_standard) =
+            (*to == Type::ANY_NUMERIC, self.dialect == Dialect::Postgres);
         let to = match to {
             _ if is_any_numeric => &NUMERIC,
+            &REAL if is_standard => return self.cast(value, &Type::Double).map(reals::as_real),
             &REAL => &Type::Double,
+            &Type::SMALLINT if is_standard => {
+                let number = self.cast(value, &Type::Integer)?;
+                return Ok(standard::call(Function::AsSmallint, Type::Integer, vec![number]));
+            }
+            &Type::SMALLINT => &Type::Integer,
             _ => to,
         };
         match (self.dialect, &value.ty, to) {
+            (_, _, Type::String | Type::Decimal { .. }) if self.is_real(&value) => {
+                let real = reals::with_own_type(value);
+                match is_any_numeric {
+                    true => to_decimal(real),
+                    false => Ok(standard::call(Function::Cast, to.clone(), vec![real])),
+                }
+            }
             (Dialect::Postgres, from, &TIMESTAMPTZ)
                 if cast::is_castable(from, &Type::Timestamp) =>
             {
@@ -241,29 +287,44 @@ fn interval_operands(operator: Arithmetic, args: &[ast::Expr]) -> Option<(&ast::
     }
 }
 
+/// As in PostgreSQL, a constant text that is compared with a date is a date.
+fn convert_texts_beside_date(operands: &mut [Expr]) {
+    if operands.iter().all(|it| matches!(it.ty, Type::Date | Type::String))
+        && operands.iter().any(|it| it.ty == Type::Date)
+    {
+        let has_time = |it: &&mut Expr| is_written_time(it);
+        operands.iter_mut().filter(has_time).for_each(|it| *it = it.clone().cast(&Type::Date));
+    }
+}
+
+fn is_written_time(expr: &Expr) -> bool {
+    matches!(
+        &expr.op,
+        Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some()
+    )
+}
+
+/// Makes the operands of a comparison sort by time, if all are texts and one is a constant with a
+/// date and a time. Inferred columns have their times as texts, in any spelling.
+pub(super) fn compare_as_times(operands: &mut [Expr]) {
+    if operands.iter().any(is_written_time) && operands.iter().all(|it| it.ty == Type::String) {
+        for text in operands {
+            let name = "NORMALIZE_TIMESTAMP".to_owned();
+            *text = Expr::new(Op::Call(name), Type::String, vec![text.clone()]);
+        }
+    }
+}
+
 /// Type-checks an operator like [`operator`], with two extra rules for columns whose types were
 /// inferred. A struct field name may be spelled as it is in the records. A string that is compared
 /// with a date-time literal is compared as a time.
 fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
-    let is_time = |arg: &Expr| {
-        matches!(
-            &arg.op,
-            Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some()
-        )
-    };
     match kind {
         ExprKind::Field(name) => {
             return field(args[0].clone(), name)
                 .or_else(|error| field(args.remove(0), &name.to_uppercase()).map_err(|_| error));
         }
-        ExprKind::Compare(_) | ExprKind::Between | ExprKind::In
-            if args.iter().any(is_time) && args.iter().all(|arg| arg.ty == Type::String) =>
-        {
-            let normalized = |arg| {
-                Expr::new(Op::Call("NORMALIZE_TIMESTAMP".to_owned()), Type::String, vec![arg])
-            };
-            args = args.into_iter().map(normalized).collect();
-        }
+        ExprKind::Compare(_) | ExprKind::Between | ExprKind::In => compare_as_times(&mut args),
         _ => {}
     }
     operator(kind, args)

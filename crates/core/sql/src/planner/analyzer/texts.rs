@@ -15,13 +15,13 @@ use crate::types::Type;
 
 /// The functions that look for equal texts or parts of texts, by their bytes.
 #[rustfmt::skip]
-const EQUATING: &[&str] = &[
+pub(super) const EQUATING: &[&str] = &[
     "APPROX_COUNT_DISTINCT", "ARRAY_CONTAINS", "ARRAY_DISTINCT", "ARRAY_EXCEPT", "ARRAY_INTERSECT",
     "ARRAY_REMOVE", "ARRAY_UNION", "COLLECT_SET", "FIELD", "HISTOGRAM", "NULLIF", "REGEXP_EXTRACT",
     "REGEXP_EXTRACT_ALL", "STARTS_WITH",
 ];
 /// The functions that order the texts of their first argument by their bytes.
-const ORDERING: &[&str] =
+pub(super) const ORDERING: &[&str] =
     &["ARRAY_MAX", "ARRAY_MIN", "ARRAY_SORT", "PERCENTILE_DISC", "TOPK", "TOPKDISTINCT"];
 
 /// `what` would compare the bytes of texts that have `property`.

@@ -7,14 +7,15 @@ use super::chars;
 use super::operators::operator;
 use super::overloads::no_overload;
 use super::relation::{BoundCall, ColumnId, Relation, columns_of};
+use super::scope::Entry;
 use super::types::{self, boolean, call, case, cast, numeric, typed, unsupported};
-use crate::ast::Direction;
 use crate::ast::view as ast;
-use crate::error::{Error, Result};
+use crate::ast::{Direction, Literal};
+use crate::error::{Condition, Error, Result};
 use crate::expr::postgres::{
     CHAR, CITEXT, Function, INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number,
 };
-use crate::expr::{Expr, joined};
+use crate::expr::{Expr, Op, joined};
 use crate::plan::view::{AggregateCall, AggregateFunction};
 use crate::sortable::ASCENDING;
 use crate::types::{Field, Type};
@@ -89,6 +90,9 @@ impl Binder<'_> {
         cx: &Context<'_>,
         needs: &mut Prerequisites,
     ) -> Result<Expr> {
+        if call.name.ends_with("_BY_OFFSET") {
+            self.require_arrival_order(&call.name, cx)?;
+        }
         let mut inner = Prerequisites::default();
         let result = self.aggregate(call, args, cx, &mut inner, &mut needs.aggregates)?;
         needs.aggregated_subqueries.extend(inner.only_subqueries("An aggregate function")?);
@@ -135,6 +139,33 @@ impl Binder<'_> {
         }
         Translation { binder: self, calls, is_distinct, filter, order, required_keys }
             .function(&call.name, &args)
+    }
+
+    /// Only the rows of one stream arrive in an order, and only in a history query. A view is a set
+    /// of rows, whose result must not depend on their arrival.
+    fn require_arrival_order(&self, function: &str, cx: &Context<'_>) -> Result<()> {
+        let offset = cx.scope.find(None, "ROWOFFSET").ok().flatten().filter(|it| it.is_hidden);
+        let is_only_relation =
+            |it: &Entry| cx.scope.entries.iter().all(|other| other.relation == it.relation);
+        if offset.is_some_and(is_only_relation) && cx.scope.dependencies.is_empty() {
+            return Ok(());
+        }
+
+        let direction = if function == "LATEST_BY_OFFSET" { " DESC" } else { "" };
+        let (rows, otherwise) = match self.is_history() {
+            true => ("The rows of a table, a join or a subquery", String::new()),
+            false => (
+                "The rows of a view",
+                format!(
+                    " For a stream, use {function} in a CREATE TABLE … AS SELECT, and read that."
+                ),
+            ),
+        };
+        Err(Error::new(format!(
+            "{rows} have no order for {function}. Sort them by a column of your own: \
+             (ARRAY_AGG(x ORDER BY created_at{direction}) FILTER (WHERE x IS NOT NULL))[1].{otherwise}"
+        ))
+        .with_cause(Condition::Unsupported))
     }
 
     /// Groups rows by PostgreSQL's equality. Of a key's equal values, a group shows the least.
@@ -212,6 +243,7 @@ impl Translation<'_, '_> {
             |ty: &Type| !ty.is_nested() && ![Type::Boolean, Type::Bytes, JSONB].contains(ty);
         let has_sum = |ty: &Type| is_number(ty) || *ty == INTERVAL && !self.is_distinct;
         let is_variance = name.starts_with("STDDEV") || name.starts_with("VAR");
+        let is_by_offset = name.ends_with("_BY_OFFSET") && self.order.is_empty();
         let is_covariance = ["CORR", "COVAR_", "REGR_"].iter().any(|it| name.starts_with(it));
 
         match (name, &types[..]) {
@@ -262,6 +294,10 @@ impl Translation<'_, '_> {
             ("MODE", []) | ("PERCENTILE_CONT" | "PERCENTILE_DISC", [_]) => {
                 self.ordered_set(name, args.first())
             }
+            (_, [_]) if is_by_offset => self.by_offset(name, &args[0], true),
+            (_, [_, _]) if is_by_offset && let Op::Literal(Literal::Boolean(flag)) = args[1].op => {
+                self.by_offset(name, &args[0], flag)
+            }
             (_, [ty]) if is_variance && is_number(ty) => self.statistic(name, args.to_vec()),
             (_, [y, x]) if is_covariance && is_number(y) && is_number(x) => {
                 let args = args.iter().map(|arg| cast(arg.clone(), &Type::Double));
@@ -269,6 +305,17 @@ impl Translation<'_, '_> {
             }
             _ => Err(no_overload(name, args)),
         }
+    }
+
+    /// The value is in a struct where NULL counts, because an aggregate ignores NULL.
+    fn by_offset(&mut self, name: &str, value: &Expr, ignores_nulls: bool) -> Result<Expr> {
+        use AggregateFunction::{Earliest, Latest};
+
+        let function = if name == "LATEST_BY_OFFSET" { Latest } else { Earliest };
+        let entry =
+            if ignores_nulls { value.clone() } else { types::structure(vec![value.clone()]) };
+        let found = self.column(function, entry.ty.clone(), &[entry])?;
+        Ok(if ignores_nulls { found } else { types::fields(&found).remove(0) })
     }
 
     fn extreme(&mut self, function: AggregateFunction, value: &Expr) -> Result<Expr> {

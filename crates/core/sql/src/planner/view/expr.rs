@@ -15,6 +15,7 @@ use crate::expr::postgres::{
 };
 use crate::expr::{Expr, Op};
 use crate::format::find_field;
+use crate::planner::analyzer::{compare_as_times, ksqldb_function};
 use crate::types::Type;
 use crate::value::Value;
 
@@ -195,6 +196,11 @@ impl Binder<'_> {
                 generic::mark_parameters(expr, &mut args);
                 if matches!(kind, ExprKind::Operator(name) if COMPARISONS.contains(name)) {
                     convert_char_beside_text(&expr.args, &mut args)?;
+                    if self.is_history()
+                        && self.inputs.iter().any(|it| it.source.has_inferred_columns())
+                    {
+                        compare_as_times(&mut args);
+                    }
                 }
                 self.naming_types(args, |binder, args| binder.operation(kind, args, cx))
             }
@@ -290,6 +296,11 @@ impl Binder<'_> {
                 Ok(self.column(id))
             }
             _ if let Some(call) = self.opaque_function(name, &args)? => Ok(call),
+            _ if self.is_history()
+                && let Some(call) = ksqldb_function(name, &args, self.planner.host)? =>
+            {
+                Ok(call)
+            }
             _ => calls::function(name, args),
         }
     }

@@ -11,7 +11,7 @@ use crate::collation::ColumnOrder;
 use crate::collection::{Collection, ColumnRole};
 use crate::error::Result;
 use crate::expr::postgres::{CHAR, CITEXT, ENUM, OPAQUE, TIMESTAMPTZ};
-use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
+use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME, WINDOWEND, WINDOWSTART};
 use crate::plan::Pipeline;
 use crate::planner::query::Mode;
 use crate::types::Type;
@@ -83,9 +83,14 @@ impl Binder<'_> {
         for (name, ty) in &PSEUDO_COLUMNS[..self.pseudo_column_count(&source)] {
             let id = self.new_column(name, ty);
             columns.push(id);
-            // A TIMESTAMP column does not become the record's time here.
-            if *name != ROWTIME || source.timestamp.is_none() {
-                hidden.push((ColumnName::new(name), self.column(id)));
+            let column = (ColumnName::new(name), self.column(id));
+            match *name {
+                // Only they tell the rows of one key apart.
+                WINDOWSTART => shown.insert(source.columns_through_key(), column),
+                WINDOWEND => shown.insert(source.columns_through_key() + 1, column),
+                // A TIMESTAMP column does not become the record's time here.
+                ROWTIME if source.timestamp.is_some() => {}
+                _ => hidden.push(column),
             }
         }
 

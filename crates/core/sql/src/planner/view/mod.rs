@@ -75,7 +75,7 @@ pub(super) use collate::{collation_key, follow_search, is_search, keyed_text};
 pub use describe::Description;
 pub use generic::GenericPlan;
 use precision::Columns;
-pub(super) use types::to_decimal;
+pub(super) use types::{cast as postgres_cast, to_decimal};
 
 /// The key column of every view.
 const KEY_COLUMN: &str = "ROWID";

@@ -9,6 +9,7 @@ use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryK
 use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::expr::postgres::{JSONB, REAL, TEXTUAL, is_timestamp};
+use crate::identifier::{Identifier, folded_name};
 use crate::limits::MAX_COLUMNS;
 use crate::types::{Field, Type};
 
@@ -34,6 +35,21 @@ fn inherited_name(expr: &ast::Expr) -> Option<&str> {
         ExprKind::Subquery(SubqueryKind::Exists, _) => Some("EXISTS"),
         ExprKind::Subquery(SubqueryKind::Scalar, query) => first_name(query),
         ExprKind::Cast(..) | ExprKind::Case { .. } => inherited_name(expr.args.last()?),
+        _ => None,
+    }
+}
+
+/// The name that the planner of streams gives a column without an alias, where that can be another
+/// one: it has the case of the column's declaration, and its grammar has no `+x` and one text type.
+fn name_in_streams(expr: &ast::Expr, cx: &Context<'_>) -> Option<String> {
+    match &expr.kind {
+        ExprKind::Column { relation, name } => {
+            cx.scope.find(relation.as_deref(), name).ok()?.map(|entry| entry.name.clone())
+        }
+        ExprKind::Operator("+") if let [only] = &expr.args[..] => {
+            name_in_streams(only, cx).or_else(|| Some(default_name(only).to_owned()))
+        }
+        ExprKind::Cast(_, "VARCHAR") if inherited_name(expr).is_none() => Some("TEXT".to_owned()),
         _ => None,
     }
 }
@@ -67,7 +83,8 @@ pub(super) fn selected(
                 .with_cause(Condition::InvalidColumnReference))
         }
         ExprKind::Column { relation: None, name } => {
-            let mut found = names.iter().zip(exprs).filter(|it| it.0.text == *name).map(|it| it.1);
+            let is_named = |it: &ColumnName| it.text == *name || folded_name(&it.text) == *name;
+            let mut found = names.iter().zip(exprs).filter(|it| is_named(it.0)).map(|it| it.1);
             let first = found.next();
             if found.any(|other| Some(other) != first) {
                 return Err(Error::at(key.position, format!("SELECT has several columns {name}.")));
@@ -137,6 +154,12 @@ impl Binder<'_> {
                     let mut name = ColumnName::new(name);
                     if let Some(written) = spellings.iter().find(|it| it.in_ksqldb() == name.text) {
                         name.spelling = written.in_postgres();
+                    }
+                    if self.is_history() {
+                        name.text = match alias {
+                            Some(_) => spellings.first().map_or(name.text, Identifier::in_ksqldb),
+                            None => name_in_streams(expr, cx).unwrap_or(name.text),
+                        };
                     }
                     columns.push((name, self.expr(expr, cx, needs)?));
                 }

@@ -206,7 +206,7 @@ pub(super) fn typed(expr: Expr) -> Expr {
     if expr.ty == Type::Null { null(&Type::String) } else { expr }
 }
 
-pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
+pub(crate) fn cast(value: Expr, to: &Type) -> Result<Expr> {
     match &value.ty {
         Type::Null if value.op == Op::Literal(Literal::Null) => {
             return Ok(Expr { ty: to.clone(), ..value });

@@ -25,6 +25,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use super::source::TopicFormat;
 use super::{Interrupter, Next, ResultRow, explode, out_of_memory};
 use crate::ast::JoinKind;
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all_or_fail};
@@ -176,7 +177,12 @@ impl History {
 
         let host = shared.host;
         let width = select.columns.len();
-        let compared = ComparedColumns::of(&select.pipeline, width..width + select.order.len());
+        let compared = match select.dialect {
+            Dialect::Postgres => ComparedColumns::exact_times(&select.pipeline),
+            Dialect::Ksqldb => {
+                ComparedColumns::of(&select.pipeline, width..width + select.order.len())
+            }
+        };
 
         let mut inputs = VecDeque::new();
         for ((pipeline, filter), subquery) in
@@ -189,9 +195,15 @@ impl History {
                 ),
                 None => {
                     let filter = filter.map(|it| Program::new(&it, host)).transpose()?;
+                    let none = ComparedColumns::default();
+                    let is_exact = shared.root.inputs[shared.next_input].has_milliseconds;
                     Input::Topic(Box::new(TopicInput::new(
                         pipeline,
-                        TopicFormat::of_source(pipeline, &compared, host)?,
+                        TopicFormat::of_source(
+                            pipeline,
+                            if is_exact { &none } else { &compared },
+                            host,
+                        )?,
                         (filter, None),
                         input_limit(select),
                         shared,

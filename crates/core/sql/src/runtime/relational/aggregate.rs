@@ -53,6 +53,7 @@ impl AggregateCall {
             | AggregateFunction::Sum
             | AggregateFunction::DoubleSum
             | AggregateFunction::Moments => self.is_distinct.then_some((&[], &[])),
+            AggregateFunction::Earliest | AggregateFunction::Latest => None,
         }
     }
 
@@ -86,6 +87,8 @@ impl AggregateCall {
             AggregateFunction::Moments => {
                 add_moments(sum, value.as_slice().unwrap_or_default(), count)
             }
+            AggregateFunction::Earliest if sum.is_null() => sum.clone_from(value),
+            AggregateFunction::Latest => sum.clone_from(value),
             _ => {}
         }
     }
@@ -109,7 +112,9 @@ impl AggregateCall {
             AggregateFunction::DoubleSum => exact::checked_sum(sum),
             AggregateFunction::Sum if self.ty == Type::Double => Ok(exact::sum(sum)),
             AggregateFunction::Sum => from_decimal(exact::decimal(sum), &self.ty),
-            AggregateFunction::Moments => Ok(sum.clone()),
+            AggregateFunction::Moments
+            | AggregateFunction::Earliest
+            | AggregateFunction::Latest => Ok(sum.clone()),
             AggregateFunction::Min | AggregateFunction::Max => Ok(value(members.next())),
             AggregateFunction::Mode(_) => {
                 Ok(value(members.min_by_key(|(_, copies)| usize::MAX - copies)))
