@@ -1,9 +1,9 @@
-//! What SELECT and REFRESH MATERIALIZED VIEW wait for, and their warnings.
+//! What SELECT and REFRESH MATERIALIZED VIEW wait for, and their errors and warnings.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_sql::{Collection, Host, Input, WarningCode};
+use headwater_sql::{Collection, Host, Input, SKIP_IN_SESSION, WarningCode};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::audience::Audience;
@@ -18,6 +18,7 @@ use crate::server::Call;
 use crate::server::recent::RecentChecks;
 
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+const PUSH_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a wait outlasts a stopped source or a failed query. Their statuses change only some time
 /// after RESUME, and a query restarts by itself after a temporary error.
 const REFRESH_GRACE: Duration = Duration::from_secs(5);
@@ -120,8 +121,8 @@ pub(super) fn warnings<'a>(
     [building, outdated, damaged].into_iter().flatten().collect()
 }
 
-/// Fails a SELECT if one of its inputs lacks a row that cannot be computed, or whose query has
-/// stopped. Warns it of what else is wrong with that input, other than a query's lag.
+/// Fails a SELECT if one of its inputs is still being built, lacks a row that cannot be computed, or
+/// has a query that has stopped. Warns it of what else is wrong with that input, other than a query's lag.
 pub(crate) async fn check_input(
     call: &Call,
     state: &State,
@@ -136,7 +137,41 @@ pub(crate) async fn check_input(
         Some(_) => Depth::REPEATED_SCAN,
         None => Depth::SCAN,
     };
-    warn_of(call, &check(call, state, &input.source, depth).await, &input.source.name, host).await
+    let (health, name) = (check(call, state, &input.source, depth).await, &input.source.name);
+    warn_of(call, &health, name, host).await?;
+
+    if !host.skips_errors() && is_building(state, &input.source) {
+        return Err(Failure::statement(format!(
+            "{name} is still being built, so its rows would be incomplete. SHOW VIEWS and SHOW \
+             SOURCES have the reason. To read the rows so far, {SKIP_IN_SESSION}"
+        )));
+    }
+    Ok(())
+}
+
+/// Fails a push query if one of its inputs holds back its results because of a row that cannot be
+/// computed, or has a query that has stopped. It would otherwise look as if nothing changed.
+pub(crate) async fn require_flowing(call: &Call, inputs: &[Input], host: &dyn Host) -> Result<()> {
+    let state = current_state(call).await?;
+    for Input { source, .. } in inputs.iter().filter(|_| !host.skips_errors()) {
+        if !Lineage::of(&state, &source.topic).queries.is_empty() {
+            failed_rows::require_no_stop(call, &state, source).await?;
+            let health = check(call, &state, source, Depth::LOOKUP).await;
+            failed_rows::require_none(call, &health, &source.name).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Ends with the error of [`require_flowing`]. A failed request proves nothing about the inputs.
+pub(crate) async fn until_failed(call: &Call, inputs: &[Input], host: &dyn Host) -> Failure {
+    loop {
+        sleep(PUSH_CHECK_INTERVAL).await;
+        match require_flowing(call, inputs, host).await {
+            Err(failure) if !failure.status().is_server_error() => return failure,
+            _ => {}
+        }
+    }
 }
 
 async fn warn_of(call: &Call, health: &Health<'_>, name: &str, host: &dyn Host) -> Result<()> {

@@ -1,6 +1,7 @@
 //! Streams a query's HTTP response in the format of the requested endpoint, such as `/query` or
 //! `/query-stream`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::io::Write as _;
 use std::pin::Pin;
@@ -48,6 +49,28 @@ pub(super) enum Layout {
 }
 
 struct BodyChunks(mpsc::Receiver<Vec<u8>>);
+
+/// Appends a number to each name that an earlier column has. Clients make a JSON object or a map of
+/// a row, which would keep only one such column.
+fn with_unique_names(columns: &[Field]) -> Vec<Field> {
+    let mut taken = BTreeSet::from_iter(columns.iter().map(|column| column.name.clone()));
+    let mut repeats = BTreeMap::new();
+    let mut columns = columns.to_vec();
+    for Field { name, .. } in &mut columns {
+        let Some(count) = repeats.get_mut(name.as_str()) else {
+            repeats.insert(name.clone(), 0);
+            continue;
+        };
+        *name = loop {
+            *count += 1;
+            let numbered = format!("{name}_{count}");
+            if taken.insert(numbered.clone()) {
+                break numbered;
+            }
+        };
+    }
+    columns
+}
 
 impl futures_core::Stream for BodyChunks {
     type Item = Result<Vec<u8>, Infallible>;
@@ -171,7 +194,8 @@ impl Output {
     async fn write_header(&mut self, header: Header<'_>) {
         let dialect = header.dialect();
         let Header { query_id, columns, key_columns, is_live, .. } = header;
-        (self.columns, self.is_live) = (columns.to_vec(), is_live);
+        let columns = &with_unique_names(columns);
+        (self.columns, self.is_live) = (columns.clone(), is_live);
         let (names, types): (Vec<_>, Vec<_>) =
             columns.iter().map(|it| (it.name.clone(), it.ty.to_string())).unzip();
 

@@ -20,7 +20,6 @@ use super::startup::Identity;
 use crate::api::ScriptEvent;
 use crate::catalog::State;
 use crate::engine::SharedSchemas;
-use crate::health::readers;
 use crate::present::{Presenter, present};
 use crate::properties::{self, Properties};
 use crate::server::recent::RecentChecks;
@@ -414,18 +413,6 @@ impl Executor {
         };
         let state = self.server.denials.apply(state);
         let running = self.start_select(&call, &state, text, arguments.values).await?;
-
-        // The statement has waited for builds. Other entrances only warn of one that has not ended.
-        let state = log.current();
-        if let Some(source) = running.sources().find(|source| readers::is_building(&state, source))
-        {
-            let message = format!(
-                "{} is still being built, so its rows would be incomplete. SHOW VIEWS and SHOW \
-                 SOURCES have the reason.",
-                source.name
-            );
-            return Err(Error::new(state::OBJECT_NOT_IN_PREREQUISITE_STATE, message));
-        }
 
         // A suspended query must not keep the checks beyond their lifetime.
         call.extensions.remove::<RecentChecks>();

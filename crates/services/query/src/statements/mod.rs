@@ -456,10 +456,10 @@ impl Execution<'_> {
     async fn select_or_insert(&self, state: &State, deadline: Instant) -> Result<Executed> {
         let properties =
             properties::effective(self.call.server.context.settings(), &self.properties);
-        let mut survey = Survey::new(state, self.statement, &properties);
+        let mut survey = Survey::new(state, (self.statement, self.text), &properties);
         let planned = match self.plan(state, self.statement).await {
             Err(failure) => {
-                Planned::Select(survey.plan_after(failure, self.call, &self.host, self.text).await?)
+                Planned::Select(survey.plan_after(failure, self.call, &self.host).await?)
             }
             Ok(planned) => planned,
         };

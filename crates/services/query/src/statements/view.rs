@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_sql::ast::{Create, Name};
-use headwater_sql::{Change, CollectionKind, Select};
+use headwater_sql::{Change, Select};
 use tokio::time::{Instant, sleep};
 
 use super::change::command_id;
@@ -86,9 +86,7 @@ impl Execution<'_> {
     ) -> Result<Option<Arc<State>>> {
         let inputs = select.inputs.iter().map(|input| &input.source);
         let mut awaited = Vec::from_iter(inputs.clone());
-        awaited.retain(|input| {
-            input.kind == CollectionKind::Table && readers::is_building(state, input)
-        });
+        awaited.retain(|input| readers::is_building(state, input));
         // A push query follows a build, except that of a table in which it looks up rows.
         awaited.retain(|it| !select.is_push || select.looked_up_tables().any(|table| table == *it));
         if awaited.is_empty() || Instant::now() >= deadline {

@@ -23,8 +23,7 @@ use std::sync::Arc;
 
 use headwater_host::AclOperation;
 use headwater_sql::{
-    Collection, ErrorPolicy, Field, Host as _, ResultRow, Select, Type, Value,
-    describe_with_columns,
+    ErrorPolicy, Field, Host as _, ResultRow, Select, Type, Value, describe_with_columns,
 };
 use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
@@ -32,6 +31,7 @@ use tokio::task::block_in_place;
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
+use crate::health::readers;
 use crate::mutex::lock;
 use crate::properties::Properties;
 use crate::server::Call;
@@ -90,6 +90,7 @@ impl Query {
 
         lock(&host.diagnostics).policy = ErrorPolicy::of_select(properties);
         let (work, kind) = if select.is_push {
+            Box::pin(readers::require_flowing(call, &select.inputs, &*host)).await?;
             (
                 Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)),
                 QueryKind::Push,
@@ -143,15 +144,6 @@ impl Query {
         })
     }
 
-    /// The relations of a query that ends by itself.
-    pub(crate) fn sources(&self) -> impl Iterator<Item = &Collection> {
-        let inputs = match &self.work {
-            Work::History(history) => &history.select.inputs[..],
-            Work::Push(_) | Work::Print { .. } => &[],
-        };
-        inputs.iter().map(|input| &input.source)
-    }
-
     /// The plan of a query that ends by itself, unless the query has a warning already.
     pub(crate) fn select_without_warnings(&self) -> Option<&Select> {
         let Work::History(history) = &self.work else { return None };
@@ -179,7 +171,13 @@ impl Query {
                 Work::Print { ranges, interval, limit } => {
                     print(call, &registration.id, &host, ranges, (interval, limit), output).await
                 }
-                Work::Push(push) => push.run(call, &host, output).await.map(|()| "Limit Reached"),
+                Work::Push(push) => {
+                    let inputs = push.inputs().to_vec();
+                    tokio::select! {
+                        outcome = push.run(call, &host, output) => outcome.map(|()| "Limit Reached"),
+                        failure = Box::pin(readers::until_failed(call, &inputs, &*host)) => Err(failure),
+                    }
+                }
                 Work::History(history) => {
                     history.run(call, &mut host, output).await.map(|()| "Query Completed")
                 }

@@ -141,6 +141,10 @@ impl Push {
         Ok(Push { select, run, preloaded, followed, hides_initial_rows, idle_timeout, tombstones })
     }
 
+    pub(super) fn inputs(&self) -> &[headwater_sql::Input] {
+        &self.select.inputs
+    }
+
     pub(super) async fn run(
         mut self,
         call: &Call,

@@ -31,6 +31,8 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct Survey {
     catalog: Catalog,
     statement: Statement,
+    /// The planner parses it again if the other grammar must take the statement.
+    text: String,
     properties: Properties,
     /// By topic, the records that required wider column types than first inferred. They are added
     /// to the sample for schema inference.
@@ -38,10 +40,15 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
-    pub(crate) fn new(state: &State, statement: &Statement, properties: &Properties) -> Survey {
+    pub(crate) fn new(
+        state: &State,
+        (statement, text): (&Statement, &str),
+        properties: &Properties,
+    ) -> Survey {
         Survey {
             catalog: state.catalog.clone(),
             statement: statement.clone(),
+            text: text.to_owned(),
             properties: properties.clone(),
             examples: BTreeMap::new(),
         }
@@ -106,7 +113,7 @@ impl Survey {
             host: &host.as_host(),
             properties: &self.properties,
         };
-        let select = match block_in_place(|| planner.plan(&self.statement, "")) {
+        let select = match block_in_place(|| planner.plan(&self.statement, &self.text)) {
             Ok(Planned::Select(select)) => Ok(select),
             Ok(_) => unreachable!("only a SELECT is surveyed"),
             Err(error) => Err(error.into()),
@@ -121,7 +128,6 @@ impl Survey {
         failure: Failure,
         call: &Call,
         host: &Arc<QueryHost>,
-        text: &str,
     ) -> Result<Box<Select>> {
         let is_history = matches!(&self.statement, Statement::Select(query) if query.emit.is_none())
             || matches!(self.statement, Statement::PostgresSelect(_));
@@ -143,7 +149,7 @@ impl Survey {
             let Ok(_registration) = call
                 .server
                 .transient
-                .admit(call, &host.query_id, &host.skipped_records, text, QueryKind::Scan)
+                .admit(call, &host.query_id, &host.skipped_records, &self.text, QueryKind::Scan)
                 .await
             else {
                 return planned;

@@ -130,7 +130,7 @@ fn a_stop_upstream_is_reported_everywhere() {
 }
 
 #[test]
-fn a_select_warns_if_it_gives_up_and_a_built_view_stays_built() {
+fn a_select_fails_if_it_gives_up_and_a_built_view_stays_built() {
     // The group's first assignment is delayed, so the view cannot begin.
     let delay = "group.streams.initial.rebalance.delay.ms";
     let broker = crate::support::broker().set(delay, "40000").topic("sales", 1).start().unwrap();
@@ -138,8 +138,11 @@ fn a_select_warns_if_it_gives_up_and_a_built_view_stays_built() {
     let fixture = Fixture { server: Server::open(&impatient), broker };
     fixture.run(&format!("{SALES} {RANKS}"));
 
-    let warnings = warnings_of(&fixture, "SELECT * FROM ranks;").to_string();
-    assert!(warnings.contains("RANKS is still being built"), "{warnings}");
+    let client = fixture.server.client();
+    client.refused("SELECT * FROM ranks;", 40001, "RANKS is still being built");
+    let asked = "SET 'ksql.errors.policy' = 'skip'; SELECT * FROM ranks;";
+    let so_far = client.post("/sql/script", asked).text();
+    assert!(so_far.contains("its rows may be incomplete"), "{so_far}");
     assert_eq!(freshness(&fixture, "RANKS")["state"], "BUILDING");
     drop(fixture);
 

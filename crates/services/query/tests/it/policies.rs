@@ -152,6 +152,47 @@ fn results_that_wait_need_a_grace_period_and_a_later_record_stops_a_query() {
     it.run(&format!("{count};"));
     it.await_rows("SELECT SUM(c) FROM t;", "[2]");
 
-    it.produce([hours_ago(26)]);
+    it.produce([record("s", 0, json!({"shop": "late"}))
+        .with_key("k")
+        .with_timestamp(recent_ms() - 26 * 3_600_000)]);
     it.await_error("T", "offset 2 of s-0");
+    it.await_error("T", "after the grace period of 86400000 ms");
+    it.await_error("T", "with a longer GRACE PERIOD");
+
+    // The record is in the repartition topic already, without its bytes.
+    it.run(
+        "ALTER QUERY ctas_t_0 SET 'ksql.errors.dead.letter.topic' = 'dead';
+         CREATE STREAM letters (k STRING KEY, shop STRING) WITH (kafka_topic='dead', value_format='JSON');",
+    );
+    it.await_rows("SELECT k, shop FROM letters;", r#"["k","late"]"#);
+}
+
+#[test]
+fn a_push_query_ends_with_the_error_of_its_view() {
+    let it = without_settings();
+    it.produce([sale(json!(2))]);
+    it.run("CREATE MATERIALIZED VIEW v AS SELECT 8 / SUM(n) AS q FROM s;");
+    it.await_rows("SELECT q FROM v;", "[4]");
+
+    let push = "SELECT q FROM v EMIT CHANGES;";
+    let mut reply = it.server.client().post("/query-stream", push);
+    let mut next_with = |part| std::iter::from_fn(|| reply.line()).find(|line| line.contains(part));
+    next_with("[4]").expect("the first row");
+
+    it.produce([sale(json!(-2))]);
+    next_with("The view V cannot compute").expect("the error");
+    let refusal = it.server.client().post("/query-stream", push).text();
+    assert!(refusal.contains("The view V cannot compute"), "{refusal}");
+}
+
+#[test]
+fn a_response_has_each_name_once() {
+    let it = without_settings();
+    for select in [
+        "SELECT SUM(n), SUM(-n), 1 AS sum_1 FROM s;",
+        "(SELECT SUM(n), SUM(-n), 1 AS sum_1 FROM s);",
+    ] {
+        let reply = it.server.client().post("/query-stream", select).text();
+        assert!(reply.contains(r#"["SUM","SUM_2","SUM_1"]"#), "{reply}");
+    }
 }

@@ -55,6 +55,17 @@ fn a_new_topic_keeps_results_as_long_as_the_streams_keep_records() {
 
     it.await_rows("SELECT v FROM chained;", "[1]");
     it.await_rows("SELECT n FROM hourly;", "[1]");
+
+    // The record's time is in 1970, and a later one would expire its window in the query's state.
+    it.run(
+        "CREATE STREAM timed (k STRING KEY, t BIGINT)
+           WITH (kafka_topic='timed', value_format='JSON', partitions=1, timestamp='t');
+         CREATE TABLE daily AS SELECT k, COUNT(*) AS n FROM timed WINDOW TUMBLING (SIZE 1 DAY) GROUP BY k;",
+    );
+    it.produce([1, recent_ms()].map(|t| record("timed", 0, json!({"t": t})).with_key("a")));
+    eventually(|| retention_days(&it, "DAILY"), -1);
+    it.await_rows("SELECT n FROM daily;", "[1] [1]");
+
     let warnings = it.warnings();
     assert!(!warnings.contains("older than the retention"), "{warnings}");
 }
