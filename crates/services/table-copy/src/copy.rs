@@ -104,7 +104,7 @@ impl TableCopy {
 
     pub fn version(&self) -> Version {
         let parts = self.on_disk.iter().chain(&self.in_memory).cloned().collect();
-        Version { parts, progress: Arc::new(self.progress.clone()) }
+        Version { parts, progress: Arc::new(self.progress.clone()), home: Arc::clone(&self.home) }
     }
 
     /// The next offset to read.

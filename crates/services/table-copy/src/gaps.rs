@@ -26,6 +26,8 @@ struct Gap {
 pub(crate) struct Progress {
     /// The next offset to read.
     pub position: i64,
+    /// The last position that was the last stable offset, and so between two transactions.
+    pub stable_position: i64,
     /// The offset after the last record.
     records_end: i64,
     /// The end of the earliest state whose versions have been kept.
@@ -35,7 +37,12 @@ pub(crate) struct Progress {
 
 impl Progress {
     pub fn starting_at(offset: i64) -> Progress {
-        Progress { position: offset, records_end: -1, ..Progress::default() }
+        Progress {
+            position: offset,
+            stable_position: offset,
+            records_end: -1,
+            ..Progress::default()
+        }
     }
 
     /// Notes the records of a fetch that has ended at `position`.
@@ -46,6 +53,9 @@ impl Progress {
             (self.position, self.records_end) = (offset + 1, offset + 1);
         }
         self.pass(position, stable_end);
+        if position >= stable_end {
+            self.stable_position = position;
+        }
 
         for gap in self.gaps.iter_mut().filter(|gap| gap.end > before && gap.end <= position) {
             gap.end = gap.end.min(self.records_end);

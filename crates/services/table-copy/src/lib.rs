@@ -10,6 +10,7 @@
 //! | `copy.rs` | the writer: appends changes, and plans merges |
 //! | `manifest.rs` | what a copy needs to continue after a restart |
 //! | `snapshot.rs` | the rows as of one offset: lookups, scans and ranges of an index |
+//! | `diff.rs` | the rows in which two states differ, and the digest of a state |
 //! | `gaps.rs` | the offsets at which compaction may have spoiled a state |
 //! | `derived.rs` | the indexes and columns of a run, which are computed at their first use |
 //! | `cursor.rs` | reads several runs in the order of their keys |
@@ -26,6 +27,7 @@
 mod copy;
 mod cursor;
 mod derived;
+mod diff;
 mod gaps;
 mod manifest;
 mod page;
@@ -38,6 +40,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use copy::{Merge, Merged, TableCopy};
 pub use derived::{ColumnId, Index};
+pub use diff::{Diff, RowChange};
 pub use page::Page;
 pub use run::Changes;
 pub use snapshot::{Batch, Block, IndexEntry, IndexRange, Scan, Snapshot, Unreadable, Version};

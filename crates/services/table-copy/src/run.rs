@@ -51,6 +51,8 @@ fn read_span(mut bytes: &[u8]) -> Span {
 pub(crate) struct Summary {
     directory: Span,
     pub versions: u64,
+    /// The offset after that of the newest version.
+    pub end: i64,
 }
 
 enum Storage {
@@ -137,11 +139,12 @@ pub(crate) struct RunWriter {
     keys: PageBuilder,
     records: PageBuilder,
     versions: u64,
+    end: i64,
 }
 
 impl RunWriter {
     pub fn new(home: &Arc<Home>, file: Option<DataFile>) -> RunWriter {
-        let (memory, first_key, versions) = Default::default();
+        let (memory, first_key, versions, end) = Default::default();
         let [directory, keys, records] = Default::default();
         RunWriter {
             home: Arc::clone(home),
@@ -152,6 +155,7 @@ impl RunWriter {
             keys,
             records,
             versions,
+            end,
         }
     }
 
@@ -164,6 +168,7 @@ impl RunWriter {
         self.keys.push(&[entry.key, &tag.to_le_bytes()]);
         self.records.push(&[record]);
         self.versions += 1;
+        self.end = self.end.max(entry.offset + 1);
 
         let is_full = self.keys.byte_size() + self.records.byte_size() >= BLOCK_BYTES;
         if is_full { self.end_block() } else { Ok(()) }
@@ -199,7 +204,8 @@ impl RunWriter {
             self.end_block()?;
         }
         let directory = self.directory.take();
-        let summary = Summary { directory: self.write(&directory)?, versions: self.versions };
+        let summary =
+            Summary { directory: self.write(&directory)?, versions: self.versions, end: self.end };
 
         self.home.space.memory_bytes.fetch_add(self.memory.len() as u64, Ordering::Relaxed);
         let in_memory = || Storage::Memory(self.memory.into_boxed_slice().into());

@@ -10,6 +10,7 @@ use crate::derived::{ColumnId, Index, Part};
 use crate::gaps::Progress;
 use crate::page::Page;
 use crate::run::Entry;
+use crate::space::Home;
 
 /// A [`Batch`] ends once its blocks have this size.
 const BATCH_BYTES: usize = 1 << 20;
@@ -20,6 +21,7 @@ pub struct Version {
     /// From the oldest offsets to the newest.
     pub(crate) parts: Arc<[Arc<Part>]>,
     pub(crate) progress: Arc<Progress>,
+    pub(crate) home: Arc<Home>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +36,16 @@ impl Version {
     /// The next offset that the copy will read.
     pub fn position(&self) -> i64 {
         self.progress.position
+    }
+
+    /// The last offset at which the copy was known to be between two transactions of its topic.
+    pub fn stable_position(&self) -> i64 {
+        self.progress.stable_position
+    }
+
+    /// Whether the copy has only been appended to and merged since `earlier` was read from it.
+    pub fn continues(&self, earlier: &Snapshot) -> bool {
+        Arc::ptr_eq(&self.home, &earlier.home)
     }
 
     /// The number of versions, which is at least that of the rows of any state.
@@ -51,7 +63,12 @@ impl Version {
         match self.progress.spoiled_until(end, is_marker) {
             _ if end < self.progress.kept_from => Err(Unreadable::Expired),
             Some(until) if until <= self.position() => Err(Unreadable::Expired),
-            None if end <= self.position() => Ok(Snapshot { parts: self.parts.clone(), end }),
+            None if end <= self.position() => Ok(Snapshot {
+                parts: self.parts.clone(),
+                end,
+                kept_from: self.progress.kept_from,
+                home: Arc::clone(&self.home),
+            }),
             _ => Err(Unreadable::NotYet),
         }
     }
@@ -60,8 +77,10 @@ impl Version {
 /// One state of a table. It keeps its runs, whatever happens to the copy.
 #[derive(Clone)]
 pub struct Snapshot {
-    parts: Arc<[Arc<Part>]>,
-    end: i64,
+    pub(crate) parts: Arc<[Arc<Part>]>,
+    pub(crate) end: i64,
+    pub(crate) kept_from: i64,
+    pub(crate) home: Arc<Home>,
 }
 
 impl Snapshot {

@@ -2,11 +2,13 @@
 
 #![allow(clippy::unwrap_used)]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use headwater_table_copy::{Changes, Error, Index, Limits, Snapshot, Space, TableCopy, Unreadable};
+use headwater_table_copy::{
+    Changes, Error, Index, Limits, RowChange, Snapshot, Space, TableCopy, Unreadable,
+};
 use headwater_testkit::{Random, TempDir, seeds};
 
 const LIMITS: Limits =
@@ -69,6 +71,19 @@ fn assert_has(snapshot: &Snapshot, rows: &Rows, random: &mut Random, seed: u64) 
     assert!(found.eq(expected.into_iter().cloned()), "seed {seed}");
 }
 
+/// Checks the changes since an earlier state, unless that has expired.
+fn assert_differs(snapshot: &Snapshot, end: i64, log: &[Record], start: i64, seed: u64) {
+    let earlier = if start == 0 { Some(snapshot.empty()) } else { snapshot.earlier(start) };
+    let Some(earlier) = earlier else { return };
+    let [old, new] = [start, end].map(|at| rows_at(log, at));
+    let change = |key| RowChange { old: old.get(key).cloned(), new: new.get(key).cloned() };
+    let keys = BTreeSet::from_iter(old.keys().chain(new.keys()));
+
+    let mut diff = snapshot.diff_from(&earlier).unwrap();
+    let found = std::iter::from_fn(|| diff.next_change().unwrap());
+    assert!(found.eq(keys.into_iter().map(change).filter(|it| it.old != it.new)), "seed {seed}");
+}
+
 #[test]
 fn every_kept_state_equals_the_log_through_merges_and_restarts() {
     for seed in seeds(3) {
@@ -89,7 +104,12 @@ fn every_kept_state_equals_the_log_through_merges_and_restarts() {
             let at = random.below(log.len() + 1) as i64;
             for at in [at, keep_from, end] {
                 match copy.version().at(at, |_| false) {
-                    Ok(snapshot) => assert_has(&snapshot, &rows_at(&log, at), &mut random, seed),
+                    Ok(snapshot) => {
+                        assert_has(&snapshot, &rows_at(&log, at), &mut random, seed);
+                        for start in [0, at / 2, keep_from, (at - 1).max(0)] {
+                            assert_differs(&snapshot, at, &log, start, seed);
+                        }
+                    }
                     Err(why) => assert!(why == Unreadable::Expired && at < keep_from, "{seed}"),
                 }
             }
@@ -112,6 +132,23 @@ fn every_kept_state_equals_the_log_through_merges_and_restarts() {
         }
         drop((copy, merge));
         assert_eq!(space.disk_bytes(), 0);
+    }
+}
+
+#[test]
+fn a_small_change_of_a_large_copy_is_found_by_lookups() {
+    let directory = TempDir::new("copy");
+    let mut copy = open(&directory, &Space::new(LIMITS));
+    let mut log = Vec::from_iter((0..5_000).map(|it| record(it, &it.to_string(), "old")));
+    copy.append(changes(&log), 5_000, 5_000).unwrap();
+    copy.flush().unwrap();
+
+    let later = [("7", "a"), ("8", ""), ("7", "b"), ("new", "c"), ("new", ""), ("9", "d")];
+    log.extend(later.iter().zip(5_000..).map(|((key, value), at)| record(at, key, value)));
+    copy.append(changes(&log[5_000..]), 5_006, 5_009).unwrap();
+    assert_eq!(copy.version().stable_position(), 5_000);
+    for (start, end) in [(5_000, 5_006), (5_000, 5_004), (5_001, 5_005)] {
+        assert_differs(&copy.version().at(end, |_| false).unwrap(), end, &log, start, 0);
     }
 }
 
