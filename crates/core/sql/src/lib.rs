@@ -103,6 +103,7 @@ pub use runtime::{
 pub use runtime::{
     ColumnEncoder, CopiedIndexKeys, CopiedRow, RowKeys, UsedColumns, copied_record, write_copied,
 };
+pub use runtime::{RowInput, RowQuery, RowReader};
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};
 pub use warning::{Severity, Warning, WarningCode};

@@ -56,7 +56,7 @@ impl Planner<'_> {
 
 /// Whether equal values of a key column are the same bytes in a table's store. A double has two
 /// zeros, and the store has times in another unit.
-fn has_one_encoding(ty: &Type) -> bool {
+pub(super) fn has_one_encoding(ty: &Type) -> bool {
     matches!(ty, Type::Boolean | Type::String | Type::Bytes | Type::Date) || ty.digits().is_some()
 }
 

@@ -42,6 +42,7 @@ mod select;
 mod selection;
 mod sets;
 mod subquery;
+mod subscription;
 mod time_zone;
 mod traversal;
 mod types;

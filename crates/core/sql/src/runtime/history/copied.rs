@@ -9,7 +9,7 @@ use headwater_topology::{FormatError, InputRecord, Part, RawRecord};
 
 use super::version::write_key;
 use crate::collection::Collection;
-use crate::error::{Error, Result, ValueError};
+use crate::error::{Condition, Error, Result, ValueError};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
 use crate::format::internal::Input;
@@ -18,7 +18,7 @@ use crate::plan::Pipeline;
 use crate::plan::index::{IndexScan, KeyColumn, MAX_KEY_BYTES};
 use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::runtime::decoder::Decoder;
-use crate::runtime::source::{TopicFormat, is_null_key};
+use crate::runtime::source::{NULL_PRIMARY_KEY, TopicFormat, is_null_key};
 use crate::sortable;
 use crate::value::{Row, Value};
 
@@ -131,17 +131,33 @@ impl RowKeys {
     /// Reads the used columns of a row into `row`, which must have only NULLs. Returns false if a
     /// query would get no row from the record.
     pub(super) fn read_row(&self, record: &[u8], row: &mut Row) -> Result<bool> {
-        let record = read_copied(record);
-        let mut read = || {
-            let Some(key) = self.usable_key(&record)? else { return Ok(false) };
-            let dictionaries = &mut Dictionaries::default();
-            Ok(self.decoder.row(&(key, None), 0, &record, row, dictionaries)?.0.is_some())
-        };
-        match read() {
+        match self.decode(&read_copied(record), row) {
             Ok(has_row) => Ok(has_row),
             Err(FormatError::Invalid(_)) => Ok(false),
             Err(FormatError::Unavailable(reason)) => Err(Error::unavailable(reason)),
         }
+    }
+
+    /// As [`RowKeys::read_row`], but a record that cannot be used is an error.
+    pub(super) fn require_row(&self, record: &[u8]) -> Result<Option<Row>> {
+        let (record, mut row) = (read_copied(record), Row::new());
+        match self.decode(&record, &mut row) {
+            Ok(has_row) => Ok(has_row.then_some(row)),
+            Err(FormatError::Invalid(reason)) => {
+                let (offset, topic) = (record.offset, &self.decoder.topic);
+                let reason = if reason.is_empty() { NULL_PRIMARY_KEY } else { &reason };
+                let message =
+                    format!("The record at offset {offset} of {topic} is unusable: {reason}");
+                Err(Error::new(message).with_cause(Condition::UnusableRecord))
+            }
+            Err(FormatError::Unavailable(reason)) => Err(Error::unavailable(reason)),
+        }
+    }
+
+    fn decode(&self, record: &InputRecord<'_>, row: &mut Row) -> Result<bool, FormatError> {
+        let Some(key) = self.usable_key(record)? else { return Ok(false) };
+        let dictionaries = &mut Dictionaries::default();
+        Ok(self.decoder.row(&(key, None), 0, record, row, dictionaries)?.0.is_some())
     }
 
     /// The sorted keys of the only rows that a query needs of an input, if it lists them.

@@ -13,6 +13,7 @@ mod latest_rows;
 mod numbering;
 mod operators;
 mod output;
+mod row_query;
 mod sort_buffer;
 mod spill;
 mod table;
@@ -45,6 +46,7 @@ pub(super) use latest_rows::LatestRows;
 use numbering::Numbering;
 use operators::Operators;
 use output::Output;
+pub use row_query::{RowInput, RowQuery, RowReader};
 
 /// The maximum size of the result rows that wait to be returned. [`History::feed`] pauses at this
 /// size, or at a quarter of the query's free memory if that is less.

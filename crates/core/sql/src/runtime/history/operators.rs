@@ -97,13 +97,13 @@ impl Downstream<'_> {
     }
 }
 
-fn evaluate(program: &Program, row: &[Value]) -> Result<Value> {
+pub(super) fn evaluate(program: &Program, row: &[Value]) -> Result<Value> {
     program.try_eval(row).map_err(|error| {
         Error::new(format!("{} failed: {error}", program.text())).with_cause(error)
     })
 }
 
-fn holds(condition: &Program, row: &[Value]) -> Result<bool> {
+pub(super) fn holds(condition: &Program, row: &[Value]) -> Result<bool> {
     Ok(evaluate(condition, row)?.as_bool() == Some(true))
 }
 
