@@ -29,8 +29,8 @@
 //!
 //! Invariants
 //! - A handler sees only a request that passed the `Host`, `Origin` and content type checks, whose
-//!   caller is authenticated (except on its [`Service::open_paths`]), and whose whole body has
-//!   arrived within the limits of size and nesting.
+//!   caller is authenticated (except on its [`Service::open_paths`] and [`Service::token_path`]),
+//!   and whose whole body has arrived within the limits of size and nesting.
 //! - A panic in a handler is a 500 response, a panic in a named task a failed task. Neither ends
 //!   the process.
 //! - No connection to a broker exists before a service uses one, except for the metadata requests

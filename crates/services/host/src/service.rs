@@ -49,6 +49,9 @@ pub struct Service {
     /// valid credentials were sent. Such a service accepts the session cookie of
     /// [`Context::sign_in`], and its 401 responses do not open the browser's password dialog.
     pub open_paths: Option<fn(&str) -> bool>,
+    /// A path, without the service's prefix, whose GET requests have a token that the handler checks
+    /// itself. The host authenticates no caller there, and lets pages of any origin read the response.
+    pub token_path: Option<&'static str>,
 }
 
 impl Service {
@@ -73,7 +76,12 @@ impl Service {
             error_response: HttpError::to_json,
             root_paths: &[],
             open_paths: None,
+            token_path: None,
         }
+    }
+
+    pub(crate) fn is_token_path(&self, path: &str) -> bool {
+        self.token_path == Some(path.strip_prefix(self.prefix).unwrap_or(path))
     }
 }
 

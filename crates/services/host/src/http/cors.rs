@@ -36,6 +36,9 @@ impl Cors {
             request.headers().get(header::ORIGIN).filter(|_| service.open_paths.is_none())?;
         let method = announced_method(request)
             .map_or(request.method().as_str().as_bytes(), HeaderValue::as_bytes);
+        if method == b"GET" && service.is_token_path(request.uri().path()) {
+            return Some(origin.clone());
+        }
 
         let has = |list: &[String], wanted: &[u8]| {
             list.iter().any(|it| it == "*" || it.as_bytes().eq_ignore_ascii_case(wanted))

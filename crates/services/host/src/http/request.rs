@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::body::{Body, HttpBody as _, to_bytes};
 use axum::extract::{OriginalUri, Request};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, StatusCode, Uri, header};
+use axum::http::{HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
@@ -166,7 +166,9 @@ impl Handler {
             parts.headers.remove(header::ORIGIN);
         }
         guards::check_origin(&parts.headers)?;
-        if is_health && self.common.authenticator.is_some() {
+        let has_token =
+            parts.method == Method::GET && mount.service.is_token_path(parts.uri.path());
+        if has_token || is_health && self.common.authenticator.is_some() {
             return Ok((Request::from_parts(parts, Body::empty()), None));
         }
 
