@@ -484,7 +484,8 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["sql"],
         others: &["bigdecimal", "data-encoding", "regex", "thiserror"],
     },
-    // `pgwire` encodes and decodes PostgreSQL's messages, in the buffers of `bytes`.
+    // `pgwire` encodes and decodes PostgreSQL's messages, in the buffers of `bytes`. `ring` signs the
+    // positions of subscriptions, and seals their tokens.
     Row {
         folder: "crates/services/query",
         ours: &[
@@ -509,6 +510,7 @@ pub(super) const ROWS: &[Row] = &[
             "futures-util",
             "jiff",
             "pgwire",
+            "ring",
             "rustix",
             "serde",
             "serde_json",

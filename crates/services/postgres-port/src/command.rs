@@ -1,11 +1,14 @@
 //! Splits a query string into statements, and finds out what each of them is.
 
+use std::time::Duration;
+
 use headwater_sql::limits::MAX_STATEMENT_BYTES;
 
 use crate::copy::CopyFormat;
 use crate::error::{Error, Result, state};
 use crate::prepare;
 use crate::settings::{Settings, is_without_effect};
+use crate::subscribe::{Subscribe, fetch_timeout};
 use crate::system;
 use crate::tokens::{Token, Tokens, scan};
 use crate::types::Type;
@@ -22,6 +25,7 @@ pub enum Query {
     Inspection(String),
     /// EXPLAIN of a SELECT.
     Explain(String),
+    Subscribe(Subscribe),
 }
 
 /// The modes that BEGIN or SET TRANSACTION names.
@@ -47,6 +51,8 @@ pub enum Command {
         name: String,
         count: Option<u64>,
         skips: bool,
+        /// How long to wait for the rows of a subscription.
+        timeout: Option<Duration>,
     },
     /// CLOSE of one cursor, or of all.
     Close(Option<String>),
@@ -162,7 +168,9 @@ fn read_only() -> Error {
 
 fn select(text: &str) -> Result<Query> {
     let tokens = Tokens::new(text)?;
-    if !QUERIES.iter().any(|start| tokens.is(start)) {
+    if tokens.is("subscribe") {
+        return Subscribe::parse(text).map(Query::Subscribe);
+    } else if !QUERIES.iter().any(|start| tokens.is(start)) {
         return Err(tokens.unexpected());
     }
     let is_push = |pair: &[(Token<'_>, _)]| match pair {
@@ -172,7 +180,9 @@ fn select(text: &str) -> Result<Query> {
         _ => false,
     };
     if tokens.all.windows(2).any(is_push) {
-        return Err(Error::unsupported("push queries. Use `headwater sql` or the REST API"));
+        return Err(Error::unsupported(
+            "push queries. Use SUBSCRIBE, `headwater sql` or the REST API",
+        ));
     }
 
     Ok(match system::Query::parse(&tokens)? {
@@ -198,7 +208,7 @@ fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
 
     Ok(Some(match tokens.peek() {
         Token::End => Command::Empty,
-        _ if is_any(QUERIES) => Command::Query(select(tokens.text)?),
+        _ if is_any(QUERIES) || tokens.is("subscribe") => Command::Query(select(tokens.text)?),
         _ if is_any(WRITES) => return Err(read_only()),
         _ if is_any(DEFINITIONS) => definition(true),
         _ if is_any(&["refresh", "assert", "unset"]) => definition(false),
@@ -404,7 +414,7 @@ fn time_zone(tokens: &mut Tokens<'_>) -> Result<String> {
         return tokens.value();
     }
 
-    enclosed(tokens)?;
+    tokens.enclosed()?;
     let text = tokens.value()?;
     let unit = match tokens.take_any(&["hour to minute", "hour"]) {
         Some(_) if text.contains(':') => "",
@@ -454,39 +464,15 @@ fn fetch(tokens: &mut Tokens<'_>, skips: bool) -> Result<Command> {
     }
 
     tokens.take_any(&["from", "in"]);
-    Ok(Command::Fetch { name: tokens.name()?, count, skips })
-}
-
-/// Skips a part in parentheses, if one follows, and returns the text between them.
-fn enclosed<'a>(tokens: &mut Tokens<'a>) -> Result<Option<&'a str>> {
-    if !tokens.take("(") {
-        return Ok(None);
-    }
-
-    let (start, mut depth) = (tokens.offset(), 1);
-    loop {
-        let end = tokens.offset();
-        match tokens.next() {
-            Token::Symbol("(") => depth += 1,
-            Token::Symbol(")") if depth == 1 => return Ok(Some(&tokens.text[start..end])),
-            Token::Symbol(")") => depth -= 1,
-            Token::End => return Err(tokens.unexpected()),
-            _ => {}
-        }
-    }
+    Ok(Command::Fetch { name: tokens.name()?, count, skips, timeout: fetch_timeout(tokens)? })
 }
 
 fn copy(tokens: &mut Tokens<'_>) -> Result<Command> {
-    let text = match enclosed(tokens)? {
+    let text = match tokens.enclosed()? {
         Some(query) => query.to_owned(),
         None => {
-            let start = tokens.offset();
-            tokens.name()?;
-            while tokens.take(".") {
-                tokens.name()?;
-            }
-            let relation = &tokens.text[start..tokens.offset()];
-            format!("SELECT {} FROM {relation}", enclosed(tokens)?.unwrap_or("*"))
+            let relation = tokens.qualified_name()?;
+            format!("SELECT {} FROM {relation}", tokens.enclosed()?.unwrap_or("*"))
         }
     };
 

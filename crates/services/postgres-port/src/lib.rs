@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `command.rs` | splits a query string, and tells session statements from queries and definitions |
 //! | `prepare.rs` | parses PREPARE, EXECUTE and the options of EXPLAIN |
+//! | `subscribe.rs` | parses SUBSCRIBE, and the timeout of FETCH |
 //! | `system/` | `pg_catalog` and `information_schema`, and the queries that read them |
 //! | `settings.rs` | the parameters of SET and SHOW |
 //! | `copy.rs`, `encode.rs`, `decode.rs` | rows, values and parameters in text and binary |
@@ -21,6 +22,7 @@ mod error;
 pub mod limits;
 mod prepare;
 mod settings;
+mod subscribe;
 pub mod system;
 mod tokens;
 mod types;
@@ -31,4 +33,5 @@ pub use decode::parameter;
 pub use encode::{Format, write_row};
 pub use error::{Error, Result, state};
 pub use settings::{SERVER_VERSION, Settings};
+pub use subscribe::Subscribe;
 pub use types::{Column, Type};

@@ -120,7 +120,7 @@ fn find(name: &str) -> Result<&'static Definition> {
     })
 }
 
-fn parse_duration(text: &str) -> Option<Duration> {
+pub(crate) fn parse_duration(text: &str) -> Option<Duration> {
     let (number, unit) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
     let units = [("", 1), ("ms", 1), ("s", 1_000), ("min", 60_000), ("h", 3_600_000)];
     let (_, unit_ms) = units.into_iter().find(|(name, _)| *name == unit.trim())?;

@@ -235,6 +235,35 @@ impl<'a> Tokens<'a> {
         Ok(name)
     }
 
+    /// Skips a name with its schema, and returns its text.
+    pub fn qualified_name(&mut self) -> Result<&'a str> {
+        let start = self.offset();
+        self.name()?;
+        while self.take(".") {
+            self.name()?;
+        }
+        Ok(&self.text[start..self.all[self.index - 1].1.end])
+    }
+
+    /// Skips a part in parentheses, if one follows, and returns the text between them.
+    pub fn enclosed(&mut self) -> Result<Option<&'a str>> {
+        if !self.take("(") {
+            return Ok(None);
+        }
+
+        let (start, mut depth) = (self.offset(), 1);
+        loop {
+            let end = self.offset();
+            match self.next() {
+                Token::Symbol("(") => depth += 1,
+                Token::Symbol(")") if depth == 1 => return Ok(Some(&self.text[start..end])),
+                Token::Symbol(")") => depth -= 1,
+                Token::End => return Err(self.unexpected()),
+                _ => {}
+            }
+        }
+    }
+
     /// Parses the value of a setting or an option: a name, a text or a number.
     pub fn value(&mut self) -> Result<String> {
         let sign = if self.take("-") { "-" } else { "" };

@@ -18,6 +18,8 @@ pub(crate) const QUERY_ENDPOINT: u32 = 40_002;
 pub(crate) const TOO_MANY_PUSH_QUERIES: u32 = 40_003;
 /// A transaction can no longer read what it has read before.
 pub(crate) const SNAPSHOT_LOST: u32 = 40_901;
+/// A subscription cannot continue at its position.
+pub(crate) const POSITION_LOST: u32 = 41_000;
 pub(crate) const ASSERTION_FAILED: u32 = 41_700;
 pub(crate) const TOO_MANY_REQUESTS: u32 = 42_900;
 

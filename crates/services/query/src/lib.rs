@@ -7,6 +7,7 @@
 //! | `http/` | the HTTP entrance: ksqlDB's resources, and those for the shell and the console |
 //! | `postgres/` | the PostgreSQL entrance: connections, transactions, prepared statements and cursors |
 //! | `present.rs` | a statement's result as messages and tables |
+//! | `subscriptions/` | SUBSCRIBE: one reader for each relation, its subscribers, and their positions |
 //! | `statements/` | one statement: authorization, its effects, and its result |
 //! | `statements/managed/` | sources and sinks: their steps in the catalog and in Connect, and the conversion of stored ones |
 //! | `statements/definition/` | compares the scripts of `headwater apply` with the catalog, and exports it |
@@ -52,6 +53,7 @@ mod server;
 mod settings;
 mod sink_denials;
 mod statements;
+mod subscriptions;
 mod topics;
 mod transient;
 
@@ -73,6 +75,7 @@ pub const SQL: Service = Service {
     settings: settings::ROWS,
     media_types: &["application/json", V1_JSON, "application/vnd.ksql+json", DELIMITED],
     error_response: failure::host_error_response,
+    token_path: Some(http::EVENTS_PATH),
     // Also serve these paths without the service prefix, because ksqlDB clients and the streams
     // group address a server only by host and port.
     root_paths: &[

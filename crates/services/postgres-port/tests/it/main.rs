@@ -2,6 +2,7 @@
 //! `conformance/services/postgres-port` compares the results with PostgreSQL's.
 
 mod grammar;
+mod subscribe;
 mod tools;
 
 use std::cell::RefCell;

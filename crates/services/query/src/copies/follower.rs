@@ -12,15 +12,16 @@ use jiff::Timestamp;
 use tokio::task::{JoinHandle, block_in_place, spawn_blocking};
 use tokio::time::{Instant, sleep};
 
+use super::history::{RecentEnds, first_recent_offset};
 use super::tail::Tail;
 use super::{IDLE_TIMEOUT, Origin, directory, evict_one, name_of};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Failure;
 use crate::mutex::lock;
+use crate::server::Server;
 use crate::server::copies::{LocalCopy, Status};
-use crate::server::{Call, Server};
-use crate::topics::offsets;
+use crate::topics::offsets::{self, Range};
 use crate::topics::topic_settings::TopicSettings;
 
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
@@ -101,14 +102,14 @@ fn definition<'a>(
     state: &'a State,
     name: &str,
     local: &LocalCopy,
-) -> Option<(&'a Collection, Origin<'a>)> {
+) -> Option<(&'a Collection, Option<Origin<'a>>)> {
     let table = state.catalog.collections().find(|table| {
         table.topic == local.table.topic && {
-            Origin::of(server, state, table)
-                .is_some_and(|it| name_of(table, &it.source.token) == name)
+            let origin = Origin::of(server, state, table);
+            name_of(table, origin.map_or("", |it| &it.source.token)) == name
         }
     })?;
-    Some((table, Origin::of(server, state, table)?))
+    Some((table, Origin::of(server, state, table)))
 }
 
 async fn until_unneeded(server: &Arc<Server>, name: &str, local: &LocalCopy) {
@@ -182,22 +183,37 @@ pub(crate) fn explain(error: &Error) -> String {
 /// A topic's id and its offsets.
 struct Log {
     id: [u8; 16],
+    first_offset: i64,
+    /// The offset after the results of earlier queries.
     start: i64,
     stable_end: i64,
     /// A time before the offsets were listed.
     listed_at_ms: i64,
+    /// Set if the relation has subscribers.
+    first_recent_offset: Option<i64>,
 }
 
-async fn describe(server: &Arc<Server>, table: &Collection) -> Result<Log> {
-    let (call, listed_at_ms) = (Call::of_services(server), now_ms());
+async fn describe(server: &Arc<Server>, local: &LocalCopy) -> Result<Log> {
+    let (admin, table) = (server.context.clients().admin().map_err(Failure::from)?, &local.table);
+    let listed_at_ms = now_ms();
     let state = server.catalog().await?.current();
-    let [range] = &offsets::of_source(&call, &state, table).await?[..] else {
+    let mut ranges = offsets::ranges(&admin, &table.topic).await?;
+    let [Range { start: first_offset, .. }] = ranges[..] else {
         return Err(Interruption::Partitioned);
     };
+    offsets::skip_earlier_results(&admin, &state, table, &mut ranges).await?;
 
-    let described = async { server.context.clients().admin()?.describe_topic(&table.topic).await };
-    let id = described.await.map_err(Failure::from)?.id.to_bytes();
-    Ok(Log { id, start: range.start, stable_end: range.end, listed_at_ms })
+    let range = &ranges[0];
+    let id = admin.describe_topic(&table.topic).await.map_err(Failure::from)?.id.to_bytes();
+    let first_recent_offset = first_recent_offset(server, local, range, listed_at_ms).await?;
+    Ok(Log {
+        id,
+        first_offset,
+        start: range.start,
+        stable_end: range.end,
+        listed_at_ms,
+        first_recent_offset,
+    })
 }
 
 fn changes(keys: &RowKeys, records: &RecordQueue) -> Result<Changes> {
@@ -222,6 +238,7 @@ struct Follower<'a> {
     copy: TableCopy,
     /// The topic as it was at the last check that the copy has not caught up with, or at the last.
     log: Log,
+    recent_ends: RecentEnds,
     tombstone_retention_ms: i64,
     is_ready: bool,
     /// The cut topic of a view, and the version of the catalog that has named it.
@@ -238,7 +255,7 @@ async fn follow(
     directory: &Path,
 ) -> Result<Infallible> {
     let table = &local.table;
-    let log = describe(server, table).await?;
+    let log = describe(server, local).await?;
     let tombstone_retention_ms = match TopicSettings::read(server, &table.topic).await? {
         Some(settings) => settings.tombstone_retention_ms().unwrap_or(i64::MAX),
         None => DEFAULT_TOMBSTONE_RETENTION_MS,
@@ -251,15 +268,18 @@ async fn follow(
     let space = &server.copies.space;
     let copy = block_in_place(|| TableCopy::open(directory, space, (&identity, log.start), times))?;
 
-    let host = QueryHost::new(server, "copy", None).as_host();
+    let host = QueryHost::new(server, "copy", server.context.own_authorization()).as_host();
     let keys = block_in_place(|| RowKeys::new(table, &host)).map_err(Failure::from)?;
     let mut tail = Tail::open(server, &[(table.topic.clone(), copy.position())]).await?;
+    let mut recent_ends = RecentEnds::default();
+    recent_ends.add(server, log.listed_at_ms, log.stable_end);
     let mut follower = Follower {
         server,
         name,
         local,
         copy,
         log,
+        recent_ends,
         tombstone_retention_ms,
         is_ready: false,
         cut_topic: (None, None),
@@ -333,10 +353,13 @@ impl Follower<'_> {
     }
 
     async fn check_topic(&mut self) -> Result<()> {
-        let log = describe(self.server, &self.local.table).await?;
-        if (log.id, log.start) != (self.log.id, self.log.start) {
+        let log = describe(self.server, self.local).await?;
+        // The next query of a view deletes or replaces all earlier results, so its copy continues.
+        let has_other_rows = log.start != self.log.start && !self.local.table.is_view;
+        if (log.id, log.first_offset) != (self.log.id, self.log.first_offset) || has_other_rows {
             return Err(Interruption::Outdated("its topic has lost records or been recreated"));
         }
+        self.recent_ends.add(self.server, log.listed_at_ms, log.stable_end);
         (self.log, self.checked_at) = (log, Instant::now());
 
         let state = self.server.catalog().await?.current();
@@ -346,12 +369,12 @@ impl Follower<'_> {
         Ok(())
     }
 
-    /// Lets merges remove the versions that no state of the timeline has.
+    /// Lets merges remove the versions that no state of the timeline has, and no subscriber can need.
     async fn release_old_states(&mut self) -> Result<()> {
         let state = self.server.catalog().await?.current();
         if self.cut_topic.1 != Some(state.sequence()) {
             let found = definition(self.server, &state, self.name, self.local);
-            let cut_topic = found.and_then(|(_, origin)| origin.cut_topic);
+            let cut_topic = found.and_then(|(_, origin)| origin?.cut_topic);
             self.cut_topic = (cut_topic, Some(state.sequence()));
         }
 
@@ -359,7 +382,9 @@ impl Follower<'_> {
         let oldest = lock(&self.local.cuts.timeline).as_ref().map(|it| it.ends(relation).next());
         // The first cuts may be about to arrive, and have an earlier end than the copy.
         let without_cuts = if self.local.began.elapsed() > FLUSH_INTERVAL { i64::MAX } else { 0 };
-        self.copy.keep_from(oldest.flatten().unwrap_or(without_cuts));
+        let resumable = self.log.first_recent_offset.map(|it| it.min(self.recent_ends.oldest()));
+        self.copy
+            .keep_from(oldest.flatten().unwrap_or(without_cuts).min(resumable.unwrap_or(i64::MAX)));
         Ok(())
     }
 }

@@ -6,10 +6,12 @@
 
 mod directory;
 mod follower;
+mod history;
 mod source_cuts;
 mod tail;
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -23,6 +25,7 @@ use crate::server::Server;
 use crate::server::copies::{LocalCopy, SourceCuts, Status};
 pub(crate) use directory::resume;
 pub(crate) use follower::explain;
+pub(crate) use history::delay_compaction;
 pub(crate) use tail::only_partition;
 
 /// How long a copy stays without a reader.
@@ -64,13 +67,17 @@ fn name_of(table: &Collection, source_token: &str) -> String {
     format!("{:016x}", hasher.finish())
 }
 
+pub(crate) fn source_cut_topic(server: &Server, source: &SourceOrSink) -> String {
+    server.name(&cuts::of_source(source))
+}
+
 /// The cuts of a source. The first call begins to follow them.
 pub(crate) fn cuts_of(server: &Arc<Server>, source: &SourceOrSink) -> Arc<SourceCuts> {
     let mut sources = lock(&server.copies.sources);
     let cuts = sources.entry(source.token.clone()).or_insert_with(|| {
         let cuts = Arc::new(SourceCuts {
             token: source.token.clone(),
-            cut_topic: server.name(&cuts::of_source(source)),
+            cut_topic: source_cut_topic(server, source),
             timeline: Mutex::default(),
             changed: Default::default(),
         });
@@ -101,6 +108,7 @@ pub(crate) fn copy_of(
         began: Instant::now(),
         read_at: Mutex::new(Instant::now()),
         stalled_at: (-1).into(),
+        is_subscribed: false.into(),
         indexes: Mutex::default(),
         evict: Default::default(),
     });
@@ -113,6 +121,18 @@ pub(crate) fn copy_of(
     }
     let (own, followed) = (Arc::clone(server), Arc::clone(&copy));
     server.context.spawn("copies", |stop| follower::run(own, name, followed, stop));
+    copy
+}
+
+/// The copy of a relation that has subscribers, with or without cuts.
+pub(crate) fn subscribed_copy_of(
+    server: &Arc<Server>,
+    origin: Option<&Origin<'_>>,
+    table: &Collection,
+) -> Arc<LocalCopy> {
+    let cuts = origin.map(|origin| cuts_of(server, origin.source)).unwrap_or_default();
+    let copy = copy_of(server, &cuts, table);
+    copy.is_subscribed.store(true, Ordering::Relaxed);
     copy
 }
 

@@ -2,6 +2,7 @@
 //! `headwater_platform::sql` defines the others.
 
 mod output;
+mod subscribe;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,6 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use headwater_host::platform::json::{from_object, to_sorted};
+use headwater_postgres_port::Subscribe;
 use headwater_sql::split;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
@@ -32,6 +34,7 @@ use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, o
 use crate::transient::pull::snapshot;
 use crate::transient::{RowSink as _, pull};
 use output::{Layout, Output};
+pub(crate) use subscribe::EVENTS_PATH;
 
 /// The ksqlDB version that the REST API reports. Clients enable features based on it.
 const VERSION: &str = concat!("8.0.0+headwater.", env!("CARGO_PKG_VERSION"));
@@ -53,6 +56,9 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route("/status", get(statuses))
         .route("/status/{*id}", get(status))
         .route("/script", post(script))
+        .route("/subscribe", post(subscribe::subscribe))
+        .route("/subscribe/tokens", post(subscribe::issue_token))
+        .route(EVENTS_PATH, get(subscribe::events))
         .route("/names", get(async |call: Call| inspect::names(&call).await.map(Json)))
         .route("/queries", get(async |call: Call| inspect::running_queries(&call).await.map(Json)))
         .route("/owned-topics", get(async |call: Call| owned_topics::list(&call).await.map(Json)))
@@ -212,7 +218,15 @@ async fn script(call: Call, body: Bytes) -> Result<Response> {
 async fn run_script(call: &Call, mut session: Session, script: &str, output: &mut Output) {
     for (text, lines_before) in numbered(script) {
         let before = (session.properties.clone(), session.variables.clone());
-        let outcome = match execute(call, &mut session, text, lines_before, Accepted::All).await {
+        let executed = match Subscribe::begins(text) {
+            true => {
+                let Err(failure) =
+                    Box::pin(subscribe::run_in_script(call, &session, text, output)).await;
+                Err(failure)
+            }
+            false => execute(call, &mut session, text, lines_before, Accepted::All).await,
+        };
+        let outcome = match executed {
             Ok(Executed::Query(query)) => query.run(call, output).await.map(drop),
             Ok(Executed::Entity(entity)) => {
                 present::present(&entity, output);

@@ -17,6 +17,7 @@ use super::portals::{Portal, Portals, no_portal, no_statement};
 use super::queries::{Arguments, Executor, run_statement};
 use super::relations::error_of;
 use super::rows::Rows;
+use super::subscribe::Wait;
 use super::transaction::Transaction;
 use super::wire::Writer;
 use crate::statements::{Definition, Session as QuerySession, transaction};
@@ -130,7 +131,7 @@ impl Session {
         }
         if let Some(rows) = &mut portal.rows {
             let formats = Format::expand(&portal.codes, rows.columns.len())?;
-            let count = self.send_rows(rows, Some(&formats), limit).await?;
+            let count = self.send_rows(rows, Some(&formats), limit, Wait::Always).await?;
             match &statement.command {
                 _ if Some(count) == limit => self.writer.send(&PortalSuspended::new()),
                 Command::Query(Query::Setting(_)) => self.writer.complete("SHOW"),
@@ -166,7 +167,7 @@ impl Session {
                 self.portals.open.insert(name.clone(), cursor);
                 "DECLARE CURSOR".to_owned()
             }
-            Command::Fetch { name, count, skips } => {
+            Command::Fetch { name, count, skips, timeout } => {
                 // All rows that FETCH takes from the cursor must be sent.
                 if limit.is_some_and(|limit| !skips && count.is_none_or(|count| count > limit)) {
                     return Err(Error::unsupported("FETCH with a lower limit on its rows"));
@@ -175,7 +176,8 @@ impl Session {
                 self.columns(&mut cursor).await?;
                 let rows = cursor.rows.as_mut().ok_or_else(|| no_portal(name))?;
                 let formats = portal.formats(&rows.columns)?;
-                let count = self.send_rows(rows, (!skips).then_some(&formats), *count).await?;
+                let (formats, wait) = ((!skips).then_some(&formats[..]), Wait::of_fetch(*timeout));
+                let count = self.send_rows(rows, formats, *count, wait).await?;
                 self.portals.open.insert(name.clone(), cursor);
                 format!("{} {count}", if *skips { "MOVE" } else { "FETCH" })
             }
@@ -204,11 +206,12 @@ impl Session {
         rows: &mut Rows,
         formats: Option<&[Format]>,
         limit: Option<u64>,
+        wait: Wait,
     ) -> Result<u64> {
         self.report(rows);
         let (mut count, mut fields, zone) = (0, Vec::new(), self.executor.time_zone());
         while Some(count) != limit
-            && let Some(row) = rows.next().await?
+            && let Some(row) = wait.next_row(rows, count, &mut self.writer).await?
         {
             count += 1;
             let Some(formats) = formats else { continue };
@@ -231,7 +234,7 @@ impl Session {
         if format.format() == Format::Text {
             self.send_copy_data(&mut data);
         }
-        while let Some(row) = rows.next().await? {
+        while let Some(row) = Wait::Always.next_row(&mut rows, count, &mut self.writer).await? {
             count += 1;
             format.write_row(&row, &rows.columns, &zone, &mut data)?;
             self.send_copy_data(&mut data);

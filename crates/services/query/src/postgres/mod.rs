@@ -26,6 +26,7 @@ mod relations;
 mod rows;
 mod socket;
 mod startup;
+mod subscribe;
 mod transaction;
 mod wire;
 

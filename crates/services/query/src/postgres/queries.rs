@@ -17,6 +17,7 @@ use super::definitions::Definitions;
 use super::relations::{Relations, error_of};
 use super::rows::{Rows, Sink};
 use super::startup::Identity;
+use super::subscribe;
 use crate::api::ScriptEvent;
 use crate::catalog::State;
 use crate::engine::SharedSchemas;
@@ -248,6 +249,9 @@ impl Executor {
         self.follow_definitions().await?;
         let (columns, types) = match query {
             Query::User(query) => self.describe_select(query, declared).await?,
+            Query::Subscribe(it) => {
+                subscribe::describe(it, self.describe_select(&it.query, declared).await?)
+            }
             Query::System(query) => self.with_catalogs(|it| query.describe(it, declared))?,
             Query::Explain(_) => (text_columns([EXPLAIN_COLUMN]), declared.to_vec()),
             // These change nothing, and only their result has their columns.
@@ -300,6 +304,9 @@ impl Executor {
         let Arguments { declared, values, .. } = arguments;
         match query {
             Query::User(query) => self.select(query, arguments).await,
+            Query::Subscribe(it) => {
+                Box::pin(subscribe::start(self.call().detached(), &self.session, it, values)).await
+            }
             Query::System(query) => {
                 let (columns, rows) = self.with_catalogs(|it| query.run(it, declared, values))?;
                 Ok(Rows::complete(columns, rows))

@@ -16,7 +16,7 @@ use tokio::runtime::Handle;
 use super::activity::Activities;
 use crate::catalog::State;
 use crate::catalog::owners::grants::{MAX_AGE, includes};
-use crate::failure::{Failure, SNAPSHOT_LOST, TOO_MANY_REQUESTS};
+use crate::failure::{Failure, POSITION_LOST, SNAPSHOT_LOST, TOO_MANY_REQUESTS};
 use crate::server::Call;
 use crate::server::access::grant_resource;
 use crate::statements::{Session, describe, visible_statement};
@@ -29,6 +29,7 @@ pub(super) fn error_of(failure: Failure) -> Error {
             return Error::of_sql(cause, state::SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION);
         }
         (SNAPSHOT_LOST, _) => state::SERIALIZATION_FAILURE,
+        (POSITION_LOST, _) => state::SNAPSHOT_TOO_OLD,
         (TOO_MANY_REQUESTS, _) => state::CONFIGURATION_LIMIT_EXCEEDED,
         (_, 401 | 403) => state::INSUFFICIENT_PRIVILEGE,
         (_, 500..) => state::SYSTEM_ERROR,

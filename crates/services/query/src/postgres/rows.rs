@@ -25,6 +25,7 @@ struct Buffer {
     warnings: Vec<String>,
     is_incomplete: bool,
     accepts_incomplete: bool,
+    is_live: bool,
 }
 
 fn byte_size(row: &Row) -> usize {
@@ -48,7 +49,8 @@ impl RowSink for Sink {
     }
 
     fn header<'a>(&'a mut self, header: Header<'a>) -> BoxFuture<'a, ()> {
-        lock(&self.0).fields = Some(header.postgres_columns());
+        let mut buffer = lock(&self.0);
+        (buffer.fields, buffer.is_live) = (Some(header.postgres_columns()), header.is_live);
         std::future::ready(()).boxed()
     }
 
@@ -146,6 +148,12 @@ impl Rows {
             return Err(Error::new(state::DATA_EXCEPTION, message));
         }
         Ok(())
+    }
+
+    /// Whether [`Rows::next`] may wait for a change of a subscription.
+    pub(super) fn awaits_change(&self) -> bool {
+        let buffer = lock(&self.sink.0);
+        buffer.is_live && buffer.rows.is_empty()
     }
 
     /// The next row; `None` at the end.

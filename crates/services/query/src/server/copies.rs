@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::PathBuf;
-use std::sync::atomic::AtomicI64;
+use std::sync::atomic::{AtomicBool, AtomicI64};
 use std::sync::{Arc, Mutex};
 
 use headwater_host::{CancellationToken, Settings};
@@ -64,7 +64,9 @@ impl Copies {
 }
 
 /// What the readers and the copies of one source share.
+#[derive(Default)]
 pub(crate) struct SourceCuts {
+    /// Empty for a relation without cuts, which has a copy only for its subscribers.
     pub token: String,
     pub cut_topic: String,
     /// `None` until the cut topics have been found.
@@ -82,6 +84,8 @@ pub(crate) struct LocalCopy {
     pub read_at: Mutex<Instant>,
     /// The position of the source's cut after which a reader has waited in vain for the next one.
     pub stalled_at: AtomicI64,
+    /// Whether it keeps the states at which subscriptions can resume.
+    pub is_subscribed: AtomicBool,
     /// By the id of each index in the catalog.
     pub indexes: Mutex<BTreeMap<u64, (Arc<CopiedIndexKeys>, Index)>>,
     /// Ends and deletes the copy.

@@ -73,6 +73,8 @@ pub(crate) struct Server {
     pub contact: Contact,
     /// What `health` keeps between requests. Its type is private to that module.
     pub health: OnceLock<Box<dyn Any + Send + Sync>>,
+    /// The same for `subscriptions`.
+    pub subscriptions: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
 /// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
@@ -111,6 +113,7 @@ impl Server {
             copies: Copies::new(context.settings()),
             contact: Contact::default(),
             health: OnceLock::new(),
+            subscriptions: OnceLock::new(),
             service_id,
             context,
         });
@@ -338,6 +341,11 @@ impl Call {
     /// Background work that runs as the services' principal.
     pub(crate) fn of_services(server: &Arc<Server>) -> Call {
         Call::new(server, server.context.own_caller(), server.context.own_authorization())
+    }
+
+    /// A call of the same user that can outlive this one, without what its connection keeps.
+    pub(crate) fn detached(&self) -> Call {
+        Call::new(&self.server, self.caller.clone(), self.authorization.clone())
     }
 
     fn new(server: &Arc<Server>, caller: Caller, authorization: Option<HeaderValue>) -> Call {

@@ -32,6 +32,7 @@ pub(crate) struct TransientQueries {
     queries: Queries,
     push_slots: Slots,
     scan_slots: Slots,
+    subscription_slots: Slots,
 }
 
 /// The limit on one kind of query. A single user may take all of it, as applications that share an
@@ -68,6 +69,7 @@ pub(crate) enum QueryKind {
     Push,
     Scan,
     Lookup,
+    Subscription,
 }
 
 impl TransientQueries {
@@ -77,6 +79,7 @@ impl TransientQueries {
             queries: Queries::default(),
             push_slots: slots("max.push.queries"),
             scan_slots: slots("max.history.queries"),
+            subscription_slots: slots("max.subscriptions"),
         }
     }
 
@@ -130,6 +133,12 @@ impl TransientQueries {
                     refusal(TOO_MANY_PUSH_QUERIES, "push queries", "max.push.queries")
                 })?)
             }
+            QueryKind::Subscription => {
+                let slot = self.try_acquire(&self.subscription_slots, kind, call.caller.name());
+                Some(slot.ok_or_else(|| {
+                    refusal(TOO_MANY_REQUESTS, "subscriptions", "max.subscriptions")
+                })?)
+            }
             QueryKind::Scan => {
                 let mut slot = self.try_acquire(&self.scan_slots, kind, call.caller.name());
                 if slot.is_none() {
@@ -149,7 +158,7 @@ impl TransientQueries {
         let cancel = CancellationToken::new();
         let description = Description {
             statement: statement.to_owned(),
-            is_push: kind == QueryKind::Push,
+            is_push: matches!(kind, QueryKind::Push | QueryKind::Subscription),
             skipped_records: Arc::clone(skipped_records),
             kind,
             user,

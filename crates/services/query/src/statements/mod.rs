@@ -19,6 +19,7 @@ mod managed;
 mod names;
 pub(crate) mod owned_topics;
 mod prepared;
+pub(crate) mod subscribe;
 pub(crate) mod transaction;
 mod view;
 mod view_topics;
@@ -52,8 +53,8 @@ pub(crate) use view_topics::FromPostgresPort;
 const MAX_VARIABLES: usize = 1_000;
 /// How long the statements of one request wait for background work. The host's default request
 /// timeout is longer, and does not apply to a streamed response.
-const REQUEST_WAIT: Duration = Duration::from_secs(20);
-const STREAMED_WAIT: Duration = Duration::from_secs(600);
+pub(crate) const REQUEST_WAIT: Duration = Duration::from_secs(20);
+pub(crate) const STREAMED_WAIT: Duration = Duration::from_secs(600);
 
 /// The properties and variables that SET and DEFINE change, until the end of the request.
 #[derive(Default)]
@@ -81,6 +82,12 @@ impl Session {
         }
         variables.into_iter().try_for_each(|(name, value)| session.define(&name, text(value)))?;
         Ok(session)
+    }
+
+    /// What a subscription needs to plan its query again.
+    pub(crate) fn for_subscription(&self) -> Session {
+        let (database, user) = (self.database.clone(), self.user.clone());
+        Session { properties: self.properties.clone(), database, user, ..Session::default() }
     }
 
     pub(crate) fn namespace<'a>(&'a self, call: &Call, catalog: &'a Catalog) -> Namespace<'a> {

@@ -43,7 +43,7 @@ enum Access {
     Found(Arc<[Vec<u8>]>),
 }
 
-fn failure(table: &str, error: Error) -> Failure {
+pub(crate) fn failure(table: &str, error: Error) -> Failure {
     let error = match error {
         Error::IndexKey(cause) => match cause.downcast::<headwater_sql::Error>() {
             Ok(cause) => return (*cause).into(),
@@ -104,7 +104,8 @@ impl CopyRead {
         }
 
         // The index outlives this query, and so must not have its credentials.
-        let host = QueryHost::new(&call.server, "copy", None).as_host();
+        let host =
+            QueryHost::new(&call.server, "copy", call.server.context.own_authorization()).as_host();
         let keys = Arc::new(CopiedIndexKeys::new(table, scan, &host)?);
         let own = Arc::clone(&keys);
         let index = Index { id: random(), key: Arc::new(move |record| Ok(own.key(record)?)) };
@@ -145,6 +146,23 @@ impl CopyRead {
         };
         Ok(Reader { name, decoder, source })
     }
+}
+
+/// The records of a state that `input` selects through an index; `None` if it uses none. They block.
+pub(crate) fn indexed_records(
+    call: &Call,
+    (copy, snapshot): (&Arc<LocalCopy>, &Snapshot),
+    input: &Input,
+    host: &Arc<QueryHost>,
+) -> Result<Option<impl Iterator<Item = std::result::Result<Vec<u8>, Error>> + Send + use<>>> {
+    let Some(scan) = &input.index else { return Ok(None) };
+    let mut read = CopyRead::new(Arc::clone(copy), snapshot.clone());
+    read.access = Access::Index(read.index(call, &input.source, scan)?, Box::new(scan.clone()));
+
+    let Some(Selected { snapshot, rows: Rows::Index(mut rows), .. }) = read.selected(host)? else {
+        unreachable!("the read has an index")
+    };
+    Ok(Some(std::iter::from_fn(move || rows.next(&snapshot).transpose())))
 }
 
 /// The rows that a query has listed by their keys, or by ranges of an index.

@@ -38,6 +38,7 @@ use crate::server::Call;
 use crate::server::transient_queries::{QueryKind, Registration};
 use crate::topics::offsets::{self, Range};
 use crate::topics::scan::Scan;
+pub(crate) use copied::{failure as copy_failure, indexed_records};
 use history::{History, Read};
 pub(crate) use one_state::SeenStates;
 pub(crate) use pinned::PinnedReads;

@@ -15,7 +15,7 @@ const STAFF: &str = "CREATE TABLE staff (id INT PRIMARY KEY, pay STRING) WITH \
                      (kafka_topic='staff', value_format='AVRO', partitions=1);";
 
 /// Adds an ACL of `bob` on the topics with a prefix.
-fn add_acl(options: &Options, permission_type: AclPermissionType, prefix: &str) {
+pub fn add_acl(options: &Options, permission_type: AclPermissionType, prefix: &str) {
     let acl = AclBinding {
         pattern: ResourcePattern {
             resource_type: AclResourceType::Topic,

@@ -28,6 +28,8 @@ mod scans;
 mod security;
 mod sharing;
 mod snapshots;
+mod subscribe;
+mod subscribe_events;
 mod subscriptions;
 mod support;
 mod table_topics;

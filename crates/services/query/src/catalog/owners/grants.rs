@@ -42,9 +42,13 @@ pub(crate) fn grant_filter(resource: Option<&str>) -> AclBindingFilter {
 }
 
 pub(crate) fn includes(principal: &str, caller: &Caller) -> bool {
+    includes_user(principal, (caller.name(), caller.groups()))
+}
+
+fn includes_user(principal: &str, (user, groups): (&str, &[String])) -> bool {
     match principal.split_once(':') {
-        Some(("User", name)) => name == "*" || name == caller.name(),
-        Some(("Group", name)) => caller.groups().iter().any(|group| group == name),
+        Some(("User", name)) => name == "*" || name == user,
+        Some(("Group", name)) => groups.iter().any(|group| group == name),
         _ => false,
     }
 }
@@ -74,12 +78,18 @@ impl SelectGrants {
     /// Whether a grant lets `caller` read the relation with this resource and topic. A DENY on the
     /// topic wins, whatever its host.
     pub(crate) fn allow(&self, caller: &Caller, resource: &str, topic: &str) -> bool {
+        self.allow_user((caller.name(), caller.groups()), resource, topic)
+    }
+
+    /// The same for the name and the groups of a user.
+    pub(crate) fn allow_user(&self, user: (&str, &[String]), resource: &str, topic: &str) -> bool {
         let denies = |acl: &AclBinding| {
             let operations = [AclOperation::Read, AclOperation::Describe];
-            includes(&acl.entry.principal, caller)
+            includes_user(&acl.entry.principal, user)
                 && operations.into_iter().any(|operation| decides(acl, operation, topic))
         };
-        self.principals(resource).any(|it| includes(it, caller)) && !self.denials.iter().any(denies)
+        self.principals(resource).any(|it| includes_user(it, user))
+            && !self.denials.iter().any(denies)
     }
 }
 

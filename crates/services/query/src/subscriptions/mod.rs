@@ -1,0 +1,190 @@
+//! SUBSCRIBE: the rows of a filtered table or view, and then the changes of each commit (decision
+//! 185).
+//!
+//! | Path | Job |
+//! | --- | --- |
+//! | `table.rs` | a subscription as rows, for the PostgreSQL port and the shell |
+//! | `subscriber.rs` | the task of one subscription, which decides what its client gets |
+//! | `catch_up.rs` | the changes between two states, at the pace of one client |
+//! | `feed.rs` | the one reader of each relation, which follows its local copy from commit to commit |
+//! | `groups.rs` | finds the subscribers that a change concerns, and queues it for them |
+//! | `rights.rs` | repeats the check of a reader's right, once for all its subscriptions |
+//! | `keys.rs` | the secret of all servers, with which they sign positions and seal tokens |
+//!
+//! **Invariants.** The changes up to a mark lead from the result at the previous mark to that of
+//! another committed state, with all removals first. Nothing is sent for a position unless its
+//! signature proves both that this reader got it, and that the copy still has its rows. A feed never
+//! waits for a subscriber.
+
+mod catch_up;
+mod feed;
+mod groups;
+mod keys;
+mod rights;
+mod subscriber;
+mod table;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_client::ErrorCode;
+use headwater_postgres_port::Subscribe;
+use headwater_sql::postgres::Parameter;
+use headwater_sql::{Field, Row};
+use tokio::sync::{OnceCell, Semaphore, mpsc};
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+use crate::catalog::State;
+use crate::failure::{Failure, Result};
+use crate::health::readers;
+use crate::server::transient_queries::QueryKind;
+use crate::server::{Call, Server, cores};
+use crate::statements::{Session, subscribe};
+use crate::topics::offsets;
+pub(crate) use keys::Keys;
+pub(crate) use rights::TokenIssuer;
+use subscriber::Subscriber;
+pub(crate) use table::{POSITION_TYPE, leading_columns};
+
+/// The batches that wait for a client, beyond which its subscriber waits too.
+const MAX_QUEUED_BATCHES: usize = 4;
+
+/// What all subscriptions of a server share.
+struct Shared {
+    feeds: feed::Feeds,
+    checks: rights::Checks,
+    keys: OnceCell<Keys>,
+    /// Limits the threads on which subscribers catch up.
+    threads: Semaphore,
+}
+
+fn shared(server: &Server) -> &Shared {
+    let new = || {
+        let (feeds, checks, keys) = Default::default();
+        Box::new(Shared { feeds, checks, keys, threads: Semaphore::new(cores().max(4)) }) as _
+    };
+    server.subscriptions.get_or_init(new).downcast_ref().expect("only this module sets it")
+}
+
+pub(crate) async fn keys(server: &Server) -> Result<&Keys> {
+    shared(server).keys.get_or_try_init(|| Box::pin(Keys::load(server))).await
+}
+
+/// As [`keys`], but a client without credentials must not cause the first write.
+pub(crate) async fn existing_keys(server: &Server) -> Result<Option<&Keys>> {
+    if !shared(server).keys.initialized() {
+        match server.context.clients().admin()?.describe_topic(&Keys::topic(server)).await {
+            Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(None),
+            described => drop(described?),
+        }
+    }
+    keys(server).await.map(Some)
+}
+
+pub(crate) struct Request {
+    pub statement: Subscribe,
+    pub parameters: Vec<Parameter>,
+    pub session: Session,
+    /// The position of a client that reconnects by itself. It takes the place of AS OF, and if it
+    /// cannot be used, the subscription starts again instead of failing.
+    pub last_position: Option<String>,
+    /// How often a quiet result repeats its mark.
+    pub progress_interval: Duration,
+    /// Set if the client has shown a token, and the call is therefore the services' own.
+    pub issuer: Option<TokenIssuer>,
+}
+
+/// A part of the changes that lead to one state. All its removed rows precede its added ones.
+#[derive(Default)]
+pub(crate) struct Batch {
+    pub position: u128,
+    pub removed: Vec<Row>,
+    pub added: Vec<Row>,
+    /// Whether the changes begin from an empty result.
+    pub is_snapshot: bool,
+    /// Whether this is the last part.
+    pub is_marked: bool,
+    /// Whether it follows no earlier state, because [`Request::last_position`] was unusable.
+    pub is_restart: bool,
+}
+
+impl Batch {
+    /// The number of the mark, which exceeds that of the changes as it does in Materialize.
+    pub(crate) fn mark(&self) -> u128 {
+        self.position + 1
+    }
+}
+
+/// A running subscription, which ends when it is dropped.
+pub(crate) struct Subscription {
+    id: String,
+    /// The columns with the types of the values in JSON.
+    pub columns: Vec<Field>,
+    pub postgres_columns: Vec<Field>,
+    pub warnings: Vec<String>,
+    sends_progress: bool,
+    batches: mpsc::Receiver<Batch>,
+    task: JoinHandle<Failure>,
+}
+
+/// Plans a request, and refuses it if its caller cannot subscribe to it.
+async fn prepare(call: &Call, request: &Request, deadline: Instant) -> Result<subscribe::Plan> {
+    let Request { statement, parameters, session, issuer, .. } = request;
+    let plan = subscribe::plan(call, session, &statement.query, parameters, Some(deadline)).await?;
+    let (state, table): (&State, _) = (&plan.state, &plan.input.source);
+    if let Some(issuer) = issuer {
+        issuer.require(call, state, table, Duration::ZERO).await?;
+    }
+
+    if readers::is_building(state, table) {
+        return Err(Failure::unavailable(format!(
+            "{} is still being built. SHOW VIEWS and SHOW SOURCES have the reason.",
+            table.name
+        )));
+    }
+    if offsets::partitions(&call.server.context.clients().admin()?, &table.topic).await?.len() > 1 {
+        return Err(feed::partitioned(table));
+    }
+    Ok(plan)
+}
+
+/// Fails unless [`Subscription::open`] would accept the request.
+pub(crate) async fn check(call: &Call, request: &Request, deadline: Instant) -> Result<()> {
+    Box::pin(prepare(call, request, deadline)).await.map(drop)
+}
+
+impl Subscription {
+    /// Waits for the build of the relation until `deadline`. A position is checked only later, and
+    /// so fails the first call of [`Subscription::next`].
+    pub(crate) async fn open(call: Call, request: Request, deadline: Instant) -> Result<Self> {
+        let plan = Box::pin(prepare(&call, &request, deadline)).await?;
+        let host = Arc::clone(&plan.host);
+        Box::pin(readers::check_input(&call, &plan.state, &plan.input, &*host)).await?;
+
+        let (id, text) =
+            (host.query_id.clone(), format!("SUBSCRIBE ({})", request.statement.query));
+        let queries = &call.server.transient;
+        let registration = queries
+            .admit(&call, &id, &host.skipped_records, &text, QueryKind::Subscription)
+            .await?;
+
+        let (columns, postgres_columns) = (plan.columns.clone(), plan.postgres_columns.clone());
+        let sends_progress = request.statement.sends_progress;
+        let (sender, batches) = mpsc::channel(MAX_QUEUED_BATCHES);
+        let task = tokio::spawn(Subscriber::new(call, request, plan, sender)?.run(registration));
+
+        let warnings = host.take_warnings();
+        Ok(Subscription { id, columns, postgres_columns, warnings, sends_progress, batches, task })
+    }
+
+    /// Must not be called again after an error. Cancelling it loses nothing.
+    pub(crate) async fn next(&mut self) -> Result<Batch> {
+        match self.batches.recv().await {
+            Some(batch) => Ok(batch),
+            None => Err((&mut self.task)
+                .await
+                .unwrap_or_else(|it| Failure::unavailable(format!("SUBSCRIBE has failed: {it}")))),
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Repeats the check of a reader's right. No broker does, because a copy reads as the services.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use headwater_sql::Collection;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+use crate::catalog::State;
+use crate::catalog::owners::grants::MAX_AGE;
+use crate::failure::{Failure, Result};
+use crate::mutex::lock;
+use crate::server::Call;
+use crate::server::access::grant_resource;
+
+/// The user who has obtained a token.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct TokenIssuer {
+    pub user: String,
+    pub groups: Vec<String>,
+    pub expires_at_ms: i64,
+}
+
+impl TokenIssuer {
+    /// A token needs a grant, because a broker checks other ACLs only with the user's credentials.
+    pub(super) async fn require(
+        &self,
+        call: &Call,
+        state: &State,
+        table: &Collection,
+        max_age: Duration,
+    ) -> Result<()> {
+        let grants = call.grants(max_age).await?;
+        let allows = |it| grants.allow_user((&self.user, &self.groups), it, &table.topic);
+        if !call.server.context.authenticates() || grant_resource(state, table).is_some_and(allows)
+        {
+            return Ok(());
+        }
+        let (name, user) = (&table.name, &self.user);
+        let message =
+            format!("A token needs a GRANT SELECT on {name} for User:{user}, and no DENY.");
+        Err(Failure::http(StatusCode::FORBIDDEN, message))
+    }
+
+    pub(crate) fn time_left(&self) -> Duration {
+        let left_ms = self.expires_at_ms - jiff::Timestamp::now().as_millisecond();
+        Duration::from_millis(left_ms.max(0) as u64)
+    }
+
+    pub(crate) fn expiry() -> Failure {
+        Failure::http(StatusCode::FORBIDDEN, "The token is invalid or has expired.")
+    }
+}
+
+/// When the last check that passed had begun.
+type Passed = tokio::sync::Mutex<Option<Instant>>;
+
+/// By everything on which a check depends.
+#[derive(Default)]
+pub(super) struct Checks(Mutex<BTreeMap<String, Weak<Passed>>>);
+
+/// The right of one reader on one relation.
+pub(super) struct Right(Arc<Passed>);
+
+impl Checks {
+    pub(super) fn of(
+        &self,
+        call: &Call,
+        issuer: Option<&TokenIssuer>,
+        table: &Collection,
+    ) -> Right {
+        let reader = match issuer {
+            Some(it) => ("token", &*it.user, &it.groups[..]),
+            None => ("login", call.caller.name(), call.caller.groups()),
+        };
+        let key = format!("{:?}", (reader, &table.name, &table.topic));
+
+        let mut all = lock(&self.0);
+        Right(all.get(&key).and_then(Weak::upgrade).unwrap_or_else(|| {
+            let passed = Arc::default();
+            all.retain(|_, it| it.strong_count() > 0);
+            all.insert(key, Arc::downgrade(&passed));
+            passed
+        }))
+    }
+}
+
+impl Right {
+    /// Also fails if the right cannot be confirmed.
+    pub(super) async fn require(
+        &self,
+        call: &Call,
+        issuer: Option<&TokenIssuer>,
+        table: &Collection,
+    ) -> Result<()> {
+        let mut passed = self.0.lock().await;
+        if passed.is_some_and(|at| at.elapsed() < MAX_AGE) {
+            return Ok(());
+        }
+
+        let began = Instant::now();
+        let check = async {
+            let state = call.server.catalog().await?.current();
+            match issuer {
+                Some(issuer) => issuer.require(call, &state, table, MAX_AGE).await,
+                None => call.require_select(&state, table).await,
+            }
+        };
+        Box::pin(check).await?;
+        *passed = Some(began);
+        Ok(())
+    }
+}
