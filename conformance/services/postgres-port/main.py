@@ -8,6 +8,7 @@ from pathlib import Path
 
 import frameworks
 import safety
+import subscriptions
 from harness.databases import PostgreSQL
 from harness.results import Checks, Failed
 from servers import Node, psql
@@ -62,6 +63,9 @@ def main() -> int:
     if "safety" in parts:
         with suppress(Failed):
             safety.run(checks, work / "secured")
+    if "subscribe" in parts:
+        with suppress(Failed):
+            subscriptions.run(checks, work / "subscriptions")
 
     print(f"{checks.passed} passed, {checks.failed} failed")
     return 1 if checks.failed else 0

@@ -1,0 +1,145 @@
+"""Drivers and a browser keep copies of results with SUBSCRIBE, while the database changes and the node is killed.
+
+Each client in `subscribers/` prints its whole copy at every mark, and a driver also reconnects after every few marks. The copies
+must be results that PostgreSQL has had, in their order.
+"""
+import os
+import random
+import re
+import subprocess
+import sys
+from collections.abc import Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import psycopg
+from harness.databases import PostgreSQL
+from harness.paths import CONFORMANCE, HEADWATER
+from harness.ports import free_port
+from harness.results import Checks, must, wait_for
+from servers import Node, psql
+
+HERE, CLIENTS = Path(__file__).parent / "subscribers", os.environ["CLIENTS"]
+GUIDE = CONFORMANCE.parent / "docs/process/live-page.md"
+PATIENCE_S = 300
+
+VIEW = "SELECT customer, item, count(*) AS orders, sum(amount) AS total FROM orders GROUP BY customer, item"
+ORDERS = "SELECT id, item, amount FROM orders WHERE customer = $1"
+TOTALS = "SELECT item, orders, total FROM totals WHERE customer = $1"
+
+Result = list[str]
+
+
+class Shop:
+    """Changes the orders, and records the results after each transaction."""
+
+    def __init__(self, connection: psycopg.Connection[tuple[object, ...]]) -> None:
+        self.connection, self.random = connection, random.Random(os.environ.get("HEADWATER_FIRST_SEED", "1"))
+        self.results: dict[str, list[Result]] = {ORDERS: [], TOTALS: []}
+
+    def commit(self, *statements: str) -> None:
+        with self.connection.transaction():
+            for statement in statements:
+                self.connection.execute(statement)
+            # A client may report the state as soon as it is committed.
+            for query, results in self.results.items():
+                results.append(sorted(" ".join(map(str, row)) for row in self.connection.execute(query.replace("$1", "'ann'"))))
+
+    def change(self) -> str:
+        key, customer, cents = self.random.randrange(60), self.random.choice(["ann", "bob"]), self.random.randrange(10_000)
+        return self.random.choice([
+            f"INSERT INTO orders VALUES ({key}, '{customer}', 'item{key % 5}', {cents} / 100.0) ON CONFLICT DO NOTHING",
+            f"UPDATE orders SET amount = amount + 1.25 WHERE id % 7 = {key % 7}",
+            f"UPDATE orders SET customer = '{customer}' WHERE id = {key}",
+            f"DELETE FROM orders WHERE id = {key}",
+        ])
+
+    def work(self, transactions: int) -> None:
+        for _ in range(transactions):
+            self.commit(*(self.change() for _ in range(4)), "SELECT pg_sleep(0.05)")
+
+
+def filling(count: int) -> str:
+    return f"INSERT INTO orders SELECT n, (ARRAY['ann', 'bob'])[1 + n % 2], 'item' || n % 5, n / 4.0 FROM generate_series(1, {count}) n"
+
+
+class Client:
+    def __init__(self, output: Path, query: str, command: Sequence[str], environment: dict[str, str]) -> None:
+        self.output, self.query = output, query
+        with open(output, "w") as out, open(output.with_suffix(".log"), "w") as log:
+            self.process = subprocess.Popen(command, stdout=out, stderr=log, env=os.environ | environment)
+
+    def close(self) -> None:
+        self.process.terminate()
+        self.process.wait(PATIENCE_S)
+
+    def copies(self) -> list[Result]:
+        must(self.process.poll() is None, f"{self.output.name} has ended: {self.output.with_suffix('.log').read_text()[-1000:]}")
+        return [sorted(filter(None, line.split("|"))) for line in self.output.read_text().split("\n")[:-1]]
+
+    def check(self, shop: Shop) -> None:
+        results, index = shop.results[self.query], 0
+        wait_for(lambda: self.copies()[-1:] == results[-1:], PATIENCE_S, f"{self.output.name} does not reach the last result", every=0.1)
+        for copy in self.copies():
+            must(copy in results[index:], f"{self.output.name} has had {str(copy)[:600]}, which is no result from number {index} on")
+            index = results.index(copy, index)
+
+
+def commands(node: Node, work: Path) -> dict[str, tuple[str, list[str]]]:
+    [application] = re.findall(r"```js\n(.*?)```", GUIDE.read_text(), re.DOTALL)
+    must(application.count("\n") < 50, "the live page has fifty lines")
+    (work / "shop.mjs").write_text(application)
+
+    python = [sys.executable, str(HERE / "follow.py"), node.postgresql]
+    jdbc = f"jdbc:postgresql://127.0.0.1:{urlsplit(node.postgresql).port}/postgres?user=postgres"
+    return {
+        "psycopg": (TOTALS, [*python, "cursor", TOTALS]),
+        "psycopg-copy": (ORDERS, [*python, "copy", ORDERS]),
+        "node-postgres": (ORDERS, ["node", str(HERE / "follow.js"), node.postgresql, ORDERS]),
+        "pgjdbc": (TOTALS, ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{CLIENTS}/java/*", str(HERE / "Follow.java"), jdbc, TOTALS]),
+        "chromium": (ORDERS, ["node", str(HERE / "page.mjs"), str(work / "shop.mjs")]),
+    }
+
+
+def shell_shows_rows(node: Node) -> None:
+    command = [HEADWATER, "sql", "--url", f"http://{node.id}/sql", "--format", "json", "-e", "SUBSCRIBE (SELECT item FROM orders WHERE id = 2)"]
+    with subprocess.Popen(["timeout", str(PATIENCE_S), *command], stdout=subprocess.PIPE, text=True) as shell:
+        assert shell.stdout
+        line = shell.stdout.readline()
+        shell.terminate()
+    must('"mz_diff":1,' in line and '"item2"' in line, f"the shell prints {line!r}")
+
+
+def run(checks: Checks, work: Path) -> None:
+    with PostgreSQL() as database, Node(work) as node, ExitStack() as stack:
+        url = f"postgresql://postgres@127.0.0.1:{database.port}/postgres"
+        shop = Shop(stack.enter_context(psycopg.connect(url, autocommit=True)))
+        shop.commit("CREATE TABLE orders (id int PRIMARY KEY, customer text, item text, amount numeric(10, 2))",
+                    f"CREATE VIEW totals AS {VIEW}", filling(40))
+        psql(node.postgresql, f"CREATE SOURCE shop FROM '{url}' FOR TABLES (orders)", "CREATE INDEX ON orders (customer)",
+             f"CREATE MATERIALIZED VIEW totals AS {VIEW}")
+        checks.check("subscribe: the shell", shell_shows_rows, node)
+
+        environment = {"NODE_PATH": f"{CLIENTS}/node_modules", "HEADWATER": f"http://{node.id}", "PORT": str(free_port())}
+        clients = []
+        for name, (query, command) in commands(node, work).items():
+            clients.append(Client(work / name, query, command, environment))
+            stack.callback(clients[-1].close)
+
+        def all_follow() -> None:
+            for client in clients:
+                client.check(shop)
+
+        checks.check("subscribe: all clients get the first rows", all_follow)
+        shop.work(40)
+        checks.check("subscribe: they follow updates and deletions", all_follow)
+        shop.commit("TRUNCATE orders", filling(4_000))
+        checks.check("subscribe: they follow a TRUNCATE and a large transaction", all_follow)
+        shop.commit("DELETE FROM orders WHERE id > 30")
+        shop.work(10)
+        node.kill()
+        shop.work(10)
+        node.start()
+        shop.work(10)
+        checks.check("subscribe: they resume after the node was killed", all_follow)
