@@ -52,7 +52,7 @@ struct BodyChunks(mpsc::Receiver<Vec<u8>>);
 
 /// Appends a number to each name that an earlier column has. Clients make a JSON object or a map of
 /// a row, which would keep only one such column.
-fn with_unique_names(columns: &[Field]) -> Vec<Field> {
+pub(super) fn with_unique_names(columns: &[Field]) -> Vec<Field> {
     let mut taken = BTreeSet::from_iter(columns.iter().map(|column| column.name.clone()));
     let mut repeats = BTreeMap::new();
     let mut columns = columns.to_vec();

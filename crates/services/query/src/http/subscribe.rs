@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-use super::output::Output;
+use super::output::{Output, with_unique_names};
 use super::read;
 use crate::failure::{Failure, POSITION_LOST, Result, TOO_MANY_REQUESTS};
 use crate::server::{Call, Server};
@@ -217,9 +217,10 @@ fn respond(subscription: Subscription, explain: fn(Failure) -> Failure) -> Respo
     let warnings = subscription.warnings.iter().flat_map(|warning| event("warning", warning));
     let start = Vec::from_iter(b"retry: 1000\n\n".iter().copied().chain(warnings));
 
-    let columns = subscription.postgres_columns.iter().zip(&subscription.columns);
     let columns =
-        columns.map(|(named, it)| Field::new(Value::from(&*named.name).to_string(), it.ty.clone()));
+        with_unique_names(&subscription.postgres_columns).into_iter().zip(&subscription.columns);
+    let columns =
+        columns.map(|(named, it)| Field::new(Value::from(named.name).to_string(), it.ty.clone()));
     let writer = EventWriter { columns: columns.collect(), list: None };
 
     let events = stream::unfold(Some((subscription, writer)), move |running| async move {

@@ -8,7 +8,7 @@
 //! | `catch_up.rs` | the changes between two states, at the pace of one client |
 //! | `feed.rs` | the one reader of each relation, which follows its local copy from commit to commit |
 //! | `groups.rs` | finds the subscribers that a change concerns, and queues it for them |
-//! | `rights.rs` | repeats the check of a reader's right, once for all its subscriptions |
+//! | `checks.rs` | repeats the checks of a reader's right and of the relation's health |
 //! | `keys.rs` | the secret of all servers, with which they sign positions and seal tokens |
 //!
 //! **Invariants.** The changes up to a mark lead from the result at the previous mark to that of
@@ -17,10 +17,10 @@
 //! waits for a subscriber.
 
 mod catch_up;
+mod checks;
 mod feed;
 mod groups;
 mod keys;
-mod rights;
 mod subscriber;
 mod table;
 
@@ -42,8 +42,8 @@ use crate::server::transient_queries::QueryKind;
 use crate::server::{Call, Server, cores};
 use crate::statements::{Session, subscribe};
 use crate::topics::offsets;
+pub(crate) use checks::TokenIssuer;
 pub(crate) use keys::Keys;
-pub(crate) use rights::TokenIssuer;
 use subscriber::Subscriber;
 pub(crate) use table::{POSITION_TYPE, leading_columns};
 
@@ -53,7 +53,7 @@ const MAX_QUEUED_BATCHES: usize = 4;
 /// What all subscriptions of a server share.
 struct Shared {
     feeds: feed::Feeds,
-    checks: rights::Checks,
+    checks: checks::Checks,
     keys: OnceCell<Keys>,
     /// Limits the threads on which subscribers catch up.
     threads: Semaphore,

@@ -15,10 +15,10 @@ use tokio::task::block_in_place;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::catch_up::{self, Changes};
+use super::checks::{Check, TokenIssuer};
 use super::feed::{Admission, Current};
 use super::groups::Commit;
 use super::keys::{Point, end_of};
-use super::rights::{Right, TokenIssuer};
 use super::{Batch, Request, keys, shared};
 use crate::failure::{Failure, POSITION_LOST, Result, TOO_MANY_REQUESTS};
 use crate::server::Call;
@@ -32,7 +32,7 @@ pub(super) struct Subscriber {
     call: Call,
     request: Request,
     plan: Plan,
-    right: Right,
+    check: Check,
     /// Identifies the reader and the query in the signatures of positions.
     scope: Digest,
     /// The position that the client has, or will have after the queued batches.
@@ -73,7 +73,7 @@ impl Subscriber {
         let issuer = request.issuer.as_ref();
         let user = issuer.map_or(call.caller.name(), |issuer| &issuer.user);
         Ok(Subscriber {
-            right: shared(&call.server).checks.of(&call, issuer, &plan.input.source),
+            check: shared(&call.server).checks.of(&call, issuer, &plan.input.source),
             scope: digest(&SHA256, format!("{user:?} {}", plan.query.identity).as_bytes()),
             position,
             needs_snapshot: request.statement.sends_snapshot && request.last_position.is_none(),
@@ -278,9 +278,7 @@ impl Subscriber {
             return Err(Failure::new(TOO_MANY_REQUESTS, message));
         };
 
-        self.right
-            .require(&self.call, self.request.issuer.as_ref(), &self.plan.input.source)
-            .await?;
+        self.check.require(&self.call, self.request.issuer.as_ref(), &self.plan).await?;
         permit.send(batch);
         Ok(())
     }

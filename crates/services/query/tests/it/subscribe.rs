@@ -268,6 +268,14 @@ fn a_subscription_follows_a_replaced_view_only_if_that_keeps_its_columns() {
     assert_eq!(total.next(), "+32,2");
     port.connect().rows("DROP MATERIALIZED VIEW total");
     total.fails_with("42P01");
+
+    // A view that holds its results back must not look quiet.
+    define("MATERIALIZED VIEW shares AS SELECT 120 / balance AS part FROM savings WHERE id = 1");
+    let mut shares = Client::open(&port, "SELECT * FROM shares");
+    assert_eq!(shares.next(), "+10");
+    writer.commit([("savings", 1, Some(0))]);
+    let error = shares.next();
+    assert!(error.contains("SHARES") && !error.starts_with(['-', '+']), "{error}");
 }
 
 #[test]

@@ -1,4 +1,6 @@
-//! Repeats the check of a reader's right. No broker does, because a copy reads as the services.
+//! Repeats what a SELECT checks once: the reader's right, that the server is in contact with its
+//! cluster, and that no view has failed. No broker checks the right, because a copy reads as the
+//! services.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -12,9 +14,11 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::catalog::owners::grants::MAX_AGE;
 use crate::failure::{Failure, Result};
+use crate::health::readers;
 use crate::mutex::lock;
 use crate::server::Call;
 use crate::server::access::grant_resource;
+use crate::statements::subscribe::Plan;
 
 /// The user who has obtained a token.
 #[derive(Clone, Serialize, Deserialize)]
@@ -62,8 +66,8 @@ type Passed = tokio::sync::Mutex<Option<Instant>>;
 #[derive(Default)]
 pub(super) struct Checks(Mutex<BTreeMap<String, Weak<Passed>>>);
 
-/// The right of one reader on one relation.
-pub(super) struct Right(Arc<Passed>);
+/// The check that all subscriptions of one reader to one relation share.
+pub(super) struct Check(Arc<Passed>);
 
 impl Checks {
     pub(super) fn of(
@@ -71,7 +75,7 @@ impl Checks {
         call: &Call,
         issuer: Option<&TokenIssuer>,
         table: &Collection,
-    ) -> Right {
+    ) -> Check {
         let reader = match issuer {
             Some(it) => ("token", &*it.user, &it.groups[..]),
             None => ("login", call.caller.name(), call.caller.groups()),
@@ -79,7 +83,7 @@ impl Checks {
         let key = format!("{:?}", (reader, &table.name, &table.topic));
 
         let mut all = lock(&self.0);
-        Right(all.get(&key).and_then(Weak::upgrade).unwrap_or_else(|| {
+        Check(all.get(&key).and_then(Weak::upgrade).unwrap_or_else(|| {
             let passed = Arc::default();
             all.retain(|_, it| it.strong_count() > 0);
             all.insert(key, Arc::downgrade(&passed));
@@ -88,25 +92,32 @@ impl Checks {
     }
 }
 
-impl Right {
+impl Check {
     /// Also fails if the right cannot be confirmed.
     pub(super) async fn require(
         &self,
         call: &Call,
         issuer: Option<&TokenIssuer>,
-        table: &Collection,
+        plan: &Plan,
     ) -> Result<()> {
         let mut passed = self.0.lock().await;
         if passed.is_some_and(|at| at.elapsed() < MAX_AGE) {
             return Ok(());
         }
 
-        let began = Instant::now();
+        let (began, server, input) = (Instant::now(), &call.server, &plan.input);
         let check = async {
-            let state = call.server.catalog().await?.current();
+            server.contact.require(&server.context).await?;
+            let state = server.catalog().await?.current();
             match issuer {
-                Some(issuer) => issuer.require(call, &state, table, MAX_AGE).await,
-                None => call.require_select(&state, table).await,
+                Some(issuer) => issuer.require(call, &state, &input.source, MAX_AGE).await?,
+                None => call.require_select(&state, &input.source).await?,
+            }
+
+            match readers::require_flowing(call, std::slice::from_ref(input), &*plan.host).await {
+                // A failed request proves nothing about the view.
+                Err(failure) if failure.status().is_server_error() => Ok(()),
+                outcome => outcome,
             }
         };
         Box::pin(check).await?;
