@@ -91,6 +91,13 @@ check("a live query shows which row was deleted, and a view's form counts lines 
   await see(output, 'teapot')
   await api('POST', `/topics/${table}/records`, { key: { type: 'text', text: 'a1' }, value: { type: 'null' } })
   await see(output, 'deleted a1 teapot')
+  await click('Stop')
+
+  await sql(`INSERT INTO ${table} VALUES ('a2', 'kettle');`)
+  await run(`SUBSCRIBE ${table};`)
+  await see(output, 'mz_diff', '1 a2 kettle')
+  await api('POST', `/topics/${table}/records`, { key: { type: 'text', text: 'a2' }, value: { type: 'null' } })
+  await see(output, '-1 a2 kettle')
 
   await open('/views?action=create-view')
   await field('Name').fill('misspelt')

@@ -6,6 +6,7 @@ SHOW SOURCES;  SHOW VIEWS;  SHOW SINKS;
 DESCRIBE name;  DESCRIBE FUNCTION name;  PRINT topic FROM BEGINNING LIMIT 5;
 SELECT item, COUNT(*) FROM orders GROUP BY item;          the records that exist now
 SELECT * FROM orders EMIT CHANGES;                        new records, until Ctrl-C
+SUBSCRIBE totals;                                         the rows of a view, then its changes
 CREATE TABLE sales AS SELECT item, COUNT(*) FROM orders GROUP BY item;
 CREATE SOURCE shop FROM 'postgresql://user@host/shop' FOR TABLES (pay);
 CREATE MATERIALIZED VIEW revenue AS SELECT SUM(amount) AS total FROM pay;

@@ -88,8 +88,8 @@ enum Floor {
 
 pub(super) fn partitioned(table: &Collection) -> Failure {
     Failure::statement(format!(
-        "SUBSCRIBE cannot follow {}, because its topic has several partitions. Use SELECT … EMIT \
-         CHANGES.",
+        "SUBSCRIBE cannot follow {}, because its topic has several partitions. Subscribe to a \
+         materialized view WITH (PARTITIONS = 1), or use SELECT … EMIT CHANGES.",
         table.name
     ))
 }

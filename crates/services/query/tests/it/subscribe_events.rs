@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use crate::security::start_secured_broker;
-use crate::support::{Client, Fixture, Reply, Server};
+use crate::support::{Client, Fixture, ORDERS, Reply, Server, order};
 
 const STAFF: &str = "CREATE TABLE staff (id INT PRIMARY KEY, pay STRING) WITH \
                      (kafka_topic='orders_staff', format='AVRO', partitions=1);
@@ -140,6 +140,23 @@ fn a_token_opens_one_query_on_any_server_until_it_expires_or_its_grant_is_revoke
     admin.run("REVOKE SELECT ON staff FROM bob;");
     events.fails_with("error_code:40300");
     assert_eq!(open(&own).status, 403);
+}
+
+#[test]
+fn a_partitioned_stream_is_followed_through_a_view_with_one_partition() {
+    let it = Fixture::start(&[("orders", 4)]);
+    it.produce([order("tea", 1), order("jam", 2)]);
+    it.run(&format!(
+        "{ORDERS} CREATE MATERIALIZED VIEW sold WITH (PARTITIONS = 1) AS
+         SELECT item, sum(count) AS n FROM orders GROUP BY item; REFRESH MATERIALIZED VIEW sold;"
+    ));
+
+    let sql = "SUBSCRIBE (SELECT n, n FROM sold WHERE item = $1)";
+    let mut events =
+        Events::of(post(&it.server.client(), "", &json!({"sql": sql, "parameters": ["tea"]})));
+    assert_eq!(events.next(), "snapshot {removed:[],added:[{n:1,n_1:1}]}");
+    it.produce([order("jam", 3), order("tea", 4)]);
+    assert_eq!(events.next(), "changes {removed:[{n:1,n_1:1}],added:[{n:5,n_1:5}]}");
 }
 
 #[test]
