@@ -120,6 +120,9 @@ settings! {
         /// The column lists and the escaped field names of a source's tables, as JSON. CREATE SOURCE
         /// and ALTER SOURCE set this.
         captured_columns: CapturedColumns = string(CAPTURED_COLUMNS).default("").low();
+        /// The identity of a source's table that has grants in SQL. The table stops if another one
+        /// takes its name. GRANT sets this.
+        identities: Properties = string("headwater.table.identity.*").low();
     }
 }
 

@@ -29,6 +29,7 @@ pub mod definitions;
 mod envelope;
 pub mod fingerprints;
 pub mod gaps;
+pub mod identities;
 pub mod isolation;
 pub mod kafka_signals;
 mod log_marks;

@@ -4,6 +4,7 @@ use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{Inspection, TableName, properties};
 
 use crate::captured_columns::{self, CAPTURED_COLUMNS};
+use crate::identities::TABLE_IDENTITY;
 
 /// Why a source cannot get another address while the server at its former one refuses it.
 pub const UNINSPECTABLE_FORMER: &str = "The former server responds, but cannot be compared with that one. \
@@ -86,6 +87,8 @@ pub fn without_tables(given: &Properties, tables: &[String]) -> Result<Propertie
     let mut changes = properties([(INCLUDED_TABLES, kept.join(",").as_str())]);
     let columns = captured_columns::without_tables(given, tables);
     changes.extend(columns.map(|text| (CAPTURED_COLUMNS.to_owned(), text)));
+    let identities = tables.iter().map(|table| format!("{TABLE_IDENTITY}{table}"));
+    changes.extend(identities.filter(|it| given.contains_key(it)).map(|it| (it, String::new())));
     Ok(changes)
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use headwater_connect_data::SchemaBuilder;
+use headwater_connect_data::{Properties, SchemaBuilder};
 use headwater_connector_api::Context;
 
 use crate::captured_columns::CapturedColumns;
@@ -29,6 +29,8 @@ pub struct CommonSettings {
     pub incremental: IncrementalConfig,
     pub kafka_signals: KafkaSignalConfig,
     pub captured_columns: CapturedColumns,
+    /// The [identities](crate::identities) of tables, by their qualified names.
+    pub identities: Properties,
     /// Whether a table's problem becomes its gap, as in the task of a source of SQL. The scan of a
     /// verification must fail instead, or the table's rows would count as deleted.
     pub isolates_tables: bool,

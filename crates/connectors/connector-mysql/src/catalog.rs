@@ -9,6 +9,7 @@ use headwater_connect_data::{Record, Result};
 use crate::binlog::{self, ChangedTables};
 use crate::events::Source;
 use crate::history::{Schemas, TableChange};
+use crate::identity;
 use crate::listed_columns;
 use crate::offset::Position;
 use crate::schema::{Definition, TableId};
@@ -93,10 +94,11 @@ impl Catalog {
         Ok(())
     }
 
-    /// Marks all listed columns, because a lost log may have replaced any of them.
+    /// Marks all listed columns and all tables with an identity, because a lost log may have replaced any of them.
     pub fn mark_listed(&mut self, session: &Session) {
         let lists = &session.settings.common.captured_columns;
         for Entry { id, definition, .. } in &mut self.tables {
+            identity::mark(id, definition, session);
             let name = id.to_string();
             if let Some(baseline) = lists.baseline(&name) {
                 listed_columns::mark_all(Arc::make_mut(definition), lists.list(&name), baseline);
@@ -104,22 +106,24 @@ impl Catalog {
         }
     }
 
-    /// Defers the tables with a column list that were altered since an interrupted snapshot began at
-    /// `position`. Only the stream can tell whether their listed names are still the same columns.
+    /// Defers the tables with a column list or an identity that were altered since an interrupted
+    /// snapshot began at `position`. Only the stream can tell what their names mean now.
     pub async fn defer_altered(
         &mut self,
         connection: &mut Connection,
         session: &Session,
         position: &Position,
     ) -> Result<()> {
-        let lists = &session.settings.common.captured_columns;
-        if !lists.has_lists() {
+        let common = &session.settings.common;
+        let lists = &common.captured_columns;
+        if !lists.has_lists() && common.identities.is_empty() {
             return Ok(());
         }
 
         let changed = Self::changed_since(connection, session, position).await?;
         for Entry { id, is_deferred, .. } in &mut self.tables {
-            *is_deferred = changed.contains(id) && !lists.list(&id.to_string()).is_empty();
+            *is_deferred = changed.contains(id)
+                && (!lists.list(&id.to_string()).is_empty() || common.identity(id).is_some());
         }
         Ok(())
     }

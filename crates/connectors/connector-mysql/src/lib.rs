@@ -32,6 +32,7 @@ mod ddl;
 mod events;
 mod gtid;
 mod history;
+mod identity;
 mod inspection;
 mod key_range;
 mod listed_columns;

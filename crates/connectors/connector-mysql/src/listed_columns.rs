@@ -9,45 +9,20 @@ use std::sync::Arc;
 
 use headwater_change_events::captured_columns::Baseline;
 use headwater_connect_data::Result;
-use headwater_connector_api::now_us;
 
-use crate::binlog;
 use crate::contradictions::corrected;
+use crate::identity::{self, is_unchanged, precedes, version};
 use crate::offset::Position;
 use crate::schema::{Definition, TableId};
 use crate::server::Server;
 use crate::session::Session;
 
-/// `position` must have been read before `definition`. The time gives each list its own version,
-/// also on an idle server.
+/// `position` must have been read before `definition`.
 pub fn baseline(server: &Server, position: &Position, definition: &Definition) -> Baseline {
-    let Position { file, offset, .. } = position;
     Baseline {
-        version: format!("{} {} {offset} {file}", now_us(), server.identity()),
+        version: version(server, position),
         columns: definition.columns.iter().map(|column| column.name.clone()).collect(),
     }
-}
-
-/// The baseline's position, if it belongs to this server's binlog.
-fn position_of(baseline: &Baseline, server: &Server) -> Option<Position> {
-    let parts = Vec::from_iter(baseline.version.splitn(4, ' '));
-    let [_, identity, offset, file] = parts[..] else { return None };
-    let position = Position { file: file.to_owned(), offset: offset.parse().ok()?, gtids: None };
-    (identity == server.identity()).then_some(position)
-}
-
-/// Whether a position precedes the baseline. A source moves to another server only after that
-/// server has its changes, so the baseline of a former server counts as passed.
-pub fn precedes(baseline: &Baseline, (file, offset): (&str, u64), server: &Server) -> bool {
-    position_of(baseline, server).is_some_and(|listed| !listed.is_reached_at(file, offset))
-}
-
-/// Whether the binlog proves that no statement has changed the table since its list was given.
-async fn is_unchanged(id: &TableId, baseline: &Baseline, session: &Session) -> Result<bool> {
-    let Session { settings, server, .. } = session;
-    let Some(position) = position_of(baseline, server) else { return Ok(false) };
-    Ok(binlog::missing(settings, server, &position).await?.is_none()
-        && !binlog::changed_since(settings, server, &position).await?.contains(id))
 }
 
 /// Marks all `listed` columns, so that the table stops until it gets a newer list.
@@ -82,8 +57,9 @@ pub fn confirm(
 
     let common = &session.settings.common;
     let baseline = common.captured_columns.baseline(&id.to_string());
-    let is_earlier =
-        baseline.is_some_and(|it| precedes(it, (&position.file, position.offset), &session.server));
+    let is_earlier = baseline.is_some_and(|it| {
+        precedes(&it.version, (&position.file, position.offset), &session.server)
+    });
     let is_listed = |name: &&String| common.captured_columns.includes(&id.to_string(), name);
     if let Some(column) = definition.replaced_columns.keys().find(is_listed).filter(|_| is_earlier)
     {
@@ -106,9 +82,10 @@ pub async fn adopt(
         return Ok(replace(id, catalog, tracked, session));
     }
 
+    identity::adopt(id, &mut catalog, session).await?;
     let lists = &session.settings.common.captured_columns;
     if let Some(baseline) = lists.baseline(&id.to_string())
-        && !is_unchanged(id, baseline, session).await?
+        && !is_unchanged(id, &baseline.version, session).await?
     {
         mark_all(Arc::make_mut(&mut catalog), lists.list(&id.to_string()), baseline);
     }
@@ -119,10 +96,14 @@ pub async fn adopt(
 /// binlog, any of them may have a listed name now.
 pub fn replace(
     id: &TableId,
-    catalog: Arc<Definition>,
+    mut catalog: Arc<Definition>,
     tracked: &Definition,
     session: &Session,
 ) -> Arc<Definition> {
+    if catalog.replaced_table != tracked.replaced_table {
+        Arc::make_mut(&mut catalog).replaced_table.clone_from(&tracked.replaced_table);
+    }
+
     let lists = &session.settings.common.captured_columns;
     let Some(baseline) = lists.baseline(&id.to_string()) else { return catalog };
 

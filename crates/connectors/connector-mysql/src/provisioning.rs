@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_change_events::CommonSettings;
+use headwater_change_events::identities;
 use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{
@@ -15,6 +16,7 @@ use crate::address;
 use crate::cascades::REMEDY as CASCADE_REMEDY;
 use crate::class::BinlogConnector;
 use crate::ddl::cascades;
+use crate::identity;
 use crate::inspection::{log_problems, wrong_variables};
 use crate::listed_columns;
 use crate::locks::is_denied;
@@ -312,7 +314,8 @@ impl Inspector {
         common: &mut CommonSettings,
     ) -> Result<()> {
         // A user who may not read the position has a refusal by now.
-        let position = match !request.listed.is_empty() && self.found.refusals.is_empty() {
+        let needs_position = !request.listed.is_empty() || request.pins_identity;
+        let position = match needs_position && self.found.refusals.is_empty() {
             true => Some(self.connection.position(&self.server).await?),
             false => None,
         };
@@ -329,7 +332,10 @@ impl Inspector {
             outcome => outcome?,
         };
 
-        if let Some(position) = position {
+        if let Some(position) = position.as_ref().filter(|_| request.pins_identity) {
+            identities::pin(id, identity::version(&self.server, position), &mut self.found);
+        }
+        if let Some(position) = position.filter(|_| !request.listed.is_empty()) {
             let baseline = listed_columns::baseline(&self.server, &position, &definition);
             common.set_baseline(id, baseline, &mut self.found);
         }

@@ -74,6 +74,9 @@ pub struct Definition {
     /// list that does not allow it.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub replaced_columns: BTreeMap<String, String>,
+    /// The [identity](crate::identity) of an earlier table whose name this one has taken.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaced_table: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comment: Option<String>,
 }

@@ -82,13 +82,21 @@ pub async fn begin(
 pub async fn begin_scan(
     mut connection: Connection,
     session: &Arc<Session>,
-    streamed: &StreamedDefinitions,
+    (streamed, task_position): (&StreamedDefinitions, &Position),
 ) -> Result<Snapshot> {
     let (position, lock) = begin_transaction(&mut connection, session).await?;
     let mut catalog = Catalog::read(&mut connection, session).await?;
     let changed = Catalog::changed_since(&mut connection, session, &position).await?;
+
+    // The task's definitions do not show whether another table has taken a name since.
+    let common = &session.settings.common;
+    let unstreamed = match common.identities.is_empty() {
+        true => ChangedTables::default(),
+        false => Catalog::changed_since(&mut connection, session, task_position).await?,
+    };
     for table in &mut catalog.tables {
-        if changed.contains(&table.id) && session.settings.captures(&table.id) {
+        let is_uncertain = unstreamed.contains(&table.id) && common.identity(&table.id).is_some();
+        if (changed.contains(&table.id) || is_uncertain) && session.settings.captures(&table.id) {
             let message = format!("{} was altered during the verification. Try again.", table.id);
             return Err(ConnectError::retriable(message));
         }

@@ -15,6 +15,7 @@ use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::events::{Events, Source};
+use crate::identity;
 use crate::listed_columns;
 use crate::schema::{Column, Definition, TableId};
 use crate::session::Session;
@@ -88,6 +89,7 @@ impl Table {
             let columns = Vec::from_iter(included.iter().map(|index| names[*index]));
             let key = Vec::from_iter(key.iter().map(|index| names[*index].to_owned()));
             common.require_capturable(&id, &columns, &key, &session.context)?;
+            identity::require_same(&id, &definition, session)?;
             listed_columns::require_confirmed(&id, &definition, session)?;
         }
 

@@ -100,7 +100,8 @@ impl SourceTables for BinlogConnector {
 
         let streamed = StreamedDefinitions::parse(task_position)?;
         let session = Arc::new(session);
-        let mut snapshot = startup::begin_scan(connection, &session, &streamed).await?;
+        let mut snapshot =
+            startup::begin_scan(connection, &session, (&streamed, &end.position)).await?;
         loop {
             if let Some((records, cursor)) = snapshot.poll().await?
                 && (sender.send(records).await.is_err() || cursor.is_none())

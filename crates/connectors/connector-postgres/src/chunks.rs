@@ -52,9 +52,10 @@ impl ChunkQuery<'_> {
         let Self { table, condition, size, .. } = self;
         let order = table.quoted_columns(self.order.iter().copied());
         let mut sql = format!(
-            "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE ({condition})",
+            "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE {} AND ({condition})",
             table.quoted_columns(0..table.columns.len()),
-            table.rows_sql
+            table.rows_sql,
+            table.identity_sql
         );
 
         if let Some(key) = self.after {

@@ -3,6 +3,7 @@
 //! The connector's own slot and publication have its token in their name. If the user may not
 //! create a publication, an administrator creates one whose name has no token, and which stays.
 
+use headwater_change_events::identities;
 use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::provisioning::{
@@ -93,6 +94,9 @@ impl Provisioner for PostgresConnector {
             let not_null = inspector.catalog.not_null_columns(table.id.oid).await?;
             inspector.found.not_null_columns.push(not_null);
             let request = columns.get(index).cloned().unwrap_or_default();
+            if request.pins_identity {
+                identities::pin(&table.id, table.id.oid.to_string(), &mut inspector.found);
+            }
             let captured = inspector.choose_columns(table, &request).await?;
             inspector.check_access(table, &captured).await?;
             inspector.exclude_unstreamed_columns(table, &planned).await?;

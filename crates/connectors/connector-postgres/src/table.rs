@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use headwater_change_events::changed_values::ChangedValues;
 use headwater_change_events::fingerprints::representation;
+use headwater_change_events::identities;
 use headwater_change_events::{
     ColumnDescription, ColumnRules, KeyedRow, Mapper, column_names, envelope_schema,
 };
@@ -18,7 +19,7 @@ use crate::origins::{holds_whole_rows, warn_of_relatives};
 use crate::settings::Settings;
 use crate::source::SOURCE;
 use crate::types::{Kind, Loss, Modes, PgType, default_value, length_and_scale};
-use crate::wire::{Cell, identifier};
+use crate::wire::{Cell, identifier, literal};
 
 /// Some of a row's values, as pairs of column index and text; `None` is NULL.
 pub type ColumnValues = Vec<(usize, Option<String>)>;
@@ -37,6 +38,9 @@ pub struct Table {
     /// What follows FROM in a query of the table's rows. Those of a table that inherits from it are
     /// left out, because their changes arrive under that table's name.
     pub rows_sql: String,
+    /// A condition that such a query needs unless it holds a lock on the table. If the table has an
+    /// [identity](identities), the condition is false once another table has its name.
+    pub identity_sql: String,
     key: Option<Projection>,
     value: Projection,
     /// The columns of the key and the value that have values which events would change.
@@ -82,6 +86,17 @@ pub enum Columns {
     Needed,
 }
 
+/// Fails if another table has had this name when it got its grants. Returns [`Table::identity_sql`].
+fn require_identity(id: &TableId, settings: &Settings, context: &Context) -> Result<String> {
+    match settings.common.identity(id) {
+        None => Ok("true".to_owned()),
+        Some(oid) if oid == id.oid.to_string() => {
+            Ok(format!("{}::regclass::oid = {oid}", literal(&id.quoted())))
+        }
+        Some(_) => Err(identities::replaced(id, context)),
+    }
+}
+
 impl Table {
     pub fn new(
         definition: TableDefinition,
@@ -89,6 +104,7 @@ impl Table {
         settings: &Settings,
         context: &Context,
     ) -> Result<Self> {
+        let identity_sql = require_identity(&definition.id, settings, context)?;
         warn_of_relatives(&definition, settings, context);
         let TableDefinition { id, mut columns, key, relatives, unstreamed, is_partitioned, .. } =
             definition;
@@ -155,6 +171,7 @@ impl Table {
             ),
             unstreamed: unstreamed.into_iter().find(|name| rules.includes(name)),
             rows_sql: format!("{}{}", if is_partitioned { "" } else { "ONLY " }, id.quoted()),
+            identity_sql,
             lossy: written.filter_map(|index| builder.lossy(index)).collect(),
             changed: ChangedValues::new(
                 &id,

@@ -163,13 +163,16 @@ pub struct ColumnRequest {
     /// The columns that already have readers, whose fields must keep their names. SQL may have put
     /// a name in upper case.
     pub declared: Vec<String>,
+    /// Whether the source is to stop the table if another one takes its name. The inspection then
+    /// adds the table's present identity to the settings.
+    pub pins_identity: bool,
 }
 
 impl ColumnRequest {
     /// A request with these [listed](Self::listed) and [declared](Self::declared) columns.
     #[must_use]
     pub fn new(listed: Vec<String>, declared: Vec<String>) -> Self {
-        Self { listed, declared }
+        Self { listed, declared, pins_identity: false }
     }
 }
 

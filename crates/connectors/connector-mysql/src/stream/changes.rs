@@ -289,6 +289,7 @@ impl Changes {
         let reporter =
             Reporter { session: &session, file: &self.source.file, offset: self.source.offset };
         reporter.mark_replaced_columns(&statement, query.sql_mode, &before, schemas);
+        reporter.mark_replaced_tables(&statement, &before, schemas)?;
         reporter.statement(&statement, query.sql_mode, &before, schemas).await
     }
 

@@ -17,6 +17,8 @@ pub async fn report_absence(
     session: &mut Session,
 ) -> Result<()> {
     let settings = &session.settings;
+    // A table of SQL goes on reading the former topic, so no repair may end its gap.
+    let present = present.filter(|_| !settings.common.is_owned);
     let Some(present) = present.filter(|it| settings.captures(it) && !is_shadow_table(it)) else {
         return report(gaps::removed(id), session).await;
     };

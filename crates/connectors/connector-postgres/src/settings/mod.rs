@@ -186,6 +186,7 @@ fn common(config: &PostgresConfig) -> Result<CommonSettings, ConfigProblem> {
         incremental: config.incremental.clone(),
         kafka_signals: config.kafka_signals.clone(),
         captured_columns: lists.captured_columns.clone(),
+        identities: lists.identities.clone(),
         isolates_tables: config.properties.contains_key(OWNER),
         is_owned: config.properties.contains_key(OWNER),
         conversion_failures: config.conversion_failures,

@@ -49,9 +49,10 @@ pub async fn reread_unchanged(
 
     let is_visible = session.catalog.await_visible(xid.map(|xid| xid as u32).as_slice()).await?;
     let sql = format!(
-        "SELECT {} FROM {} WHERE ({}) = ({}) LIMIT 1",
+        "SELECT {} FROM {} WHERE {} AND ({}) = ({}) LIMIT 1",
         table.quoted_columns(wanted.iter().copied()),
         table.rows_sql,
+        table.identity_sql,
         table.quoted_columns(table.unique_columns.iter().copied()),
         key.join(", ")
     );
