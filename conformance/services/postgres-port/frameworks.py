@@ -88,7 +88,7 @@ def compared(**readers: Callable[[str], object]) -> dict[str, Callable[[Servers]
 CHECKS = {
     "tools": compared(pg_dump=with_pg_dump, Metabase=with_script("metabase.sql"), Grafana=with_script("grafana.sql"),
                       SQL=with_script("constructs.sql")) | {"a column that is added with a default": adds_column},
-    "python-orms": compared(Django=with_python("django_shop.py"), SQLAlchemy=with_python("automap.py")),
+    "python-orms": compared(Django=with_python("django_shop.py"), SQLAlchemy=with_python("automap.py"), drivers=with_python("declared_types.py")),
     "node-orms": compared(Sequelize=with_node("sequelize.js"), Knex=with_node("knex.js")),
     "prisma": compared(Prisma=with_node("prisma.js", f"{CLIENTS}/prisma")),
     "rails": compared(ActiveRecord=lambda url: output("ruby", str(PROGRAMS / "rails.rb"), url)),

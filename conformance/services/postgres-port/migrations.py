@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -140,7 +141,32 @@ def runs_sequence(servers: Servers) -> None:
     must(not (topics := view_topics(servers, "one|two")), f"the topics {topics} remain")
 
 
+def runs_implicit_transactions(servers: Servers) -> None:
+    """Without BEGIN, a query string is one transaction, and so is a pipeline up to its Sync."""
+    steps = ["DROP MATERIALIZED VIEW one.kept", "CREATE VIEW one.added AS SELECT id FROM orders"]
+
+    def outcomes(url: str) -> list[object]:
+        found: list[object] = []
+        with psycopg.connect(url, autocommit=True) as connection:
+            connection.execute("CREATE SCHEMA one; CREATE MATERIALIZED VIEW one.kept AS SELECT id FROM orders")
+            for last in ("CREATE VIEW one.wrong AS SELECT nope FROM orders", "SELECT 1 / 0", "ROLLBACK"):
+                found += [state_of(connection, "; ".join([*steps, last])), contents(connection)]
+            with suppress(psycopg.errors.UndefinedColumn), connection.pipeline():
+                for statement in [*steps, "SELECT nope FROM orders"]:
+                    connection.execute(statement.encode())
+            found += [contents(connection), state_of(connection, "DROP TABLE one.kept")]
+
+            with connection.pipeline():
+                for statement in steps:
+                    connection.execute(statement.encode())
+            found += [contents(connection), state_of(connection, "DROP VIEW one.added; COMMIT; SELECT 1 / 0"), contents(connection)]
+            connection.execute("DROP SCHEMA one")
+        return found
+    servers.compare(outcomes)
+
+
 CHECKS = {
     "dbt": {"a project is built twice, refreshed in full and documented": runs_dbt},
-    "migrations": {"a generated sequence of CREATE, RENAME, COMMENT and DROP": runs_sequence},
+    "migrations": {"a generated sequence of CREATE, RENAME, COMMENT and DROP": runs_sequence,
+                   "a query string and a pipeline are transactions": runs_implicit_transactions},
 }

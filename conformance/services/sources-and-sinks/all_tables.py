@@ -1,4 +1,5 @@
 """FOR ALL TABLES adds each table once it has a key, and never blocks the application's updates."""
+import re
 from pathlib import Path
 
 from shop import Node
@@ -61,6 +62,18 @@ def a_removed_table_stays_out_and_a_refused_one_hinders_no_other(it: Pipeline) -
     must(not it.is_postgres or "other tables inherit" in output, output)
     it.node.shows("SELECT name FROM newest;", "first of newest")
     must_lack(it, "later", "secrets", "ancestor")
+    must(not it.is_postgres or "other tables inherit" in (output := it.node.sql("SHOW SOURCES;")), output)
+
+
+def a_table_that_is_gone_has_a_gap_and_hinders_no_refresh(it: Pipeline) -> None:
+    it.sql("ALTER TABLE keyless RENAME TO retired; ALTER TABLE newest RENAME TO keyless")
+    output = it.node.sql("ALTER SOURCE shop REFRESH;")
+    must("DROP TABLES" in output and "newest" in output, output)
+    it.node.shows("SELECT name FROM retired;", "still writable")
+    it.node.shows("SELECT name FROM keyless;", "first of newest")
+    it.node.shows("SELECT name FROM newest;", "has an open gap")
+    it.node.sql(re.findall(r"ALTER SOURCE \w+ DROP TABLES [^)]*\) DELETE TOPICS", output)[0] + ";")
+    it.node.must_become_healthy()
 
 
 def the_export_keeps_the_exclusions(it: Pipeline) -> None:
@@ -69,13 +82,13 @@ def the_export_keeps_the_exclusions(it: Pipeline) -> None:
                 "CREATE INDEX i ON m (name); ALTER VIEW v RENAME TO w; ALTER VIEW m SET SCHEMA reports; COMMENT ON COLUMN reports.m.name IS 'it''s';")
     it.node.headwater("apply", "--export", str(directory))
     script = "".join(path.read_text() for path in directory.rglob("*.sql"))
-    for part in ('FOR ALL TABLES EXCEPT ("secrets", "', '"later")', "VIEW reports.m AS SELECT name FROM public.w AS v", "IS 'it''s'"):
+    for part in ('FOR ALL TABLES EXCEPT ("secrets", "', '"later", ', "VIEW reports.m AS SELECT name FROM public.w AS v", "IS 'it''s'"):
         must(part in script, f"the export lacks {part}: {script}")
     it.node.headwater("apply", "--check", str(directory))
 
 
 STEPS = [the_tables_with_a_key_are_captured, new_tables_are_added_without_a_statement, a_removed_table_stays_out_and_a_refused_one_hinders_no_other,
-         the_export_keeps_the_exclusions]
+         a_table_that_is_gone_has_a_gap_and_hinders_no_refresh, the_export_keeps_the_exclusions]
 
 
 def run(kind: str, checks: Checks, work: Path) -> None:

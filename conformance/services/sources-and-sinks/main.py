@@ -26,6 +26,7 @@ import released
 import remedies
 import remote_guards
 import repeated_types
+import replaced_tables
 import retained_log
 import stopped_tables
 import transfers
@@ -63,6 +64,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     **{f"losses-{kind}": partial(losses.run, kind) for kind in SERVERS},
     **{f"address-{kind}": partial(addresses.run, kind) for kind in SERVERS},
     **{f"all-{kind}": partial(all_tables.run, kind) for kind in SERVERS},
+    **{f"grants-{kind}": partial(replaced_tables.run, kind) for kind in SERVERS},
     **{f"stopped-{kind}": partial(stopped_tables.run, kind) for kind in SERVERS},
     **{f"columns-{kind}": partial(column_lists.run, kind) for kind in SERVERS},
     **{f"remedies-{kind}": partial(remedies.run, kind) for kind in SERVERS},

@@ -43,3 +43,12 @@ BEGIN;
 SELECT usename, datname, application_name, state, xact_start <= query_start AS is_ordered, substr(query, 1, 30) FROM pg_stat_activity WHERE pid = pg_backend_pid();
 COMMIT;
 SELECT id, current_user FROM sales.orders WHERE session_user = 'postgres' ORDER BY 1;
+
+-- Equal names in two schemas, as SQLAlchemy writes them, and names that differ in case
+SELECT public.orders.id, sales.orders.* FROM public.orders JOIN sales.orders ON public.orders.id = sales.orders.id;
+SELECT id FROM public.orders WHERE EXISTS (SELECT FROM sales.orders WHERE sales.orders.id = public.orders.id);
+SELECT id, (SELECT count(*) FROM (SELECT id AS "Id", user_id FROM orders) o WHERE user_id = id) FROM "User" ORDER BY 1;
+SELECT -id AS "ID" FROM "User" ORDER BY id;
+SELECT n, count(*) FROM (SELECT prefs -> 'n' FROM "User" UNION ALL SELECT '9.0') s (n) GROUP BY 1 ORDER BY 1;
+SELECT id FROM "User" WHERE 'ADMIN'::"Role" > role ORDER BY 1;
+SELECT 'paid'::state > 'cancelled'::state AS is_later, 'USER'::"Role" AS role;

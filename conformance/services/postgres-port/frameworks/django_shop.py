@@ -19,8 +19,7 @@ django.setup()
 
 source = io.StringIO()
 call_command("inspectdb", stdout=source)
-# inspectdb takes the types from a result, in which the port has text for a VARCHAR and an enum.
-print(source.getvalue().replace("CharField(max_length=80)", "TextField()").replace("  # This field type is a guess.", ""))
+print(source.getvalue())
 models: dict[str, Any] = {"__name__": "shop"}
 exec(source.getvalue().replace("class Meta:", "class Meta:\n        app_label = 'shop'"), models)  # noqa: S102
 users, orders = (models[name].objects.order_by("id") for name in ("User", "Orders"))

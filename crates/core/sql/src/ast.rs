@@ -189,6 +189,7 @@ pub enum Listing {
     Streams,
     Tables,
     Views,
+    MaterializedViews,
     Indexes,
     Topics,
     AllTopics,

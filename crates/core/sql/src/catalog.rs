@@ -25,7 +25,7 @@ use crate::warning::Warning;
 pub use consistency::Consistency;
 pub use functions::SqlFunction;
 pub use indexes::{Index, IndexColumn};
-pub use managed::{ConnectorPhase, SourceOrSink};
+pub use managed::{ConnectorPhase, SourceOrSink, is_mysql};
 pub(crate) use names::Resolver;
 pub use names::{FormerView, Namespace};
 pub use objects::{ObjectChange, PlainView};

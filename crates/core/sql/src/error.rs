@@ -81,6 +81,8 @@ pub enum Condition {
     ColumnCount,
     #[error("duplicate alias")]
     DuplicateAlias,
+    #[error("ambiguous alias")]
+    AmbiguousAlias,
     #[error("type mismatch")]
     TypeMismatch,
     #[error("limit exceeded")]

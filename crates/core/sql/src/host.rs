@@ -29,6 +29,11 @@ pub trait Topics {
         None
     }
 
+    /// Whether a grant lets the user read the plain view with this key, but perhaps not its inputs.
+    fn is_granted_view(&self, _key: &str) -> bool {
+        false
+    }
+
     /// The names of the topics that the user may see.
     fn names(&self) -> Result<Vec<String>>;
 

@@ -60,7 +60,7 @@ pub use cast::cast;
 pub use catalog::{
     Catalog, Change, Command, ConnectorPhase, Consistency, FormerView, Index, IndexColumn,
     Namespace, ObjectChange, PLAN_VERSION, PersistentQuery, PlainView, Replacement, SourceOrSink,
-    SqlFunction, Switch, TopicState,
+    SqlFunction, Switch, TopicState, is_mysql,
 };
 pub use chain::Links;
 pub use collation::{Collation, ColumnOrder};

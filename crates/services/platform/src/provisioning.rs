@@ -18,6 +18,11 @@ pub const ADOPTION: &str = "iceberg.adoption";
 pub const CUT_TOPIC: &str = "headwater.cut.topic";
 /// The connector setting with which SQL pauses a sink while a DENY applies to its owner.
 pub const OWNER_DENIED: &str = "headwater.owner.denied";
+/// The prefix of the connector setting with which a source stops a table if another one takes its
+/// name. `SCHEMA.NAME` follows.
+pub const TABLE_IDENTITY: &str = "headwater.table.identity.";
+/// The words by which SQL recognizes that stop.
+pub const REPLACED_TABLE: &str = "may be another table than the one that has grants";
 
 /// The header, without a value, of a tombstone that removes a row's former key from a compacted topic.
 /// The row has a record under its present key, so sinks and views skip that tombstone.
@@ -60,6 +65,8 @@ pub struct TableColumns {
     pub listed: Vec<String>,
     /// The SQL names of the columns that are declared so far, whose fields must keep their names.
     pub declared: Vec<String>,
+    /// Whether the plan is to have the table's [`TABLE_IDENTITY`].
+    pub pins_identity: bool,
 }
 
 /// The body of `POST /provisioning/connectors/NAME/exclusions`, which ends the capture of tables.

@@ -194,6 +194,8 @@ fn select(text: &str) -> Result<Query> {
 /// Classifies a statement that is parsed elsewhere. Returns `None` for one about the session.
 fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
     let is_any = |starts: &[&str]| starts.iter().any(|start| tokens.is(start));
+    let has_word =
+        |word: &str| tokens.all.iter().any(|it| matches!(&it.0, Token::Word(own) if own == word));
     let text = || tokens.text.to_owned();
     let second = match tokens.ahead(1) {
         Token::Word(word) | Token::Quoted(word) => word.as_str(),
@@ -210,6 +212,15 @@ fn headwater_statement(tokens: &Tokens<'_>) -> Result<Option<Command>> {
         Token::End => Command::Empty,
         _ if is_any(QUERIES) || tokens.is("subscribe") => Command::Query(select(tokens.text)?),
         _ if is_any(WRITES) => return Err(read_only()),
+        _ if is_any(&["create table", "create or replace table"])
+            && has_word("select")
+            && !has_word("emit") =>
+        {
+            return Err(Error::unsupported(
+                "CREATE TABLE … AS, which copies rows once. A materialized view follows its query, \
+                 and so does a table whose query ends with EMIT CHANGES",
+            ));
+        }
         _ if is_any(DEFINITIONS) => definition(true),
         _ if is_any(&["refresh", "assert", "unset"]) => definition(false),
         // A property of Headwater's queries has its name in single quotes.

@@ -40,6 +40,7 @@ pub mod state {
     pub const AMBIGUOUS_COLUMN: &str = "42702";
     pub const UNDEFINED_COLUMN: &str = "42703";
     pub const UNDEFINED_OBJECT: &str = "42704";
+    pub const AMBIGUOUS_ALIAS: &str = "42P09";
     pub const DUPLICATE_ALIAS: &str = "42712";
     pub const GROUPING_ERROR: &str = "42803";
     pub const DATATYPE_MISMATCH: &str = "42804";
@@ -103,6 +104,7 @@ impl Error {
                 Condition::InvalidColumnReference => state::INVALID_COLUMN_REFERENCE,
                 Condition::ColumnCount => state::SYNTAX_ERROR,
                 Condition::DuplicateAlias => state::DUPLICATE_ALIAS,
+                Condition::AmbiguousAlias => state::AMBIGUOUS_ALIAS,
                 Condition::TypeMismatch => state::DATATYPE_MISMATCH,
                 Condition::LimitExceeded => state::PROGRAM_LIMIT_EXCEEDED,
                 Condition::TooComplex => state::STATEMENT_TOO_COMPLEX,

@@ -69,8 +69,10 @@ types! {
     REGTYPE 2206 2211 "regtype" "regtype" 4 "N" "regtyperecv";
     RECORD 2249 2287 "record" "record" -1 "P" "record_recv";
     VOID 2278 0 "void" "void" 4 "P" "void_recv";
+    TRIGGER 2279 0 "trigger" "trigger" 4 "P" "trigger_recv";
     UUID 2950 2951 "uuid" "uuid" 16 "U" "uuid_recv";
     JSONB 3802 3807 "jsonb" "jsonb" -1 "U" "jsonb_recv";
+    EVENT_TRIGGER 3838 0 "event_trigger" "event_trigger" 4 "P" "event_trigger_recv";
     REGNAMESPACE 4089 4090 "regnamespace" "regnamespace" 4 "N" "regnamespacerecv";
 }
 
@@ -120,7 +122,8 @@ impl Type {
 
     /// The size of a value; negative if that varies.
     pub fn length(self) -> i16 {
-        self.definition().map_or(-1, |it| it.length)
+        let default = if self.is_user_defined() { 4 } else { -1 };
+        self.definition().map_or(default, |it| it.length)
     }
 
     /// The result of `format_type`.
@@ -213,7 +216,7 @@ pub struct Column {
     /// -1 if the type has none.
     pub modifier: i32,
     /// Whether the column of a relation is declared NOT NULL.
-    pub(crate) is_not_null: bool,
+    pub is_not_null: bool,
     /// The type of a struct, map or nested array, which is sent as JSON.
     pub(crate) nested: Option<SqlType>,
     /// Whether the text of an interval is that of ISO 8601.

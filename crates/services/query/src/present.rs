@@ -88,7 +88,7 @@ fn fields(output: &mut Output, fields: &[FieldInfo]) {
 fn sources(output: &mut Output, sources: &[SourceSummary]) {
     list(output, sources, ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED"], |it| {
         [
-            cell(&it.name),
+            cell(it.shown_name.as_ref().unwrap_or(&it.name)),
             cell(&it.topic),
             cell(&it.key_format),
             cell(&it.value_format),
@@ -97,13 +97,13 @@ fn sources(output: &mut Output, sources: &[SourceSummary]) {
     });
 }
 
-fn views(output: &mut Output, views: &[SourceSummary]) {
+fn views(output: &mut Output, views: &[SourceSummary], plain_views: &[String]) {
     let titles =
         ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED", "STATE", "CAUSE", "AGE_MS"];
-    list(output, views, titles, |view| {
+    let row = |view: &SourceSummary| {
         let freshness = view.freshness.as_ref();
-        [
-            cell(&view.name),
+        vec![
+            cell(view.shown_name.as_ref().unwrap_or(&view.name)),
             cell(&view.topic),
             cell(&view.key_format),
             cell(&view.value_format),
@@ -112,7 +112,11 @@ fn views(output: &mut Output, views: &[SourceSummary]) {
             cell(&freshness.and_then(|freshness| freshness.cause.clone())),
             cell(&freshness.and_then(|freshness| freshness.age_ms)),
         ]
-    });
+    };
+
+    // A plain view has no topic and no state of its own.
+    let plain = |name| [vec![cell(name)], vec![Value::Null; titles.len() - 1]].concat();
+    table(output, &titles, views.iter().map(row).chain(plain_views.iter().map(plain)).collect());
 }
 
 fn indexes(output: &mut Output, indexes: &[IndexSummary]) {
@@ -293,7 +297,7 @@ pub(crate) fn present(result: &StatementResult, output: &mut Output) {
 
     match &result.entity {
         Entity::Streams { streams: all } | Entity::Tables { tables: all } => sources(output, all),
-        Entity::Views { tables } => views(output, tables),
+        Entity::Views { tables, plain_views } => views(output, tables, plain_views),
         Entity::Indexes { indexes: all } => indexes(output, all),
         Entity::SourceDescription { source_description } => source(output, source_description),
         Entity::SourceDescriptions { source_descriptions: all } => {

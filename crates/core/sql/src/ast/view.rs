@@ -2,11 +2,12 @@
 //! the PostgreSQL port for a [`CatalogQuery`].
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 
 use super::{Direction, JoinKind, Literal, Name};
 use crate::error::Position;
-use crate::identifier::Identifier;
+use crate::identifier::{Identifier, folded_name};
 use crate::types::Type;
 
 /// What follows the name in the CREATE of a view, or a SELECT with PostgreSQL's rules.
@@ -196,7 +197,7 @@ pub struct InputName {
 #[derive(Clone, Debug, PartialEq)]
 pub enum SelectItem {
     /// `*` or `relation.*`.
-    All(Option<Name>),
+    All(Option<Qualifier>),
     Expr(Expr, Option<Name>),
 }
 
@@ -209,6 +210,8 @@ pub enum FromItem {
         alias: Alias,
         /// The number of enclosing queries that it cannot see, because its WITH is outside them.
         levels_up: usize,
+        /// The key of the plain view whose query it is.
+        view: Option<Box<str>>,
     },
     Lateral(Box<Query>, Alias),
     Function(Box<TableFunction>),
@@ -217,7 +220,7 @@ pub enum FromItem {
         kind: JoinKind,
         on: Option<Box<Expr>>,
         /// `None` for a NATURAL JOIN.
-        using: Option<Vec<Name>>,
+        using: Option<Vec<ColumnAlias>>,
     },
 }
 
@@ -233,8 +236,31 @@ pub struct TableFunction {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Alias {
     pub name: String,
+    pub qualifier: Box<Qualifier>,
     /// New names for the first columns.
     pub columns: Vec<ColumnAlias>,
+}
+
+/// What precedes the columns of a relation in FROM, in PostgreSQL's spelling.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Qualifier {
+    /// A relation with an alias has none.
+    pub schema: Option<String>,
+    pub name: String,
+}
+
+impl Qualifier {
+    pub(crate) fn new(name: impl Into<String>) -> Qualifier {
+        Qualifier { schema: None, name: name.into() }
+    }
+}
+
+/// Formats it in ksqlDB's spelling, as messages have all names.
+impl fmt::Display for Qualifier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.schema.iter().try_for_each(|schema| write!(f, "{}.", folded_name(schema)))?;
+        f.write_str(&folded_name(&self.name))
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -271,11 +297,13 @@ pub enum ExprKind {
     /// A list of values in parentheses.
     Row,
     Column {
-        relation: Option<String>,
+        relation: Option<Box<Qualifier>>,
         name: String,
+        /// PostgreSQL's spelling, which tells `id` from `"ID"`.
+        spelling: String,
     },
     /// `relation.*` as a value.
-    WholeRow(String),
+    WholeRow(Qualifier),
     /// `struct->name`, or `(record).name` in a [`CatalogQuery`].
     Field(String),
     /// An operator, such as `+`, `AND` or `IS NULL`.

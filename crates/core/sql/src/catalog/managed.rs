@@ -11,6 +11,7 @@ use super::{Catalog, Change, Command};
 use crate::ast::{AllTables, ConnectorKind, TableMapping, default_sql_name};
 use crate::collection::Collection;
 use crate::error::{Error, Result};
+use crate::identifier::PUBLIC_SCHEMA;
 
 const MAX_DROPPED_SINKS: usize = 1000;
 
@@ -47,6 +48,12 @@ pub enum ConnectorPhase {
     Removing(Vec<TableMapping>),
     Ready,
     Dropping,
+}
+
+/// Whether a URL is that of MySQL or MariaDB.
+pub fn is_mysql(url: &str) -> bool {
+    let scheme = url.trim_start_matches("jdbc:").split(':').next().unwrap_or_default();
+    ["mysql", "mariadb"].iter().any(|it| it.eq_ignore_ascii_case(scheme))
 }
 
 impl SourceOrSink {
@@ -87,11 +94,19 @@ impl SourceOrSink {
 }
 
 impl Catalog {
-    /// The mappings that these schemas and tables of a database would get in a list without AS.
-    pub fn default_mappings(&self, names: Vec<(String, String)>) -> Vec<Result<TableMapping>> {
+    /// The mappings that FOR ALL TABLES gives these schemas and tables of the database at `url`. No
+    /// statement has named them, so one outside `public` gets no short key.
+    pub fn default_mappings(
+        &self,
+        url: &str,
+        names: Vec<(String, String)>,
+    ) -> Vec<Result<TableMapping>> {
         let mut tables = Vec::from_iter(names.into_iter().map(|(schema, table)| TableMapping {
+            sql_name: match schema == PUBLIC_SCHEMA || is_mysql(url) {
+                true => default_sql_name(&table),
+                false => default_sql_name(&format!("{schema}.{table}")),
+            },
             schema: Some(schema),
-            sql_name: default_sql_name(&table),
             table,
             columns: Vec::new(),
         }));

@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use sqlparser::tokenizer::Token;
 
+use super::managed::is_mysql;
 use super::{Catalog, Change, ObjectChange, SourceOrSink};
 use crate::ast::{ConnectorKind, TableMapping, default_sql_name};
 use crate::collection::Collection;
@@ -32,11 +33,14 @@ pub struct Namespace<'a> {
     pub database: Option<&'a str>,
     /// The value of CURRENT_USER.
     pub user: Option<String>,
+    /// Whether the text was accepted earlier, perhaps by a release whose names ignored case and schemas.
+    pub is_stored: bool,
 }
 
 impl<'a> From<&'a Catalog> for Namespace<'a> {
     fn from(catalog: &'a Catalog) -> Namespace<'a> {
-        Namespace { catalog, search_path: SearchPath::default(), database: None, user: None }
+        let search_path = SearchPath::default();
+        Namespace { catalog, search_path, database: None, user: None, is_stored: false }
     }
 }
 
@@ -54,13 +58,16 @@ impl Namespace<'_> {
             names: Arc::clone(&self.catalog.names),
             search_path: self.search_path.clone(),
             database: self.database.map(str::to_owned),
+            is_stored: self.is_stored,
         }
     }
 
-    /// The key of the relation that an identifier in double quotes means without a schema.
-    pub fn unqualified(&self, name: &str) -> Option<String> {
+    /// Whether PostgreSQL's catalogs may say that the identifier of a relation needs no schema. A topic
+    /// has no `key`.
+    pub fn is_visible(&self, name: &str, key: Option<&str>) -> bool {
         let name = Identifier { written: name.to_owned(), quote: Some('"') };
-        self.resolver().find(&[name]).map(str::to_owned)
+        let resolver = self.resolver();
+        resolver.find(&[name]) == key && key.is_none_or(|key| resolver.is_on_path(key))
     }
 }
 
@@ -73,6 +80,11 @@ struct Entry {
     source: Option<String>,
     /// False for a stream or table of ksqlDB's statements, which may stand for one in any case.
     has_exact_case: bool,
+    /// The schema of such a table is a database, whose applications leave it out.
+    is_of_mysql: bool,
+    /// Whether a relation in `public` has had the name that its short key stands for. After a DROP, that
+    /// name must not mean this relation.
+    was_shadowed: bool,
     /// It is kept here, because a replacement of the view has a query of its own.
     owns_topic: bool,
     /// Whether RENAME has given it a name that has nothing to do with its key or its topic.
@@ -88,6 +100,8 @@ impl Entry {
             topic: topic.to_owned(),
             source: None,
             has_exact_case: true,
+            is_of_mysql: false,
+            was_shadowed: false,
             owns_topic: false,
             is_renamed: false,
             inlined: None,
@@ -126,16 +140,6 @@ impl Names {
             self.by_key.iter().filter(|(_, it)| it.name.name == name && it.name.schema == schema);
         named.map(|(key, _)| key.as_str()).min_by_key(|key| key.len())
     }
-
-    /// The relation whose key is `name` without a schema, as that of a captured table usually is.
-    fn by_short_key(&self, name: &Identifier) -> Option<(&String, &Entry)> {
-        let spelling = name.in_postgres();
-        let found = self.by_key.get_key_value(&name.in_ksqldb()).or_else(|| {
-            let found = self.by_key.get_key_value(&default_sql_name(&spelling));
-            found.filter(|(_, entry)| !entry.has_exact_case || entry.name.name == spelling)
-        });
-        found.filter(|(_, entry)| !entry.is_renamed)
-    }
 }
 
 /// The part of a key that an identifier becomes. Keys become names of topics, so they have no spaces.
@@ -149,9 +153,28 @@ pub(crate) struct Resolver {
     names: Arc<Names>,
     pub search_path: SearchPath,
     database: Option<String>,
+    pub is_stored: bool,
 }
 
 impl Resolver {
+    /// The relation whose key is `name` without a schema, as that of a captured table usually is.
+    fn by_short_key(&self, name: &Identifier) -> Option<(&String, &Entry)> {
+        let (by_key, spelling) = (&self.names.by_key, name.in_postgres());
+        let found = by_key.get_key_value(&name.in_ksqldb()).or_else(|| {
+            let found = by_key.get_key_value(&default_sql_name(&spelling));
+            found.filter(|(_, entry)| !entry.has_exact_case || entry.name.name == spelling)
+        });
+
+        // A name that needs its quotes is PostgreSQL's, and so is exact.
+        let is_meant = |entry: &Entry| {
+            let needs_no_quotes = folded_name(&spelling) != spelling;
+            name.quote != Some('"')
+                || !entry.has_exact_case
+                || entry.name.name == spelling && (needs_no_quotes || entry.is_of_mysql)
+        };
+        found.filter(|(_, entry)| !entry.is_renamed && (self.is_stored || is_meant(entry)))
+    }
+
     /// The key of the relation with a name of the form `[[database.]schema.]name`.
     pub fn find(&self, parts: &[Identifier]) -> Option<&str> {
         let names = &*self.names;
@@ -160,14 +183,17 @@ impl Resolver {
                 let key = names.by_key.get_key_value(&name.written);
                 let key = key.filter(|_| name.quote == Some('`')).map(|(key, _)| key.as_str());
                 let (spelling, schemas) = (name.in_postgres(), self.search_path.schemas());
-                let short = || names.by_short_key(name).filter(|_| self.search_path.has_public());
+                let is_reachable = |(_, entry): &(_, &Entry)| {
+                    self.search_path.has_public() && (self.is_stored || !entry.was_shadowed)
+                };
+                let short = || self.by_short_key(name).filter(is_reachable);
 
                 key.or_else(|| schemas.iter().find_map(|schema| names.key_of(schema, &spelling)))
                     .or_else(|| Some(short()?.0.as_str()))
             }
             [schema, name] | [_, schema, name] => {
                 let schema = schema.in_postgres();
-                let short = || names.by_short_key(name).filter(|it| it.1.name.schema == schema);
+                let short = || self.by_short_key(name).filter(|it| it.1.name.schema == schema);
                 names.key_of(&schema, &name.in_postgres()).or_else(|| Some(short()?.0.as_str()))
             }
             _ => None,
@@ -235,6 +261,18 @@ impl Resolver {
 
     pub fn is_renamed(&self, key: &str) -> bool {
         self.names.by_key.get(key).is_some_and(|it| it.is_renamed)
+    }
+
+    /// Whether the search path has the schema of a relation. Every path has the databases of MySQL.
+    pub fn is_on_path(&self, key: &str) -> bool {
+        let entry = self.names.by_key.get(key);
+        entry.is_some_and(|it| {
+            it.is_of_mysql || self.search_path.schemas().contains(&it.name.schema)
+        })
+    }
+
+    pub fn is_view(&self, key: &str) -> bool {
+        self.names.by_key.get(key).is_some_and(|it| it.has_exact_case && it.source.is_none())
     }
 
     pub fn is_plain_view(&self, key: &str) -> bool {
@@ -401,7 +439,7 @@ impl Catalog {
 
     /// The catalog as the statement of a persistent query has seen it.
     pub(crate) fn namespace_of(&self, properties: &BTreeMap<String, String>) -> Namespace<'_> {
-        Namespace { search_path: SearchPath::of(properties), ..self.into() }
+        Namespace { search_path: SearchPath::of(properties), is_stored: true, ..self.into() }
     }
 
     /// The topic of the view with this key, if the view [owns](super::PersistentQuery::owns_topic) it.
@@ -453,8 +491,12 @@ impl Catalog {
                 for table in tables.iter().filter(|it| self.collections.contains_key(&it.name)) {
                     let Some(mapping) = connector.table(&table.name) else { continue };
                     let source = Some(connector.connector_name());
-                    let entry =
-                        Entry { source, ..Entry::new(captured_name(mapping), &table.topic) };
+                    let entry = Entry {
+                        source,
+                        is_of_mysql: is_mysql(&connector.database),
+                        was_shadowed: by_key.get(&table.name).is_some_and(|it| it.was_shadowed),
+                        ..Entry::new(captured_name(mapping), &table.topic)
+                    };
                     by_key.insert(table.name.clone(), entry);
                     written_topics.extend([written(table, None, false)]);
                 }
@@ -476,7 +518,14 @@ impl Catalog {
                         .and_modify(|it| it.inlined = Some(statement.as_str().into()));
                 }
             }
-            _ => {}
+            _ => return,
+        }
+
+        // A relation in `public` has its short key, unless another one had that first.
+        let others = by_key.iter().filter(|(key, it)| it.is_renamed || key.starts_with("PUBLIC."));
+        let public = others.map(|(_, it)| &it.name).filter(|name| name.schema == PUBLIC_SCHEMA);
+        for key in Vec::from_iter(public.map(|name| key_part(&name.name))) {
+            by_key.entry(key).and_modify(|it| it.was_shadowed |= it.name.schema != PUBLIC_SCHEMA);
         }
     }
 }

@@ -49,7 +49,7 @@ impl Cursor<'_, '_> {
             return self.list(Self::exact_identifier).map(GrantTarget::Schemas);
         }
         self.take("TABLE");
-        self.list(Self::relation_name).map(GrantTarget::Relations)
+        self.list(Self::exact_relation_name).map(GrantTarget::Relations)
     }
 
     /// As in PostgreSQL, an identifier without quotes is in lower case.

@@ -121,6 +121,7 @@ fn parse_with<T>(
     };
     if begins_with("CREATE FUNCTION") || begins_with("CREATE OR REPLACE FUNCTION") {
         dialect.resolver.search_path = SearchPath::default();
+        dialect.resolver.is_stored = true;
     }
 
     parse_all(&dialect, tokens, parse)

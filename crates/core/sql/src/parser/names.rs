@@ -95,29 +95,44 @@ impl Cursor<'_, '_> {
         self.dotted_name(Self::name).map(|name| self.relation_key(&name))
     }
 
-    /// The same in a statement that drops or renames a view. A short key must not let it reach a
-    /// schema that is not in the search path.
-    pub(super) fn exact_relation_name(&mut self) -> Result<Name> {
-        let name = self.dotted_name(Self::name)?;
+    /// Whether `name` means the relation `key` also by PostgreSQL's rules, or is that key in backquotes.
+    fn is_exact(&self, name: &DottedName, key: &str) -> bool {
         let resolver = &self.dialect.resolver;
-        let is_meant = |key: &&str| {
-            let schemas = resolver.search_path.schemas();
-            name.schema().is_some()
-                || name.last().quote == Some('`')
-                || resolver.name_of(key).is_some_and(|it| schemas.contains(&it.schema))
+        let is_own = |own: &RelationName| {
+            own.name == name.last().in_postgres()
+                && (name.schema().is_some() || resolver.is_on_path(key))
         };
-        let found = resolver.find(&name.parts).filter(is_meant);
-        Ok(name.with_key(found.map_or_else(|| self.unused_key(&name), str::to_owned)))
+        name.last().quote == Some('`') || resolver.name_of(key).is_some_and(is_own)
     }
 
-    /// The same in a statement that changes a stream or table. As in ksqlDB, a name in quotes is
-    /// exact there.
+    /// A short key must not let a change reach another spelling, or a schema outside the search path.
+    pub(super) fn exact_key(&self, name: &DottedName) -> Name {
+        let found = self.dialect.resolver.find(&name.parts).filter(|key| self.is_exact(name, key));
+        name.with_key(found.map_or_else(|| self.unused_key(name), str::to_owned))
+    }
+
+    /// Parses the name in a statement that drops or renames a view, or is about rights or comments.
+    pub(super) fn exact_relation_name(&mut self) -> Result<Name> {
+        self.dotted_name(Self::name).map(|name| self.exact_key(&name))
+    }
+
+    /// Parses the name in a statement that changes a stream or table. As in ksqlDB, a name in quotes
+    /// is the key of one in `public`.
     pub(super) fn ksqldb_name(&mut self) -> Result<Name> {
         let name = self.dotted_name(Self::name)?;
-        Ok(match &name.parts[..] {
-            [only] if only.quote.is_some() => name.with_key(&only.written),
+        let (resolver, exact) = (&self.dialect.resolver, self.exact_key(&name));
+        let is_in_public =
+            resolver.name_of(&exact.text).is_none_or(|it| it.schema == PUBLIC_SCHEMA);
+        let means_key = is_in_public && resolver.search_path.has_public();
+
+        let key = match &name.parts[..] {
+            _ if resolver.is_view(&exact.text) => return Ok(exact),
+            [only @ Identifier { quote: Some(quote), .. }] if *quote == '`' || means_key => {
+                name.with_key(&only.written)
+            }
             _ => self.relation_key(&name),
-        })
+        };
+        Ok(if resolver.is_view(&key.text) { name.with_key(self.unused_key(&name)) } else { key })
     }
 
     /// Parses the name in CREATE STREAM or CREATE TABLE.

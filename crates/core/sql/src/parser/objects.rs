@@ -113,9 +113,9 @@ impl Cursor<'_, '_> {
                 let column = name.parts.pop().filter(|_| !name.parts.is_empty());
                 let unqualified = || Error::at(name.position, "A column needs its relation here.");
                 let column = column.ok_or_else(unqualified)?.in_postgres();
-                Subject::Column(self.relation_key(&name).text, column)
+                Subject::Column(self.exact_key(&name).text, column)
             }
-            _ => Subject::Relation(self.relation_name()?.text),
+            _ => Subject::Relation(self.exact_relation_name()?.text),
         };
 
         self.expect("IS")?;

@@ -44,7 +44,7 @@ const LISTINGS: [(&str, Listing); 18] = [
     ("STREAMS", Listing::Streams),
     ("TABLES", Listing::Tables),
     ("VIEWS", Listing::Views),
-    ("MATERIALIZED VIEWS", Listing::Views),
+    ("MATERIALIZED VIEWS", Listing::MaterializedViews),
     ("INDEXES", Listing::Indexes),
     ("SOURCES", Listing::Managed(ConnectorKind::Source)),
     ("SINKS", Listing::Managed(ConnectorKind::Sink)),

@@ -109,7 +109,10 @@ impl<'a> Removal<'a> {
         let topic = if is_derived { " DELETE TOPIC" } else { "" };
         self.deleted_topics.extend(is_derived.then_some(source.topic.as_str()));
         self.deletes_table |= is_derived && source.keeps_rows();
-        self.steps.push(format!("DROP {kind} {}{topic};", quoted(name)));
+        self.steps.push(match catalog.written_name(name).filter(|_| source.is_view) {
+            Some(view) => format!("DROP MATERIALIZED VIEW {view}{topic};"),
+            None => format!("DROP {kind} {}{topic};", quoted(name)),
+        });
         self.others.push(name.to_owned());
     }
 }

@@ -1,11 +1,12 @@
 //! Rewrites the names of relations in the statement of a view, and leaves the rest of its text.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::ast::view::{Mention, ViewDefinition};
 use crate::ast::{Create, ObjectStatement, Statement};
 use crate::catalog::{Catalog, PersistentQuery, PlainView};
 use crate::error::{Condition, Error, Result};
+use crate::identifier::SEARCH_PATH;
 use crate::parser::parse;
 
 /// The byte offset of a line and a column, which count characters from 1.
@@ -69,8 +70,21 @@ impl Catalog {
             (_, query) => query.and_then(|query| self.query_definition(query).ok()),
         };
         let mentions = definition.into_iter().flat_map(|it| it.mentions).skip(1);
-        let keys = std::collections::BTreeSet::from_iter(mentions.map(|it| it.key));
+        let keys = BTreeSet::from_iter(mentions.map(|it| it.key));
         keys.into_iter().collect()
+    }
+
+    /// The keys of the relations that a SELECT reads other than through one of these plain views.
+    pub fn relations_outside(&self, select: &ViewDefinition, views: &[&str]) -> BTreeSet<String> {
+        let mut waiting = Vec::from_iter(select.mentions.iter().map(|it| it.key.clone()));
+        let mut found = BTreeSet::new();
+        while let Some(key) = waiting.pop() {
+            let is_open = self.plain_view(&key).is_some() && !views.contains(&key.as_str());
+            if found.insert(key.clone()) && is_open {
+                waiting.extend(self.named_inputs(&key));
+            }
+        }
+        found
     }
 
     /// The statements of the plain views and of the queries that name the view `key`, if that were
@@ -96,6 +110,14 @@ impl Catalog {
             }
         }
         Ok([views, queries])
+    }
+
+    /// The statement of the materialized view `key` with the schemas of its names, if it was created
+    /// with a search path of its own.
+    pub fn statement_for_any_path(&self, key: &str) -> Option<String> {
+        let query = self.keeper(key).filter(|it| it.properties.contains_key(SEARCH_PATH))?;
+        let definition = (key, &self.query_definition(query).ok()?);
+        Some(restate(self.query_statement(query), definition, |it| self.written_name(it)))
     }
 
     /// Lets the queries on this copy of the catalog compute a materialized view from its inputs.

@@ -11,6 +11,7 @@ use super::{Bounds, Planner, volatile};
 use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
 use crate::collection::{Collection, CollectionKind};
+use crate::declaration::DeclaredType;
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::expr::Expr;
@@ -57,6 +58,9 @@ pub struct Select {
     pub(crate) has_planning_time: bool,
     /// With PostgreSQL's rules, its spelling of each column.
     pub(crate) spellings: Vec<String>,
+    /// For each column of a SELECT with PostgreSQL's rules, the type that its database declares.
+    pub declared_types: Vec<Option<DeclaredType>>,
+    pub(crate) uses: BTreeSet<InputUse>,
     pub(crate) dialect: Dialect,
 }
 
@@ -90,7 +94,22 @@ impl Input {
     }
 }
 
+/// One place at which a SELECT with PostgreSQL's rules reads a topic.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct InputUse {
+    pub topic: String,
+    /// The key of the [granted view](crate::Topics::is_granted_view) that has this place.
+    pub view: Option<String>,
+}
+
 impl Select {
+    /// The keys of the granted views through which it reads a topic. `None` stands for any other place.
+    pub fn paths_to(&self, topic: &str) -> Vec<Option<&str>> {
+        let uses = self.uses.iter().filter(|it| it.topic == topic);
+        let paths = Vec::from_iter(uses.map(|it| it.view.as_deref()));
+        if paths.is_empty() { vec![None] } else { paths }
+    }
+
     pub fn dialect(&self) -> Dialect {
         self.dialect
     }
@@ -291,6 +310,8 @@ impl Planner<'_> {
             is_windowed: flow.window.is_some(),
             has_planning_time: false,
             spellings: Vec::new(),
+            declared_types: Vec::new(),
+            uses: BTreeSet::new(),
             dialect: self.dialect(),
         })
     }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use headwater_sql::ast::{ConnectorKind, ManageAction, Statement, TableMapping};
+use headwater_sql::ast::{ConnectorKind, GrantTarget, ManageAction, Statement, TableMapping};
 use headwater_sql::{
     Capture, CapturedColumn, Change, ConnectorPhase, Namespace, Planned, Planner, SEARCH_PATH,
     SearchPath, SourceOrSink, Type, parse, postgres,
 };
 use headwater_topology::RawRecord;
 
+use crate::views::view::select;
 use crate::world::World;
 
 fn planner(world: &World) -> Planner<'_> {
@@ -107,7 +108,8 @@ fn a_captured_table_has_the_schema_and_the_identifier_of_its_database() {
         ("eu.orders", "shop.eu.orders"),
         ("`EU.ORDERS`", "shop.eu.orders"),
         (r#"sales."Invoices""#, "shop.sales.Invoices"),
-        (r#""Invoices""#, "shop.sales.Invoices"),
+        (r#""orders""#, "shop.public.orders"),
+        ("`ORDERS`", "shop.public.orders"),
         ("invoices", "shop.sales.Invoices"),
         (r#"public."User""#, "shop.public.User"),
     ] {
@@ -120,6 +122,90 @@ fn a_captured_table_has_the_schema_and_the_identifier_of_its_database() {
     for name in ["us.orders", "public.invoices", "eu_orders", r#""Orders""#, "other.public.orders"]
     {
         assert!(is_unknown(&world, name), "{name}");
+    }
+    for name in [r#""ORDERS""#, r#"public."ORDERS""#, r#""Invoices""#, r#""USER""#] {
+        assert!(is_unknown(&world, name), "{name}");
+    }
+}
+
+#[test]
+fn a_short_key_does_not_take_the_place_of_a_dropped_view() {
+    let mut world = shop();
+    run(&mut world, "CREATE VIEW invoices AS SELECT id FROM orders; DROP VIEW invoices");
+    assert!(is_unknown(&world, "invoices"));
+    assert_eq!(topic_of(&world, "`INVOICES`"), "shop.sales.Invoices");
+}
+
+#[test]
+fn a_change_reaches_only_the_relation_with_exactly_its_name() {
+    let mut world = shop();
+    for name in [r#""Order Totals""#, r#""DAILY""#, "weekly", r#""Totals""#, r#"staging."Totals""#]
+    {
+        run(&mut world, &format!("CREATE MATERIALIZED VIEW {name} AS SELECT id FROM orders"));
+    }
+    for name in ["order_totals", "daily", r#""WEEKLY""#, "public.daily", r#""totals""#] {
+        for verb in ["DROP TABLE", "DROP VIEW", "DROP MATERIALIZED VIEW"] {
+            assert!(world.execute(&format!("{verb} {name}")).is_err(), "{verb} {name}");
+        }
+        assert!(world.execute(&format!("ALTER TABLE {name} RENAME TO gone")).is_err(), "{name}");
+    }
+    for name in ["invoices", "order_totals", "public.user"] {
+        let Ok(Statement::Grant(grant)) =
+            parse(&format!("GRANT SELECT ON {name} TO eve"), &world.catalog)
+        else {
+            panic!("{name}")
+        };
+        let GrantTarget::Relations(keys) = grant.target else { panic!("{name}") };
+        assert!(!world.catalog.has_relation(&keys[0].text), "{name}");
+    }
+
+    world.properties.insert(SEARCH_PATH.to_owned(), "staging".to_owned());
+    run(&mut world, r#"DROP TABLE "Totals"; DROP TABLE IF EXISTS "Totals""#);
+    assert_eq!(topic_of(&world, r#"public."Totals""#), "Totals");
+    assert!(!world.catalog.has_relation("STAGING.Totals"));
+}
+
+#[test]
+fn an_exact_name_in_any_scope_wins_over_one_in_another_case() {
+    let world = World::new();
+    for (text, expected) in [
+        (r#"SELECT (SELECT id FROM (SELECT 2 AS "Id") i) FROM (SELECT 1 AS id) o"#, 1),
+        (r#"SELECT (SELECT "Id" FROM (SELECT 2 AS id) i) FROM (SELECT 1 AS "Id") o"#, 1),
+        (r#"SELECT (SELECT "ID" FROM (SELECT 2 AS id) i) FROM (SELECT 1 AS "ID") o"#, 1),
+        (r#"SELECT (SELECT a.n FROM (SELECT 2 AS n) "A") FROM (SELECT 1 AS n) a"#, 1),
+        (r#"SELECT a.n - "A".n FROM (SELECT 1 AS n) a, (SELECT 2 AS n) "A""#, -1),
+        (r#"SELECT a - "A" FROM (SELECT 1 AS a, 2 AS "A") t"#, -1),
+        (r#"WITH t AS (SELECT 1 AS n), "T" AS (SELECT 2 AS n) SELECT n FROM t"#, 1),
+        (r#"SELECT -id AS "ID" FROM (VALUES (1), (2)) t (id) ORDER BY id LIMIT 1"#, -1),
+        (r#"SELECT "Id" % 1 AS id FROM (VALUES (1), (2)) t ("Id") GROUP BY id"#, 0),
+        (r#"SELECT isbanned FROM (SELECT 1 AS "isBanned") t"#, 1),
+        ("SELECT count(DISTINCT j) FROM (VALUES ('[1]'::jsonb), ('[1.0]')) t (j)", 1),
+        ("SELECT count(*) FROM (VALUES ('[1]'::jsonb), ('[1.0]')) t (j) GROUP BY j", 2),
+    ] {
+        let named = format!("SELECT n FROM ({text}) q (n)");
+        assert_eq!(
+            select(&world, &named, 1 << 20).expect(text),
+            [format!(r#"{{"N":{expected}}}"#)]
+        );
+    }
+
+    let natural = r#"SELECT * FROM (SELECT 1 AS id) a NATURAL JOIN (SELECT 2 AS "Id") b"#;
+    assert!(select(&world, natural, 1 << 20).unwrap_err().message.contains("spell the column"));
+}
+
+#[test]
+fn two_tables_with_one_identifier_are_told_apart_by_their_schemas() {
+    let mut world = shop();
+    let join = "FROM public.orders JOIN eu.orders ON public.orders.id = eu.orders.id";
+    run(&mut world, &format!("CREATE MATERIALIZED VIEW v AS SELECT eu.orders.* {join}"));
+    for (text, reason) in [
+        (format!("SELECT orders.id {join}"), "ORDERS is ambiguous"),
+        ("SELECT eu.orders.id FROM public.orders".to_owned(), "no relation EU.ORDERS"),
+        ("SELECT 1 FROM orders CROSS JOIN public.orders".to_owned(), "ORDERS twice"),
+        ("SELECT 1 FROM orders CROSS JOIN eu.orders orders".to_owned(), "ORDERS twice"),
+    ] {
+        let message = refusal(&mut world, &text);
+        assert!(message.contains(reason), "{text}: {message}");
     }
 }
 

@@ -171,9 +171,11 @@ impl<'a> Draft<'a> {
         }
         self.complete_source(request);
 
-        let columns = request.columns.iter().cloned();
-        let columns =
-            columns.map(|TableColumns { listed, declared }| ColumnRequest::new(listed, declared));
+        let columns = request.columns.iter().map(|it: &TableColumns| {
+            let mut request = ColumnRequest::new(it.listed.clone(), it.declared.clone());
+            request.pins_identity = it.pins_identity;
+            request
+        });
         let found = self.inspect(&request.tables, &Vec::from_iter(columns)).await?;
         self.check_address().await?;
         let listing = list(self.worker, &self.connector()?).await?;

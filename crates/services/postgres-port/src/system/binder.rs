@@ -185,7 +185,7 @@ fn selected(key: &Expr, columns: &[Column]) -> Result<Option<usize>> {
                 Error::new(state::SYNTAX_ERROR, "A constant is not the position of a column.")
             })
         }
-        ExprKind::Column { relation: None, name } => {
+        ExprKind::Column { relation: None, name, .. } => {
             Ok(columns.iter().position(|column| column.name == *name))
         }
         _ => Ok(None),
@@ -448,7 +448,10 @@ impl<'a> Binder<'a> {
             None => Ok(Typed::constant(constant.map(u64::cast_signed).into(), Type::INT8)),
         };
         let counts = [count(offset, None)?, count(limit, query.limit)?];
-        let (catalog, directions) = (self.catalog, directions(&query.order_by));
+        // The rows that ORDER BY leaves equal are sorted by the keys of DISTINCT ON.
+        let (catalog, mut directions) = (self.catalog, directions(&query.order_by));
+        let distinct_keys = directions.len()..positions.len();
+        directions.resize(positions.len(), Direction { descending: false, nulls_first: false });
         let Plan { columns, produce } = plan;
         let width = columns.len();
 
@@ -467,6 +470,10 @@ impl<'a> Binder<'a> {
                 keyed.push((key, values));
             }
             keyed.sort_by(|first, second| compare(&first.0, &second.0, &directions));
+            if !distinct_keys.is_empty() {
+                let mut seen = BTreeSet::new();
+                keyed.retain(|(key, _)| seen.insert(key[distinct_keys.clone()].to_vec()));
+            }
 
             let kept =
                 keyed.into_iter().skip(offset.unwrap_or(0)).take(limit.unwrap_or(usize::MAX));

@@ -177,7 +177,13 @@ impl Catalog<'_> {
 
         Ok(match kind {
             Type::REGCLASS => self.class_named(schema.as_deref(), &name)?.map(|class| class.oid),
-            Type::REGTYPE => self.enum_named(schema.as_deref(), &name)?,
+            Type::REGTYPE => {
+                let is_built_in = schema.as_deref().is_none_or(|schema| schema == "pg_catalog");
+                match Type::named(&name).filter(|_| is_built_in) {
+                    Some(ty) => Some(ty.0.into()),
+                    None => self.enum_named(schema.as_deref(), &name)?,
+                }
+            }
             Type::REGPROC | Type::REGPROCEDURE => {
                 procedures().find(|(_, own)| *own == name).map(|(oid, _)| oid)
             }

@@ -1,8 +1,8 @@
 //! The enums and the lengths of texts that a source's database declares.
 //!
-//! Only the catalogs have these types. A result has `text` for them, whose two formats are theirs.
+//! Their values are texts, whose two formats are also theirs.
 
-use headwater_sql::{ColumnDeclaration, DeclaredType, EnumType, Value};
+use headwater_sql::{DeclaredType, EnumType, Field, Value};
 
 use super::casts::quote_identifier;
 use super::catalog::{Catalog, OWNER, Row, Table, enum_oid, oid_of, schema_oid};
@@ -11,10 +11,15 @@ use crate::error::Result;
 use crate::types::{Column, MODIFIER_OFFSET, Type};
 
 impl Column {
-    /// Makes the column of a captured table what its database declares.
-    pub fn declare(&mut self, ColumnDeclaration { is_not_null, ty }: &ColumnDeclaration) {
+    /// The columns of a result, with the types that a database has `declared` for them.
+    pub fn of_all(fields: &[Field], declared: &[Option<DeclaredType>]) -> Vec<Column> {
+        let mut columns = Vec::from_iter(fields.iter().map(Column::of));
+        columns.iter_mut().zip(declared).for_each(|(column, ty)| column.declare(ty.as_ref()));
+        columns
+    }
+
+    fn declare(&mut self, ty: Option<&DeclaredType>) {
         let modifier = |length: &i32| length.saturating_add(MODIFIER_OFFSET);
-        self.is_not_null = *is_not_null;
         (self.ty, self.modifier) = match (self.ty, ty) {
             (Type::TEXT, Some(DeclaredType::Varchar(length))) => {
                 (Type::VARCHAR, length.as_ref().map_or(-1, modifier))

@@ -4,9 +4,10 @@ use headwater_sql::Value;
 use headwater_sql::ast::Direction;
 
 use super::casts::quote_identifier;
-use super::catalog::{Catalog, Class, Row, Table, oid_of, schema_oid};
-use super::rows::{filled, row};
+use super::catalog::{Catalog, Class, OWNER, PG_CATALOG, Row, Table, oid_of, schema_oid};
+use super::rows::{BTREE, filled, row};
 use crate::error::Result;
+use crate::types::{DEFINITIONS, Type};
 
 /// The primary key of a table, or an index of a view.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,12 +118,18 @@ impl Catalog<'_> {
             Value::array(index.columns.iter().map(|(_, it)| Value::BigInt(value(it))))
         };
         let count = index.columns.len() as i64;
+        let columns = self.columns(indexed.table)?;
+        let class_of = |(name, _): &(String, Direction)| {
+            let column = columns.iter().find(|column| column.name == *name);
+            Value::BigInt(column.map_or(0, |it| oid_of(OPERATOR_CLASS, &operator_class(it.ty))))
+        };
+        let classes = Value::array(index.columns.iter().map(class_of));
         Ok(self.column_numbers(indexed)?.map(|numbers| {
             row!(table,
                 indexrelid: class.oid, indrelid: *oid, indnatts: count, indnkeyatts: count,
                 indisunique: index.is_unique, indisprimary: index.is_primary, indimmediate: true,
                 indisvalid: true, indisready: true, indislive: true, indkey: numbers,
-                indcollation: each(|_| 0), indclass: each(|_| 0),
+                indcollation: each(|_| 0), indclass: classes,
                 indoption: each(|it| i64::from(it.descending) + 2 * i64::from(it.nulls_first)),
             )
         }))
@@ -163,5 +170,37 @@ impl Catalog<'_> {
                 )
             })),
         })
+    }
+}
+
+const OPERATOR_CLASS: &str = "operator class";
+
+/// The name of the default operator class for a type.
+fn operator_class(ty: Type) -> String {
+    let name = match ty.definition() {
+        _ if ty == Type::VARCHAR => "text",
+        Some(definition) => definition.name,
+        None if ty.is_user_defined() => "enum",
+        None => "array",
+    };
+    format!("{name}_ops")
+}
+
+impl Catalog<'_> {
+    /// The rows of `pg_opclass`.
+    pub(super) fn operator_classes(&self, table: &Table) -> Vec<Row> {
+        let sorted = DEFINITIONS.iter().filter(|it| !["P", "X"].contains(&it.category));
+        let own =
+            sorted.filter(|it| it.ty != Type::VARCHAR).map(|it| (operator_class(it.ty), it.ty.0));
+        // These two are for the pseudo-types `anyarray` and `anyenum`.
+        let generic = [("array_ops".to_owned(), 2_277), ("enum_ops".to_owned(), 3_500)];
+
+        let class = |(name, input): (String, u32)| {
+            row!(table,
+                oid: oid_of(OPERATOR_CLASS, &name), opcmethod: BTREE, opcname: &*name,
+                opcnamespace: PG_CATALOG, opcowner: OWNER.0, opcintype: i64::from(input), opcdefault: true,
+            )
+        };
+        own.chain(generic).map(class).collect()
     }
 }

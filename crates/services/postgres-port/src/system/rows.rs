@@ -14,7 +14,7 @@ pub(super) const UTF8: i64 = 6;
 const DEFAULT_TABLESPACE: i64 = 1_663;
 const DEFAULT_COLLATION: i64 = 100;
 const C_COLLATION: i64 = 950;
-const BTREE: i64 = 403;
+pub(super) const BTREE: i64 = 403;
 const ARRAY_RECEIVE: &str = "array_recv";
 
 /// A row with the named values. The other columns are zero, false or empty in a table of
@@ -97,7 +97,7 @@ pub(super) fn procedures() -> impl Iterator<Item = (i64, &'static str)> {
 fn types(table: &Table) -> Vec<Row> {
     let row = |ty: Type, Definition { category, receive, .. }: &Definition| {
         let is_array = ty.definition().is_none();
-        let is_pseudo = matches!(ty, Type::UNKNOWN | Type::VOID | Type::RECORD);
+        let is_pseudo = ty == Type::UNKNOWN || !is_array && *category == "P";
         let [input, output, receive, send] =
             conversions(if is_array { ARRAY_RECEIVE } else { receive }).map(|(oid, _)| oid);
         row!(table,
@@ -337,6 +337,7 @@ impl Catalog<'_> {
                 encoding: UTF8, datlocprovider: "c", datallowconn: true, datconnlimit: -1,
                 dattablespace: DEFAULT_TABLESPACE, datcollate: "C", datctype: "C.UTF-8",
             )],
+            "pg_opclass" => self.operator_classes(table),
             "pg_am" => vec![row!(table, oid: BTREE, amname: "btree", amtype: "i")],
             "pg_tablespace" => {
                 vec![row!(table, oid: DEFAULT_TABLESPACE, spcname: "pg_default", spcowner: OWNER.0)]

@@ -15,6 +15,11 @@ fn the_queries_of_tools_find_keys_and_indexes() {
         ("SELECT indkey, indkey[0] AS first, indoption::text, array_lower(indkey, 1) AS low, 2 = ANY (indkey) AS has \
           FROM pg_index WHERE NOT indisprimary", "indkey,first,indoption,low,has | 2 1,2,3 0,0,t"),
         ("SELECT k, o, n FROM pg_index, unnest(indkey, indoption) WITH ORDINALITY u(k, o, n) WHERE NOT indisprimary", "k,o,n | 2,3,1 | 1,0,2"),
+        ("SELECT DISTINCT ON (k.i) k.i, opcdefault FROM pg_index \
+          CROSS JOIN LATERAL (SELECT unnest(indkey), generate_subscripts(indkey, 1) + 1) k(attnum, i) \
+          JOIN pg_opclass c ON c.oid = ANY (indclass)", "i,opcdefault | 1,t | 2,t"),
+        ("SELECT DISTINCT ON (relkind) relname FROM pg_class WHERE relnamespace = 2200 ORDER BY relkind, relname DESC", "relname | orders_pkey | orders"),
+        ("SELECT '\"pg_catalog\".\"int4\"'::regtype AS a, 'trigger'::regtype AS b", "a,b | integer,trigger"),
         ("SELECT indexdef FROM pg_indexes ORDER BY indexname", "indexdef \
           | CREATE INDEX by_note ON public.orders USING btree (note DESC, id) \
           | CREATE UNIQUE INDEX orders_pkey ON public.orders USING btree (id)"),

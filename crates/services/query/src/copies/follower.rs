@@ -60,10 +60,6 @@ impl From<Failure> for Interruption {
 
 type Result<T> = std::result::Result<T, Interruption>;
 
-fn now_ms() -> i64 {
-    Timestamp::now().as_millisecond()
-}
-
 pub(super) async fn run(
     server: Arc<Server>,
     name: String,
@@ -195,7 +191,7 @@ struct Log {
 
 async fn describe(server: &Arc<Server>, local: &LocalCopy) -> Result<Log> {
     let (admin, table) = (server.context.clients().admin().map_err(Failure::from)?, &local.table);
-    let listed_at_ms = now_ms();
+    let listed_at_ms = Timestamp::now().as_millisecond();
     let state = server.catalog().await?.current();
     let mut ranges = offsets::ranges(&admin, &table.topic).await?;
     let [Range { start: first_offset, .. }] = ranges[..] else {
@@ -312,7 +308,9 @@ impl Follower<'_> {
     /// Fails if the copy has been behind for so long that it may have missed a deletion.
     fn require_tombstones(&self) -> Result<()> {
         let limit_ms = self.tombstone_retention_ms.max(3 * CHECK_INTERVAL.as_millis() as i64);
-        match self.is_ready && now_ms() - self.copy.current_at_ms() > limit_ms {
+        match self.is_ready
+            && Timestamp::now().as_millisecond() - self.copy.current_at_ms() > limit_ms
+        {
             true => Err(Interruption::Outdated("it has lagged for longer than tombstones stay")),
             false => Ok(()),
         }
@@ -336,10 +334,13 @@ impl Follower<'_> {
         }
         if let Some(merge) = self.merge.take_if(|merge| merge.is_finished()) {
             let merged = merge.await.map_err(|_| Error::Closed)??;
-            block_in_place(|| self.copy.complete(merged, now_ms()))?;
+            block_in_place(|| self.copy.complete(merged, Timestamp::now().as_millisecond()))?;
         }
         if self.merge.is_none() {
-            self.merge = self.copy.next_merge(now_ms()).map(|it| spawn_blocking(|| it.run()));
+            self.merge = self
+                .copy
+                .next_merge(Timestamp::now().as_millisecond())
+                .map(|it| spawn_blocking(|| it.run()));
         }
 
         if self.is_ready {

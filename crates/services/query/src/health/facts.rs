@@ -46,6 +46,8 @@ pub(super) struct Facts {
     pub grants: Option<Fact<Grants>>,
     /// By the name of a sink, why this server could not pause it for a DENY.
     pub pause_errors: BTreeMap<String, String>,
+    /// By the name of a source of all tables, why it leaves some out.
+    pub uncaptured_tables: BTreeMap<String, Vec<String>>,
 }
 
 pub(super) struct Connect {

@@ -129,6 +129,7 @@ codes! {
         "The services need headwater.sql.connect.url, or a user with DESCRIBE on the cluster.";
     PartialTransaction = "partial-transaction": Inexact, None,
         "has had to commit before it had caught up", "";
+    UncapturedTables = "uncaptured-tables": Advice, None, "leaves out tables of its database", "";
     TaskWarning = "task-warning": Advice, None, "has a warning", "";
     OwnerDenied = "owner-denied": Advice, Some(ConnectorDenied), "has an owner who is denied",
         "A user with ALTER on the cluster can take it over with ALTER {object} ADOPT.";

@@ -104,6 +104,9 @@ impl<'a> Rules<'a, '_> {
     fn connector(&mut self, connector: &'a SourceOrSink) {
         let (subject, first) = (Subject::Connector(connector), self.found.len());
         self.found.extend(self.unfinished_statement(connector));
+        let reasons = self.facts.uncaptured_tables.get(&connector.name).filter(|it| !it.is_empty());
+        let evidence = reasons.map(|reasons| Evidence::Text(reasons.join("\n")));
+        self.found.extend(evidence.map(|it| subject.finding(Code::UncapturedTables).with(it)));
 
         match &self.facts.connect {
             Some(Ok(connect)) => {

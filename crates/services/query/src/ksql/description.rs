@@ -98,6 +98,9 @@ pub(crate) struct SourceSummary {
     #[serde(rename = "type")]
     pub kind: &'static str,
     pub name: String,
+    /// The name of a renamed view, whose `name` is its key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shown_name: Option<String>,
     pub topic: String,
     pub key_format: &'static str,
     pub value_format: &'static str,

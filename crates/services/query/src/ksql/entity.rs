@@ -81,6 +81,8 @@ pub(crate) enum Entity {
     #[serde(rename = "tables")]
     Views {
         tables: Vec<SourceSummary>,
+        #[serde(rename = "plainViews", skip_serializing_if = "Vec::is_empty")]
+        plain_views: Vec<String>,
     },
     Indexes {
         indexes: Vec<IndexSummary>,

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
 use headwater_postgres_port::system::Activity;
+use jiff::Timestamp;
 use pgwire::messages::response::TransactionStatus;
 
 use super::startup::Identity;
@@ -23,10 +24,6 @@ pub(super) struct OwnActivity {
     own: SharedActivity,
 }
 
-fn now_ms() -> i64 {
-    jiff::Timestamp::now().as_millisecond()
-}
-
 impl Activities {
     pub(super) fn add(
         &self,
@@ -40,8 +37,8 @@ impl Activities {
             database: identity.database.clone(),
             address,
             state: "idle",
-            session_start_ms: now_ms(),
-            state_change_ms: now_ms(),
+            session_start_ms: Timestamp::now().as_millisecond(),
+            state_change_ms: Timestamp::now().as_millisecond(),
             ..Activity::default()
         }));
         lock(&self.0).insert(key, Arc::clone(&own));
@@ -55,7 +52,7 @@ impl Activities {
 
 impl OwnActivity {
     pub(super) fn begin_statement(&self, text: &str) {
-        let (mut own, now_ms) = (lock(&self.own), now_ms());
+        let (mut own, now_ms) = (lock(&self.own), Timestamp::now().as_millisecond());
         text.clone_into(&mut own.query);
         (own.state, own.query_start_ms, own.state_change_ms) = ("active", Some(now_ms), now_ms);
         own.transaction_start_ms.get_or_insert(now_ms);
@@ -65,7 +62,7 @@ impl OwnActivity {
         let mut own = lock(&self.own);
         application.clone_into(&mut own.application);
         own.transaction_start_ms.take_if(|_| matches!(status, TransactionStatus::Idle));
-        own.state_change_ms = now_ms();
+        own.state_change_ms = Timestamp::now().as_millisecond();
         own.state = match status {
             TransactionStatus::Idle => "idle",
             TransactionStatus::Transaction => "idle in transaction",

@@ -32,6 +32,15 @@ pub(super) struct Session {
     pub definition: Option<JoinHandle<Result<Vec<String>>>>,
 }
 
+/// Whether PostgreSQL has the definition with this tag. Headwater's own definitions, after which a query
+/// expects a topic or a connector, wait for no end of an implicit transaction.
+fn is_of_postgres(tag: &str) -> bool {
+    ["VIEW", "SCHEMA", "INDEX", "FUNCTION"].iter().any(|kind| tag.ends_with(kind))
+        || ["COMMENT", "GRANT", "REVOKE", "DROP TABLE", "ALTER TABLE"]
+            .iter()
+            .any(|it| tag.starts_with(it))
+}
+
 impl Session {
     /// Fails if `command` may not run because of an earlier error.
     pub(super) fn check_not_failed(&self, command: &Command) -> Result<()> {
@@ -265,13 +274,15 @@ impl Session {
 
         self.executor.apply_settings();
         let messages = match change {
-            Some(_) => {
+            Some(tag) => {
                 let properties = self.executor.session.properties.clone();
                 let definition = Definition { text: text.to_owned(), properties };
-                if self.transaction.is_block {
+                let is_alone = self.transaction.ends_now && self.executor.definitions.is_empty();
+                if self.transaction.is_block || is_of_postgres(tag) && !is_alone {
                     let (call, scope) = (self.executor.defining_call(), self.transaction.scope);
                     Box::pin(self.executor.definitions.add(&call, definition, scope)).await?
                 } else {
+                    self.commit_implicitly().await?;
                     self.change_catalog(vec![definition]).await?
                 }
             }
@@ -282,6 +293,22 @@ impl Session {
                     .messages
             }
         };
+        self.report_messages(messages);
+        Ok(())
+    }
+
+    pub(super) fn has_implicit_definitions(&self) -> bool {
+        !self.transaction.is_block && !self.executor.definitions.is_empty()
+    }
+
+    /// Commits the definitions of a query string or a pipeline that has no BEGIN.
+    pub(super) async fn commit_implicitly(&mut self) -> Result<()> {
+        if !self.has_implicit_definitions() {
+            return Ok(());
+        }
+        let definitions = self.executor.definitions.take();
+        self.executor.uncommitted = None;
+        let messages = self.change_catalog(definitions).await?;
         self.report_messages(messages);
         Ok(())
     }

@@ -105,7 +105,7 @@ impl Connection<'_> {
             let (kind, has_valid_text) = (frame[0], wire::has_valid_text(&frame));
             let outcome = match wire::decode(frame)? {
                 Frontend::Terminate(_) => break,
-                Frontend::Sync(_) => {
+                Frontend::Sync(_) if !self.session.has_implicit_definitions() => {
                     self.is_skipping = false;
                     Ok(())
                 }
@@ -212,8 +212,10 @@ impl Connection<'_> {
 impl Session {
     async fn handle(&mut self, message: Frontend) -> Result<()> {
         self.transaction.ensure_started(&mut self.executor);
+        self.transaction.ends_now = false;
         match message {
             Frontend::Query(query) => Box::pin(self.simple_query(&query.query)).await,
+            Frontend::Sync(_) => Box::pin(self.commit_implicitly()).await,
             Frontend::Parse(parse) => self.parse(parse),
             Frontend::Bind(bind) => Box::pin(self.bind(bind)).await,
             Frontend::Describe(describe) => {
@@ -255,8 +257,9 @@ impl Session {
             self.writer.send(&EmptyQueryResponse::new());
         }
 
-        for text in statements {
+        for (text, number) in statements.iter().zip(1..) {
             self.transaction.ensure_started(&mut self.executor);
+            self.transaction.ends_now = number == statements.len();
             let statement = Prepared::parse(text, Vec::new())?;
             self.executor.activity.begin_statement(&statement.shown_text);
             self.check_not_failed(&statement.command)?;
@@ -278,7 +281,7 @@ impl Session {
             self.execute(&mut portal, None).await?;
             self.writer.flush_if_full().await?;
         }
-        Ok(())
+        self.commit_implicitly().await
     }
 
     fn parse(&mut self, Parse { name, query, type_oids, .. }: Parse) -> Result<()> {

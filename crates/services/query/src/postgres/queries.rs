@@ -293,7 +293,7 @@ impl Executor {
                 types[*index] = Type::of(ty);
             }
         }
-        Ok((description.columns.iter().map(Column::of).collect(), types))
+        Ok((Column::of_all(&description.columns, &description.declared_types), types))
     }
 
     pub(super) async fn start(&mut self, query: &Query, arguments: Arguments<'_>) -> Result<Rows> {

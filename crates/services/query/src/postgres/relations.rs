@@ -18,7 +18,7 @@ use crate::catalog::State;
 use crate::catalog::owners::grants::{MAX_AGE, includes};
 use crate::failure::{Failure, POSITION_LOST, SNAPSHOT_LOST, TOO_MANY_REQUESTS};
 use crate::server::Call;
-use crate::server::access::grant_resource;
+use crate::server::access::resource_of;
 use crate::statements::{Session, describe, visible_statement};
 use crate::topics::sizes;
 
@@ -62,15 +62,10 @@ fn wait_for<T>(work: impl Future<Output = crate::failure::Result<T>>) -> Result<
 
 async fn list(call: &Call) -> crate::failure::Result<Listing> {
     let state = call.state().await?;
-    let visible = call.visible_topics(&state).await?;
     let catalog = &state.catalog;
 
     let granted = call.granted_relations(&state).await?;
-    let is_visible = |it: &&Collection| visible.contains(&it.topic) || granted.contains(&it.name);
-    let keys = catalog.collections().map(|source| &source.name);
-    let listed = keys
-        .chain(catalog.plain_views().map(|view| &view.key))
-        .filter(|key| catalog.collections_behind(key).iter().all(is_visible));
+    let listed = call.visible_relations(&state, &granted).await?.into_iter();
     let mut names = BTreeMap::from_iter(
         listed.filter_map(|key| Some((catalog.relation_name(key)?.clone(), Some(key.clone())))),
     );
@@ -171,7 +166,7 @@ impl Database for Relations<'_> {
                 schema: schema.clone(),
                 name: name.clone(),
                 is_view: key.is_some() && source.is_none_or(|source| source.is_view),
-                is_visible: namespace.unqualified(name) == *key,
+                is_visible: namespace.is_visible(name, key.as_deref()),
                 indexes: source.map_or_else(Vec::new, |it| indexes(&state.catalog, it, name)),
             }
         };
@@ -198,7 +193,7 @@ impl Database for Relations<'_> {
 
     fn grants(&self, relation: &Relation) -> Result<Grants> {
         let state = &self.listing()?.state;
-        let resource = self.collection(relation)?.and_then(|source| grant_resource(state, source));
+        let resource = self.key(relation)?.and_then(|key| resource_of(state, key));
         let Some(resource) = resource else { return Ok(Grants::default()) };
 
         let grants = wait_for(self.call.grants(MAX_AGE))?;
@@ -230,12 +225,12 @@ impl Database for Relations<'_> {
         });
         match described {
             Ok(description) => {
-                let mut columns = Vec::from_iter(description.columns.iter().map(Column::of));
+                let mut columns = Column::of_all(&description.columns, &description.declared_types);
                 if let Some(source) = self.collection(relation)? {
-                    for (key, declaration) in source.declarations() {
+                    for (key, _) in source.declarations().filter(|(_, it)| it.is_not_null) {
                         let name = source.spellings.of(key);
                         let column = columns.iter_mut().find(|column| column.name == name);
-                        column.into_iter().for_each(|column| column.declare(declaration));
+                        column.into_iter().for_each(|column| column.is_not_null = true);
                     }
                 }
                 Ok(columns)
@@ -254,6 +249,8 @@ impl Database for Relations<'_> {
             (_, Some(source)) => wait_for(visible_statement(self.call, state, source))?,
             _ => "",
         };
+        let restated = state.catalog.statement_for_any_path(key).filter(|_| !statement.is_empty());
+        let statement = restated.as_deref().unwrap_or(statement);
         Ok(headwater_postgres_port::system::view_query(statement).map(str::to_owned))
     }
 
@@ -290,6 +287,7 @@ impl Database for Relations<'_> {
 
     fn may_read(&self, relation: &Relation) -> Result<bool> {
         let topics = match self.key(relation)? {
+            Some(key) if self.listing()?.granted.contains(key) => Vec::new(),
             Some(key) => {
                 let (granted, inputs) =
                     (&self.listing()?.granted, self.catalog()?.collections_behind(key));

@@ -8,7 +8,7 @@ use std::task::Poll;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use headwater_postgres_port::{Column, Error, Result, state};
-use headwater_sql::{Field, ResultRow, Row, SKIP_IN_SESSION, Value};
+use headwater_sql::{ResultRow, Row, SKIP_IN_SESSION, Value};
 
 use crate::mutex::lock;
 use crate::transient::{Header, RowSink};
@@ -19,7 +19,7 @@ const MAX_BUFFERED_BYTES: usize = 1 << 20;
 
 #[derive(Default)]
 struct Buffer {
-    fields: Option<Vec<Field>>,
+    columns: Option<Vec<Column>>,
     rows: VecDeque<Row>,
     bytes: usize,
     warnings: Vec<String>,
@@ -49,8 +49,9 @@ impl RowSink for Sink {
     }
 
     fn header<'a>(&'a mut self, header: Header<'a>) -> BoxFuture<'a, ()> {
+        let columns = Column::of_all(&header.postgres_columns(), header.declared_types);
         let mut buffer = lock(&self.0);
-        (buffer.fields, buffer.is_live) = (Some(header.postgres_columns()), header.is_live);
+        (buffer.columns, buffer.is_live) = (Some(columns), header.is_live);
         std::future::ready(()).boxed()
     }
 
@@ -112,9 +113,9 @@ impl Rows {
     ) -> Result<Rows> {
         let mut rows =
             Rows { columns: Vec::new(), notices: Vec::new(), sink, running: Some(query) };
-        rows.run_until(|buffer| buffer.fields.is_some()).await?;
-        let fields = lock(&rows.sink.0).fields.take();
-        rows.columns = fields.iter().flatten().map(Column::of).collect();
+        rows.run_until(|buffer| buffer.columns.is_some()).await?;
+        let columns = lock(&rows.sink.0).columns.take();
+        rows.columns = columns.unwrap_or_default();
         Ok(rows)
     }
 

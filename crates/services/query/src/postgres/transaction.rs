@@ -24,6 +24,8 @@ pub(super) struct Transaction {
     marks: Vec<Mark>,
     /// Whether BEGIN has started it. Otherwise it ends with the query string, or at Sync.
     pub is_block: bool,
+    /// Whether the statement that runs is the last one of its query string.
+    pub ends_now: bool,
     pub has_failed: bool,
     pub has_read: bool,
     /// The number of marks so far.

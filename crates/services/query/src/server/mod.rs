@@ -63,6 +63,8 @@ pub(crate) struct Server {
     grants: GrantCache,
     /// By the name of a sink, why this server could not pause it or end its pause.
     pub sink_pause_errors: Mutex<BTreeMap<String, String>>,
+    /// By the name of a source of all tables, why this server's last attempt has left some out.
+    pub uncaptured_tables: Mutex<BTreeMap<String, Vec<String>>>,
     pub transient: TransientQueries,
     /// By topic, the estimated rows of a large table, with the time of that estimate.
     pub row_estimates: Mutex<BTreeMap<String, (Instant, i64)>>,
@@ -105,6 +107,7 @@ impl Server {
             denials: Arc::default(),
             grants: GrantCache::default(),
             sink_pause_errors: Mutex::default(),
+            uncaptured_tables: Mutex::default(),
             transient: TransientQueries::new(context.settings()),
             row_estimates: Mutex::default(),
             processing_log: ProcessingLog::new(&context, &service_id),

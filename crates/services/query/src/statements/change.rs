@@ -7,6 +7,7 @@ use axum::http::Method;
 use headwater_client::ErrorCode;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
+use headwater_sql::postgres::Condition;
 use headwater_sql::{
     Catalog, Change, Collection, CollectionKind, ErrorKind, Host as _, PROCESSING_LOG,
     PersistentQuery, Planned, Prepared, dead_letter_topic,
@@ -14,6 +15,7 @@ use headwater_sql::{
 use tokio::time::Instant;
 
 use super::draft::{Draft, Staged};
+use super::view_topics::FromPostgresPort;
 use super::{Execution, quoted_message, warning};
 use crate::catalog::owners::Owner;
 use crate::catalog::transactions::{self, Record};
@@ -85,6 +87,7 @@ impl Execution<'_> {
     pub(super) async fn stage_command(&self, draft: &mut Draft) -> Result<Entity> {
         let (server, state) = (&self.call.server, Arc::clone(&draft.state));
         self.create_processing_log_if_read(&state).await?;
+        self.refuse_dropping_view_as_table(&state).await?;
         let mut prepared = match Box::pin(self.plan_in(draft)).await? {
             Planned::Command(prepared) => prepared,
             Planned::Nothing(message) => {
@@ -100,6 +103,7 @@ impl Execution<'_> {
         after.apply(&prepared.command)?;
         let may_hide = self.authorize_name(&state, &prepared.command).await?;
         self.authorize(&state, &after, &prepared).await?;
+        Box::pin(self.extend_grants(&state)).await?;
         if let Some(topic) = &prepared.delete_topic {
             require_deletable(server, topic).await?;
         }
@@ -170,6 +174,21 @@ impl Execution<'_> {
             self.host.warn(warning);
         }
         Ok(())
+    }
+
+    /// A materialized view is a table for ksqlDB's clients, but not for PostgreSQL's.
+    async fn refuse_dropping_view_as_table(&self, state: &State) -> Result<()> {
+        let Statement::Drop { name, is_view: false, .. } = self.statement else { return Ok(()) };
+        let view = state.catalog.collection(&name.text).filter(|it| it.is_view);
+        let Some(view) = view.filter(|_| self.call.extensions.get::<FromPostgresPort>().is_some())
+        else {
+            return Ok(());
+        };
+
+        self.call.require_visible(state, view).await?;
+        let name = state.catalog.shown_name(&view.name);
+        let message = format!("{name} is not a table. Use DROP MATERIALIZED VIEW.");
+        Err(headwater_sql::Error::new(message).with_cause(Condition::WrongObjectType).into())
     }
 
     /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic

@@ -7,11 +7,12 @@ use headwater_client::admin::{
     PatternType, ResourcePattern,
 };
 use headwater_host::{AclOperation, Resource};
-use headwater_sql::ast::{Grant, GrantTarget, Name};
-use headwater_sql::{Collection, Host as _, Position, TOPICS_SCHEMA};
+use headwater_sql::ast::{Create, Grant, GrantTarget, Name, ObjectStatement, Statement};
+use headwater_sql::{Host as _, Position, TOPICS_SCHEMA};
 use tokio::time::Instant;
 
 use super::Execution;
+use super::identities::{depends_on, granted};
 use crate::catalog::State;
 use crate::catalog::owners::acls::decides;
 use crate::catalog::owners::grants::grant_filter;
@@ -20,7 +21,7 @@ use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::catch_up::pause;
-use crate::server::access::grant_resource;
+use crate::server::access::resource_of;
 
 /// How long a statement waits until the brokers show its change.
 const PROPAGATION_WAIT: Duration = Duration::from_secs(5);
@@ -43,18 +44,18 @@ fn binding((resource, principal): &(&str, &String)) -> AclBinding {
 
 /// Whether a relation can show a topic that neither its owner may read nor an administrator has
 /// chosen. A grant on a whole schema must not open that topic unnoticed.
-fn is_declared_by_user(state: &State, source: &Collection) -> bool {
-    let is_of_user = state.owners.sources.get(&source.name).is_some_and(|it| it.may_hide.is_some());
-    is_of_user && !source.is_view
+fn is_declared_by_user(state: &State, key: &str) -> bool {
+    let catalog = &state.catalog;
+    let inputs = catalog.plain_view(key).into_iter().flat_map(|view| &view.inputs);
+    inputs.map(String::as_str).chain([key]).any(|key| {
+        let is_of_user = state.owners.sources.get(key).is_some_and(|it| it.may_hide.is_some());
+        is_of_user && catalog.collection(key).is_none_or(|source| !source.is_view)
+    })
 }
 
 impl Execution<'_> {
     /// Authorizes the statement, and finds its relations.
-    async fn relations_of<'s>(
-        &self,
-        state: &'s State,
-        grant: &Grant,
-    ) -> Result<Vec<&'s Collection>> {
+    async fn relations_of<'s>(&self, state: &'s State, grant: &Grant) -> Result<Vec<&'s str>> {
         let context = &self.call.server.context;
         self.call.require_writable()?;
         self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
@@ -77,21 +78,25 @@ impl Execution<'_> {
     /// means at its own place in the transaction.
     pub(super) async fn deferred_grant(&self, state: &State, grant: &Grant) -> Result<Grant> {
         let position = Position { line: 1, column: 1, length: 1 };
-        let name = |source: &Collection| Name { text: source.name.clone(), position };
+        let name = |key: &str| Name { text: key.to_owned(), position };
         let names = self.relations_of(state, grant).await?.into_iter().map(name).collect();
         Ok(Grant { target: GrantTarget::Relations(names), ..grant.clone() })
     }
 
     pub(super) async fn grant(&self, state: &State, grant: &Grant) -> Result<Entity> {
         let relations = self.relations_of(state, grant).await?;
-        let resources = relations.iter().filter_map(|source| grant_resource(state, source));
+        if !grant.is_revocation {
+            self.pin_tables(state, &relations).await?;
+        }
+        let resources = relations.iter().filter_map(|key| resource_of(state, key));
         let pairs = resources.flat_map(|it| grant.principals.iter().map(move |to| (it, to)));
         self.change_acls(&Vec::from_iter(pairs), grant.is_revocation).await?;
         if grant.is_revocation {
-            self.warn_of_remaining_rights(&relations, &grant.principals).await?;
+            self.warn_of_remaining_rights(state, &relations, &grant.principals).await?;
         }
 
-        let names = Vec::from_iter(relations.iter().map(|it| it.name.as_str())).join(", ");
+        let names =
+            Vec::from_iter(relations.iter().map(|key| state.catalog.shown_name(key))).join(", ");
         let principals = grant.principals.join(", ");
         let message = match grant.is_revocation {
             _ if grant.target == GrantTarget::Entrance => "Every user has this right".to_owned(),
@@ -111,26 +116,56 @@ impl Execution<'_> {
         state: &'s State,
         names: &[Name],
         grant: &Grant,
-    ) -> Result<Vec<&'s Collection>> {
+    ) -> Result<Vec<&'s str>> {
         let mut relations = Vec::new();
         for name in names {
-            if state.catalog.collection(&name.text).is_none()
-                && state.catalog.has_relation(&name.text)
-            {
-                return Err(Failure::statement(format!(
-                    "{} is a plain view, whose readers need the rights on its inputs. Grant those, or \
-                     make it a materialized view.",
-                    state.catalog.shown_name(&name.text)
-                )));
-            }
-
-            let source = state.catalog.require(&name.text)?;
+            let key = match state.catalog.plain_view(&name.text) {
+                Some(view) => &view.key,
+                None => &state.catalog.require(&name.text)?.name,
+            };
             if !grant.is_revocation {
-                self.call.require(AclOperation::Read, &source.topic).await?;
+                self.require_reading(state, key).await?;
             }
-            relations.push(source);
+            relations.push(key.as_str());
         }
         Ok(relations)
+    }
+
+    /// A user can pass on only what the ACLs of the topics let that user read.
+    async fn require_reading(&self, state: &State, key: &str) -> Result<()> {
+        for source in state.catalog.collections_behind(key) {
+            self.call.require(AclOperation::Read, &source.topic).await?;
+        }
+        Ok(())
+    }
+
+    /// Checks the replacement of a view. It keeps its grants and those of its readers, which then open
+    /// its new inputs.
+    pub(super) async fn extend_grants(&self, state: &State) -> Result<()> {
+        let replaced = match self.statement {
+            Statement::Create(Create { name, or_replace: true, .. }) => &name.text,
+            Statement::Object(object)
+                if let ObjectStatement::CreateView { view, or_replace: true, .. } = &**object =>
+            {
+                &view.text
+            }
+            _ => return Ok(()),
+        };
+        if !state.catalog.has_relation(replaced) {
+            return Ok(());
+        }
+
+        let grants = self.call.grants(Duration::ZERO).await?;
+        if !granted(state, &grants).into_iter().any(|(key, _)| depends_on(state, key, replaced)) {
+            return Ok(());
+        }
+
+        let mut inputs = Vec::from_iter(self.statement.relations().into_iter().map(|it| &*it.text));
+        inputs.retain(|key| key != replaced);
+        for key in &inputs {
+            self.require_reading(state, key).await?;
+        }
+        self.pin_tables_as_services(state, &inputs).await
     }
 
     async fn relations_in<'s>(
@@ -138,7 +173,7 @@ impl Execution<'_> {
         state: &'s State,
         schemas: &[String],
         grant: &Grant,
-    ) -> Result<Vec<&'s Collection>> {
+    ) -> Result<Vec<&'s str>> {
         let mut relations = Vec::new();
         for schema in schemas {
             if schema == TOPICS_SCHEMA {
@@ -147,8 +182,9 @@ impl Execution<'_> {
             }
 
             let (catalog, before) = (&state.catalog, relations.len());
-            relations.extend(catalog.collections().filter(|source| {
-                catalog.relation_name(&source.name).is_some_and(|name| name.schema == *schema)
+            let keys = state.owners.sources.keys().map(String::as_str);
+            relations.extend(keys.filter(|key| {
+                catalog.relation_name(key).is_some_and(|name| name.schema == *schema)
             }));
             if relations.len() == before {
                 self.host.warn(format!("The schema {schema} has no relations."));
@@ -158,15 +194,16 @@ impl Execution<'_> {
             return Ok(relations);
         }
 
-        for source in relations.extract_if(.., |source| is_declared_by_user(state, source)) {
+        for key in relations.extract_if(.., |key| is_declared_by_user(state, key)) {
+            let topic = state.catalog.collection(key).map(|it| format!("topic {}", it.topic));
             self.host.warn(format!(
-                "{} is left out, because a user without ALTER on the cluster has chosen its topic \
-                 {}. Name it in a GRANT of its own.",
-                source.name, source.topic
+                "{key} is left out, because a user without ALTER on the cluster has chosen its {}. \
+                 Name it in a GRANT of its own.",
+                topic.as_deref().unwrap_or("inputs")
             ));
         }
-        for source in &relations {
-            self.call.require(AclOperation::Read, &source.topic).await?;
+        for key in &relations {
+            self.require_reading(state, key).await?;
         }
         Ok(relations)
     }
@@ -209,9 +246,11 @@ impl Execution<'_> {
     /// REVOKE deletes no ACL on a topic, because other programs may depend on it.
     async fn warn_of_remaining_rights(
         &self,
-        relations: &[&Collection],
+        state: &State,
+        keys: &[&str],
         principals: &[String],
     ) -> Result<()> {
+        let relations = Vec::from_iter(keys.iter().filter_map(|key| state.catalog.collection(key)));
         let allows = topic_acls(&self.call.server.context, AclPermissionType::Allow).await?;
         for acl in allows.iter().flatten().filter(|acl| principals.contains(&acl.entry.principal)) {
             for source in relations.iter().filter(|it| decides(acl, AclOperation::Read, &it.topic))

@@ -290,6 +290,7 @@ async fn sources(call: &Call, state: &State, kind: CollectionKind) -> Result<Vec
     let visible = call.visible_topics(state).await?;
     let summary = |it: Collection| SourceSummary {
         kind: kind_name(kind),
+        shown_name: Some(state.catalog.shown_name(&it.name)).filter(|name| *name != it.name),
         name: it.name,
         topic: it.topic,
         key_format: it.key_format.format.name(),
@@ -313,6 +314,13 @@ async fn views(call: &Call, state: &State) -> Result<Vec<SourceSummary>> {
     Ok(views)
 }
 
+async fn plain_views(call: &Call, state: &State) -> Result<Vec<String>> {
+    let granted = call.granted_relations(state).await?;
+    let mut keys = call.visible_relations(state, &granted).await?;
+    keys.retain(|key| state.catalog.plain_view(key).is_some());
+    Ok(keys.into_iter().map(|key| state.catalog.shown_name(key)).collect())
+}
+
 pub(super) async fn show(
     call: &Call,
     state: &State,
@@ -333,7 +341,13 @@ pub(super) async fn show(
         Listing::Tables => {
             Entity::Tables { tables: sources(call, state, CollectionKind::Table).await? }
         }
-        Listing::Views => Entity::Views { tables: views(call, state).await? },
+        Listing::Views | Listing::MaterializedViews => Entity::Views {
+            tables: views(call, state).await?,
+            plain_views: match what {
+                Listing::Views => plain_views(call, state).await?,
+                _ => Vec::new(),
+            },
+        },
         Listing::Indexes => Box::pin(indexes::list(call, state)).await?,
         Listing::Topics | Listing::AllTopics => {
             let topics = topics(call, what == Listing::AllTopics).await?.into_iter();
@@ -520,9 +534,7 @@ pub(super) async fn explain(
                 sources: select.inputs.iter().map(|it| it.source.name.clone()).collect(),
                 ..QueryDescription::default()
             };
-            for input in &select.inputs {
-                call.require_visible(state, &input.source).await?;
-            }
+            call.require_inputs(AclOperation::Describe, state, select).await?;
             (description, Vec::new())
         }
         Planned::Command(prepared) if let Some(query) = prepared.command.query() => {

@@ -43,7 +43,7 @@ use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
 pub(crate) use draft::Draft;
-pub(crate) use managed::{all_tables, conversion};
+pub(crate) use managed::{all_tables, conversion, identities};
 pub(crate) use names::visible_statement;
 pub(crate) use prepared::Plans;
 pub(crate) use transaction::Definition;
@@ -93,7 +93,7 @@ impl Session {
     pub(crate) fn namespace<'a>(&'a self, call: &Call, catalog: &'a Catalog) -> Namespace<'a> {
         let search_path = properties::search_path(call.server.context.settings(), &self.properties);
         let user = Some(self.user.as_deref().unwrap_or(call.caller.name()).to_owned());
-        Namespace { catalog, search_path, database: self.database.as_deref(), user }
+        Namespace { search_path, database: self.database.as_deref(), user, ..catalog.into() }
     }
 
     fn set(&mut self, name: &str, value: &str) -> Result<()> {
@@ -269,11 +269,7 @@ fn quoted_message(body: &Value) -> Value {
 impl Execution<'_> {
     /// Authorization comes before planning, because the planner's errors reveal columns and types.
     async fn authorize_planning(&self, state: &State, statement: &Statement) -> Result<()> {
-        for source in
-            statement.relations().iter().filter_map(|name| state.catalog.collection(&name.text))
-        {
-            self.call.require_visible(state, source).await?;
-        }
+        self.call.require_all_visible(state, statement).await?;
         for name in statement.relations() {
             self.require_unambiguous(state, &name.text).await?;
         }

@@ -8,7 +8,8 @@ use axum::http::StatusCode;
 use headwater_host::{AclOperation, Clients, Resource};
 use headwater_sql::ast::{Create, Statement, Subject};
 use headwater_sql::{
-    Change, Collection, Column, ColumnRole, Command, ObjectChange, Planned, SqlFunction, Type,
+    Change, Collection, Column, ColumnRole, Command, ObjectChange, Planned, RelationName,
+    SqlFunction, Type,
 };
 
 use super::Execution;
@@ -119,7 +120,11 @@ impl Execution<'_> {
         change: &ObjectChange,
     ) -> Result<Option<Vec<String>>> {
         let (key, new_name) = match change {
-            ObjectChange::CreateSchema(_) => return Ok(None),
+            // The topics of the schema's views begin with this name.
+            ObjectChange::CreateSchema(name) => {
+                let prefix = RelationName::new(name, "").in_ksqldb();
+                return self.require_creation(&prefix).await.map(|()| None);
+            }
             ObjectChange::DropSchema(name) | ObjectChange::Comment(Subject::Schema(name), _) => {
                 match state.owners.schemas.get(name) {
                     None => {
@@ -141,16 +146,23 @@ impl Execution<'_> {
         let Some(name) = new_name else { return Ok(None) };
         let name = name.in_ksqldb();
 
-        // No broker checks these, because they create no topic. Without this, any user could take
-        // the name of a table that a source will capture.
         let is_new = matches!(change, ObjectChange::Rename { .. })
             || !state.owners.sources.contains_key(key);
-        if is_new && !self.call.caller.may(AclOperation::Create, Resource::Cluster).await? {
-            self.call.caller.require(AclOperation::Create, Resource::Topic(&name)).await?;
+        if is_new {
+            self.require_creation(&name).await?;
         }
 
         let own = state.catalog.collection(key).map(|view| view.topic.as_str());
         self.authorize_hiding(&name, own).await.map(Some)
+    }
+
+    /// No broker checks a statement that creates no topic. Without this, any user could take the name
+    /// of a table that a source will capture.
+    async fn require_creation(&self, name: &str) -> Result<()> {
+        if !self.call.caller.may(AclOperation::Create, Resource::Cluster).await? {
+            self.call.caller.require(AclOperation::Create, Resource::Topic(name)).await?;
+        }
+        Ok(())
     }
 
     fn require_owner(&self, name: &str, owner: Option<&String>) -> Result<()> {

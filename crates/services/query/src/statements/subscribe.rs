@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_sql::ast::Statement;
 use headwater_sql::postgres::{self, Parameter};
-use headwater_sql::{Field, Input, Planned, RowQuery};
+use headwater_sql::{DeclaredType, Field, Input, Planned, RowQuery};
 use tokio::task::block_in_place;
 use tokio::time::{Instant, timeout_at};
 
@@ -22,6 +22,7 @@ pub(crate) struct Plan {
     pub query: RowQuery,
     pub columns: Vec<Field>,
     pub postgres_columns: Vec<Field>,
+    pub declared_types: Vec<Option<DeclaredType>>,
     pub host: Arc<QueryHost>,
 }
 
@@ -97,6 +98,7 @@ impl Execution<'_> {
             input,
             query,
             postgres_columns: select.postgres_columns(),
+            declared_types: select.declared_types,
             columns: select.columns,
             host: Arc::clone(&self.host),
         })

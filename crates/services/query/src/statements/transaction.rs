@@ -166,7 +166,7 @@ impl Draft {
         for (_, statement) in &mut self.afterwards {
             if let Statement::Grant(Grant { target: GrantTarget::Relations(names), .. }) = statement
             {
-                names.retain(|name| self.state.catalog.collection(&name.text).is_some());
+                names.retain(|name| self.state.catalog.has_relation(&name.text));
             }
         }
         Ok(())

@@ -30,7 +30,7 @@ use std::time::Duration;
 use headwater_client::ErrorCode;
 use headwater_postgres_port::Subscribe;
 use headwater_sql::postgres::Parameter;
-use headwater_sql::{Field, Row};
+use headwater_sql::{DeclaredType, Field, Row};
 use tokio::sync::{OnceCell, Semaphore, mpsc};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -122,6 +122,7 @@ pub(crate) struct Subscription {
     /// The columns with the types of the values in JSON.
     pub columns: Vec<Field>,
     pub postgres_columns: Vec<Field>,
+    declared_types: Vec<Option<DeclaredType>>,
     pub warnings: Vec<String>,
     sends_progress: bool,
     batches: mpsc::Receiver<Batch>,
@@ -170,12 +171,22 @@ impl Subscription {
             .await?;
 
         let (columns, postgres_columns) = (plan.columns.clone(), plan.postgres_columns.clone());
+        let declared_types = plan.declared_types.clone();
         let sends_progress = request.statement.sends_progress;
         let (sender, batches) = mpsc::channel(MAX_QUEUED_BATCHES);
         let task = tokio::spawn(Subscriber::new(call, request, plan, sender)?.run(registration));
 
         let warnings = host.take_warnings();
-        Ok(Subscription { id, columns, postgres_columns, warnings, sends_progress, batches, task })
+        Ok(Subscription {
+            id,
+            columns,
+            postgres_columns,
+            declared_types,
+            warnings,
+            sends_progress,
+            batches,
+            task,
+        })
     }
 
     /// Must not be called again after an error. Cancelling it loses nothing.

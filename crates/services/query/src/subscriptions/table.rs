@@ -28,8 +28,16 @@ impl Subscription {
         let width = columns.len();
         let columns =
             &[leading_columns(position_type.clone(), self.sends_progress), columns].concat();
-        let header =
-            Header { query_id: &self.id, columns, key_columns: &[], is_live: true, select: None };
+        let declared_types =
+            &[vec![None; columns.len() - width], self.declared_types.clone()].concat();
+        let header = Header {
+            query_id: &self.id,
+            columns,
+            declared_types,
+            key_columns: &[],
+            is_live: true,
+            select: None,
+        };
         output.header(header).await;
         let warnings = std::mem::take(&mut self.warnings);
         if !output.warn_while_live(&|| warnings.clone()) {

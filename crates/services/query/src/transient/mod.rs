@@ -82,9 +82,7 @@ impl Query {
         survey: Option<Survey>,
         properties: &Properties,
     ) -> Result<Query> {
-        for input in &select.inputs {
-            call.require_select(state, &input.source).await?;
-        }
+        call.require_inputs(AclOperation::Read, state, &select).await?;
         if !select.inputs.is_empty() {
             call.server.contact.require(&call.server.context).await?;
         }
@@ -164,9 +162,12 @@ impl Query {
     /// Runs the query and writes its header and rows to `output`. Returns ksqlDB's final message,
     /// such as "Limit Reached" or "Query Completed".
     pub(crate) async fn run(self, call: &Call, output: &mut dyn RowSink) -> Result<&'static str> {
+        let mut topics = self.host.followed_topics.get().cloned().unwrap_or_default();
+        if let Work::History(history) = &self.work {
+            topics.extend(history.select.inputs.iter().map(|input| input.source.topic.clone()));
+        }
         let Query { registration, mut host, work } = self;
         let closed = output.until_closed();
-        let followed = host.followed_topics.get().cloned().unwrap_or_default();
         let rows = async {
             match work {
                 Work::Print { ranges, interval, limit } => {
@@ -186,8 +187,7 @@ impl Query {
         };
 
         let ending = tokio::select! {
-            ending = rows => ending,
-            failure = call.until_revoked(&followed), if !followed.is_empty() => return Err(failure),
+            ending = call.while_permitted(&topics, Box::pin(rows)) => ending,
             () = closed => return Err(Failure::unavailable("The client has left.")),
             () = call.server.context.until_stopping() => return Err(
                 Failure::unavailable("The server is stopping.")
@@ -228,7 +228,14 @@ async fn print(
     ];
     let columns = &columns.map(|(name, ty)| Field::new(name, ty));
     output
-        .header(Header { query_id: id, columns, key_columns: &[], is_live: true, select: None })
+        .header(Header {
+            query_id: id,
+            columns,
+            declared_types: &[],
+            key_columns: &[],
+            is_live: true,
+            select: None,
+        })
         .await;
 
     let state = call.server.catalog().await?.current();

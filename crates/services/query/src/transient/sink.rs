@@ -1,13 +1,15 @@
 //! The interface through which a query's result reaches a client, whatever the protocol.
 
 use futures_util::future::BoxFuture;
-use headwater_sql::{Field, ResultRow, Select};
+use headwater_sql::{DeclaredType, Field, ResultRow, Select};
 
 /// The description of a result, which precedes its rows.
 #[derive(Clone, Copy)]
 pub(crate) struct Header<'a> {
     pub query_id: &'a str,
     pub columns: &'a [Field],
+    /// The types that a database declares for the first columns.
+    pub declared_types: &'a [Option<DeclaredType>],
     /// The indexes of the key's columns.
     pub key_columns: &'a [usize],
     /// Whether rows follow until the query is stopped, as in a push query.
@@ -18,8 +20,15 @@ pub(crate) struct Header<'a> {
 
 impl<'a> Header<'a> {
     pub(super) fn of(query_id: &'a str, select: &'a Select) -> Header<'a> {
-        let Select { columns, key_columns, is_push, .. } = select;
-        Header { query_id, columns, key_columns, is_live: *is_push, select: Some(select) }
+        let Select { columns, declared_types, key_columns, is_push, .. } = select;
+        Header {
+            query_id,
+            columns,
+            declared_types,
+            key_columns,
+            is_live: *is_push,
+            select: Some(select),
+        }
     }
 
     /// The name of the query's dialect; `None` for PRINT.

@@ -11,6 +11,10 @@ use crate::server::Call;
 use crate::topics::{keys, scan};
 
 impl Topics for Call {
+    fn is_granted_view(&self, key: &str) -> bool {
+        self.used_grants.has_view(key)
+    }
+
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, Error> {
         match Handle::current()
             .block_on(async { self.caller.clients().admin()?.describe_topic(topic).await })

@@ -78,6 +78,7 @@ fn a_grant_opens_the_current_rows_and_later_changes_but_not_the_topic() {
     assert_eq!(bob.run("SHOW TABLES;")[0]["tables"][0]["name"], "STAFF");
     bob.run("DESCRIBE staff; EXPLAIN SELECT * FROM staff;");
     bob.refused("CREATE VIEW invoices AS SELECT 1 AS id;", 40300, "on topic INVOICES");
+    bob.refused("CREATE SCHEMA mine;", 40300, "on topic MINE.");
 
     ann.refused("SELECT * FROM staff;", 40300, "on topic staff");
     for statement in [
@@ -177,4 +178,46 @@ fn a_statement_says_what_it_has_not_changed() {
         40001,
         "needs a server with users",
     );
+}
+
+#[test]
+fn a_grant_on_a_plain_view_opens_only_its_rows_and_columns() {
+    let (_broker, options) = start_secured_broker();
+    let server = Server::open(&options);
+    let [admin, bob] = ["admin", "bob"].map(|name| server.user(name));
+    admin.run(&format!(
+        "{STAFF} INSERT INTO staff VALUES (1, 'secret'); INSERT INTO staff VALUES (2, '20');
+         INSERT INTO staff VALUES (3, '30');
+         CREATE VIEW hidden AS SELECT * FROM staff;
+         CREATE VIEW open AS SELECT s.id, pay FROM hidden s JOIN (VALUES (2), (3)) v (id) USING (id)
+           ORDER BY 1 DESC;
+         CREATE VIEW ids AS SELECT id FROM staff;
+         CREATE FUNCTION top_pay() RETURNS TEXT LANGUAGE sql RETURN (SELECT max(pay) FROM staff);
+         GRANT SELECT ON open, ids TO bob;"
+    ));
+
+    assert_eq!(bob.rows("SELECT id FROM open LIMIT 1;"), "[3]");
+    assert_eq!(bob.rows("SELECT count(*) FROM ids JOIN open USING (id);"), "[2]");
+    assert_eq!(bob.rows("SELECT id FROM ids WHERE id = 1;"), "[1]");
+    // The cast would fail for the hidden row, and quote it.
+    assert_eq!(bob.rows("SELECT id FROM open WHERE pay::int = 20;"), "[2]");
+    assert_eq!(bob.run("SHOW VIEWS;")[0]["plainViews"], json!(["IDS", "OPEN"]));
+    bob.run("EXPLAIN SELECT * FROM open;");
+    for statement in [
+        "SELECT * FROM staff;",
+        "SELECT * FROM hidden;",
+        "SELECT * FROM open, hidden;",
+        "SELECT (SELECT max(pay) FROM staff) FROM open;",
+        "SELECT top_pay() FROM open;",
+        "CREATE MATERIALIZED VIEW copy AS SELECT * FROM open;",
+    ] {
+        bob.refused(statement, 40300, "on topic staff");
+    }
+
+    admin.run("ALTER VIEW ids RENAME TO numbers; REVOKE SELECT ON open FROM bob;");
+    assert_eq!(bob.rows("SELECT count(*) FROM numbers;"), "[3]");
+    bob.refused("SELECT * FROM open;", 40300, "on topic staff");
+    admin.run("DROP VIEW numbers; CREATE VIEW numbers AS SELECT id FROM staff;");
+    bob.refused("SELECT * FROM numbers;", 40300, "on topic staff");
+    eventually(|| literal_acls(&options), "");
 }

@@ -129,7 +129,8 @@ pub(super) const ROWS: &[Suite] = &[
         name: "sources-and-sinks",
         run: "conformance/services/sources-and-sinks/run postgresql domains entrances freshness \
               twice-postgresql application-postgresql application-mysql secured guards \
-              collations-postgresql collations-mysql all-postgresql all-mariadb",
+              collations-postgresql collations-mysql all-postgresql all-mariadb \
+              grants-postgresql grants-mariadb",
         full: &[Area {
             name: "sources-and-sinks",
             what: "SQL's sources and sinks with MySQL and MariaDB, after kills and after a \

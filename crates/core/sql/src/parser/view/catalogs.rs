@@ -47,7 +47,7 @@ impl ViewParser<'_, '_, '_> {
         if let Some((name, _)) = self.next_function() {
             let call = self.operand()?;
             let has_ordinality = self.take("WITH ORDINALITY");
-            let alias = self.relation_alias(&name, &[])?;
+            let alias = self.relation_alias(&name)?;
             let function = TableFunction { call, has_ordinality, alias, column_types: Vec::new() };
             return Ok(FromItem::Function(Box::new(function)));
         }
@@ -61,7 +61,7 @@ impl ViewParser<'_, '_, '_> {
         if input.schema.is_some() || self.named.iter().all(|(it, ..)| it.name != input.name.text) {
             self.used.relations.push(input.clone());
         }
-        let alias = self.relation_alias(&input.name.text, &[])?;
+        let alias = self.relation_alias(&input.name.text)?;
         Ok(FromItem::Input(Box::new(input), alias))
     }
 

@@ -5,8 +5,8 @@ use sqlparser::tokenizer::Token;
 use super::ViewParser;
 use super::expr::node;
 use crate::ast::view::{
-    Body, CastTarget, CreateFunction, Expr, ExprKind, FunctionParameter, Query, SelectItem,
-    SubqueryKind,
+    Body, CastTarget, CreateFunction, Expr, ExprKind, FunctionParameter, Qualifier, Query,
+    SelectItem, SubqueryKind,
 };
 use crate::ast::{Name, Statement};
 use crate::error::{Error, Position, Result};
@@ -146,7 +146,11 @@ impl ViewParser<'_, '_, '_> {
         let Token::Placeholder(text) = self.peek(0) else { return None };
         let name = text.strip_prefix('$').filter(|_| self.is_in_function)?.to_owned();
         self.advance();
-        Some(ExprKind::Column { relation: Some("$".to_owned()), name })
+        Some(ExprKind::Column {
+            relation: Some(Qualifier::new("$").into()),
+            spelling: name.clone(),
+            name,
+        })
     }
 
     fn function_parameters(&mut self) -> Result<Vec<FunctionParameter>> {

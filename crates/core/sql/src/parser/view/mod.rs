@@ -23,8 +23,8 @@ use super::names::DottedName;
 use super::query::JOINS;
 use crate::ast::view::{
     Alias, Body, CastTarget, ColumnAlias, Expr, ExprKind, FromItem, InputName, Mention, NamedQuery,
-    Parameter, Query, Select, SelectItem, SetOperator, SortKey, TableFunction, UsedNames,
-    ViewDefinition,
+    Parameter, Qualifier, Query, Select, SelectItem, SetOperator, SortKey, TableFunction,
+    UsedNames, ViewDefinition,
 };
 use crate::ast::{Create, JoinKind, Name, Properties, Statement};
 use crate::collection::CollectionKind;
@@ -271,6 +271,21 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         Ok(ColumnAlias { text, spelling, position })
     }
 
+    /// Parses a name in PostgreSQL's spelling and in ksqlDB's.
+    fn spelled_label(&mut self) -> Result<ColumnAlias> {
+        self.column_alias(Self::label)
+    }
+
+    /// Parses the `count` names before a column or a `*`, each with its period. A database is ignored.
+    fn qualifier(&mut self, count: usize) -> Result<Qualifier> {
+        let mut names = Vec::new();
+        for _ in 0..count {
+            names.push(self.spelled_label()?.spelling);
+            self.expect_token(&Token::Period)?;
+        }
+        Ok(Qualifier { name: names.pop().unwrap_or_default(), schema: names.pop() })
+    }
+
     fn column_names(&mut self) -> Result<Vec<ColumnAlias>> {
         match self.peek(0) {
             Token::LParen => {
@@ -365,7 +380,8 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     }
 
     fn named_query(&mut self, is_recursive: bool) -> Result<NamedQuery> {
-        let alias = Alias { name: self.identifier()?.text, columns: self.column_names()? };
+        let name = self.column_alias(Self::identifier)?;
+        let alias = Alias { columns: self.column_names()?, ..alias_of(name) };
         self.expect("AS")?;
         let _ = self.take("MATERIALIZED") || self.take("NOT MATERIALIZED");
 
@@ -500,9 +516,8 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
                 && *self.peek(2 * dots) == Token::Mul
         };
         if let Some(dots) = (1..=3).find(is_star) {
-            (1..dots).try_for_each(|_| self.skip_schema().map(drop))?;
-            let relation = self.identifier()?;
-            (0..2).for_each(|_| self.advance());
+            let relation = self.qualifier(dots)?;
+            self.advance();
             return Ok(SelectItem::All(Some(relation)));
         }
         Ok(SelectItem::Expr(self.expr()?, self.alias()?))
@@ -525,7 +540,8 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
                 if self.choose(&[("ON", true), ("USING", false)])? {
                     on = Some(Box::new(self.expr()?));
                 } else {
-                    using = Some(self.enclosed(|it| it.separated(Self::identifier))?);
+                    let name = |it: &mut Self| it.column_alias(Self::identifier);
+                    using = Some(self.enclosed(|it| it.separated(name))?);
                 }
                 (*kind, right)
             } else {
@@ -538,13 +554,14 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
     fn relation(&mut self) -> Result<FromItem> {
         if self.take("LATERAL") && self.is_subquery() {
             let query = self.correlated_subquery()?;
-            return Ok(FromItem::Lateral(query, self.relation_alias("", &[])?));
+            return Ok(FromItem::Lateral(query, self.relation_alias("")?));
         } else if self.is_subquery() {
             let query = Arc::new(self.subquery()?);
             return Ok(FromItem::Subquery {
                 query,
-                alias: self.relation_alias("", &[])?,
+                alias: self.relation_alias("")?,
                 levels_up: 0,
+                view: None,
             });
         } else if *self.peek(0) == Token::LParen {
             return self.enclosed(|it| it.nested(Self::joins));
@@ -570,11 +587,17 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
             last @ Identifier { quote: Some('"'), .. } => folded_name(&last.written),
             last => last.in_ksqldb(),
         };
-        let is_named = |alias: &Alias| written.schema().is_none() && alias.name == text;
+        let spelling = written.last().in_postgres();
+        let is_named = |it: &Alias| written.schema().is_none() && it.qualifier.name == spelling;
         let named = self.named.iter().rfind(|(alias, ..)| is_named(alias));
-        if let Some((Alias { name, columns }, Some(query), level)) = named.cloned() {
-            let alias = self.relation_alias(&name, &columns)?;
-            return Ok(FromItem::Subquery { query, alias, levels_up: self.level - level });
+        if let Some((own, Some(query), level)) = named.cloned() {
+            let alias = self.alias_or(own)?;
+            return Ok(FromItem::Subquery {
+                query,
+                alias,
+                levels_up: self.level - level,
+                view: None,
+            });
         }
 
         let input = InputName {
@@ -587,10 +610,13 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         self.mentions.push(mention);
 
         let dialect = self.cursor.dialect;
+        let schema = dialect.resolver.name_of(&input.name.text).map(|it| it.schema.clone());
+        let qualifier = Box::new(Qualifier { schema, name: spelling });
+        let own = Alias { name: text, qualifier, columns: Vec::new() };
         if let Some(statement) = dialect.resolver.inlined_statement(&input.name.text) {
-            return self.inlined(&input.name, statement, &text);
+            return self.inlined(&input.name, statement, own);
         }
-        Ok(FromItem::Input(Box::new(input), self.relation_alias(&text, &[])?))
+        Ok(FromItem::Input(Box::new(input), self.alias_or(own)?))
     }
 
     fn table_function(&mut self, name: &str) -> Result<TableFunction> {
@@ -599,12 +625,12 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         if !["JSON_TO_RECORD", "JSON_TO_RECORDSET", "JSONB_TO_RECORD", "JSONB_TO_RECORDSET"]
             .contains(&name)
         {
-            let alias = self.relation_alias(name, &[])?;
+            let alias = self.relation_alias(name)?;
             return Ok(TableFunction { call, has_ordinality, alias, column_types: Vec::new() });
         }
 
         self.take("AS");
-        let name = if self.is_identifier() { self.label()?.text } else { name.to_owned() };
+        let own = if self.is_identifier() { alias_of(self.spelled_label()?) } else { named(name) };
         let start = self.parser.index();
         let column = |it: &mut Self| match (it.column_alias(Self::label)?, it.cast_target()?) {
             (_, ExprKind::Cast(CastTarget::Array(_), _)) => Err(it.refusal("an array in a record")),
@@ -617,7 +643,7 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         if self.has_quoted_upper_case(start) {
             return Err(self.refusal("a record's column with a quoted name in upper case"));
         }
-        Ok(TableFunction { call, has_ordinality, alias: Alias { name, columns }, column_types })
+        Ok(TableFunction { call, has_ordinality, alias: Alias { columns, ..own }, column_types })
     }
 
     /// Parses a name that a database and a schema may precede.
@@ -628,12 +654,29 @@ impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
         self.dotted_name(Cursor::any_name)
     }
 
-    fn relation_alias(&mut self, own_name: &str, own_columns: &[ColumnAlias]) -> Result<Alias> {
-        let name = self.alias()?.map_or_else(|| own_name.to_owned(), |it| it.text);
-        let mut columns = self.column_names()?;
-        columns.extend(own_columns.iter().skip(columns.len()).cloned());
-        Ok(Alias { name, columns })
+    fn relation_alias(&mut self, own_name: &str) -> Result<Alias> {
+        self.alias_or(named(own_name))
     }
+
+    /// Parses the names that replace those of `own`, as far as there are any.
+    fn alias_or(&mut self, mut own: Alias) -> Result<Alias> {
+        let own_columns = std::mem::take(&mut own.columns);
+        if self.take("AS") || self.is_identifier() {
+            own = alias_of(self.spelled_label()?);
+        }
+        own.columns = self.column_names()?;
+        own.columns.extend(own_columns.into_iter().skip(own.columns.len()));
+        Ok(own)
+    }
+}
+
+fn alias_of(ColumnAlias { text, spelling, .. }: ColumnAlias) -> Alias {
+    Alias { name: text, qualifier: Box::new(Qualifier::new(spelling)), columns: Vec::new() }
+}
+
+fn named(text: &str) -> Alias {
+    let qualifier = Box::new(Qualifier::new(presented_name(text)));
+    Alias { name: text.to_owned(), qualifier, columns: Vec::new() }
 }
 
 fn unsorted(body: Body) -> Query {

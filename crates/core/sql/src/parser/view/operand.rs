@@ -4,7 +4,7 @@ use sqlparser::tokenizer::{Token, Word};
 
 use super::ViewParser;
 use super::expr::{Precedence, literal, node};
-use crate::ast::view::{AggregateCall, CastTarget, Expr, ExprKind, SubqueryKind};
+use crate::ast::view::{AggregateCall, CastTarget, ColumnAlias, Expr, ExprKind, SubqueryKind};
 use crate::ast::{Literal, Name};
 use crate::error::{Error, Position, Result};
 use crate::expr::postgres::{
@@ -243,15 +243,18 @@ impl ViewParser<'_, '_, '_> {
             return Err(self.expected("an expression"));
         }
 
-        while [self.peek(1), self.peek(3)] == [&Token::Period; 2] {
+        // A topic's name can have more parts than a table's.
+        while [1, 3, 5].into_iter().all(|ahead| *self.peek(ahead) == Token::Period) {
             self.skip_schema()?;
         }
-        let first = self.label()?.text;
-        Ok(match self.take_token(&Token::Period) {
-            true if self.take_token(&Token::Mul) => ExprKind::WholeRow(first),
-            true => ExprKind::Column { relation: Some(first), name: self.label()?.text },
-            false => ExprKind::Column { relation: None, name: first },
-        })
+        let count = (0..2).take_while(|it| *self.peek(2 * it + 1) == Token::Period).count();
+        let relation = self.qualifier(count)?;
+        if count > 0 && self.take_token(&Token::Mul) {
+            return Ok(ExprKind::WholeRow(relation));
+        }
+
+        let ColumnAlias { text: name, spelling, .. } = self.spelled_label()?;
+        Ok(ExprKind::Column { relation: (count > 0).then(|| relation.into()), name, spelling })
     }
 
     pub(super) fn number_literal(&mut self, sign: &str) -> Result<Expr> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sqlparser::tokenizer::Location;
 
 use super::ViewParser;
-use crate::ast::view::{ColumnAlias, FromItem, Mention, Query};
+use crate::ast::view::{Alias, ColumnAlias, FromItem, Mention, Query};
 use crate::ast::{Name, ObjectStatement, Statement};
 use crate::error::{Error, Result};
 use crate::parser::cursor::Cursor;
@@ -39,14 +39,9 @@ impl Cursor<'_, '_> {
 }
 
 impl ViewParser<'_, '_, '_> {
-    /// The subquery that stands for `view`, whose CREATE is `statement`. `own_name` is its alias,
+    /// The subquery that stands for `view`, whose CREATE is `statement`. `own` is its alias,
     /// unless another follows.
-    pub(super) fn inlined(
-        &mut self,
-        view: &Name,
-        statement: &str,
-        own_name: &str,
-    ) -> Result<FromItem> {
+    pub(super) fn inlined(&mut self, view: &Name, statement: &str, own: Alias) -> Result<FromItem> {
         // The frames of the second parser count as one more level.
         let (nesting, relation_count) = (self.nesting + 1, self.relation_count);
         let parsed = parse_nested(self.cursor.dialect, statement, |cursor| {
@@ -60,9 +55,10 @@ impl ViewParser<'_, '_, '_> {
 
         self.relation_count = relation_count;
         self.inputs.extend(inputs.into_iter().map(|it| Name { position: view.position, ..it }));
-        let alias = self.relation_alias(own_name, &columns)?;
+        let alias = self.alias_or(Alias { columns, ..own })?;
         // The view's query sees no columns of any enclosing query.
-        Ok(FromItem::Subquery { query: Arc::new(query), alias, levels_up: usize::MAX })
+        let view = Some(view.text.as_str().into());
+        Ok(FromItem::Subquery { query: Arc::new(query), alias, levels_up: usize::MAX, view })
     }
 
     /// Parses the columns and the query of a whole CREATE, which has been accepted before.

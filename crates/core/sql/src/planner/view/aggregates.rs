@@ -144,7 +144,8 @@ impl Binder<'_> {
     /// Only the rows of one stream arrive in an order, and only in a history query. A view is a set
     /// of rows, whose result must not depend on their arrival.
     fn require_arrival_order(&self, function: &str, cx: &Context<'_>) -> Result<()> {
-        let offset = cx.scope.find(None, "ROWOFFSET").ok().flatten().filter(|it| it.is_hidden);
+        let offset =
+            cx.scope.require(None, ("ROWOFFSET", "rowoffset")).ok().filter(|it| it.is_hidden);
         let is_only_relation =
             |it: &Entry| cx.scope.entries.iter().all(|other| other.relation == it.relation);
         if offset.is_some_and(is_only_relation) && cx.scope.dependencies.is_empty() {

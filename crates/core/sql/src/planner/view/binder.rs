@@ -7,15 +7,16 @@ use super::collate::Orders;
 use super::relation::{
     BoundCall, BoundWindowCall, ColumnId, ColumnSet, LEFT, Relation, columns_of, position_of,
 };
-use super::scope::{ColumnName, Scope};
+use super::scope::{Case, ColumnName, Entry, Scope};
 use crate::ast::Direction;
-use crate::ast::view::Window;
+use crate::ast::view::{Qualifier, Window};
 use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 use crate::plan::Pipeline;
 use crate::plan::view::Matching;
 use crate::planner::Planner;
+use crate::planner::select::InputUse;
 use crate::sortable::ASCENDING;
 use crate::types::Type;
 
@@ -37,6 +38,9 @@ pub(super) struct Binder<'a> {
     /// The functions of the catalog that have been inlined.
     pub functions: BTreeSet<String>,
     pub inputs: Vec<Pipeline>,
+    /// The key of the outermost granted view whose query is being bound.
+    pub granted_view: Option<String>,
+    pub uses: BTreeSet<InputUse>,
     /// The reference to each column, by its id.
     pub columns: Vec<Expr>,
     /// The names that the types of the opaque columns have in PostgreSQL, as far as they are known.
@@ -108,8 +112,34 @@ impl<'a> Context<'a> {
         std::iter::successors(Some(self), |level| level.outer)
     }
 
-    pub fn has_column(&self, name: &str) -> bool {
-        self.levels().any(|level| !matches!(level.scope.find(None, name), Ok(None)))
+    /// Each scope from the innermost on, first with exact names and then again in any case.
+    fn searches(&self) -> impl Iterator<Item = (&'a Scope, Case)> {
+        Case::IN_ORDER.into_iter().flat_map(|case| self.levels().map(move |it| (it.scope, case)))
+    }
+
+    pub fn has_column(&self, name: (&str, &str)) -> bool {
+        self.searches().any(|(scope, case)| scope.has(name, case))
+    }
+
+    /// The relation that a qualifier means, with its scope.
+    pub fn relation(&self, written: &Qualifier) -> Result<(&'a Scope, &'a Qualifier)> {
+        for (scope, case) in self.searches() {
+            if let Some(own) = scope.relation(written, case)? {
+                return Ok((scope, own));
+            }
+        }
+        Err(Error::new(format!("There is no relation {written} in this part of the query."))
+            .with_cause(Condition::UndefinedRelation))
+    }
+
+    /// The column with this text and spelling.
+    pub fn column(&self, relation: Option<&Qualifier>, name: (&str, &str)) -> Result<&'a Entry> {
+        if let Some(written) = relation {
+            let (scope, own) = self.relation(written)?;
+            return scope.require(Some(own), name);
+        }
+        let found = self.searches().find_map(|(scope, it)| scope.find(None, name, it).transpose());
+        found.unwrap_or_else(|| Err(self.scope.unknown(None, name.0)))
     }
 
     pub fn outer_columns(&self) -> ColumnSet {
@@ -208,6 +238,8 @@ impl<'a> Binder<'a> {
             reads_time_zone: false,
             orders: Orders::default(),
             functions: BTreeSet::new(),
+            granted_view: None,
+            uses: BTreeSet::new(),
             inputs,
             columns,
             opaque_types: BTreeMap::new(),

@@ -8,6 +8,7 @@ use super::relation::Relation;
 use super::scope::ColumnName;
 use super::types::typed;
 use crate::ast::{Literal, Statement};
+use crate::declaration::DeclaredType;
 use crate::error::{Error, Result};
 use crate::expr::{Expr, Op};
 use crate::planner::Planner;
@@ -18,6 +19,8 @@ use crate::types::{Field, Type};
 pub struct Description {
     /// They have PostgreSQL's spelling.
     pub columns: Vec<Field>,
+    /// For each of them, the type that its database declares.
+    pub declared_types: Vec<Option<DeclaredType>>,
     /// By position from 0, the type to which the query converts each NULL parameter without a type.
     pub parameters: BTreeMap<usize, Type>,
 }
@@ -54,10 +57,11 @@ impl Planner<'_> {
         }
 
         let exprs = Vec::from_iter(exprs.into_iter().map(typed));
+        let declared_types = names.iter().map(|name| name.declared.clone()).collect();
         let (names, spellings) = ColumnName::unzip(names);
         let columns =
             spellings.iter().zip(&exprs).map(|(name, it)| Field::new(name, it.ty.clone()));
         let columns = columns.collect();
-        stored_columns(&names, exprs).map(|_| Description { columns, parameters })
+        stored_columns(&names, exprs).map(|_| Description { columns, declared_types, parameters })
     }
 }

@@ -4,9 +4,11 @@ use super::binder::Binder;
 use super::types::{self, call, cast, constant_text, text, unsupported};
 use crate::ast::Literal;
 use crate::ast::view::CastTarget;
+use crate::declaration::EnumType;
 use crate::error::Result;
 use crate::expr::postgres::{ENUM, Function};
 use crate::expr::{Expr, Op};
+use crate::identifier::folded_name;
 use crate::types::Type;
 
 /// Whether a value is NULL, or consists of string constants.
@@ -17,7 +19,21 @@ fn is_constant(value: &Expr) -> bool {
     }
 }
 
+/// Fails for a text that is no label, and gives the others the enum's order.
+fn checked_label(value: Expr, EnumType { labels, .. }: &EnumType) -> Expr {
+    let labels = serde_json::to_string(labels).expect("labels are JSON");
+    call(Function::CastToEnum, ENUM, vec![value, text(&labels)])
+}
+
 impl Binder<'_> {
+    /// A constant of the only enum with this name, in a query without a column to take its order from.
+    pub(super) fn known_label(&self, constant: &Expr, name: &str) -> Option<Expr> {
+        let mut enums = self.planner.catalog.enums();
+        enums.retain(|it| folded_name(&it.name) == name);
+        let [only] = &enums[..] else { return None };
+        Some(checked_label(types::typed(constant.clone()), only))
+    }
+
     /// The cast to a type that is not built in, or to an array of one.
     ///
     /// A constant is not checked against the labels, because the database may have added it since
@@ -48,10 +64,7 @@ impl Binder<'_> {
             _ if is_constant(&value) && matches!(value.ty, Type::String | Type::Null) => {
                 Ok(call(Function::AsEnum, Type::String, vec![types::typed(value)]))
             }
-            Some(known) if value.ty == Type::String => {
-                let labels = serde_json::to_string(&known.labels).expect("labels are JSON");
-                Ok(call(Function::CastToEnum, ENUM, vec![value, text(&labels)]))
-            }
+            Some(known) if value.ty == Type::String => Ok(checked_label(value, known)),
             _ => Err(unsupported(format_args!("a cast from {} to a user-defined type", value.ty))),
         }
     }

@@ -8,13 +8,14 @@ use super::relation::position_of;
 use super::types::{self, case, cast, unsupported};
 use super::{calls, clock, collate, generic};
 use crate::ast::Direction;
-use crate::ast::view::{self as ast, CastTarget, ExprKind, QUANTIFIED, SortKey};
+use crate::ast::view::{self as ast, CastTarget, ExprKind, QUANTIFIED, Qualifier, SortKey};
 use crate::error::{Error, Result};
 use crate::expr::postgres::{
     ENUM, Function, JSONB, LOCAL_TIMESTAMP, OPAQUE, TIMESTAMPTZ, is_timestamp,
 };
 use crate::expr::{Expr, Op};
 use crate::format::find_field;
+use crate::identifier::folded_name;
 use crate::planner::analyzer::{compare_as_times, ksqldb_function};
 use crate::types::Type;
 use crate::value::Value;
@@ -54,23 +55,16 @@ pub(super) fn implied_conditions(condition: &Expr) -> Vec<Expr> {
     conditions
 }
 
-fn resolve(cx: &Context<'_>, relation: Option<&str>, name: &str) -> Result<Expr> {
-    for level in cx.levels() {
-        if let Some(entry) = level.scope.find(relation, name)? {
-            return checked_column(&entry.expr);
-        }
-    }
-    Err(cx.scope.unknown(relation, name))
-}
-
 /// The argument of a function that takes a relation's whole row; `None` if `arg` is no such row.
 fn whole_row(function: &str, arg: &ast::Expr, cx: &Context<'_>) -> Result<Option<Expr>> {
     let alias = match &arg.kind {
         ExprKind::WholeRow(alias) => alias,
-        ExprKind::Column { relation: None, name } if !cx.has_column(name) => name,
+        ExprKind::Column { relation: None, name, spelling } if !cx.has_column((name, spelling)) => {
+            &Qualifier::new(spelling)
+        }
         _ => return Ok(None),
     };
-    let scope = cx.levels().find(|level| level.scope.has_relation(alias)).unwrap_or(cx).scope;
+    let Ok((scope, alias)) = cx.relation(alias) else { return Ok(None) };
     let Some(row) = scope.whole_rows.iter().find(|row| row.relation == *alias) else {
         return Ok(None);
     };
@@ -82,7 +76,7 @@ fn whole_row(function: &str, arg: &ast::Expr, cx: &Context<'_>) -> Result<Option
                 .visible(Some(alias))
                 .into_iter()
                 .filter(|entry| !entry.is_hidden)
-                .flat_map(|entry| [types::text(&entry.spelling), entry.expr.clone()]);
+                .flat_map(|entry| [types::text(&entry.name.spelling), entry.expr.clone()]);
             let object = calls::function("JSONB_BUILD_OBJECT", members.collect())?;
             Ok(Some(case(vec![row.is_present.clone(), object])))
         }
@@ -227,7 +221,9 @@ impl Binder<'_> {
             ExprKind::Literal(literal) => types::constant(literal),
             ExprKind::NullParameter(index) => Ok(types::null_parameter(*index)),
             ExprKind::Row => Ok(types::structure(args)),
-            ExprKind::Column { relation, name } => resolve(cx, relation.as_deref(), name),
+            ExprKind::Column { relation, name, spelling } => {
+                checked_column(&cx.column(relation.as_deref(), (name, spelling))?.expr)
+            }
             ExprKind::Field(name) => field(args.remove(0), name),
             ExprKind::Collate(name) => collate::collated(args.remove(0), name),
             ExprKind::Operator("IN" | "= ANY") if args[0].op == Op::Struct => self.any("=", args),
@@ -235,11 +231,18 @@ impl Binder<'_> {
                 self.any(name, real_array(args)?)
             }
             ExprKind::Operator(name) => self.typed_operator(name, args),
-            ExprKind::WholeRow(alias) => Err(cx.scope.unknown(None, alias)),
+            ExprKind::WholeRow(alias) => {
+                Err(cx.relation(alias)?.0.unknown(None, &folded_name(&alias.name)))
+            }
             ExprKind::Cast(CastTarget::Custom(_), _)
                 if self.columns.iter().any(|it| it.ty == ENUM) =>
             {
                 cast(args.remove(0), &ENUM)
+            }
+            ExprKind::Cast(CastTarget::Custom(name), _)
+                if let Some(label) = self.known_label(&args[0], name) =>
+            {
+                Ok(label)
             }
             // PostgreSQL 9 has written CURRENT_DATE as `('now'::text)::date`.
             ExprKind::Cast(CastTarget::Type(ty), _)

@@ -5,12 +5,12 @@ use super::expr::implied_conditions;
 use super::lateral::{begins_lateral, is_lateral, may_be_lateral};
 use super::operators::operator;
 use super::relation::{INNER, LEFT, Relation, Top, columns_of, equated};
-use super::scope::{ColumnName, Entry, Scope, WholeRow};
+use super::scope::{Case, ColumnName, Entry, Scope, WholeRow};
 use super::sets::NamedRows;
 use super::types::{self, typed, unsupported};
-use crate::ast::view::{self as ast, Alias, ColumnAlias, FromItem, Query, Select};
-use crate::ast::{JoinKind, Name};
-use crate::error::{Error, Result};
+use crate::ast::JoinKind;
+use crate::ast::view::{self as ast, Alias, ColumnAlias, FromItem, Qualifier, Query, Select};
+use crate::error::{Error, Position, Result};
 use crate::expr::Expr;
 use crate::plan::view::Matching;
 use crate::types::Type;
@@ -28,7 +28,7 @@ pub(super) fn rename(names: &mut [ColumnName], new_names: &[ColumnAlias]) -> Res
         return Err(Error::at(extra.position, "There are more names than columns."));
     }
     names.iter_mut().zip(new_names).for_each(|(name, new)| {
-        *name = ColumnName { text: new.text.clone(), spelling: new.spelling.clone() }
+        (name.text, name.spelling) = (new.text.clone(), new.spelling.clone());
     });
     Ok(())
 }
@@ -39,7 +39,7 @@ pub(super) fn aliased(
     exprs: Vec<Expr>,
 ) -> Result<Scope> {
     rename(&mut names, &alias.columns)?;
-    let entry = |(name, expr)| Entry::new(alias.name.clone(), name, expr);
+    let entry = |(name, expr)| Entry::new(&alias.qualifier, name, expr);
     Ok(Scope { entries: names.into_iter().zip(exprs).map(entry).collect(), ..Scope::default() })
 }
 
@@ -64,11 +64,24 @@ fn join_items(mut items: Vec<Relation>, conditions: &[Expr]) -> Relation {
 }
 
 /// The columns that a NATURAL JOIN compares.
-fn common_names([left, right]: [&Scope; 2]) -> Vec<Name> {
-    let is_common =
-        |entry: &&Entry| !entry.is_hidden && !matches!(right.find(None, &entry.name), Ok(None));
-    let common = left.visible(None).into_iter().filter(is_common);
-    common.map(|entry| Name { text: entry.name.clone(), position: Default::default() }).collect()
+fn common_names([left, right]: [&Scope; 2]) -> Result<Vec<ColumnAlias>> {
+    let mut common = Vec::new();
+    for Entry { name, .. } in left.visible(None).into_iter().filter(|entry| !entry.is_hidden) {
+        let ColumnName { text, spelling, .. } = name.clone();
+        let is_own =
+            |other: &&Entry| left.has((&other.name.text, &other.name.spelling), Case::Exact);
+        if right.has((&text, &spelling), Case::Exact) {
+            common.push(ColumnAlias { text, spelling, position: Position::default() });
+        } else if right.find(None, (&text, &spelling), Case::Folded)?.is_some_and(|it| !is_own(&it))
+        {
+            // A relation can have lost its database's spelling, so either choice could be wrong.
+            return Err(Error::new(format!(
+                "The sides of a NATURAL JOIN spell the column {spelling} differently. Write USING \
+                 or ON."
+            )));
+        }
+    }
+    Ok(common)
 }
 
 impl Binder<'_> {
@@ -154,7 +167,10 @@ impl Binder<'_> {
             FromItem::Input(name, alias) => {
                 self.input(name, alias).map_err(|error| error.or_at(name.name.position))
             }
-            FromItem::Subquery { query, alias, levels_up } => {
+            FromItem::Subquery { query, alias, view: Some(view), .. } if self.is_granted(view) => {
+                self.granted(view, query, alias)
+            }
+            FromItem::Subquery { query, alias, levels_up, .. } => {
                 self.derived_table(query, alias, outer.and_then(|it| it.levels().nth(*levels_up)))
             }
             FromItem::Lateral(..) | FromItem::Function(_) => {
@@ -185,7 +201,7 @@ impl Binder<'_> {
         }
     }
 
-    fn derived_table(
+    pub fn derived_table(
         &mut self,
         query: &Query,
         alias: &Alias,
@@ -227,7 +243,7 @@ impl Binder<'_> {
         let relation = self.compute(relation, &mut exprs);
 
         let whole_row = WholeRow {
-            relation: alias.name.clone(),
+            relation: Qualifier::clone(&alias.qualifier),
             is_present: exprs.pop().expect("it has just been added"),
         };
         Ok((relation, Scope { whole_rows: vec![whole_row], ..aliased(alias, names, exprs)? }))
@@ -238,23 +254,20 @@ impl Binder<'_> {
         sides: [Relation; 2],
         mut scopes: [Scope; 2],
         kind: JoinKind,
-        using: Option<Vec<Name>>,
+        using: Option<Vec<ColumnAlias>>,
     ) -> Result<(Relation, Scope)> {
-        let using = using.unwrap_or_else(|| common_names(scopes.each_ref()));
-        let spelled = |name: &Name| match scopes[0].find(None, &name.text) {
-            Ok(Some(entry)) => ColumnName { text: name.text.clone(), ..entry.column_name() },
-            _ => ColumnName::new(&name.text),
-        };
-        let names = using.iter().map(spelled).collect();
+        let using = using.map_or_else(|| common_names(scopes.each_ref()), Ok)?;
         let merges = using.iter().map(|name| {
             merge(scopes.each_mut(), name, kind).map_err(|error| error.or_at(name.position))
         });
-        let (conditions, mut merged): (Vec<_>, Vec<_>) = merges.collect::<Result<_>>()?;
+        let (conditions, names, mut merged): (Vec<_>, Vec<_>, Vec<_>) =
+            merges.collect::<Result<_>>()?;
         let join = Relation::join(sides, Matching::Pairs(kind), conditions, None);
         let join = self.compute(join, &mut merged);
 
-        let mut scope =
-            aliased(&Alias { name: String::new(), columns: Vec::new() }, names, merged)?;
+        let entry = |(name, expr)| Entry::new(&Qualifier::default(), name, expr);
+        let entries = names.into_iter().zip(merged).map(entry).collect();
+        let mut scope = Scope { entries, ..Scope::default() };
         scopes.into_iter().try_for_each(|side| scope.append(side))?;
         Ok((join, scope))
     }
@@ -326,20 +339,29 @@ impl Binder<'_> {
     }
 }
 
-/// Merges a column of USING. The result is the join's condition and the merged column.
-fn merge(sides: [&mut Scope; 2], name: &Name, kind: JoinKind) -> Result<(Expr, Expr)> {
-    let mut operands = Vec::new();
+/// Merges a column of USING. The result is the join's condition, and the merged column with its name.
+fn merge(
+    sides: [&mut Scope; 2],
+    ColumnAlias { text, spelling, .. }: &ColumnAlias,
+    kind: JoinKind,
+) -> Result<(Expr, ColumnName, Expr)> {
+    let (mut names, mut operands) = (Vec::new(), Vec::new());
     for scope in sides {
-        let found = scope.find(None, &name.text)?.cloned();
-        let found = found.ok_or_else(|| scope.unknown(None, &name.text))?;
-        scope.entries.iter_mut().for_each(|it| it.is_merged |= it.name == found.name);
-        operands.push(found.expr);
+        let Entry { name, expr, .. } = scope.require(None, (text, spelling))?.clone();
+        for entry in &mut scope.entries {
+            entry.is_merged |=
+                (&entry.name.text, &entry.name.spelling) == (&name.text, &name.spelling);
+        }
+        names.push(name);
+        operands.push(expr);
     }
 
+    let declared = names[0].declared.clone().filter(|it| names[1].declared.as_ref() == Some(it));
+    let name = ColumnName { text: text.clone(), spelling: names[0].spelling.clone(), declared };
     let equality = operator("=", operands.clone())?;
     let operands = types::unify(operands)?;
     match kind {
-        JoinKind::Full => Ok((equality, types::coalesce(operands)?)),
-        _ => Ok((equality, operands[usize::from(kind == JoinKind::Right)].clone())),
+        JoinKind::Full => Ok((equality, name, types::coalesce(operands)?)),
+        _ => Ok((equality, name, operands[usize::from(kind == JoinKind::Right)].clone())),
     }
 }

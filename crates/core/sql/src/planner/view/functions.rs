@@ -6,11 +6,12 @@ use super::overloads::no_overload;
 use super::scope::{ColumnName, Entry, Scope};
 use super::types::{self, explicit_cast, is_untyped};
 use crate::ast::Statement;
-use crate::ast::view::{CastTarget, CreateFunction};
+use crate::ast::view::{CastTarget, CreateFunction, Qualifier};
 use crate::catalog::{Change, SqlFunction};
 use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::expr::postgres::{ENUM, REAL, TEXTUAL, TIMESTAMPTZ, is_number, is_timestamp};
+use crate::identifier::presented_name;
 use crate::parser::parse;
 use crate::planner::{Planner, Prepared};
 use crate::reference::postgres_reference;
@@ -63,7 +64,11 @@ fn parameter_scope(function: &CreateFunction, args: &[Expr]) -> Scope {
         let entry = |relation: &str, name: String, is_merged| Entry {
             is_merged,
             is_hidden: true,
-            ..Entry::new(relation.to_owned(), ColumnName::new(&name), arg.clone())
+            ..Entry::new(
+                &Qualifier::new(presented_name(relation)),
+                ColumnName::new(&name),
+                arg.clone(),
+            )
         };
         entries.push(entry("$", format!("{number}"), true));
         entries.extend(parameter.name.clone().map(|name| entry(&function.name.text, name, false)));
@@ -89,8 +94,14 @@ impl Binder<'_> {
 
         self.functions.insert(name.to_owned());
         let args = self.function_arguments(&function, args)?;
+
+        // The function has an owner of its own, so the grant of a view opens none of its inputs.
+        let view = self.granted_view.take();
+        let body = self.function_body(&function, &args, cx.allows_subqueries, needs);
+        self.granted_view = view;
+
         // The positions of the body mean nothing in the caller's statement.
-        self.function_body(&function, &args, cx.allows_subqueries, needs).map_err(|error| {
+        body.map_err(|error| {
             let message = format!("In the function {name}: {}", error.message);
             Error { message, position: None, ..error }
         })

@@ -46,6 +46,7 @@ impl Planner<'_> {
         let mut binder = Binder::new(self, Some(self.host.now_ms()));
         binder.time_zone = self.session_zone()?;
         let Bound { mut relation, names, exprs, order, .. } = binder.statement(bound)?;
+        let declared_types = names.iter().map(|name| name.declared.clone()).collect();
         let (names, spellings) = ColumnName::unzip(names);
         // The rows arrive in the order of FROM, so only the query's own order needs a sort.
         let (sort_keys, order): (Vec<_>, Vec<_>) =
@@ -64,6 +65,7 @@ impl Planner<'_> {
         relation.optimize_joins(&Vec::from_iter(counts));
         let ordered_enums = std::mem::take(&mut binder.orders.ordered_enums);
         let ordered_texts = std::mem::take(&mut binder.orders.ordered_texts);
+        let uses = std::mem::take(&mut binder.uses);
         let has_planning_time = binder.has_read_clock;
         let (pipelines, operators) = binder.lower(&relation, exprs)?;
         let input_count = pipelines.len();
@@ -102,6 +104,8 @@ impl Planner<'_> {
             is_windowed: false,
             has_planning_time,
             spellings,
+            declared_types,
+            uses,
             dialect: Dialect::Postgres,
         };
         select.inputs = self.bounded_inputs(&select, input_count);

@@ -14,6 +14,7 @@ use crate::expr::postgres::{CHAR, CITEXT, ENUM, OPAQUE, TIMESTAMPTZ};
 use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME, WINDOWEND, WINDOWSTART};
 use crate::plan::Pipeline;
 use crate::planner::query::Mode;
+use crate::planner::select::InputUse;
 use crate::types::Type;
 
 /// The type of a captured array whose elements are not plain texts.
@@ -33,6 +34,7 @@ impl Binder<'_> {
         let source = self.source(name)?;
         let input = self.input_index(&source)?;
         self.count_relations(1)?;
+        self.uses.insert(InputUse { topic: source.topic.clone(), view: self.granted_view.clone() });
 
         let writer = self.planner.catalog.materializer(&source.name).filter(|_| source.is_view);
         let upstream = writer.and_then(|query| query.plan.pipeline.view());
@@ -78,13 +80,17 @@ impl Binder<'_> {
             key.extend(is_key.then_some(columns[index]));
             let list = if is_key && source.is_view { &mut hidden } else { &mut shown };
             let (text, spelling) = (column.name.clone(), source.spellings.of(&column.name));
-            list.push((ColumnName { text, spelling }, values[index].clone()));
+            let declarations = source.capture.as_ref().map(|it| &it.rules.declarations.0);
+            let declared = declarations.and_then(|all| all.get(&text)?.ty.clone());
+            list.push((ColumnName { text, spelling, declared }, values[index].clone()));
         }
         for (name, ty) in &PSEUDO_COLUMNS[..self.pseudo_column_count(&source)] {
             let id = self.new_column(name, ty);
             columns.push(id);
             let column = (ColumnName::new(name), self.column(id));
+            let is_taken = shown.iter().any(|(own, _)| own.spelling == column.0.spelling);
             match *name {
+                _ if is_taken && source.capture.is_some() => {}
                 // Only they tell the rows of one key apart.
                 WINDOWSTART => shown.insert(source.columns_through_key(), column),
                 WINDOWEND => shown.insert(source.columns_through_key() + 1, column),
@@ -108,8 +114,9 @@ impl Binder<'_> {
         dependency.1.extend(scope.columns());
         scope.dependencies.extend(source.keeps_rows().then_some(dependency));
         for (name, expr) in hidden.into_iter().filter(|_| self.is_history()) {
-            let relation = alias.name.clone();
-            scope.entries.push(Entry { is_hidden: true, ..Entry::new(relation, name, expr) });
+            scope
+                .entries
+                .push(Entry { is_hidden: true, ..Entry::new(&alias.qualifier, name, expr) });
         }
         Ok((relation, scope))
     }

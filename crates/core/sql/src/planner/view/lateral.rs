@@ -231,14 +231,17 @@ impl Binder<'_> {
         let rows = Relation::Unnest(Box::new(left), id, array);
         let order = self.element_order(&rows);
         let rows = self.compute(rows, &mut exprs);
-        let mut scope = aliased(alias, names.into_iter().map(ColumnName::new).collect(), exprs)?;
+        let own =
+            ColumnName { spelling: alias.qualifier.name.clone(), ..ColumnName::new(&alias.name) };
+        let spelled = |text| if text == own.text { own.clone() } else { ColumnName::new(text) };
+        let mut scope = aliased(alias, names.into_iter().map(spelled).collect(), exprs)?;
 
         // The alias stands for the only column, also where that has a name of its own.
         if let [only] = &scope.entries[..]
-            && only.name != alias.name
-            && !cx.has_column(&alias.name)
+            && only.name.text != own.text
+            && !cx.has_column((&own.text, &own.spelling))
         {
-            scope.entries.push(Entry { name: alias.name.clone(), is_hidden: true, ..only.clone() });
+            scope.entries.push(Entry { name: own, is_hidden: true, ..only.clone() });
         }
         Ok((rows, Scope { order, ..scope }))
     }

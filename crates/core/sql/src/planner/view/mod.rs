@@ -6,6 +6,7 @@
 
 mod addresses;
 mod aggregates;
+mod barrier;
 mod binder;
 mod calls;
 mod chars;
@@ -208,6 +209,7 @@ impl Planner<'_> {
 
         let Bound { mut relation, mut names, exprs, .. } = binder.statement(&definition.query)?;
         from::rename(&mut names, &definition.columns)?;
+        scope::ColumnName::tell_apart(&mut names);
         let mut spellings = Spellings::default();
         names.iter().for_each(|name| spellings.insert(&name.text, &name.spelling));
         let names = Vec::from_iter(names.into_iter().map(|name| name.text));

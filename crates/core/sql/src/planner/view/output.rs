@@ -2,10 +2,11 @@
 
 use super::binder::{Binder, Context, Prerequisites};
 use super::collate::collated;
-use super::scope::ColumnName;
+use super::scope::{Case, ColumnName};
 use super::types::{cast, fixed, numeric, unsupported};
 use crate::ast::Literal;
-use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryKind};
+use crate::ast::view::{self as ast, Body, CastTarget, ExprKind, Query, SelectItem, SubqueryKind};
+use crate::declaration::DeclaredType;
 use crate::error::{Condition, Error, Result};
 use crate::expr::Expr;
 use crate::expr::postgres::{JSONB, REAL, TEXTUAL, is_timestamp};
@@ -43,8 +44,9 @@ fn inherited_name(expr: &ast::Expr) -> Option<&str> {
 /// one: it has the case of the column's declaration, and its grammar has no `+x` and one text type.
 fn name_in_streams(expr: &ast::Expr, cx: &Context<'_>) -> Option<String> {
     match &expr.kind {
-        ExprKind::Column { relation, name } => {
-            cx.scope.find(relation.as_deref(), name).ok()?.map(|entry| entry.name.clone())
+        ExprKind::Column { relation, name, spelling } => {
+            let own = Context::new(cx.scope, None);
+            Some(own.column(relation.as_deref(), (name, spelling)).ok()?.name.text.clone())
         }
         ExprKind::Operator("+") if let [only] = &expr.args[..] => {
             name_in_streams(only, cx).or_else(|| Some(default_name(only).to_owned()))
@@ -66,11 +68,27 @@ fn first_name(query: &Query) -> Option<&str> {
     }
 }
 
-/// The selected expression that `key` refers to by its position or name, if it does.
+/// The type that PostgreSQL reports for a selected expression, where that is more than its values' type.
+fn declared_type(expr: &ast::Expr, cx: &Context<'_>) -> Option<DeclaredType> {
+    match &expr.kind {
+        ExprKind::Column { relation, name, spelling } => {
+            cx.column(relation.as_deref(), (name, spelling)).ok()?.name.declared.clone()
+        }
+        ExprKind::Collate(_) => declared_type(&expr.args[0], cx),
+        ExprKind::Cast(CastTarget::Varchar(length), _) => {
+            Some(DeclaredType::Varchar(Some(*length)))
+        }
+        ExprKind::Cast(CastTarget::Char(length), _) => Some(DeclaredType::Char(*length)),
+        _ => None,
+    }
+}
+
+/// The selected expression that `key` refers to by its position or name, if it does. A name in another
+/// case gives way to a column that has exactly that name in `cx`.
 pub(super) fn selected(
     key: &ast::Expr,
-    names: &[ColumnName],
-    exprs: &[Expr],
+    (names, exprs): (&[ColumnName], &[Expr]),
+    cx: Option<&Context<'_>>,
 ) -> Result<Option<Expr>> {
     match &key.kind {
         ExprKind::Literal(Literal::Integer(position @ 1..))
@@ -82,9 +100,18 @@ pub(super) fn selected(
             Err(Error::at(key.position, "This constant is not the position of a selected column.")
                 .with_cause(Condition::InvalidColumnReference))
         }
-        ExprKind::Column { relation: None, name } => {
-            let is_named = |it: &ColumnName| it.text == *name || folded_name(&it.text) == *name;
-            let mut found = names.iter().zip(exprs).filter(|it| is_named(it.0)).map(|it| it.1);
+        ExprKind::Column { relation: None, name, spelling } => {
+            let mut levels = cx.into_iter().flat_map(Context::levels);
+            let is_exact = names.iter().any(|it| it.spelling == *spelling)
+                || levels.any(|level| level.scope.has((name, spelling), Case::Exact));
+            let is_meant = |it: &ColumnName| {
+                if is_exact {
+                    it.spelling == *spelling
+                } else {
+                    it.text == *name || folded_name(&it.text) == *name
+                }
+            };
+            let mut found = names.iter().zip(exprs).filter(|it| is_meant(it.0)).map(|it| it.1);
             let first = found.next();
             if found.any(|other| Some(other) != first) {
                 return Err(Error::at(key.position, format!("SELECT has several columns {name}.")));
@@ -92,7 +119,8 @@ pub(super) fn selected(
             Ok(first.cloned())
         }
         ExprKind::Collate(name) if matches!(key.args[0].kind, ExprKind::Column { .. }) => {
-            selected(&key.args[0], names, exprs)?.map(|value| collated(value, name)).transpose()
+            let found = selected(&key.args[0], (names, exprs), cx)?;
+            found.map(|value| collated(value, name)).transpose()
         }
         _ => Ok(None),
     }
@@ -161,16 +189,19 @@ impl Binder<'_> {
                             None => name_in_streams(expr, cx).unwrap_or(name.text),
                         };
                     }
+                    name.declared = declared_type(expr, cx);
                     columns.push((name, self.expr(expr, cx, needs)?));
                 }
                 SelectItem::All(relation) => {
-                    let relation = relation.as_ref().map(|it| it.text.as_str());
+                    let own = Context::new(cx.scope, None);
+                    let relation = relation.as_ref().map(|it| own.relation(it)).transpose()?;
+                    let relation = relation.map(|(_, own)| own);
                     let mut entries = cx.scope.visible(relation);
                     entries.retain(|entry| !entry.is_hidden);
                     if entries.is_empty() {
                         return Err(cx.scope.unknown(relation, "*"));
                     }
-                    columns.extend(entries.iter().map(|it| (it.column_name(), it.expr.clone())));
+                    columns.extend(entries.iter().map(|it| (it.name.clone(), it.expr.clone())));
                 }
             }
 

@@ -1,10 +1,14 @@
 //! The names that the expressions of one SELECT of a view can use.
 
+use std::collections::BTreeSet;
+
 use super::relation::{ColumnSet, columns_of};
 use crate::ast::Direction;
+use crate::ast::view::Qualifier;
+use crate::declaration::DeclaredType;
 use crate::error::{Condition, Error, Result, suggestion};
 use crate::expr::Expr;
-use crate::identifier::presented_name;
+use crate::identifier::{folded_name, presented_name};
 
 /// The name of a result's column.
 #[derive(Clone)]
@@ -13,11 +17,24 @@ pub(super) struct ColumnName {
     pub text: String,
     /// The name for PostgreSQL's clients.
     pub spelling: String,
+    /// The type that a database declares for the column, if the query passes it on unchanged.
+    pub declared: Option<DeclaredType>,
 }
 
 impl ColumnName {
     pub fn new(text: &str) -> ColumnName {
-        ColumnName { text: text.to_owned(), spelling: presented_name(text) }
+        ColumnName { text: text.to_owned(), spelling: presented_name(text), declared: None }
+    }
+
+    /// Gives the columns whose names differ only in case their spellings as their texts, as a
+    /// captured table has them.
+    pub fn tell_apart(names: &mut [ColumnName]) {
+        let all = names.to_vec();
+        for name in names {
+            if all.iter().any(|it| it.text == name.text && it.spelling != name.spelling) {
+                name.text.clone_from(&name.spelling);
+            }
+        }
     }
 
     /// The texts and the spellings of `names`.
@@ -28,10 +45,9 @@ impl ColumnName {
 
 #[derive(Clone)]
 pub(super) struct Entry {
-    /// The alias of the column's relation; empty if it has none.
-    pub relation: String,
-    pub name: String,
-    pub spelling: String,
+    /// Its name is empty if the column's relation has none.
+    pub relation: Qualifier,
+    pub name: ColumnName,
     pub expr: Expr,
     /// Whether USING has merged the column, so that only its qualified name refers to it.
     pub is_merged: bool,
@@ -40,12 +56,8 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub fn new(relation: String, ColumnName { text, spelling }: ColumnName, expr: Expr) -> Entry {
-        Entry { relation, name: text, spelling, expr, is_merged: false, is_hidden: false }
-    }
-
-    pub fn column_name(&self) -> ColumnName {
-        ColumnName { text: self.name.clone(), spelling: self.spelling.clone() }
+    pub fn new(relation: &Qualifier, name: ColumnName, expr: Expr) -> Entry {
+        Entry { relation: relation.clone(), name, expr, is_merged: false, is_hidden: false }
     }
 }
 
@@ -64,17 +76,50 @@ pub(super) struct Scope {
 /// What a relation's alias stands for as a value.
 #[derive(Clone)]
 pub(super) struct WholeRow {
-    pub relation: String,
+    pub relation: Qualifier,
     /// TRUE, or NULL where an outer join has found no row.
     pub is_present: Expr,
 }
 
+/// How a name is compared. A name in another case than its definition's is accepted, as ksqlDB's
+/// relations need it, but only where PostgreSQL would find nothing in any scope.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Case {
+    Exact,
+    Folded,
+}
+
+impl Case {
+    pub const IN_ORDER: [Case; 2] = [Case::Exact, Case::Folded];
+
+    fn is_relation(self, own: &Qualifier, written: &Qualifier) -> bool {
+        match (self, &own.schema, &written.schema) {
+            (Case::Exact, ..) => {
+                own.name == written.name
+                    && (written.schema.is_none() || own.schema == written.schema)
+            }
+            (Case::Folded, Some(own), Some(written)) if !own.eq_ignore_ascii_case(written) => false,
+            (Case::Folded, ..) => folded_name(&own.name) == folded_name(&written.name),
+        }
+    }
+}
+
 impl Scope {
+    fn relations(&self) -> BTreeSet<&Qualifier> {
+        self.entries.iter().map(|entry| &entry.relation).filter(|it| !it.name.is_empty()).collect()
+    }
+
     pub fn append(&mut self, other: Scope) -> Result<()> {
-        let mut aliases: Vec<&str> = other.entries.iter().map(|it| &*it.relation).collect();
-        aliases.dedup();
-        if let Some(alias) = aliases.iter().find(|it| !it.is_empty() && self.has_relation(it)) {
-            return Err(Error::new(format!("FROM has {alias} twice. Give one of them an alias."))
+        // Only two tables of different schemas can share a name.
+        let own = self.relations();
+        let is_taken = |new: &&Qualifier| {
+            own.iter()
+                .filter(|it| it.name == new.name)
+                .any(|it| it.schema == new.schema || it.schema.is_none() || new.schema.is_none())
+        };
+        if let Some(Qualifier { name, .. }) = other.relations().into_iter().find(is_taken) {
+            let name = folded_name(name);
+            return Err(Error::new(format!("FROM has {name} twice. Give one of them an alias."))
                 .with_cause(Condition::DuplicateAlias));
         }
 
@@ -101,39 +146,48 @@ impl Scope {
         columns_of(self.entries.iter().map(|entry| &entry.expr).chain(markers))
     }
 
-    pub fn has_relation(&self, alias: &str) -> bool {
-        self.entries.iter().any(|entry| entry.relation == alias)
+    /// The relation of this scope that `written` means, if one does.
+    pub fn relation(&self, written: &Qualifier, case: Case) -> Result<Option<&Qualifier>> {
+        let all = self.entries.iter().map(|entry| &entry.relation);
+        let mut found = all.filter(|own| case.is_relation(own, written));
+        let first = found.next();
+        if found.any(|other| Some(other) != first) {
+            return Err(Error::new(format!(
+                "The relation {written} is ambiguous. Name its schema."
+            ))
+            .with_cause(Condition::AmbiguousAlias));
+        }
+        Ok(first)
     }
 
-    /// The columns that a name with this qualifier can refer to.
-    pub fn visible(&self, relation: Option<&str>) -> Vec<&Entry> {
-        let is_visible = |it: &&Entry| relation.map_or(!it.is_merged, |alias| it.relation == alias);
+    /// The columns of one of its relations, or else those that need no qualifier.
+    pub fn visible(&self, relation: Option<&Qualifier>) -> Vec<&Entry> {
+        let is_visible = |it: &&Entry| relation.map_or(!it.is_merged, |own| it.relation == *own);
         self.entries.iter().filter(is_visible).collect()
     }
 
-    /// Looks up a column. The result is `None` if an enclosing query may have it.
-    pub fn find(&self, relation: Option<&str>, name: &str) -> Result<Option<&Entry>> {
+    /// Looks up a column among the [visible](Scope::visible) ones.
+    pub fn find(
+        &self,
+        relation: Option<&Qualifier>,
+        (name, spelling): (&str, &str),
+        case: Case,
+    ) -> Result<Option<&Entry>> {
         let mut found = self.visible(relation);
-        // A table with inferred columns has them in upper case, whatever the database calls them.
-        found.retain(|entry| entry.name.eq_ignore_ascii_case(name) || entry.spelling == name);
-        if found.len() > 1 {
-            // `id` and `"ID"` have one text, so with both columns either is ambiguous.
-            let presented = presented_name(name);
-            let is_spelled = |entry: &&Entry| entry.spelling == name || entry.spelling == presented;
-            if found.iter().any(is_spelled) {
-                found.retain(is_spelled);
-            }
-            if found.iter().all(|entry| entry.spelling == found[0].spelling)
-                && found.iter().any(|entry| entry.name == name)
-            {
-                found.retain(|entry| entry.name == name);
-            }
+        found.retain(|Entry { name: own, .. }| match case {
+            Case::Exact => own.spelling == spelling,
+            Case::Folded => own.text.eq_ignore_ascii_case(name) || own.spelling == name,
+        });
+
+        // ksqlDB can tell `ID` from `id`, which have one spelling.
+        if found.iter().all(|entry| entry.name.spelling == found[0].name.spelling)
+            && found.iter().all(|entry| entry.relation == found[0].relation)
+            && found.iter().any(|entry| entry.name.text == name)
+        {
+            found.retain(|entry| entry.name.text == name);
         }
 
         match found[..] {
-            [] if relation.is_some_and(|it| self.has_relation(it)) => {
-                Err(self.unknown(relation, name))
-            }
             [] => Ok(None),
             [entry] => Ok(Some(entry)),
             _ => Err(Error::new(format!("The column {name} is ambiguous. Name its relation."))
@@ -141,17 +195,27 @@ impl Scope {
         }
     }
 
-    pub fn unknown(&self, relation: Option<&str>, name: &str) -> Error {
-        if let Some(alias) = relation.filter(|it| !self.has_relation(it)) {
-            return Error::new(format!("There is no relation {alias} in this part of the query."))
-                .with_cause(Condition::UndefinedRelation);
-        } else if relation.is_none() && self.has_relation(name) {
+    /// Whether a column without a qualifier has this name.
+    pub fn has(&self, name: (&str, &str), case: Case) -> bool {
+        !matches!(self.find(None, name, case), Ok(None))
+    }
+
+    /// Looks up a column that can be in no other scope.
+    pub fn require(&self, relation: Option<&Qualifier>, name: (&str, &str)) -> Result<&Entry> {
+        let found =
+            Case::IN_ORDER.into_iter().find_map(|it| self.find(relation, name, it).transpose());
+        found.unwrap_or_else(|| Err(self.unknown(relation, name.0)))
+    }
+
+    pub fn unknown(&self, relation: Option<&Qualifier>, name: &str) -> Error {
+        let as_relation = || self.relation(&Qualifier::new(name), Case::Folded);
+        if relation.is_none() && !matches!(as_relation(), Ok(None)) {
             return Error::new(format!(
                 "The whole row of {name} cannot be a value. List its columns."
             ));
         }
 
-        let hint = suggestion(name, self.visible(relation).iter().map(|it| it.name.as_str()));
+        let hint = suggestion(name, self.visible(relation).iter().map(|it| it.name.text.as_str()));
         Error::new(format!("There is no column {name}.{hint}"))
             .with_cause(Condition::UndefinedColumn)
     }

@@ -16,8 +16,7 @@ use super::output::selected;
 use super::relation::{
     Aggregate, ColumnId, ColumnSet, INNER, Relation, Top, columns_of, position_of,
 };
-use super::scope::ColumnName;
-use super::scope::Scope;
+use super::scope::{Case, ColumnName, Scope};
 use super::sets::NamedRows;
 use super::subquery::partition;
 use super::types::{self, unsupported};
@@ -119,9 +118,10 @@ impl Binder<'_> {
     fn sorted(&mut self, (relation, names, exprs): NamedRows, query: &Query) -> Result<Bound> {
         let mut clauses = Clauses { names, exprs, ..Clauses::default() };
         for (key, direction) in &query.order_by {
-            let column = selected(key, &clauses.names, &clauses.exprs)?.ok_or_else(|| {
-                Error::at(key.position, "This query can be sorted only by its columns.")
-            })?;
+            let column =
+                selected(key, (&clauses.names, &clauses.exprs), None)?.ok_or_else(|| {
+                    Error::at(key.position, "This query can be sorted only by its columns.")
+                })?;
             clauses.order.push((column, *direction));
         }
         if matches!(query.body, Body::Values(_)) {
@@ -226,16 +226,20 @@ impl Binder<'_> {
 
         // GROUP BY prefers a column of FROM to a selected one, and the other clauses the opposite.
         for key in &select.group_by.keys {
-            let found = if is_of_from(key, cx) { None } else { selected(key, &names, &exprs)? };
+            let found = if is_of_from(key, &names, cx) {
+                None
+            } else {
+                selected(key, (&names, &exprs), Some(cx))?
+            };
             clauses.group_by.push(match found.or_else(|| repeated_subquery(key, select, &exprs)) {
                 Some(expr) => self.counted(expr)?,
                 None => self.group_key(key, cx, &mut clauses.needs)?,
             });
         }
 
-        let mut bind = |key: &ast::Expr| match selected(key, &names, &exprs)? {
+        let mut bind = |key: &ast::Expr| match selected(key, (&names, &exprs), Some(cx))? {
             // With COLLATE, a name is part of an expression, and so first that of a column of FROM.
-            Some(_) if !key.args.is_empty() && is_of_from(key, cx) => {
+            Some(_) if !key.args.is_empty() && is_of_from(key, &names, cx) => {
                 self.expr(key, cx, &mut clauses.needs)
             }
             Some(expr) => self.counted(expr),
@@ -414,10 +418,13 @@ impl Binder<'_> {
 }
 
 /// Whether a key is the name of a column of FROM, which COLLATE may follow.
-fn is_of_from(key: &ast::Expr, cx: &Context<'_>) -> bool {
+fn is_of_from(key: &ast::Expr, selected: &[ColumnName], cx: &Context<'_>) -> bool {
     match &key.kind {
-        ExprKind::Column { name, .. } => !matches!(cx.scope.find(None, name), Ok(None)),
-        ExprKind::Collate(_) => is_of_from(&key.args[0], cx),
+        ExprKind::Column { name, spelling, .. } => {
+            let is_selected = selected.iter().any(|it| it.spelling == *spelling);
+            cx.scope.has((name, spelling), if is_selected { Case::Exact } else { Case::Folded })
+        }
+        ExprKind::Collate(_) => is_of_from(&key.args[0], selected, cx),
         _ => false,
     }
 }

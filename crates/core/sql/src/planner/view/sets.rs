@@ -43,6 +43,10 @@ impl Binder<'_> {
         left.apply_correlation();
         right.apply_correlation();
 
+        for (own, other) in left.names.iter_mut().zip(&right.names) {
+            own.declared.take_if(|it| other.declared.as_ref() != Some(it));
+        }
+
         let mut ids = Vec::new();
         for ((a, b), name) in left.exprs.iter_mut().zip(&mut right.exprs).zip(&left.names) {
             let ty = types::common_type(&[a.clone(), b.clone()])?;

@@ -475,9 +475,8 @@ pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
 
         let value = cast(value, &ty)?;
         Ok(match ty {
-            INTERVAL | CITEXT => group_key(value),
+            INTERVAL | CITEXT | JSONB => group_key(value),
             Type::Date if has_infinity => call(Function::WithOwnInfinity, Type::Date, vec![value]),
-            JSONB => call(Function::JsonbWithoutZeros, Type::String, vec![value]),
             Type::Array(ref item)
                 if is_number(item)
                     || is_timestamp(item)
@@ -515,11 +514,13 @@ pub(super) fn sort_key(value: Expr) -> Result<Expr> {
     Ok(sort_keys(vec![value])?.remove(0))
 }
 
-/// The value by which rows are grouped. Equal CITEXT or INTERVAL values can have different texts.
+/// The value by which rows are grouped. Equal CITEXT, INTERVAL or JSONB values can have different
+/// texts.
 pub(super) fn group_key(value: Expr) -> Expr {
     match value.ty {
         INTERVAL => call(Function::IntervalPart, numeric(0), vec![value, integer(0)]),
         CITEXT => call(Function::Lower, Type::String, vec![value]),
+        JSONB => call(Function::JsonbWithoutZeros, Type::String, vec![value]),
         Type::Array(ref item) if **item == CITEXT => compared_elements(value),
         _ => value,
     }

@@ -22,7 +22,7 @@ mod streams;
 mod time_zones;
 mod tpch;
 mod user_functions;
-mod view;
+pub mod view;
 
 /// The lines of a file in `testdata/views`, without comments.
 fn lines(text: &str) -> impl Iterator<Item = &str> {

@@ -97,7 +97,9 @@ impl<'a> Binder<'a> {
         match kind {
             ExprKind::Literal(literal) => constant(literal),
             ExprKind::Parameter(index) => self.parameter(*index),
-            ExprKind::Column { relation, name } => self.column(relation.as_deref(), name),
+            ExprKind::Column { relation, name, .. } => {
+                self.column(relation.as_ref().map(|it| it.name.as_str()), name)
+            }
             ExprKind::Operator(name) => self.operator(name, args),
             ExprKind::Quantified { operator, is_all } => self.quantified(operator, *is_all, args),
             ExprKind::Cast(target, _) => self.cast(args.remove(0), cast_type(target)?),

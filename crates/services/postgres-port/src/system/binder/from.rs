@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use headwater_sql::Value;
-use headwater_sql::ast::view::{Alias, Expr, ExprKind, FromItem, TableFunction};
-use headwater_sql::ast::{JoinKind, Name};
+use headwater_sql::ast::JoinKind;
+use headwater_sql::ast::view::{Alias, ColumnAlias, Expr, ExprKind, FromItem, TableFunction};
 
 use super::expr::no_function;
 use super::{
@@ -44,7 +44,7 @@ struct Join<'q> {
     item: &'q FromItem,
     is_left: bool,
     on: Option<&'q Expr>,
-    using: &'q [Name],
+    using: &'q [ColumnAlias],
 }
 
 /// The relations of an item of FROM, from left to right.

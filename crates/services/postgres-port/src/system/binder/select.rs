@@ -15,17 +15,14 @@ use crate::system::catalog::Row;
 use crate::types::{Column, Type};
 
 impl<'a> Binder<'a> {
-    /// Also returns the position of each sort key in the rows.
+    /// Also returns the position in the rows of each sort key, and then of each key of DISTINCT ON.
     pub(super) fn select(
         &mut self,
         select: &Select,
         order: &[SortKey],
     ) -> Result<(Plan<'a>, Vec<usize>)> {
-        if !select.distinct_on.is_empty()
-            || !select.windows.is_empty()
-            || select.group_by.sets.len() > 1
-        {
-            return Err(unsupported("DISTINCT ON, WINDOW and grouping sets"));
+        if !select.windows.is_empty() || select.group_by.sets.len() > 1 {
+            return Err(unsupported("WINDOW and grouping sets"));
         }
 
         self.scopes.push(Vec::new());
@@ -36,7 +33,7 @@ impl<'a> Binder<'a> {
         self.stages = Some(Stages::default());
         let (columns, mut outputs) = self.select_list(&select.items)?;
         let mut positions = Vec::new();
-        for (expr, _) in order {
+        for expr in order.iter().map(|(key, _)| key).chain(&select.distinct_on) {
             let position = selected(expr, &columns)?;
             positions.push(position.unwrap_or(outputs.len()));
             outputs.extend(position.is_none().then(|| self.expr(expr)).transpose()?);
@@ -106,7 +103,7 @@ impl<'a> Binder<'a> {
                             return Err(Error::unsupported("* of a join with USING"));
                         } else if relation
                             .as_ref()
-                            .is_none_or(|relation| relation.text == entry.relation)
+                            .is_none_or(|relation| relation.name == entry.relation)
                         {
                             self.reads.push((entry.slot, false));
                             list.push((entry.name.clone(), Typed::slot(entry.slot, entry.ty)));

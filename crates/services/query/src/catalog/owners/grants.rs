@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_client::admin::{AclBinding, AclBindingFilter, AclPermissionType, PatternType};
-use headwater_host::{AclOperation, Caller, CancellationToken, Context, TaskResult};
+use headwater_host::{AclOperation, Caller, CancellationToken, Clients, Context, TaskResult};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -21,6 +21,9 @@ use crate::mutex::lock;
 
 /// How long a REVOKE on another server can go unnoticed.
 pub(crate) const MAX_AGE: Duration = Duration::from_secs(1);
+/// How long a running query can go on reading after its grant has been deleted, with a margin for
+/// the brokers to learn of that. See `Call::while_permitted`.
+pub(crate) const LEASE: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(crate) struct SelectGrants {
@@ -135,7 +138,10 @@ pub(crate) async fn delete_ended(
             let Ok(ended) = ended.map(|state| state.owners.ended_grants.clone()) else { return };
             seen = ended.len();
 
-            if let Err(failure) = delete_grants(&context, &ended).await {
+            let deletion = async {
+                delete_grants(context.clients(), &SelectGrants::read(&context).await?, &ended).await
+            };
+            if let Err(failure) = deletion.await {
                 tracing::warn!(error = failure.message, "cannot delete the grants of a relation");
             }
         }
@@ -144,15 +150,19 @@ pub(crate) async fn delete_ended(
     Ok(())
 }
 
-async fn delete_grants(context: &Context, resources: &[String]) -> Result<()> {
-    let grants = SelectGrants::read(context).await?;
+/// Deletes those of `grants` that are on one of these resources.
+pub(crate) async fn delete_grants(
+    clients: &Clients,
+    grants: &SelectGrants,
+    resources: &[String],
+) -> Result<()> {
     let granted = resources.iter().filter(|resource| grants.principals.contains_key(*resource));
     let filters = Vec::from_iter(granted.map(|resource| grant_filter(Some(resource))));
     if filters.is_empty() {
         return Ok(());
     }
 
-    let admin = context.clients().admin()?;
+    let admin = clients.admin()?;
     let outcomes = admin.run(async move |admin| admin.delete_acls(filters).await).await??;
     outcomes.into_iter().try_for_each(|(_, outcome)| Ok(outcome.map(drop)?))
 }

@@ -94,6 +94,7 @@ impl<'a> Collector<'a> {
     pub(super) async fn facts(&self) -> Facts {
         let Collector { server, scope, depth, .. } = self;
         let has_connectors = !scope.all_connectors().is_empty();
+        let checks_tables = !scope.connectors.is_empty();
         let checks_owners = depth.has(Check::Owners) && server.context.authenticates();
         let read_grants =
             || within(depth.time_limit, Box::pin(Grants::read(&server.context, scope.state)));
@@ -122,6 +123,10 @@ impl<'a> Collector<'a> {
             before_end_of_gap: BTreeMap::new(),
             grants,
             pause_errors: lock(&server.sink_pause_errors).clone(),
+            uncaptured_tables: match checks_tables {
+                true => lock(&server.uncaptured_tables).clone(),
+                false => BTreeMap::new(),
+            },
         }
     }
 

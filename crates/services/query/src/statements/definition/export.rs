@@ -187,9 +187,10 @@ impl Script<'_> {
     }
 
     fn add_comment(&mut self, subject: &Subject, text: &str) {
+        let exact = |key: &str| self.catalog.written_name(key).unwrap_or_else(|| name(key));
         let subject = match subject {
             Subject::Schema(schema) => format!("SCHEMA {}", written_identifier(schema)),
-            Subject::Relation(key) => format!("TABLE {}", relation(self.catalog, key)),
+            Subject::Relation(key) => format!("TABLE {}", exact(key)),
             Subject::Column(key, column) => {
                 // The comment of a column stays in the catalog when a replacement leaves that out.
                 if let Some(source) = self.catalog.collection(key)
@@ -197,7 +198,7 @@ impl Script<'_> {
                 {
                     return;
                 }
-                format!("COLUMN {}.{}", relation(self.catalog, key), written_identifier(column))
+                format!("COLUMN {}.{}", exact(key), written_identifier(column))
             }
         };
         self.statements.push(terminated(&format!("COMMENT ON {subject} IS {}", string(text))));

@@ -3,24 +3,23 @@
 //! The source has a list of tables like any other. PostgreSQL's own `FOR ALL TABLES` is never used,
 //! because it makes the database refuse the updates of every table without a replica identity.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::ast::{DatabaseUrl, Manage, ManageAction, Name, Statement, TableMapping};
-use headwater_sql::{ConnectorPhase, Host as _, Position, SourceOrSink};
+use headwater_sql::ast::{DatabaseUrl, ManageAction, TableMapping};
+use headwater_sql::{ConnectorPhase, Host as _, SourceOrSink, is_mysql};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use super::conversion::can_ask_connect;
-use super::in_phase;
+use super::{in_phase, own_statement};
 use crate::catalog::State;
-use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
-use crate::properties::Properties;
+use crate::mutex::lock;
 use crate::server::{Call, Server};
-use crate::statements::{Executed, Execution, REQUEST_WAIT, audit, transient_id};
+use crate::statements::{Executed, Execution, audit};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// After this time, an unfinished ADD TABLES is taken to have been interrupted.
@@ -33,39 +32,50 @@ pub(crate) async fn run(
     stop: CancellationToken,
 ) -> TaskResult {
     let work = async {
-        let mut logged = BTreeSet::new();
         loop {
             sleep(POLL_INTERVAL).await;
-            let (state, mut problems) = (Arc::clone(&states.borrow()), BTreeSet::new());
-            for source in state.catalog.connectors().filter(|it| it.all_tables.is_some()) {
-                let found = follow(&server, &state, source).await;
-                let found = found.unwrap_or_else(|failure| vec![failure.message]);
-                problems.extend(found.into_iter().map(|reason| (source.name.clone(), reason)));
-            }
+            let state = Arc::clone(&states.borrow());
+            let all = state.catalog.connectors().filter(|it| it.all_tables.is_some());
+            let all = BTreeMap::from_iter(all.map(|source| (&source.name, source)));
+            lock(&server.uncaptured_tables).retain(|name, _| all.contains_key(name));
 
-            for (source, reason) in problems.difference(&logged) {
-                tracing::warn!(source, reason, "cannot add the new tables of a source; retrying");
+            for source in all.into_values() {
+                // An outage has findings of its own, and says nothing about the tables.
+                match follow(&server, &state, source).await {
+                    Ok(Some(reasons)) => note_uncaptured(&server, source, reasons),
+                    Ok(None) => {}
+                    Err(failure) => {
+                        let (source, reason) = (&source.name, failure.message);
+                        tracing::debug!(source, reason, "cannot look for new tables; retrying");
+                    }
+                }
             }
-            logged = problems;
         }
     };
     stop.run_until_cancelled(work).await;
     Ok(())
 }
 
-/// Adds a source's new tables as the services' principal. Returns why some were left out.
-async fn follow(server: &Arc<Server>, state: &State, source: &SourceOrSink) -> Result<Vec<String>> {
+/// Keeps the reasons for which tables are left out, which SHOW SOURCES has, and logs the new ones.
+fn note_uncaptured(server: &Server, source: &SourceOrSink, reasons: Vec<String>) {
+    let mut all = lock(&server.uncaptured_tables);
+    let known = all.entry(source.name.clone()).or_default();
+    for reason in reasons.iter().filter(|it| !known.contains(it)) {
+        tracing::info!(source = source.name, reason, "a source of all tables leaves some out");
+    }
+    *known = reasons;
+}
+
+/// Adds a source's new tables as the services' principal. Returns why some were left out, unless
+/// another statement is changing the source.
+async fn follow(
+    server: &Arc<Server>,
+    state: &State,
+    source: &SourceOrSink,
+) -> Result<Option<Vec<String>>> {
     let call = Call::of_services(server);
-    let name = Name { text: source.name.clone(), position: Position::default() };
-    let action = ManageAction::AddTables(Vec::new());
-    let execution = Execution {
-        call: &call,
-        text: "",
-        statement: &Statement::Manage(Manage { kind: source.kind, name, action }),
-        properties: Properties::default(),
-        host: QueryHost::of_call(&call, &transient_id()),
-        wait_until: Instant::now() + REQUEST_WAIT,
-    };
+    let statement = own_statement(source, ManageAction::AddTables(Vec::new()));
+    let execution = Execution::in_background(&call, &statement);
 
     let changed = state.connector_changes.get(&source.name);
     let is_interrupted = matches!(source.phase, ConnectorPhase::Adding(_))
@@ -73,24 +83,26 @@ async fn follow(server: &Arc<Server>, state: &State, source: &SourceOrSink) -> R
     if source.phase != ConnectorPhase::Ready && !is_interrupted
         || source.cluster_id != execution.cluster_id().await?
     {
-        return Ok(Vec::new());
+        return Ok(None);
     } else if !can_ask_connect(server) {
-        return Err(Failure::statement(format!(
-            "The services have no user name and password. ALTER SOURCE {} REFRESH adds them.",
+        return Ok(Some(vec![format!(
+            "The services have no user name and password, so only ALTER SOURCE {} REFRESH adds new \
+             tables.",
             source.name
-        )));
+        )]));
     }
 
     // The list is read without the lock, so that a database that does not respond delays no statement.
-    let (tables, mut problems) = execution.new_tables(state, source, None).await?.split();
+    let found = execution.new_tables(state, source, None).await?;
+    let (mut problems, tables) = (Vec::from_iter(found.warnings()), found.with_key);
     if tables.is_empty() && !is_interrupted {
-        return Ok(problems);
+        return Ok(Some(problems));
     }
 
     let _turn = server.connector_turn.lock().await;
     let latest = server.catalog().await?.complete().await?;
     if latest.catalog.connector(&source.name) != Some(source) {
-        return Ok(problems);
+        return Ok(None);
     } else if is_interrupted {
         execution.add_tables(&latest, source, &[]).await?;
     } else {
@@ -101,7 +113,7 @@ async fn follow(server: &Arc<Server>, state: &State, source: &SourceOrSink) -> R
     if latest.catalog.connector(&source.name) != Some(source) {
         audit::record(&call, &latest, execution.statement, &Ok(Executed::Nothing));
     }
-    Ok(problems)
+    Ok(Some(problems))
 }
 
 /// The tables of a database that its source neither has nor excludes.
@@ -114,10 +126,6 @@ pub(super) struct NewTables {
 }
 
 impl NewTables {
-    fn split(self) -> (Vec<TableMapping>, Vec<String>) {
-        (self.with_key, self.refusals)
-    }
-
     fn warnings(&self) -> impl Iterator<Item = String> {
         let names = Some(self.without_key.join(", ")).filter(|it| !it.is_empty());
         let waiting = names.map(|it| format!("These tables are added once they have a key: {it}."));
@@ -143,7 +151,8 @@ impl Execution<'_> {
             }
         }
 
-        for mapping in state.catalog.default_mappings(names) {
+        let database = url.map_or(source.database.as_str(), |url| url.expose());
+        for mapping in state.catalog.default_mappings(database, names) {
             match mapping {
                 Ok(mapping) => found.with_key.push(mapping),
                 Err(error) => found.refusals.push(error.message),
@@ -179,10 +188,44 @@ impl Execution<'_> {
         let Some(source) = source else { return Ok(()) };
 
         let found = self.new_tables(&state, source, None).await?;
-        found.warnings().for_each(|warning| self.host.warn(warning));
-        let refusals = self.add_each(source, found.with_key).await?;
-        refusals.into_iter().for_each(|reason| self.host.warn(reason));
+        let mut reasons = Vec::from_iter(found.warnings());
+        reasons.extend(self.add_each(source, found.with_key).await?);
+        reasons.iter().for_each(|reason| self.host.warn(reason.clone()));
+        note_uncaptured(&self.call.server, source, reasons);
         Ok(())
+    }
+
+    /// The tables that REFRESH declares again. A source of all tables follows its database, so a
+    /// table that is gone from there is no error.
+    pub(super) async fn existing_tables(
+        &self,
+        state: &State,
+        source: &SourceOrSink,
+    ) -> Result<Vec<TableMapping>> {
+        let mut tables = source.tables.clone();
+        if source.all_tables.is_none() {
+            return Ok(tables);
+        }
+
+        // The list has no table of another MySQL database, which ADD TABLES can have added.
+        let listed = self.connector(source).list_tables(None).await?;
+        let is_mysql = is_mysql(&source.database);
+        let is_gone = |table: &mut TableMapping| {
+            let mut of_schema =
+                listed.iter().filter(|(it, _)| it.schema == table.schema).peekable();
+            (!is_mysql || of_schema.peek().is_some())
+                && of_schema.all(|it| it.0.name != table.table)
+        };
+        for table in tables.extract_if(.., is_gone) {
+            self.host.warn(format!(
+                "The database has no table {} any more. To remove its last rows, run ALTER SOURCE {} \
+                 DROP TABLES ({}) DELETE TOPICS.",
+                table.qualified_table(),
+                source.name,
+                state.catalog.written_name(&table.sql_name).unwrap_or(table.sql_name.clone())
+            ));
+        }
+        Ok(tables)
     }
 
     /// Adds all tables together, so that the connector restarts once. If that is refused, it adds

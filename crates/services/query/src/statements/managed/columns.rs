@@ -42,7 +42,8 @@ fn declaration(table: &SourceTable, column: &provisioning::Column) -> ColumnDecl
             found.length.filter(|_| column.column_type == ColumnType::Char).map(DeclaredType::Char)
         }
     };
-    ColumnDeclaration { is_not_null: found.is_not_null, ty }
+    let is_not_null = found.is_not_null || table.key_fields.contains(&column.field);
+    ColumnDeclaration { is_not_null, ty }
 }
 
 pub(super) fn rules(plan: &provisioning::Plan) -> DatabaseRules {

@@ -148,7 +148,7 @@ impl Execution<'_> {
     ) -> Result<Plan> {
         let columns = tables
             .iter()
-            .map(|table| TableColumns { listed: table.columns.clone(), declared: Vec::new() });
+            .map(|table| TableColumns { listed: table.columns.clone(), ..TableColumns::default() });
         self.connector(source).plan_source(url, tables, columns.collect()).await
     }
 

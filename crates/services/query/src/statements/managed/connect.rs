@@ -208,6 +208,18 @@ impl Connector<'_> {
         })?
     }
 
+    /// Whether each task is configured with a setting of each of these names.
+    pub async fn have_tasks_all(&self, names: &[String]) -> Result<bool> {
+        let tasks = self.get::<Vec<Task>>("/tasks").await?.unwrap_or_default();
+        let has = |task: &Task, name| task.config.get(name).is_some_and(|it| !it.is_empty());
+        Ok(!tasks.is_empty() && tasks.iter().all(|task| names.iter().all(|name| has(task, name))))
+    }
+
+    pub async fn unset(&self, names: &[String]) -> Result<()> {
+        let nulls = names.iter().map(|name| (name.clone(), Value::Null)).collect();
+        self.send(Method::PATCH, OWN_CONFIG, Some(Value::Object(nulls))).await.map(drop)
+    }
+
     async fn restart_with(&self, settings: &Settings) -> Result<()> {
         let is_outdated =
             |task: &Task| settings.iter().any(|(name, value)| task.config.get(name) != Some(value));

@@ -1,4 +1,5 @@
-//! Converts the sources that were stored without cuts, or without the collations of their tables.
+//! Converts the sources that were stored without cuts, or without the collations and the spellings of
+//! their tables.
 //!
 //! Every server tries it until the catalog has the result. Each step can be repeated, and a change
 //! of the catalog takes effect only if the source is still as it was.
@@ -12,19 +13,18 @@ use headwater_base::backoff::Delays;
 use headwater_host::platform::provisioning::CUT_TOPIC;
 use headwater_host::platform::releases::Need;
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::ast::{ConnectorKind, Manage, ManageAction, Name, Statement, TableMapping};
-use headwater_sql::{ConnectorPhase, DatabaseRules, Position, SourceOrSink, Type};
+use headwater_sql::ast::{ConnectorKind, ManageAction, TableMapping};
+use headwater_sql::{ConnectorPhase, SourceOrSink};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::source::column_requests;
-use super::{canonical_url, put};
+use super::{own_statement, put};
 use crate::catalog::State;
-use crate::engine::{QueryHost, random};
+use crate::engine::random;
 use crate::failure::{Failure, Result};
-use crate::properties::Properties;
 use crate::server::{Call, Server};
-use crate::statements::{Execution, REQUEST_WAIT, transient_id};
+use crate::statements::{Execution, REQUEST_WAIT};
 use crate::topics::offsets::ranges;
 
 const FIRST_DELAY: Duration = Duration::from_secs(1);
@@ -98,15 +98,11 @@ fn needs_conversion(state: &State, source: &SourceOrSink) -> bool {
         && (!source.writes_cuts || !tables_without_rules(state, source).is_empty())
 }
 
-/// The tables whose collations may not have been recorded. A table of MySQL has no rules without a
-/// text column.
+/// The tables that an earlier release has declared. Any other has at least its key as NOT NULL.
 fn tables_without_rules(state: &State, source: &SourceOrSink) -> Vec<TableMapping> {
-    let is_mysql = canonical_url(&source.database).starts_with("mysql:");
     let lacks_rules = |mapping: &&TableMapping| {
-        state.catalog.collection(&mapping.sql_name).is_some_and(|table| {
-            table.capture.as_ref().is_some_and(|it| it.rules == DatabaseRules::default())
-                && (!is_mysql || table.columns.iter().any(|column| column.ty == Type::String))
-        })
+        let table = state.catalog.collection(&mapping.sql_name);
+        table.is_some_and(|it| it.declarations().next().is_none())
     };
     source.tables.iter().filter(lacks_rules).cloned().collect()
 }
@@ -118,19 +114,8 @@ pub(super) fn can_ask_connect(server: &Server) -> bool {
 /// Converts a source as the services' principal. Returns false for a copy that is not adopted.
 async fn convert(server: &Arc<Server>, source: &SourceOrSink) -> Result<bool> {
     let call = Call::of_services(server);
-    let name = Name { text: source.name.clone(), position: Position::default() };
-    let execution = Execution {
-        call: &call,
-        text: "",
-        statement: &Statement::Manage(Manage {
-            kind: source.kind,
-            name,
-            action: ManageAction::Refresh,
-        }),
-        properties: Properties::default(),
-        host: QueryHost::of_call(&call, &transient_id()),
-        wait_until: Instant::now() + REQUEST_WAIT,
-    };
+    let statement = own_statement(source, ManageAction::Refresh);
+    let execution = Execution::in_background(&call, &statement);
     if source.cluster_id != execution.cluster_id().await? {
         return Ok(false);
     }
@@ -259,19 +244,16 @@ impl Execution<'_> {
         tables: &[TableMapping],
     ) -> Result<()> {
         let columns = column_requests(state, tables, false);
-        let plan = self.connector(source).plan_source(None, tables, columns).await?;
+        self.connector(source).plan_source(None, tables, columns).await?;
 
-        // If all texts compare by their bytes there is nothing to record, at this start or the next.
-        if plan.locale.is_some() || plan.tables.iter().any(|it| !it.column_orders.is_empty()) {
-            // The turn is taken only now, so that a database that hangs delays no statement.
-            let _turn = self.call.server.connector_turn.lock().await;
-            let (state, source) = self.latest(source).await?;
-            let mut tables = tables.to_vec();
-            let remaining = tables_without_rules(&state, &source);
-            tables.retain(|table| remaining.contains(table));
-            if !tables.is_empty() {
-                self.redeclare(&state, &source, &tables).await?;
-            }
+        // The turn is taken only now, so that a database that hangs delays no statement.
+        let _turn = self.call.server.connector_turn.lock().await;
+        let (state, source) = self.latest(source).await?;
+        let mut tables = tables.to_vec();
+        let remaining = tables_without_rules(&state, &source);
+        tables.retain(|table| remaining.contains(table));
+        if !tables.is_empty() {
+            self.redeclare(&state, &source, &tables).await?;
         }
         Ok(())
     }

@@ -11,6 +11,7 @@ mod compare;
 mod connect;
 pub(crate) mod conversion;
 mod gaps;
+pub(crate) mod identities;
 mod omitted_fields;
 mod sink;
 mod source;
@@ -19,18 +20,23 @@ mod status;
 use headwater_host::platform::provisioning::{ADOPTION, CUT_TOPIC, OWNER_CLUSTER, OWNER_DENIED};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{ConnectorKind, DatabaseUrl, Manage, ManageAction, Name, Statement};
-use headwater_sql::{Change, Collection, Command, ConnectorPhase, Host as _, SourceOrSink};
+use headwater_sql::{
+    Change, Collection, Command, ConnectorPhase, Host as _, Position, SourceOrSink,
+};
+use tokio::time::Instant;
 
 use super::change::command_id;
-use super::{Execution, redacted_text, unknown, warning};
+use super::{Execution, REQUEST_WAIT, redacted_text, transient_id, unknown, warning};
 use crate::catalog::owners::{self, Owner};
 use crate::catalog::{Entry, State};
-use crate::engine::random;
+use crate::engine::{QueryHost, random};
 use crate::failure::{Failure, Result};
 use crate::health;
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
 use crate::persistent::cuts;
+use crate::properties::Properties;
+use crate::server::Call;
 use crate::topics::topic_settings::require_deletable;
 use connect::{Connector, Settings};
 
@@ -84,6 +90,25 @@ fn require_same_definition(state: &State, new: &SourceOrSink) -> Result<()> {
             )))
         }
         _ => Ok(()),
+    }
+}
+
+/// The statement as which the services audit and store their own work on a source.
+fn own_statement(source: &SourceOrSink, action: ManageAction) -> Statement {
+    let name = Name { text: source.name.clone(), position: Position::default() };
+    Statement::Manage(Manage { kind: source.kind, name, action })
+}
+
+impl<'a> Execution<'a> {
+    fn in_background(call: &'a Call, statement: &'a Statement) -> Execution<'a> {
+        Execution {
+            call,
+            text: "",
+            statement,
+            properties: Properties::default(),
+            host: QueryHost::of_call(call, &transient_id()),
+            wait_until: Instant::now() + REQUEST_WAIT,
+        }
     }
 }
 

@@ -53,6 +53,7 @@ pub(super) fn column_requests(
         TableColumns {
             listed: if sets_lists { table.columns.clone() } else { Vec::new() },
             declared: declared.map(|column| column.name.clone()).collect(),
+            pins_identity: false,
         }
     };
     tables.iter().map(request).collect()
@@ -250,7 +251,10 @@ impl Execution<'_> {
     }
 
     pub(super) async fn refresh(&self, state: &State, source: &SourceOrSink) -> Result<Entity> {
-        let failure = match self.refresh_tables(state, source, &source.tables).await {
+        self.release_replaced_tables(source).await?;
+
+        let tables = self.existing_tables(state, source).await?;
+        let failure = match self.refresh_tables(state, source, &tables).await {
             Ok(()) => {
                 self.enable_missing_cuts(source).await?;
                 self.add_new_tables(&source.name).await?;
@@ -265,12 +269,13 @@ impl Execution<'_> {
             let names = [table.qualified_table(), format!("no table {}.", table.table)];
             names.iter().any(|name| has_whole_name(&failure.message, name))
         };
-        let others = Vec::from_iter(source.tables.iter().filter(|it| !is_named(it)).cloned());
-        if others.is_empty() || others.len() == source.tables.len() {
+        let others = Vec::from_iter(tables.iter().filter(|it| !is_named(it)).cloned());
+        if others.is_empty() || others.len() == tables.len() {
             return Err(failure);
         }
 
         self.refresh_tables(state, source, &others).await?;
+        self.add_new_tables(&source.name).await?;
         let Failure { code, message, .. } = failure;
         Err(Failure::new(code, format!("{message}\nThe other tables were refreshed.")))
     }
