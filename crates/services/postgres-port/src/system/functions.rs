@@ -100,6 +100,7 @@ static SESSION_FUNCTIONS: &[Function] = &[
         Ok(own.is_none_or(|it| catalog.is_on_path(it)).into())
     }),
     strict("pg_function_is_visible pg_collation_is_visible", &["oid -> bool"], TRUE),
+    strict("pg_tablespace_location", &["oid -> text"], |_, _| Ok("".into())),
     strict("to_regclass", &["text -> regclass"], |catalog, args| {
         Ok(catalog.object_oid(text(&args[0]), Type::REGCLASS)?.into())
     }),

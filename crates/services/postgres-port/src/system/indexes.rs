@@ -89,6 +89,13 @@ impl Catalog<'_> {
         for indexed in self.indexes()? {
             match table.name {
                 "pg_index" | "pg_indexes" => rows.extend(self.index_row(table, indexed)?),
+                "pg_stat_user_indexes" => {
+                    let Indexed { class, index, table: Class { oid, relation, .. } } = indexed;
+                    rows.push(row!(table,
+                        relid: *oid, indexrelid: class.oid, schemaname: &*relation.schema,
+                        relname: &*relation.name, indexrelname: &*index.name,
+                    ));
+                }
                 _ if indexed.index.is_primary => rows.extend(self.key_rows(table, indexed)?),
                 _ => {}
             }

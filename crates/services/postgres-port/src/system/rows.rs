@@ -185,6 +185,7 @@ impl Catalog<'_> {
             }
             "pg_index"
             | "pg_indexes"
+            | "pg_stat_user_indexes"
             | "pg_constraint"
             | "table_constraints"
             | "key_column_usage"

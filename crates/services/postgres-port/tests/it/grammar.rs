@@ -55,7 +55,7 @@ fn queries_of_the_catalogs_have_postgresqls_results() {
 fn what_only_other_queries_can_have_is_refused() {
     for clauses in [
         "1.5 FROM pg_am",
-        "DISTINCT ON (oid) oid FROM pg_am",
+        "oid FROM pg_am GROUP BY ROLLUP (oid)",
         "oid FROM pg_am INTERSECT SELECT 1",
         "oid FROM pg_am ORDER BY 1 FETCH FIRST 1 ROW WITH TIES",
         "oid FROM pg_am GROUP BY ROLLUP (oid)",

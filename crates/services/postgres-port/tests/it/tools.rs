@@ -20,6 +20,8 @@ fn the_queries_of_tools_find_keys_and_indexes() {
           JOIN pg_opclass c ON c.oid = ANY (indclass)", "i,opcdefault | 1,t | 2,t"),
         ("SELECT DISTINCT ON (relkind) relname FROM pg_class WHERE relnamespace = 2200 ORDER BY relkind, relname DESC", "relname | orders_pkey | orders"),
         ("SELECT '\"pg_catalog\".\"int4\"'::regtype AS a, 'trigger'::regtype AS b", "a,b | integer,trigger"),
+        ("SELECT indexrelname AS name, conname IS NULL AS is_plain FROM pg_stat_user_indexes \
+          LEFT JOIN pg_constraint ON conindid = indexrelid GROUP BY name, is_plain ORDER BY 1", "name,is_plain | by_note,t | orders_pkey,f"),
         ("SELECT indexdef FROM pg_indexes ORDER BY indexname", "indexdef \
           | CREATE INDEX by_note ON public.orders USING btree (note DESC, id) \
           | CREATE UNIQUE INDEX orders_pkey ON public.orders USING btree (id)"),
