@@ -40,13 +40,14 @@ pub(crate) async fn run(
             lock(&server.uncaptured_tables).retain(|name, _| all.contains_key(name));
 
             for source in all.into_values() {
-                // An outage has findings of its own, and says nothing about the tables.
                 match follow(&server, &state, source).await {
                     Ok(Some(reasons)) => note_uncaptured(&server, source, reasons),
                     Ok(None) => {}
+                    // An outage of Connect or of the brokers has findings of its own.
+                    Err(failure) if failure.status().is_server_error() => {}
                     Err(failure) => {
-                        let (source, reason) = (&source.name, failure.message);
-                        tracing::debug!(source, reason, "cannot look for new tables; retrying");
+                        let reason = format!("It cannot look for new tables. {}", failure.message);
+                        note_uncaptured(&server, source, vec![reason]);
                     }
                 }
             }
