@@ -225,7 +225,7 @@ check('damage to an owned topic or connector names the right statement, and need
   await inspect('views-topic-delete')
 
   await open('/topics/REVENUE?produce=new')
-  await see(dialog, 'DROP MATERIALIZED VIEW REVENUE DELETE TOPIC', 'Partition')
+  await see(dialog, 'DROP MATERIALIZED VIEW `REVENUE` DELETE TOPIC', 'Partition')
   ok(await button('Produce', dialog).isDisabled(), 'produces without consent')
   await inspect('views-topic-produce')
   await dialog.getByRole('checkbox', { name: 'Produce anyway' }).check()
@@ -261,7 +261,7 @@ check('the pipeline is dropped from its end, with its topics and its slot', asyn
   await open('/queries/running')
   await choose(/^Actions for/, 'Drop the view')
   await dialog.getByRole('checkbox', { name: 'Also delete' }).check()
-  await see(statement, 'DROP MATERIALIZED VIEW REVENUE DELETE TOPIC;')
+  await see(statement, 'DROP MATERIALIZED VIEW `REVENUE` DELETE TOPIC;')
   await confirm('REVENUE', 'Drop the view')
 
   await open('/connectors/shop')

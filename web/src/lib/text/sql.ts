@@ -18,6 +18,9 @@ export const literal = (text: string) => quoted(text, "'")
 /** A name of the SQL catalog, in which names without quotes are in upper case. */
 export const identifier = (name: string) => (/^[A-Z][A-Z0-9_]*$/.test(name) && !RESERVED.has(name) ? name : quoted(name, '`'))
 
+/** The key of a relation. Without its backquotes, DROP would take it for the name, which can differ. */
+export const relationKey = (key: string) => quoted(key, '`')
+
 /** A name of a database's schema or table, in which names without quotes are in lower case. */
 export const databaseIdentifier = (name: string) => (/^[a-z][a-z0-9_]*$/.test(name) ? name : quoted(name, '"'))
 

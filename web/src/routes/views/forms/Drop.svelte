@@ -1,7 +1,7 @@
 <!-- @component Drops a source, view or sink, or some tables of a source. -->
 <script lang="ts">
   import { base } from '$app/paths'
-  import { identifier } from '$lib/text/sql'
+  import { identifier, relationKey } from '$lib/text/sql'
   import Confirm from '$lib/ui/Confirm.svelte'
   import Statement from '$lib/ui/Statement.svelte'
   import Text from '$lib/ui/Text.svelte'
@@ -47,7 +47,8 @@
     const deletion = deletesRows ? clause : ''
     if (onlyTables)
       return `ALTER SOURCE ${identifier(name)} DROP TABLES (${tables.map(identifier).join(', ') || '…'})${deletion};`
-    return `DROP ${keyword} ${identifier(name)}${deletion}${keepsSlot ? ' KEEP SLOT' : ''};`
+    const target = kind === 'view' ? relationKey(name) : identifier(name)
+    return `DROP ${keyword} ${target}${deletion}${keepsSlot ? ' KEEP SLOT' : ''};`
   })
 </script>
 
