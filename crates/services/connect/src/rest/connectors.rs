@@ -53,11 +53,12 @@ pub(super) async fn list(instance: State, parameters: Parameters) -> Result<Resp
     if expands("status") {
         status::refresh(&worker).await;
     }
+    let mut lags = offsets::lags(&worker, connectors.iter().filter(|_| expands("lag"))).await;
     for (name, stored) in &connectors {
         let entry = ExpandedConnector {
             status: expands("status").then(|| status::of_connector(&worker, name, stored, None)),
             info: expands("info").then(|| info(&worker.config, name, stored, &parameters)),
-            lag: if expands("lag") { Some(offsets::lag(&worker, stored).await) } else { None },
+            lag: lags.remove(name),
         };
         expanded.insert(name.clone(), entry);
     }

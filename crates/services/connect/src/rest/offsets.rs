@@ -19,6 +19,7 @@ use headwater_host::platform::connect::{
 };
 use headwater_host::platform::json::{from_object, to_sorted};
 use serde_json::Value;
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::{Result, State, bad_request, connector_not_found, find, json_body};
@@ -31,6 +32,8 @@ use crate::store::notes::NoteType;
 use crate::worker::Worker;
 
 const LAG_TIMEOUT: Duration = Duration::from_secs(3);
+/// Each sink has a client of its own, because it can have its own cluster and credentials.
+const MAX_CONCURRENT_LAGS: usize = 32;
 
 pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Json<OffsetList>> {
     let (worker, stored) = find(&instance, &name, connector_not_found).await?;
@@ -279,24 +282,48 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
     changes.iter().map(parse).collect()
 }
 
+/// The [`lag`] of each of these connectors. The sink of a whole source has one for each table.
+pub(super) async fn lags<'a>(
+    worker: &Arc<Worker>,
+    connectors: impl Iterator<Item = (&'a String, &'a StoredConnector)>,
+) -> BTreeMap<String, Option<i64>> {
+    let (mut running, mut lags) = (JoinSet::new(), BTreeMap::new());
+    for (name, stored) in connectors {
+        if running.len() == MAX_CONCURRENT_LAGS {
+            lags.extend(running.join_next().await.and_then(|joined| joined.ok()));
+        }
+        let (worker, name, stored) = (Arc::clone(worker), name.clone(), stored.clone());
+        running.spawn(async move { (name, lag(&worker, &stored).await) });
+    }
+    lags.extend(running.join_all().await);
+    lags
+}
+
 /// Measures a sink connector's consumer lag, in records; `None` for a source connector, or if the
 /// brokers do not respond.
-pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64> {
+async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64> {
     let connector = ConnectorConfig::read_sink(&worker.config, &stored.config)?;
     let (admin, group) = worker.sink_group(&connector).ok()?;
-    let pattern =
-        java::full_match_regex(connector.sink.topics_regex.as_deref().unwrap_or_default()).ok()?;
 
     let measure = async {
+        // Only a pattern needs the list of all topics, whose size would multiply with the sinks.
+        let mut topics = connector.sink.topics.clone();
+        if let Some(pattern) = &connector.sink.topics_regex {
+            let pattern = java::full_match_regex(pattern).ok()?;
+            let all = admin.list_topics().await.ok()?.into_iter().map(|topic| topic.name);
+            topics.extend(all.filter(|name| pattern.is_match(name)));
+        }
+
         let mut partitions = Vec::new();
-        for topic in admin.list_topics().await.ok()?.into_iter().map(|topic| topic.name) {
-            if pattern.is_match(&topic) || connector.sink.topics.contains(&topic) {
-                let count = admin.describe_topic(&topic).await.ok()?.partitions.len() as i32;
-                partitions.extend((0..count).map(|index| TopicPartition {
-                    topic: topic.clone(),
-                    partition: PartitionIndex(index),
-                }));
-            }
+        for topic in topics.into_iter().filter(|name| !name.is_empty()) {
+            let count = match admin.describe_topic(&topic).await {
+                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => 0,
+                described => described.ok()?.partitions.len() as i32,
+            };
+            partitions.extend((0..count).map(|index| TopicPartition {
+                topic: topic.clone(),
+                partition: PartitionIndex(index),
+            }));
         }
 
         let list = async |spec: OffsetSpec| {
