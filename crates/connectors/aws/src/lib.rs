@@ -26,7 +26,7 @@ mod transport;
 pub use client::Aws;
 pub use msk::MskSigner;
 pub use service::{AwsConfig, Service};
-pub use transport::{ErrorCode, connect_error, element, refusal};
+pub use transport::{ErrorCode, Transport, connect_error, element, refusal};
 
 #[cfg(test)]
 mod tests;

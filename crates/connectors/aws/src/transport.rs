@@ -26,9 +26,10 @@ const TRANSIENT_CODES: [&str; 7] = [
 const MAX_MESSAGE_CHARS: usize = 400;
 
 /// The HTTP transport of `object_store`. It converts error responses to [`ConnectError`], because
-/// `object_store` does not expose the status of most errors.
+/// `object_store` does not expose the status of most errors. Google's and Azure's errors have
+/// the same XML as those of S3.
 #[derive(Debug)]
-pub(crate) struct Transport(pub Client);
+pub struct Transport(pub Client);
 
 impl HttpConnector for Transport {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
@@ -53,7 +54,7 @@ impl HttpService for Transport {
         let body = body.bytes().await?;
         let text = String::from_utf8_lossy(&body);
         let code = element(&text, "Code");
-        if status == 404 && code != "NoSuchBucket" {
+        if status == 404 && !["NoSuchBucket", "ContainerNotFound"].contains(&code) {
             return Ok(HttpResponse::from_parts(head, body.into()));
         }
         let region = head.headers.get("x-amz-bucket-region").and_then(|value| value.to_str().ok());
