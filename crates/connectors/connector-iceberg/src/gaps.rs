@@ -38,3 +38,14 @@ pub(crate) fn unordered_truncate(table: &str, record: &SinkRecord) -> Gap {
         .at(format_args!("offset {} of {}-{}", record.offset, partition.topic, partition.index))
         .with_remedy("Compare the table with its source. To avoid this, use one partition.")
 }
+
+pub(crate) fn compacted_changes(table: &str, record: &SinkRecord) -> Gap {
+    let topic = &record.partition.topic;
+    let cause = format!(
+        "The sink has been behind {topic} for longer than its min.compaction.lag.ms, so the history \
+         {table} may lack changes that later ones have replaced."
+    );
+    gap(table, kinds::RECORDS_DELETED, cause)
+        .at(format_args!("offset {} of {topic}-{}", record.offset, record.partition.index))
+        .with_remedy("The last change of each row is stored. Acknowledge this gap.")
+}

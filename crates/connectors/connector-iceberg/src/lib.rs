@@ -7,13 +7,13 @@
 //! | `task.rs` | routes records to tables, and decides when to commit |
 //! | `records/` | a record's columns, values and key |
 //! | `writer.rs` | one table's batch: its buffer, its schema and its commit |
-//! | `append.rs` | buffers appended rows as columns |
+//! | `append.rs`, `budget.rs` | buffers appended rows as columns; the memory that all tasks share |
 //! | `receipt.rs`, `gaps.rs` | notices that a REST catalog has lost commits; the sink's gaps |
 //! | `upsert.rs`, `key_index.rs` | finds the rows that a batch replaces, and deletes them |
 //! | `table/` | a table's manifests, data files and snapshots |
 //! | `catalog/` | the worker's own catalog, and the client of a REST catalog |
 //! | `maintenance.rs` | compaction, expiry and the removal of orphans |
-//! | `parquet/`, `storage.rs`, `location.rs` | Parquet files with field ids, in a directory or in S3 |
+//! | `parquet/`, `storage/`, `location.rs` | Parquet files with field ids, in a directory or in a cloud's bucket |
 //! | `provisioner.rs`, `input.rs`, `verification/` | CREATE SINK, its recorded input, and `connectors verify` |
 //!
 //! Invariants:
@@ -26,6 +26,7 @@
 //! - A value with a schema is never converted to another kind of type.
 
 mod append;
+mod budget;
 mod catalog;
 mod gaps;
 mod input;

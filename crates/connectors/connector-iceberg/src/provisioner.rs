@@ -17,7 +17,7 @@ use crate::catalog::{Catalog, Kind};
 use crate::fatal;
 use crate::input::{self, SinkInput};
 use crate::receipt::Receipt;
-use crate::records::{decimal_refusal, declared_fields};
+use crate::records::{added_columns, decimal_refusal, declared_fields};
 use crate::settings::{Settings, TABLES};
 use crate::table::{Table, changed_meanwhile};
 use crate::url::{PASSWORD, URL};
@@ -38,7 +38,7 @@ async fn connect(
     };
     let [name] = &tables[..] else { return Err(ConnectError::config("A sink writes one table.")) };
 
-    let (name, fields) = (name.clone(), declared_fields(columns, config.has_record_columns)?);
+    let (name, fields) = (name.clone(), declared_fields(columns, added_columns(config))?);
     Ok((catalog, name, fields))
 }
 
@@ -250,7 +250,8 @@ fn other_input(table: &Table, fields: &[Field], notes: &mut Vec<String>) -> Opti
     let (topic, is_same_topic) = (&former.topic, former.topic == input.topic);
 
     match (&former.key, &input.key) {
-        (None, None) if is_same_topic => None,
+        (None, None) if is_same_topic && former.is_history == input.is_history => None,
+        _ if former.is_history => Some(format!("has the history of a table on the topic {topic}")),
         (None, _) => Some(format!("has the records of a stream on the topic {topic}")),
         (Some(_), None) => Some(format!("has the rows of a table or a view on the topic {topic}")),
         // A migration can have changed the key since it was recorded.

@@ -27,6 +27,7 @@ pub(crate) const ON_NULL: &str = "behavior.on.null.values";
 pub(crate) const LOCATION: &str = "iceberg.tables.auto-create-location";
 pub(crate) const ROUNDS_DECIMALS: &str = "iceberg.tables.round-decimals";
 const OMITTED_FIELDS: &str = "headwater.table.omitted.fields";
+const BUFFER_BYTES: &str = "iceberg.buffer-bytes";
 const TYPE: &str = "iceberg.catalog.type";
 const URI: &str = "iceberg.catalog.uri";
 const WAREHOUSE: &str = "iceberg.catalog.warehouse";
@@ -66,7 +67,49 @@ choices! {
     pub(crate) enum SigningName {
         ExecuteApi = "execute-api",
         Glue = "glue",
+        S3 = "s3",
         S3Tables = "s3tables",
+    }
+}
+
+choices! {
+    pub(crate) enum Authentication {
+        None = "none",
+        Oauth = "oauth2",
+        SigV4 = "sigv4",
+    }
+}
+
+settings! {
+    /// The settings for Google's and Azure's storage.
+    #[derive(Clone)]
+    pub(crate) struct CloudConfig {
+        .group("Storage");
+        /// The endpoint of Google Cloud Storage, if it is not the public one.
+        gcs_host: Option<String> =
+            string("iceberg.catalog.gcs.service.host").checked_by(check_url).low();
+        /// The JSON key of a Google service account. Without it or a token, the catalog's or else
+        /// the worker's credentials are used.
+        gcs_key: Option<Secret> = password("iceberg.catalog.gcs.credentials-json").low();
+        /// The OAuth access token for Google Cloud Storage.
+        gcs_token: Option<Secret> = password("iceberg.catalog.gcs.oauth2.token").low();
+        /// The URL of the Blob service of Azure's storage account, if it is not the public one.
+        azure_endpoint: Option<String> =
+            string("iceberg.catalog.adls.endpoint").checked_by(check_url).low();
+        /// The storage account of the shared key; by default that of each location.
+        azure_account: Option<String> =
+            string("iceberg.catalog.adls.auth.shared-key.account.name").low();
+        /// The shared key of Azure's storage account. Without it or a SAS token, the catalog's or
+        /// else the worker's credentials are used.
+        azure_key: Option<Secret> =
+            password("iceberg.catalog.adls.auth.shared-key.account.key").low();
+        /// The SAS token for the storage account with this name or host.
+        sas_tokens: Properties = password("iceberg.catalog.adls.sas-token.*").low();
+        .refuse(&["iceberg.catalog.adls.connection-string.*"], "set iceberg.catalog.adls.endpoint instead");
+        .refuse(
+            &["iceberg.catalog.gcs.encryption-key", "iceberg.catalog.gcs.kms-key-name"],
+            "set the bucket's default encryption instead"
+        );
     }
 }
 
@@ -78,7 +121,8 @@ settings! {
         .only("iceberg.catalog.catalog-impl", REST_CLASS, "only REST catalogs are built in");
         /// The URL of the REST catalog.
         uri: Option<String> = string(URI).checked_by(check_url).high();
-        /// The REST catalog's warehouse. For the type headwater, a directory or an s3:// URL.
+        /// The REST catalog's warehouse. For the type headwater, a directory, or an s3://, gs:// or
+        /// abfss:// URL.
         warehouse: Option<String> = string(WAREHOUSE).high();
         /// The prefix of the REST catalog's routes, unless the catalog sets one.
         prefix: Option<String> = string("iceberg.catalog.prefix").low();
@@ -95,6 +139,18 @@ settings! {
         headers: Properties = password("iceberg.catalog.header.*").low();
         /// Whether requests to the REST catalog are signed with the worker's AWS credentials.
         signs_requests: bool = boolean("iceberg.catalog.rest.sigv4-enabled").default(false).low();
+        /// The kind of authentication at the REST catalog; sigv4 also turns the signatures on.
+        authentication: Option<Authentication> = string("iceberg.catalog.rest.auth.type").low();
+        /// The access key for those signatures; by default that of the bucket.
+        signing_key_id: Option<String> = string("iceberg.catalog.rest.access-key-id").low();
+        /// The secret of that access key.
+        signing_secret: Option<Secret> = password("iceberg.catalog.rest.secret-access-key").low();
+        /// The token of that access key, if it is temporary.
+        signing_token: Option<Secret> = password("iceberg.catalog.rest.session-token").low();
+        .ignore(&[
+            "iceberg.catalog.token-refresh-enabled",
+            "iceberg.catalog.rest-metrics-reporting-enabled",
+        ]);
         /// The AWS service for which requests are signed.
         signing_name: SigningName =
             string("iceberg.catalog.rest.signing-name").default("execute-api").low();
@@ -120,6 +176,7 @@ settings! {
             "give the worker the role instead"
         );
         .ignore(&["iceberg.catalog", "iceberg.catalog.io-impl", "iceberg.hadoop*"]);
+        clouds: CloudConfig = CloudConfig::declaration();
         tls: TlsConfig = TlsConfig::declaration().prefixed(CATALOG_PREFIX);
     }
 }
@@ -135,7 +192,7 @@ settings! {
         is_dynamic: bool = boolean("iceberg.tables.dynamic-enabled").default(false);
         /// Whether a missing table is created from its first records.
         creates_tables: bool = boolean("iceberg.tables.auto-create-enabled").default(false);
-        /// The directory or s3:// URL below which a REST catalog creates NAMESPACE/NAME. By default
+        /// The directory or URL below which a REST catalog creates NAMESPACE/NAME. By default
         /// the catalog chooses, or else the table is below the location of its namespace.
         location: Option<String> = string(LOCATION).low();
         /// A property of new tables.
@@ -178,8 +235,9 @@ settings! {
         commit_interval: Duration =
             long("iceberg.control.commit.interval-ms").default(60_000).at_least(0);
         .ignore(&["iceberg.control.*", "iceberg.coordinator.*", "iceberg.kafka.*"]);
-        /// The memory for buffered rows, in bytes.
-        buffer_bytes: usize = long("iceberg.buffer-bytes").default(128 << 20).at_least(1).low();
+        /// The memory for buffered rows, in bytes. The tasks of a worker that do not set it also
+        /// share 512 MiB.
+        buffer_bytes: usize = long(BUFFER_BYTES).default(128 << 20).at_least(1).low();
         /// The memory for the keys of data files in upsert mode. A row takes 16 bytes.
         key_cache_bytes: usize = long("iceberg.key-cache-bytes").default(256 << 20).at_least(0).low();
         /// The tables whose files the sink merges and whose snapshots it expires. It owns those that
@@ -207,14 +265,30 @@ settings! {
         has_json_keys: bool = boolean(JSON_KEYS).default(false).low();
         /// Whether the input is a stream, each of whose records is a new row.
         appends: bool = boolean(APPENDS).default(false).low();
+        /// If it is set, the table is the history of a captured table, and the topic is not compacted
+        /// for this time.
+        history_lag: Option<Duration> = long("headwater.table.history.lag.ms").at_least(0).low();
         /// The fields of a stream's schemas that it does not declare, as JSON. Other fields are new,
         /// and get columns.
         omitted_fields: Option<String> = string(OMITTED_FIELDS).low();
     }
 }
 
+impl Config {
+    pub(crate) fn keeps_history(&self) -> bool {
+        self.history_lag.is_some()
+    }
+
+    /// Whether a migration also drops and replaces columns.
+    pub(crate) fn replaces_columns(&self) -> bool {
+        self.follows_migrations && !self.keeps_history()
+    }
+}
+
 pub(crate) struct Settings {
     pub config: Config,
+    /// Whether the buffer is also bounded by the memory that all tasks share.
+    pub shares_memory: bool,
     /// The name under which tables hold the sink's offsets and its claim.
     pub writer: String,
     pub tables: Vec<String>,
@@ -224,6 +298,7 @@ pub(crate) struct Settings {
     pub declared: Option<Vec<Column>>,
     /// The paths of the fields that a stream leaves out on purpose, if CREATE SINK could tell.
     pub omitted_fields: Option<Vec<String>>,
+    pub tls: Tls,
     /// The settings `iceberg.catalog.ssl.*`, under the names that an AWS client reads.
     pub aws_tls: Properties,
 }
@@ -240,11 +315,20 @@ impl Settings {
         let declared = config.columns.as_deref().map(Column::parse_list).transpose();
         let declared = declared.map_err(|error| Problem::error(TABLE_COLUMNS, error.message()))?;
         config.upserts |= config.cdc_field.is_some();
+        config.catalog.signs_requests |=
+            config.catalog.authentication == Some(Authentication::SigV4);
         if declared.is_some() {
             config.upserts = !config.appends;
             config.has_record_columns = config.appends;
         }
-        if declared.is_some() && config.upserts && properties.contains_key(DEAD_LETTER_TOPIC) {
+        if config.keeps_history() && properties.contains_key(DEAD_LETTER_TOPIC) {
+            return Err(Problem::error(
+                URL,
+                "Only the sink of a stream can have a dead-letter topic. A history would lack the \
+                 change of a skipped record.",
+            ));
+        } else if declared.is_some() && config.upserts && properties.contains_key(DEAD_LETTER_TOPIC)
+        {
             return Err(Problem::error(
                 URL,
                 "Only the sink of a stream can have a dead-letter topic. That of a table or a view \
@@ -254,8 +338,13 @@ impl Settings {
         let omitted_fields = config.omitted_fields.as_deref().map(serde_json::from_str).transpose();
         let omitted_fields =
             omitted_fields.map_err(|_| refusal(OMITTED_FIELDS, "must be a JSON array of texts"))?;
+        let tls = Tls::load(&config.catalog.tls, context)?;
         check_catalog(&config.catalog, context)?;
         check_routing(&config)?;
+        if config.table_properties.get("format-version").is_some_and(|it| it.trim() != "2") {
+            let setting = "iceberg.tables.auto-create-props.format-version";
+            return Err(refusal(setting, "must be 2, which is the version that the sink writes"));
+        }
         if config.location.is_some() && config.catalog.kind == CatalogType::Headwater {
             return Err(refusal(LOCATION, "is only for a REST catalog"));
         }
@@ -265,7 +354,7 @@ impl Settings {
             let regex = config.of_tables.get(&setting).map(|it| java::full_match_regex(it.trim()));
             regex.transpose().map_err(|it| refusal(&format!("iceberg.table.{setting}"), it))
         };
-        let tls = properties.iter().filter_map(|(name, value)| {
+        let aws_tls = properties.iter().filter_map(|(name, value)| {
             Some((format!("aws.ssl.{}", name.strip_prefix("iceberg.catalog.ssl.")?), value.clone()))
         });
         let settings = Self {
@@ -273,11 +362,13 @@ impl Settings {
                 Some(token) => token.clone(),
                 None => format!("connector-{}", context.connector_name()),
             },
+            shares_memory: !properties.contains_key(BUFFER_BYTES),
             tables: config.tables.clone(),
             routes: config.tables.iter().map(route).collect::<Result<_, _>>()?,
             declared,
             omitted_fields,
-            aws_tls: tls.collect(),
+            tls,
+            aws_tls: aws_tls.collect(),
             config,
         };
 
@@ -351,7 +442,6 @@ fn refusal(setting: &str, rule: impl std::fmt::Display) -> Problem {
 }
 
 fn check_catalog(catalog: &CatalogConfig, context: &Context) -> Result<(), Problem> {
-    Tls::load(&catalog.tls, context)?;
     match (catalog.kind, &catalog.uri, &catalog.warehouse) {
         (CatalogType::Rest, None, _) => Err(refusal(URI, "is needed for a REST catalog")),
         (CatalogType::Rest, ..) => Ok(()),

@@ -9,6 +9,7 @@ use headwater_connector_api::{
     Choice, Durable, Flush, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
 
+use crate::budget::{self, Share};
 use crate::catalog::Catalog;
 use crate::gaps;
 use crate::records::{Mapper, Route, route};
@@ -54,6 +55,7 @@ pub(crate) struct Task {
     pending_since: Option<Instant>,
     last_commit: Option<Instant>,
     is_within_transaction: bool,
+    memory: Share<'static>,
 }
 
 impl Task {
@@ -76,6 +78,7 @@ impl Task {
             pending_since: None,
             last_commit: None,
             is_within_transaction: false,
+            memory: budget::OF_PROCESS.share(),
         })
     }
 
@@ -192,9 +195,18 @@ impl Task {
         self.writers.values().any(|writer| writer.is_rewriting)
     }
 
-    fn is_full(&self) -> bool {
-        let bytes: usize = self.writers.values().map(|writer| writer.buffered_bytes).sum();
-        bytes >= self.catalog.settings.config.buffer_bytes
+    /// Returns the buffered bytes, and notes them in the shared memory.
+    fn count_buffers(&mut self) -> usize {
+        let bytes = self.writers.values().map(|writer| writer.buffered_bytes).sum();
+        if self.catalog.settings.shares_memory {
+            self.memory.set(bytes);
+        }
+        bytes
+    }
+
+    fn is_full(&mut self) -> bool {
+        self.count_buffers() >= self.catalog.settings.config.buffer_bytes
+            || self.memory.is_exceeded()
     }
 
     fn is_due(&self) -> bool {
@@ -265,7 +277,8 @@ impl SinkTask for Task {
     /// The worker finds the end of a transaction in one partition, and that of a rewrite in all.
     fn keeps_transactions(&self) -> bool {
         let settings = &self.catalog.settings;
-        let is_of_table = settings.declared.is_some() && settings.config.upserts;
+        let is_of_table = settings.declared.is_some()
+            && (settings.config.upserts || settings.config.keeps_history());
         self.is_rewriting() || is_of_table && self.topics.values().all(|it| it.partitions == 1)
     }
 
@@ -301,6 +314,7 @@ impl SinkTask for Task {
                 writer.stage().await?;
             }
         }
+        self.count_buffers();
         Ok(self.durable())
     }
 
@@ -315,6 +329,7 @@ impl SinkTask for Task {
             (self.pending_since, self.is_within_transaction) = (None, false);
             self.writers.values_mut().for_each(TableWriter::discard);
         }
+        self.count_buffers();
         Ok(durable)
     }
 }

@@ -4,6 +4,8 @@ use headwater_connect_data::{ConfigDef, Properties, SettingType};
 use headwater_connector_api::Problem;
 use percent_encoding::percent_decode_str;
 
+use crate::location::{Cloud, ObjectUrl};
+
 pub(crate) const CATALOG_PREFIX: &str = "iceberg.catalog.";
 pub(crate) const URL: &str = "iceberg.url";
 pub(crate) const PASSWORD: &str = "iceberg.password";
@@ -38,7 +40,12 @@ pub(crate) fn expand(properties: &Properties, catalog: &ConfigDef) -> Result<Pro
         }
     };
 
-    let (user, address) = split_user(address);
+    // In Azure's URL, the container has the place of the user.
+    let object = ObjectUrl::split(address).filter(|_| kind == "headwater");
+    let (user, address) = match object.as_ref().is_some_and(|it| it.cloud == Cloud::Azure) {
+        true => (None, address.to_owned()),
+        false => split_user(address),
+    };
     let password = properties.get(PASSWORD).cloned();
     let mut set = |name: &str, value: Option<String>| {
         all.extend(value.map(|value| (format!("{CATALOG_PREFIX}{name}"), value)));
@@ -48,7 +55,7 @@ pub(crate) fn expand(properties: &Properties, catalog: &ConfigDef) -> Result<Pro
         ("headwater", user) => {
             set("warehouse", Some(address));
             set("s3.access-key-id", user);
-            set("s3.secret-access-key", password);
+            set(&secret_setting(object, password.as_deref().unwrap_or_default()), password);
         }
         (_, user) => {
             set("uri", Some(address));
@@ -66,6 +73,20 @@ pub(crate) fn expand(properties: &Properties, catalog: &ConfigDef) -> Result<Pro
         all.insert(setting_of(name, catalog)?, decode(value));
     }
     Ok(all)
+}
+
+/// The catalog's setting for the password of a warehouse, whose form tells its kind.
+fn secret_setting(warehouse: Option<ObjectUrl<'_>>, secret: &str) -> String {
+    let name = match warehouse.map(|it| (it.cloud, it.account())) {
+        Some((Cloud::Google, _)) if secret.trim_start().starts_with('{') => "gcs.credentials-json",
+        Some((Cloud::Google, _)) => "gcs.oauth2.token",
+        Some((Cloud::Azure, account)) if secret.contains('&') => {
+            return format!("adls.sas-token.{account}");
+        }
+        Some((Cloud::Azure, _)) => "adls.auth.shared-key.account.key",
+        _ => "s3.secret-access-key",
+    };
+    name.to_owned()
 }
 
 /// The user, unless it is empty, and the address without it.

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use headwater_connect_data::{ConnectError, Record, Result};
-use headwater_connector_api::{PutContext, SinkRecord};
+use headwater_connector_api::{PutContext, SinkRecord, now_ms};
 use headwater_iceberg::change::Change;
 use headwater_iceberg::commit::{Batch, Offsets, Verdict};
 use headwater_iceberg::evolution::{Rules, evolve};
@@ -11,6 +11,7 @@ use headwater_iceberg::schema::Schema;
 
 use crate::append::Appends;
 use crate::gaps;
+use crate::input::HISTORY_START;
 use crate::key_index::KeyIndex;
 use crate::maintenance::Maintenance;
 use crate::receipt::Receipt;
@@ -38,6 +39,8 @@ pub(crate) struct TableWriter {
     pub is_rewriting: bool,
     /// Whether the batch has reported a row that lacks a value.
     has_partial_row: bool,
+    /// The time from which a history has every change, unless a gap says that it may not.
+    history_start_ms: Option<i64>,
     pub receipt: Option<Receipt>,
     index: KeyIndex,
     maintenance: Maintenance,
@@ -66,6 +69,8 @@ impl TableWriter {
             staged_since: None,
             is_rewriting,
             has_partial_row: false,
+            history_start_ms: (table.metadata().properties.get(HISTORY_START))
+                .and_then(|it| it.parse().ok()),
             receipt: Receipt::load(&table.catalog, &table.name).await?,
             index: KeyIndex::new(settings.config.key_cache_bytes / settings.tables.len().max(1)),
             maintenance: Maintenance::new(&table),
@@ -92,6 +97,7 @@ impl TableWriter {
             operation = self.mapper.read(record, &self.schema)?;
         }
         self.mapper.require_all_values(record)?;
+        self.check_compaction(record);
 
         let (row, unchanged, is_delete) = match operation {
             Operation::None => return Ok(()),
@@ -123,6 +129,19 @@ impl TableWriter {
         Ok(())
     }
 
+    /// Compaction removes a record only for a later one, and only if both are older than the lag. So
+    /// a history is complete unless it gets such an old record from after its start.
+    fn check_compaction(&mut self, record: &SinkRecord) {
+        let catalog = &self.table.catalog;
+        if let Some(lag) = catalog.settings.config.history_lag
+            && let Some((start_ms, time_ms)) = self.history_start_ms.zip(record.record.timestamp_ms)
+            && (start_ms..now_ms().saturating_sub(lag.as_millis() as i64)).contains(&time_ms)
+        {
+            catalog.context.report_gap(gaps::compacted_changes(&self.table.name, record));
+            self.history_start_ms = None;
+        }
+    }
+
     fn evolves(&self) -> bool {
         let settings = &self.table.catalog.settings;
         settings.config.evolves == Some(true) || settings.declared.is_some()
@@ -136,10 +155,10 @@ impl TableWriter {
 
         let kept = self.without_retyped_columns(record)?;
         let config = &self.table.catalog.settings.config;
-        let (name, follows_migrations) = (&self.table.name, config.follows_migrations);
+        let (name, replaces_columns) = (&self.table.name, config.replaces_columns());
         let rules = Rules {
             ignores_case: false,
-            drops_columns: follows_migrations,
+            drops_columns: replaces_columns,
             partition_sources: &self.table.metadata().partition_sources(),
         };
 
@@ -155,7 +174,7 @@ impl TableWriter {
         let has_rows = self.table.metadata().current_snapshot_id.is_some()
             || self.buffered_bytes > 0
             || self.staged_since.is_some();
-        match (has_new_key && has_rows, follows_migrations) {
+        match (has_new_key && has_rows, replaces_columns) {
             (false, _) => self.stage().await?,
             (true, true) => self.truncate(),
             (true, false) => {

@@ -322,6 +322,7 @@ fn signer(settings: &Settings, context: &Context) -> Result<Aws> {
     let name = match config.signing_name {
         SigningName::ExecuteApi => "execute-api",
         SigningName::Glue => "glue",
+        SigningName::S3 => "s3",
         SigningName::S3Tables => "s3tables",
     };
     let service =
@@ -331,9 +332,12 @@ fn signer(settings: &Settings, context: &Context) -> Result<Aws> {
     let region = config.signing_region.as_ref().or(config.region.as_ref());
     options.extend(region.map(|region| (service.region_setting.to_owned(), region.clone())));
     let mut aws = AwsConfig::declaration(&service).parse(&options)?;
-    aws.key_id.clone_from(&config.key_id);
-    aws.secret_key.clone_from(&config.secret_key);
-    aws.session_token.clone_from(&config.session_token);
+    let (key_id, secret, token) = match config.signing_key_id {
+        Some(_) => (&config.signing_key_id, &config.signing_secret, &config.signing_token),
+        None => (&config.key_id, &config.secret_key, &config.session_token),
+    };
+    (aws.key_id, aws.secret_key, aws.session_token) =
+        (key_id.clone(), secret.clone(), token.clone());
     Aws::new(&service, &aws, context, REQUEST_TIMEOUT)
 }
 

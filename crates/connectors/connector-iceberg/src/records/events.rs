@@ -81,6 +81,7 @@ impl Mapper {
         if record.is_tombstone() {
             return match config.on_null {
                 Some(OnNull::Fail) => Err(refused_tombstone()),
+                _ if config.keeps_history() => Ok(Event::Write(Input::row(&record.key.value))),
                 None if config.upserts => Ok(Event::Delete(None)),
                 _ => Ok(Event::None),
             };

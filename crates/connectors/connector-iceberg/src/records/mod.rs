@@ -8,10 +8,12 @@
 //! | `values.rs`, `kinds.rs`, `rounding.rs`, `misfit.rs` | the conversion of each value, and its refusal |
 //! | `shapes.rs`, `types.rs`, `inference.rs` | new columns, with and without a schema |
 //! | `declared.rs`, `json_row.rs`, `growth.rs` | the columns that CREATE SINK has declared |
+//! | `history.rs` | the columns of a captured table's history |
 
 mod declared;
 mod events;
 mod growth;
+mod history;
 mod inference;
 mod json_row;
 mod keys;
@@ -46,7 +48,7 @@ use kinds::{Origin, accepts};
 use names::{Names, two_fields};
 pub(crate) use routing::{Route, route};
 pub(crate) use shapes::Shape;
-pub(crate) use types::{RECORD_COLUMNS, decimal_refusal, declared_fields};
+pub(crate) use types::{RECORD_COLUMNS, added_columns, decimal_refusal, declared_fields};
 use values::{Conversion, Input};
 
 pub(crate) const UNAVAILABLE: &str = "__debezium_unavailable_value";
@@ -95,7 +97,8 @@ impl Mapper {
             (false, Some(_)) => Origin::Declaration,
             (false, None) => Origin::Topic,
         };
-        let names = Names::new(config.ignores_case.unwrap_or(origin == Origin::Topic));
+        let ignores_case = origin == Origin::Topic || config.keeps_history();
+        let names = Names::new(config.ignores_case.unwrap_or(ignores_case));
 
         let declared = catalog.settings.declared.iter().flatten();
         Self {
@@ -162,7 +165,7 @@ impl Mapper {
 
     /// Whether a migration lies between a field of a captured table and its column.
     fn is_retyped(&self, field: &connect::Field, column: &Field) -> bool {
-        self.config().follows_migrations && !accepts(&column.ty, &field.schema, &self.conversion)
+        self.config().replaces_columns() && !accepts(&column.ty, &field.schema, &self.conversion)
     }
 
     /// The columns of a captured table to whose fields the record gives another kind of type, each
@@ -174,7 +177,7 @@ impl Mapper {
     ) -> Vec<(usize, &'a Value)> {
         let row = match self.event(record, schema) {
             Ok(Event::Write(Input::Value(Value::Struct(row), _)))
-                if self.config().follows_migrations =>
+                if self.config().replaces_columns() =>
             {
                 row
             }
@@ -189,7 +192,7 @@ impl Mapper {
 
     /// Whether a migration has replaced a column of the key since this record of a captured table.
     pub(crate) fn has_former_key(&mut self, record: &Record, schema: &Schema) -> bool {
-        let key = record.key.value.as_struct().filter(|_| self.config().follows_migrations);
+        let key = record.key.value.as_struct().filter(|_| self.config().replaces_columns());
         key.is_some_and(|key| self.positions_of(key, schema).contains(&None))
     }
 
@@ -214,6 +217,12 @@ impl Mapper {
             Event::Write(value) if upserts => {
                 self.choose_key(&record.record, schema);
                 self.fill_keyed(record, value, schema, (&mut row, &mut unchanged))?;
+                false
+            }
+            Event::Write(value) if self.config().keeps_history() => {
+                self.fill(value, schema, &mut row, Some(&mut unchanged))?;
+                let unchanged = std::mem::take(&mut unchanged);
+                self.fill_history_columns(&record.record, &unchanged, schema, &mut row);
                 false
             }
             Event::Write(value) => self.fill(value, schema, &mut row, None).map(|()| false)?,
@@ -256,7 +265,7 @@ impl Mapper {
         }
 
         let position = |it: &connect::Field| {
-            let position = self.position(schema, self.column_name(&it.name));
+            let position = self.position(schema, &self.column_of(it, schema));
             position.filter(|at| !self.is_retyped(it, &schema.fields[*at]))
         };
         let positions: Arc<[_]> = fields.schema().fields().iter().map(position).collect();

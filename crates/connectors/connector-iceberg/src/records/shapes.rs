@@ -10,7 +10,7 @@ use super::events::Event;
 use super::inference::{self, MAX_DEPTH, MAX_FIELDS};
 use super::keys::key_members;
 use super::values::Input;
-use super::{Mapper, declared_fields, types};
+use super::{Mapper, added_columns, declared_fields, types};
 use crate::settings::EVOLVES;
 
 /// The most records without a schema from which the types of a new table are chosen.
@@ -32,7 +32,7 @@ pub(crate) struct Shape {
 impl Mapper {
     /// The columns that a record needs, unless it has no schema, or an earlier record had the same.
     pub(crate) fn new_shape(&mut self, record: &Record, table: &Schema) -> Result<Option<Shape>> {
-        if record.value.value.as_struct().is_none() {
+        if record.value.value.as_struct().is_none() && !self.config().keeps_history() {
             return Ok(None);
         }
         let Event::Write(Input::Value(Value::Struct(row), _)) = self.event(record, table)? else {
@@ -53,7 +53,7 @@ impl Mapper {
             self.source_names.extend(names);
         }
 
-        let field = |it: &connect::Field| types::field(self.column_name(&it.name), &it.schema);
+        let field = |it: &connect::Field| types::field(&self.column_of(it, table), &it.schema);
         let mut fields = Vec::from_iter(schema.fields().iter().map(field));
         let key = record.key.value.as_struct().filter(|_| self.uses_record_key());
         let key = Vec::from_iter(key.into_iter().flat_map(|it| it.schema().fields()).map(field));
@@ -66,7 +66,7 @@ impl Mapper {
             }
         }
         Ok(Some(Shape {
-            fields: types::complete(fields, self.config().has_record_columns)?,
+            fields: types::complete(fields, added_columns(self.config()))?,
             key: names,
         }))
     }
@@ -99,7 +99,7 @@ impl Mapper {
             self.conversion.names.rename(&mut fields, &schema.fields)?;
             return Ok(fields);
         };
-        let declared = declared_fields(columns, false)?;
+        let declared = declared_fields(columns, Vec::new())?;
 
         let fields = shape.fields.iter().map(|field| {
             let is_wider = |it: &&Field| holds(&it.ty, &field.ty);
@@ -130,7 +130,7 @@ impl Mapper {
                 inference::extend(&mut fields, members, &self.conversion.names, 0);
             }
         }
-        types::complete(fields, self.config().has_record_columns).map(Some)
+        types::complete(fields, added_columns(self.config())).map(Some)
     }
 
     /// Fails if [`Self::read`] has left out a value of this record, unless the user has chosen that.

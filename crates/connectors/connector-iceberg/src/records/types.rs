@@ -4,6 +4,9 @@ use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType};
 use headwater_connector_api::provisioning::Column;
 use headwater_iceberg::schema::{Field, MAX_PRECISION, Type};
 
+use super::history;
+use crate::settings::Config;
+
 /// The digits that a decimal keeps before the point if its type has more than 38 in all.
 const MIN_WHOLE_DIGITS: u32 = 18;
 const MAX_SCALE: u32 = MAX_PRECISION - MIN_WHOLE_DIGITS;
@@ -93,10 +96,16 @@ pub(super) fn type_of(schema: &Schema) -> Type {
     }
 }
 
-/// Adds the record columns, and refuses names that a reader could not tell apart.
-pub(super) fn complete(mut fields: Vec<Field>, has_record_columns: bool) -> Result<Vec<Field>> {
-    let added = RECORD_COLUMNS.into_iter().filter(|_| has_record_columns);
-    fields.extend(added.map(|(name, ty)| Field::new(name, ty)));
+/// The columns that the sink adds to those of its records.
+pub(crate) fn added_columns(config: &Config) -> Vec<Field> {
+    let of_history = history::columns().into_iter().filter(|_| config.keeps_history());
+    let of_record = RECORD_COLUMNS.into_iter().filter(|_| config.has_record_columns);
+    of_history.chain(of_record.map(|(name, ty)| Field::new(name, ty))).collect()
+}
+
+/// Appends the `added` columns, and refuses names that a reader could not tell apart.
+pub(super) fn complete(mut fields: Vec<Field>, added: Vec<Field>) -> Result<Vec<Field>> {
+    fields.extend(added);
 
     let mut names = std::collections::HashSet::new();
     match fields.iter().find(|field| !names.insert(field.name.to_lowercase())) {
@@ -128,10 +137,10 @@ pub(super) fn declared_type(schema: &Schema) -> Type {
 }
 
 /// The fields of the columns that CREATE SINK has declared.
-pub(crate) fn declared_fields(columns: &[Column], has_record_columns: bool) -> Result<Vec<Field>> {
+pub(crate) fn declared_fields(columns: &[Column], added: Vec<Field>) -> Result<Vec<Field>> {
     let fields =
         columns.iter().map(|column| Field::new(&column.name, declared_type(&column.schema)));
-    complete(fields.collect(), has_record_columns)
+    complete(fields.collect(), added)
 }
 
 /// Why CREATE SINK refuses a column, if it has a decimal that neither fits 38 digits nor leaves 18

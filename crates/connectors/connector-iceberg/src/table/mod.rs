@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::catalog::ADOPTION;
+use headwater_connector_api::now_ms;
 use headwater_connector_api::provisioning::FOREIGN_TABLE;
 use headwater_iceberg::claim::{self, Claim, Standing};
 use headwater_iceberg::evolution::new_schema;
@@ -92,6 +93,9 @@ impl Table {
         properties.extend(settings.config.table_properties.clone());
         if let Some(input) = SinkInput::of_sink(settings) {
             properties.insert(input::PROPERTY.to_owned(), input.to_json());
+        }
+        if settings.config.keeps_history() {
+            properties.insert(input::HISTORY_START.to_owned(), now_ms().to_string());
         }
         properties.insert(claim::OWNER.to_owned(), settings.writer.clone());
         properties.insert(Claim::property_name(&settings.writer), claim.to_json());
@@ -218,7 +222,7 @@ impl Table {
         };
 
         // The former client has open connections, and credentials that it renews by itself.
-        if loaded.storage.options == self.loaded.storage.options {
+        if loaded.storage.has_access_of(&self.loaded.storage) {
             loaded.storage = Arc::clone(&self.loaded.storage);
         }
         loaded.topics.append(&mut self.loaded.topics);

@@ -166,7 +166,7 @@ async fn a_table_is_created_written_and_dropped_in_each_service() {
 async fn a_table_without_a_usable_location_is_refused_and_not_left_behind() {
     for (service, location, advice) in [
         (Service::Glue, None, "needs a location for the table shop.items"),
-        (Service::Polaris, Some("gs://bucket"), "puts the table shop.items at gs://bucket/chosen"),
+        (Service::Polaris, Some("hdfs://host"), "puts the table shop.items at hdfs://host/chosen"),
     ] {
         let (server, lake) = start(service, "").await;
         server.state().location = location.map(str::to_owned);

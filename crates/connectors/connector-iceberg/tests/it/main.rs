@@ -1,9 +1,12 @@
 //! The sink on a directory, with a catalog in memory. `conformance/services/iceberg` has the tests
 //! with other engines as readers.
 
+mod clouds;
 mod declared;
+mod history;
 mod hosted;
 mod inputs;
+mod published;
 mod records;
 mod rest;
 mod shapes;

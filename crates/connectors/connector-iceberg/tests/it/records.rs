@@ -120,7 +120,8 @@ fn settings_that_would_be_ignored_are_refused() {
     for (name, value) in [
         ("consumer.override.isolation.level", "read_uncommitted"),
         ("iceberg.catalog.type", "hive"),
-        ("iceberg.catalog.warehouse", "gs://bucket"),
+        ("iceberg.catalog.warehouse", "hdfs://host"),
+        ("iceberg.catalog.warehouse", "abfss://account.dfs.core.windows.net/lake"),
         ("iceberg.catalog.warehouse", "../outside"),
         ("iceberg.tables", "items"),
         ("iceberg.tables.default-commit-branch", "audit"),

@@ -53,14 +53,19 @@ pub(super) fn split_password(url: &str) -> Result<(String, Option<String>)> {
     Ok((url, password.map(decode)))
 }
 
-/// The URL without its user and its parameters.
+/// The URL without its user and its parameters. Azure's has a container in the place of a user.
 pub(super) fn without_credentials(url: &str) -> String {
     let masked = mask_variables(url);
     let mut shown = url[..masked.find('?').unwrap_or(url.len())].to_owned();
+    let is_azure = ["abfs", "wasb"]
+        .iter()
+        .any(|it| url.get("iceberg:".len()..).is_some_and(|rest| rest.starts_with(it)));
     if let Some(authority) = authority(&masked[..shown.len()])
         && let Some(at) = masked[authority.clone()].rfind('@')
     {
-        shown.replace_range(authority.start..=authority.start + at, "");
+        let user = &masked[authority.start..][..at];
+        let removed = if is_azure { user.find(':').unwrap_or(at)..at } else { 0..at + 1 };
+        shown.replace_range(authority.start + removed.start..authority.start + removed.end, "");
     }
     shown
 }
@@ -121,6 +126,9 @@ mod tests {
         assert!(split_password("mysql://u:a/b@db/x").is_err());
         assert!(split_password("mysql://u:a?b@db/x").is_err());
         assert_eq!(without_credentials("mysql://u@db:1/x?sslpassword=a"), "mysql://db:1/x");
+        for url in ["iceberg:abfss://files:key@host/x", "iceberg:abfss://files@host/x?a=b"] {
+            assert_eq!(without_credentials(url), "iceberg:abfss://files@host/x");
+        }
     }
 
     #[test]

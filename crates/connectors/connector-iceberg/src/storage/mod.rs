@@ -1,133 +1,95 @@
-//! Reads and writes a table's files, in a directory or in S3. A file is named by its URL.
+//! Reads and writes a table's files, in a directory or in a bucket. A file is named by its URL.
+
+mod clouds;
 
 use std::collections::HashMap;
 use std::fs::{self, File, ReadDir};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, UNIX_EPOCH};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::UNIX_EPOCH;
 
 use bytes::Bytes;
-use headwater_aws::{Aws, AwsConfig, Service, connect_error};
+use headwater_aws::{ErrorCode, connect_error};
 use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::Context;
-use object_store::aws::AmazonS3;
-use object_store::list::{PaginatedListOptions, PaginatedListStore};
+use object_store::ObjectStoreExt;
+use object_store::list::PaginatedListOptions;
 use object_store::path::Path as Key;
-use object_store::{ObjectStoreExt, RetryConfig};
 
-use crate::location::{local_path, split_s3};
+use crate::location::{ObjectUrl, local_path};
 use crate::settings::Settings;
 use crate::{blocking, random};
+pub(crate) use clouds::SERVICE;
+use clouds::{Access, Bucket};
 
-pub(crate) const SERVICE: Service = Service {
-    name: "s3",
-    region_setting: "iceberg.catalog.client.region",
-    default_region: None,
-    endpoint_setting: "iceberg.catalog.s3.endpoint",
-    provider_prefix: "iceberg.catalog.client.credentials",
-    proxy_prefix: "iceberg.catalog.proxy",
-    process_name: "worker",
-};
-const KEY_SETTINGS: [&str; 3] = ["aws.access.key.id", "aws.secret.access.key", "aws.session.token"];
-const PATH_STYLE: &str = "s3.path-style-access";
-/// Long enough to send the largest file at 5 Mbit/s.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(240);
-const MAX_RETRIES: usize = 3;
+/// The codes with which Google and Azure refuse credentials that have expired.
+const EXPIRY_CODES: [&str; 2] = ["AuthenticationRequired", "AuthenticationFailed"];
 const PAGE_FILES: usize = 1000;
 
 pub(crate) struct Storage {
     context: Context,
-    /// The settings of an AWS client.
-    pub options: Properties,
-    buckets: Mutex<HashMap<String, AmazonS3>>,
+    access: Access,
+    /// By the URL of each bucket.
+    buckets: Mutex<HashMap<String, Arc<dyn Bucket>>>,
 }
 
 enum Place {
     File(PathBuf),
-    Object(AmazonS3, Key),
+    Object(Arc<dyn Bucket>, Key),
 }
 
 /// The files of a directory, which are read a page at a time.
-pub(crate) struct Listing {
+pub(crate) struct Listing<'a> {
+    storage: &'a Storage,
     directory: String,
     pages: Pages,
 }
 
 enum Pages {
     Files(ReadDir),
-    Objects(AmazonS3, Key, Option<String>),
+    Objects(Arc<dyn Bucket>, Key, Option<String>),
     Ended,
 }
 
 impl Storage {
     /// `vended` has the settings that a REST catalog has sent. Its credentials take precedence.
     pub(crate) fn new(settings: &Settings, vended: &Properties, context: &Context) -> Self {
-        let own = &settings.config.catalog;
-        let of_catalog = |name: &str| vended.get(name).cloned();
-        let endpoint = own.endpoint.clone().or_else(|| of_catalog("s3.endpoint"));
-        let region = (own.region.clone().or_else(|| of_catalog("client.region")))
-            .or_else(|| of_catalog("s3.region"))
-            .or_else(|| endpoint.as_ref().map(|_| "us-east-1".to_owned()));
-        let path_style = (own.path_style.clone().or_else(|| of_catalog(PATH_STYLE)))
-            .unwrap_or_else(|| endpoint.is_some().to_string());
+        let access = Access::new(settings, vended);
+        Self { context: context.clone(), access, buckets: Mutex::default() }
+    }
 
-        let keys = match ["s3.access-key-id", "s3.secret-access-key", "s3.session-token"]
-            .map(of_catalog)
-        {
-            [None, ..] => {
-                let [secret, token] = [&own.secret_key, &own.session_token]
-                    .map(|it| it.as_ref().map(|secret| secret.expose().to_owned()));
-                [own.key_id.clone(), secret, token]
-            }
-            vended => vended,
-        };
-
-        let named = [
-            (SERVICE.endpoint_setting, endpoint),
-            (SERVICE.region_setting, region),
-            (PATH_STYLE, Some(path_style)),
-        ];
-        let named = named.into_iter().chain(KEY_SETTINGS.into_iter().zip(keys));
-        let mut options = settings.aws_tls.clone();
-        options.extend(named.filter_map(|(name, value)| Some((name.to_owned(), value?))));
-        Self { context: context.clone(), options, buckets: Mutex::default() }
+    /// Whether another storage of the same sink has the same endpoints and credentials.
+    pub(crate) fn has_access_of(&self, other: &Self) -> bool {
+        self.access.equals(&other.access)
     }
 
     fn place(&self, url: &str) -> Result<Place> {
-        let Some((name, key)) = split_s3(url) else {
+        let Some(url) = ObjectUrl::split(url) else {
             return local_path(url, &self.context).map(Place::File);
         };
-        let key = Key::parse(key).map_err(|it| ConnectError::from_source(ErrorKind::Fatal, it))?;
+        let key = Key::parse(url.key);
+        let key = key.map_err(|it| ConnectError::from_source(ErrorKind::Fatal, it))?;
 
         let mut buckets = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
-        if !buckets.contains_key(name) {
-            buckets.insert(name.to_owned(), self.bucket(name)?);
+        if !buckets.contains_key(url.root) {
+            buckets.insert(url.root.to_owned(), self.access.connect(&url, &self.context)?);
         }
-        Ok(Place::Object(buckets[name].clone(), key))
+        Ok(Place::Object(Arc::clone(&buckets[url.root]), key))
     }
 
-    fn bucket(&self, name: &str) -> Result<AmazonS3> {
-        if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte)) {
-            return Err(ConnectError::config("The s3:// URL does not begin with a bucket's name."));
-        }
+    /// The next task loads its table again, and so gets new credentials in place of vended ones.
+    fn error(&self, action: &str, url: &str, error: object_store::Error) -> ConnectError {
+        let refusal = connect_error(&error);
+        let code = std::error::Error::source(&refusal).and_then(|it| it.downcast_ref());
+        let has_expired = code.is_some_and(|ErrorCode(code)| EXPIRY_CODES.contains(&&**code));
 
-        let config = AwsConfig::declaration(&SERVICE).parse(&self.options)?;
-        let aws = Aws::new(&SERVICE, &config, &self.context, REQUEST_TIMEOUT)?;
-        let is_path_style = self.options[PATH_STYLE].eq_ignore_ascii_case("true");
-        let endpoint = match is_path_style {
-            true => aws.endpoint().to_owned(),
-            false => aws.endpoint().replacen("://", &format!("://{name}."), 1),
+        let kind = match has_expired && self.access.is_vended() {
+            true => ErrorKind::Retriable,
+            false => refusal.kind(),
         };
-
-        aws.s3_builder()
-            .with_bucket_name(name)
-            .with_endpoint(endpoint)
-            .with_virtual_hosted_style_request(!is_path_style)
-            .with_retry(RetryConfig { max_retries: MAX_RETRIES, ..RetryConfig::default() })
-            .build()
-            .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
+        refusal.with_kind(kind).context(format_args!("Cannot {action} {url}")).with_source(error)
     }
 
     /// The content of a file; `None` if it does not exist.
@@ -140,7 +102,7 @@ impl Storage {
             Place::Object(bucket, key) => {
                 match async { bucket.get(&key).await?.bytes().await }.await {
                     Err(object_store::Error::NotFound { .. }) => Ok(None),
-                    read => read.map(Some).map_err(|error| object_error("read", url, error)),
+                    read => read.map(Some).map_err(|error| self.error("read", url, error)),
                 }
             }
         }
@@ -156,7 +118,7 @@ impl Storage {
                 blocking(|| read_file_range(&path, range)).map_err(|it| file_error("read", url, it))
             }
             Place::Object(bucket, key) => {
-                bucket.get_range(&key, range).await.map_err(|it| object_error("read", url, it))
+                bucket.get_range(&key, range).await.map_err(|it| self.error("read", url, it))
             }
         }
     }
@@ -169,7 +131,7 @@ impl Storage {
             }
             Place::Object(bucket, key) => {
                 let written = bucket.put(&key, bytes.into()).await;
-                written.map(drop).map_err(|error| object_error("write", url, error))
+                written.map(drop).map_err(|error| self.error("write", url, error))
             }
         }
     }
@@ -183,12 +145,12 @@ impl Storage {
             },
             Place::Object(bucket, key) => match bucket.delete(&key).await {
                 Err(object_store::Error::NotFound { .. }) => Ok(()),
-                deleted => deleted.map_err(|error| object_error("delete", url, error)),
+                deleted => deleted.map_err(|error| self.error("delete", url, error)),
             },
         }
     }
 
-    pub(crate) fn list(&self, directory: &str) -> Result<Listing> {
+    pub(crate) fn list(&self, directory: &str) -> Result<Listing<'_>> {
         let pages = match self.place(directory)? {
             Place::File(path) => match fs::read_dir(path) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Pages::Ended,
@@ -196,11 +158,11 @@ impl Storage {
             },
             Place::Object(bucket, key) => Pages::Objects(bucket, key, None),
         };
-        Ok(Listing { directory: directory.to_owned(), pages })
+        Ok(Listing { storage: self, directory: directory.to_owned(), pages })
     }
 }
 
-impl Listing {
+impl Listing<'_> {
     /// The URL of each further file, with the time of its last change in milliseconds.
     pub(crate) async fn next_page(&mut self) -> Result<Option<Vec<(String, i64)>>> {
         let directory = &self.directory;
@@ -224,7 +186,7 @@ impl Listing {
                 let options =
                     PaginatedListOptions { page_token: token.take(), ..Default::default() };
                 let page = bucket.list_paginated(Some(&prefix), options).await;
-                let page = page.map_err(|error| object_error("list", directory, error))?;
+                let page = page.map_err(|error| self.storage.error("list", directory, error))?;
                 *token = page.page_token;
 
                 let described = page.result.objects.into_iter().filter_map(|object| {
@@ -276,8 +238,4 @@ fn file_error(action: &str, url: &str, error: io::Error) -> ConnectError {
         _ => ErrorKind::Retriable,
     };
     ConnectError::new(kind, format!("Cannot {action} {url}: {error}")).with_source(error)
-}
-
-fn object_error(action: &str, url: &str, error: object_store::Error) -> ConnectError {
-    connect_error(&error).context(format_args!("Cannot {action} {url}")).with_source(error)
 }
