@@ -9,6 +9,7 @@ mod managed;
 mod names;
 mod objects;
 mod replacement;
+mod sink_groups;
 mod table_keys;
 mod upgrade;
 
@@ -30,6 +31,7 @@ pub(crate) use names::Resolver;
 pub use names::{FormerView, Namespace};
 pub use objects::{ObjectChange, PlainView};
 pub use replacement::{Replacement, Switch};
+pub use sink_groups::SinkGroup;
 pub(crate) use table_keys::qualify_tables;
 pub use upgrade::PLAN_VERSION;
 
@@ -120,6 +122,9 @@ pub enum Change {
     PutConnector(Box<SourceOrSink>, Vec<Collection>),
     /// Drops a sink, or a source with its tables.
     DropConnector(String),
+    /// Creates or changes the sink of a whole source.
+    PutSinkGroup(SinkGroup),
+    DropSinkGroup(String),
     /// Creates or replaces a function.
     PutFunction(SqlFunction),
     DropFunction(String),
@@ -130,7 +135,8 @@ impl From<Change> for Command {
     fn from(change: Change) -> Command {
         let mut command = Command { version: 4, change };
         if matches!(command.change, Change::SetProperties(..) | Change::Object(_))
-            || matches!(&command.change, Change::PutConnector(it, _) if it.all_tables.is_some())
+            || matches!(command.change, Change::PutSinkGroup(_) | Change::DropSinkGroup(_))
+            || matches!(&command.change, Change::PutConnector(it, _) if it.needs_format_5())
             || command.query().is_some_and(PersistentQuery::inherits_topic)
             || command.query().is_some_and(|query| query.plan.has_values_of_format_5())
         {
@@ -169,6 +175,7 @@ pub struct Catalog {
     connectors: BTreeMap<String, Arc<SourceOrSink>>,
     /// The last sinks that were dropped, oldest first. A new sink can return to their tables.
     dropped_sinks: Arc<Vec<Arc<SourceOrSink>>>,
+    sink_groups: Arc<BTreeMap<String, SinkGroup>>,
     indexes: Arc<BTreeMap<String, Arc<Index>>>,
     names: Arc<names::Names>,
     functions: Arc<BTreeMap<String, SqlFunction>>,
@@ -310,6 +317,10 @@ impl Catalog {
             }
             Change::PutConnector(connector, tables) => self.put_connector(connector, tables),
             Change::DropConnector(name) => self.drop_connector(name),
+            Change::PutSinkGroup(group) => {
+                Arc::make_mut(&mut self.sink_groups).insert(group.name.clone(), group.clone());
+            }
+            Change::DropSinkGroup(name) => drop(Arc::make_mut(&mut self.sink_groups).remove(name)),
             Change::BuildView(next) => self.build_view(next),
             Change::SwitchView(id, switch) => self.switch_view(id, switch),
             Change::ReplaceView(id, start) => self.replace_view(id, start),
@@ -335,6 +346,7 @@ impl Catalog {
         let refuse = |message: String| Err(Error::new(message));
         command.query().map_or(Ok(()), |query| self.check_query(query))?;
         self.check_replacements(command)?;
+        self.check_sink_groups(&command.change)?;
         self.check_connectors(command)?;
         self.check_functions(&command.change)?;
         self.check_objects(command)?;

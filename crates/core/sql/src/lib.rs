@@ -59,8 +59,8 @@ use std::sync::Arc;
 pub use cast::cast;
 pub use catalog::{
     Catalog, Change, Command, ConnectorPhase, Consistency, FormerView, Index, IndexColumn,
-    Namespace, ObjectChange, PLAN_VERSION, PersistentQuery, PlainView, Replacement, SourceOrSink,
-    SqlFunction, Switch, TopicState, is_mysql,
+    Namespace, ObjectChange, PLAN_VERSION, PersistentQuery, PlainView, Replacement, SinkGroup,
+    SourceOrSink, SqlFunction, Switch, TopicState, is_mysql,
 };
 pub use chain::Links;
 pub use collation::{Collation, ColumnOrder};

@@ -88,6 +88,9 @@ pub struct SinkRequest {
     pub owner: String,
     /// The database's URL, which can have variables. Without it, the connector must exist.
     pub url: Option<String>,
+    /// The name and the token of another sink, whose URL and password take the place of `url`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub model: Option<(String, String)>,
     pub topic: String,
     pub table: TableName,
     pub rows: Rows,
@@ -106,6 +109,8 @@ pub struct TableName {
 pub enum Rows {
     /// The rows of a table that a source connector captures. The sink follows its migrations.
     Captured { connector: String, table: TableName },
+    /// The same records, each of which is a new row in the history of that table.
+    History { connector: String, table: TableName },
     /// Rows with these columns. A missing field is NULL, and other fields are ignored.
     Declared { columns: Vec<Column>, key_format: Format, value_format: Format },
     /// The records of a stream, each of which is a new row with these columns.
@@ -182,6 +187,7 @@ pub struct Plan {
     /// The requested tables of a source, in the request's order.
     pub tables: Vec<SourceTable>,
     /// The settings with which to create the topics of those tables, each with one partition.
+    /// For a sink, the least value of each setting that its topic needs.
     pub topic_settings: BTreeMap<String, String>,
     /// Sentences for the user about columns that are left out.
     pub notes: Vec<String>,

@@ -66,7 +66,7 @@ use catalog::{CatalogLog, owners};
 use ksql::{DELIMITED, V1_JSON};
 use persistent::{builds, cleanup, replacement};
 use server::{Server, peers};
-use statements::{all_tables, conversion, identities};
+use statements::{all_tables, conversion, identities, new_members};
 
 /// The definition of the SQL service.
 pub const SQL: Service = Service {
@@ -127,6 +127,9 @@ fn spawn_catalog_tasks(server: &Arc<Server>, log: &Arc<CatalogLog>) {
     server
         .context
         .spawn("identities", |stop| identities::run(Arc::clone(server), log.subscribe(), stop));
+    server
+        .context
+        .spawn("members", |stop| new_members::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("builds", |stop| builds::run(Arc::clone(server), log.subscribe(), stop));
     server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
 }

@@ -47,6 +47,16 @@ pub enum ManageAction {
         if_not_exists: bool,
         url: DatabaseUrl,
         table: TableMapping,
+        keeps_history: bool,
+    },
+    /// CREATE SINK … FROM SOURCE.
+    CreateSinkGroup {
+        if_not_exists: bool,
+        url: DatabaseUrl,
+        source: Name,
+        tables: AllTables,
+        schema: Option<String>,
+        keeps_history: bool,
     },
     AddTables(Vec<TableMapping>),
     DropTables {
@@ -54,7 +64,8 @@ pub enum ManageAction {
         tables: Vec<Name>,
         deletes_topics: bool,
     },
-    /// Declares a source's tables with the columns that the database has now.
+    /// Declares a source's tables with the columns that the database has now, or gives the sink of
+    /// a source its new tables.
     Refresh,
     /// Repairs one gap of a source, or all. A sink writes its whole table again.
     Repair {
@@ -78,7 +89,9 @@ impl ManageAction {
     /// The first word of the statement.
     pub fn verb(&self) -> &'static str {
         match self {
-            ManageAction::CreateSource { .. } | ManageAction::CreateSink { .. } => "CREATE",
+            ManageAction::CreateSource { .. }
+            | ManageAction::CreateSink { .. }
+            | ManageAction::CreateSinkGroup { .. } => "CREATE",
             ManageAction::Drop { .. } => "DROP",
             _ => "ALTER",
         }

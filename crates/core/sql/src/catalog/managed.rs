@@ -36,6 +36,12 @@ pub struct SourceOrSink {
     /// Set if the source also gets each new table of its database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub all_tables: Option<AllTables>,
+    /// The sink of a whole source that has created this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    /// Whether the sink appends each change of a captured table.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_history: bool,
 }
 
 /// A statement stores its phase before it changes Connect, so that it can be repeated.
@@ -60,6 +66,10 @@ impl SourceOrSink {
     /// The name in Connect, which is also the prefix of a source's topics.
     pub fn connector_name(&self) -> String {
         self.name.to_lowercase()
+    }
+
+    pub(super) fn needs_format_5(&self) -> bool {
+        self.all_tables.is_some() || self.group.is_some() || self.keeps_history
     }
 
     /// The mapping of the table or view with this SQL name.
@@ -168,6 +178,7 @@ impl Catalog {
     pub(super) fn drop_connector(&mut self, name: &str) {
         if let Some(sink) = self.connectors.remove(name).filter(|it| it.kind == ConnectorKind::Sink)
         {
+            self.exclude_member(&sink);
             let dropped = Arc::make_mut(&mut self.dropped_sinks);
             dropped.push(sink);
             dropped.drain(..dropped.len().saturating_sub(MAX_DROPPED_SINKS));
@@ -226,7 +237,7 @@ impl Catalog {
     }
 
     /// Refuses a new reader of a table that its source may not write.
-    fn require_captured(&self, table: &str) -> Result<()> {
+    pub(super) fn require_captured(&self, table: &str) -> Result<()> {
         let source = self.capturer(table).filter(|source| match &source.phase {
             ConnectorPhase::Adding(tables) | ConnectorPhase::Removing(tables) => {
                 tables.iter().any(|it| it.sql_name == table)

@@ -35,22 +35,45 @@ impl Cursor<'_, '_> {
             let all_tables = self.clause("ALL TABLES", Self::all_tables)?;
             let tables = if all_tables.is_some() { Vec::new() } else { self.source_tables()? };
             ManageAction::CreateSource { if_not_exists, url, tables, all_tables }
+        } else if self.is_whole_source() {
+            self.expect("SOURCE")?;
+            let (source, tables) = (self.managed_name()?, self.all_tables()?);
+            self.expect("INTO")?;
+            let url = DatabaseUrl(self.string()?);
+            let schema = self.clause("SCHEMA", |it| it.name_in_database("the name of a schema"))?;
+            let keeps_history = self.take("WITH HISTORY");
+            ManageAction::CreateSinkGroup {
+                if_not_exists,
+                url,
+                source,
+                tables,
+                schema,
+                keeps_history,
+            }
         } else {
             let input = self.dotted_name(Self::name)?;
             let sql_name = self.relation_key(&input).text;
             self.expect("INTO")?;
             let url = DatabaseUrl(self.string()?);
-            let (schema, table) = match self.take("TABLE") {
-                true => (self.database_schema()?, self.database_identifier()?),
-                false => (None, database_name(&input.last().in_ksqldb())),
-            };
+            let named =
+                self.clause("TABLE", |it| Ok((it.database_schema()?, it.database_identifier()?)))?;
+            let keeps_history = self.take("WITH HISTORY");
+            let suffix = if keeps_history { "_history" } else { "" };
+            let (schema, table) =
+                named.unwrap_or_else(|| (None, database_name(&input.last().in_ksqldb()) + suffix));
             ManageAction::CreateSink {
                 if_not_exists,
                 url,
                 table: TableMapping { schema, table, sql_name, columns: Vec::new() },
+                keeps_history,
             }
         };
         Ok(Statement::Manage(Manage { kind, name, action }))
+    }
+
+    /// A table or a schema can have the name SOURCE too.
+    fn is_whole_source(&self) -> bool {
+        self.is("SOURCE") && matches!(self.peek(1), Token::Word(_)) && !self.is("SOURCE INTO")
     }
 
     pub(super) fn alter_managed(&mut self, kind: ConnectorKind) -> Result<Statement> {
@@ -61,8 +84,11 @@ impl Cursor<'_, '_> {
             ("REFRESH", |_| Ok(ManageAction::Refresh)),
             ("REPAIR", |it| it.repair_source()),
         ];
-        const OF_SINKS: [(&str, Rule); 1] =
-            [("REPAIR", |_| Ok(ManageAction::Repair { gap: None, is_forced: false }))];
+        const OF_SINKS: [(&str, Rule); 3] = [
+            ("ADD", |it| it.source_tables().map(ManageAction::AddTables)),
+            ("REFRESH", |_| Ok(ManageAction::Refresh)),
+            ("REPAIR", |_| Ok(ManageAction::Repair { gap: None, is_forced: false })),
+        ];
         const OF_BOTH: [(&str, Rule); 5] = [
             ("SET URL", |it| it.string().map(DatabaseUrl).map(ManageAction::SetUrl)),
             ("PAUSE", |_| Ok(ManageAction::SetPaused(true))),
@@ -85,7 +111,7 @@ impl Cursor<'_, '_> {
         match kind {
             _ if !deletes_rows => {}
             ConnectorKind::Source => self.choose(&[("TOPICS", ()), ("TOPIC", ())])?,
-            ConnectorKind::Sink => self.expect("TABLE")?,
+            ConnectorKind::Sink => self.choose(&[("TABLE", ()), ("TABLES", ())])?,
         }
         let keeps_slot = kind == ConnectorKind::Source && self.take("KEEP SLOT");
 

@@ -39,7 +39,8 @@ mod tests {
     use super::*;
     use crate::{Catalog, parse};
 
-    const STATEMENTS: [&str; 3] = [
+    const STATEMENTS: [&str; 4] = [
+        "CREATE SINK s FROM SOURCE a EXCEPT (b) INTO 'iceberg:s3://u:hunter2@b' SCHEMA c WITH HISTORY",
         "CREATE SOURCE s FROM 'postgresql://u:hunter2@db/d' FOR TABLES (a.b AS c, `D`)",
         "CREATE SINK IF NOT EXISTS s FROM v INTO 'mysql://u@db/d?password=hunter2' TABLE a.b",
         "ALTER SINK s SET URL 'mysql://u:hunter2@db/d'",

@@ -11,6 +11,7 @@ mod nested;
 mod parity;
 mod scripts;
 mod seeded;
+mod sink_groups;
 mod spill;
 mod upgrade;
 mod views;

@@ -25,7 +25,7 @@ fn add_topic(world: &mut World, topic: &str) {
 }
 
 /// Adds a source whose tables have the columns `id`, `"isBanned"` and `"URL"`.
-fn capture(world: &mut World, source: &str, tables: &str) -> Vec<String> {
+pub fn capture(world: &mut World, source: &str, tables: &str) -> Vec<String> {
     let text = format!("CREATE SOURCE {source} FROM 'postgresql://db/d' FOR TABLES ({tables})");
     let Ok(Statement::Manage(manage)) = parse(&text, &world.catalog) else { panic!("{text}") };
     let ManageAction::CreateSource { mut tables, .. } = manage.action else { panic!("{text}") };
@@ -68,6 +68,8 @@ fn capture(world: &mut World, source: &str, tables: &str) -> Vec<String> {
         tables,
         writes_cuts: false,
         all_tables: None,
+        group: None,
+        keeps_history: false,
     };
     let command = headwater_sql::Command::from(Change::PutConnector(connector.into(), declared));
     world.apply(&serde_json::to_string(&command).expect("it is valid")).expect("it is valid");

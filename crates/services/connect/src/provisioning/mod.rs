@@ -30,6 +30,8 @@ use crate::worker::Worker;
 const AVRO: &str = "io.confluent.connect.avro.AvroConverter";
 const TEXT: &str = "org.apache.kafka.connect.storage.StringConverter";
 const MAX_RECORD_BYTES: &str = "33554432";
+/// How long the sink of a history may be behind before compaction can remove an unread change.
+const HISTORY_LAG_MS: &str = "604800000";
 
 const TOPIC_SETTINGS: [(&str, &str); 3] = [
     ("cleanup.policy", "compact"),
@@ -122,6 +124,22 @@ impl<'a> Draft<'a> {
         Ok(Self { worker, is_new, unchanged: Properties::new(), former, plan })
     }
 
+    /// The same for a sink with the URL and the password that the settings of `model` have.
+    pub(crate) async fn of_model(
+        worker: &'a Worker,
+        identity: (&str, &str),
+        model: &Properties,
+        stored: Option<Properties>,
+    ) -> Result<Self> {
+        let settings = ConnectorConfig::read(&worker.config, model)?;
+        let [url, password] = provisioner(&settings)?.connection_settings();
+        let url = model.get(url).map_or("", String::as_str);
+
+        let mut draft = Self::of_url(worker, Direction::Sink, identity, url, stored).await?;
+        draft.plan.config.extend(model.get(password).map(|it| (password.to_owned(), it.clone())));
+        Ok(draft)
+    }
+
     /// Whether the plan has the settings of an existing connector, which can include passwords.
     pub(crate) fn repeats_stored_settings(&self) -> bool {
         !self.is_new && self.unchanged.is_empty()
@@ -206,7 +224,10 @@ impl<'a> Draft<'a> {
 
     pub(crate) async fn into_sink(mut self, request: &SinkRequest) -> Result<Plan> {
         let columns = match &request.rows {
-            Rows::Captured { connector, table } => {
+            Rows::Captured { connector, table } | Rows::History { connector, table } => {
+                if matches!(request.rows, Rows::History { .. }) {
+                    self.keep_history()?;
+                }
                 self.set(&[
                     (FOLLOWS_MIGRATIONS, "true"),
                     ("key.converter", AVRO),
@@ -248,6 +269,15 @@ impl<'a> Draft<'a> {
         self.inspect(std::slice::from_ref(&request.table), &[]).await?;
         self.check_address().await?;
         Ok(self.plan)
+    }
+
+    fn keep_history(&mut self) -> Result<()> {
+        if !self.writes_lake_tables() {
+            return Err(ConnectError::config("Only a sink into Iceberg keeps a history."));
+        }
+        self.set(&[(APPENDS, "true"), ("headwater.table.history.lag.ms", HISTORY_LAG_MS)]);
+        self.plan.topic_settings = properties([("min.compaction.lag.ms", HISTORY_LAG_MS)]);
+        Ok(())
     }
 
     fn writes_lake_tables(&self) -> bool {

@@ -50,11 +50,15 @@ pub(crate) fn of_source(source: &str, stored: &StoredGap) -> String {
     }
 }
 
-pub(crate) fn of_sink(sink: &str, StoredGap { id, gap, .. }: &StoredGap) -> String {
+pub(crate) fn of_sink(sink: &str, appends: bool, StoredGap { id, gap, .. }: &StoredGap) -> String {
     let alter = format!("ALTER SINK {sink}");
     match gap.kind.as_str() {
         kinds::COERCED_VALUES => format!(
             "Correct the values at the source or in a view, or accept the difference, and run: {alter} \
+             ACKNOWLEDGE GAP '{id}';"
+        ),
+        _ if appends => format!(
+            "An appended table is not written again. To accept the difference, run: {alter} \
              ACKNOWLEDGE GAP '{id}';"
         ),
         kinds::ROUNDED_VALUES => format!("Widen the column, and run: {alter} REPAIR;"),

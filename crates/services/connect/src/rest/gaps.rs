@@ -8,7 +8,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::gaps::{self, Repair, StoredGap};
-use headwater_connector_api::provisioning::{OWNER, TABLE_COLUMNS};
+use headwater_connector_api::provisioning::{APPENDS, OWNER, TABLE_COLUMNS};
 use headwater_host::HttpError;
 use headwater_host::platform::gaps::{ConnectorGap, EndedGap, GapList, GapState};
 use headwater_host::platform::provisioning::CUT_TOPIC;
@@ -144,7 +144,7 @@ fn with_statements(worker: &Worker, name: &str, mut stored: StoredGap) -> Stored
     let Some(config) = config.filter(|config| config.contains_key(OWNER)) else { return stored };
 
     stored.gap.remedy = match config.contains_key(TABLE_COLUMNS) {
-        true => remedies::of_sink(name, &stored),
+        true => remedies::of_sink(name, config.contains_key(APPENDS), &stored),
         false => remedies::of_source(name, &stored),
     };
     stored.repair_error = stored.repair_error.map(|it| it.replace(remedies::FORCE_OPTION, "FORCE"));

@@ -78,12 +78,21 @@ pub(super) async fn source_tables(
 
 pub(super) async fn sink(instance: State, body: Bytes) -> Result<PlanResponse> {
     let request: SinkRequest = parse(&body)?;
-    let SinkRequest { connector, owner, url, .. } = &request;
+    let SinkRequest { connector, owner, url, model, .. } = &request;
 
     instance.prepare_files_directory();
     let worker = instance.for_writing().await?;
-    let draft = draft(&worker, Direction::Sink, connector, owner, url.as_deref()).await?;
-    let (disclosure, is_moved) = (disclosure(&draft), draft.is_moved());
+    let draft = match model {
+        Some((name, token)) => {
+            let model =
+                owned(&worker, name, token).await?.ok_or_else(|| connector_not_found(name))?;
+            let stored = owned(&worker, connector, owner).await?;
+            in_time(Draft::of_model(&worker, (connector, owner), &model, stored)).await?
+        }
+        None => draft(&worker, Direction::Sink, connector, owner, url.as_deref()).await?,
+    };
+    let disclosure = disclosure(&draft).or(model.as_ref().map(|_| Extension(Effect::Disclosure)));
+    let is_moved = draft.is_moved();
 
     let deadline = Instant::now() + COMPARISON_TIMEOUT;
     let mut plan = in_time(draft.into_sink(&request)).await?;
@@ -130,8 +139,8 @@ pub(super) async fn rewrite(instance: State, Path(name): Path<String>) -> Result
     }
     if stored.config.contains_key(APPENDS) {
         return Err(bad_request(format!(
-            "The table of a stream is not written again, because it can have rows that the topic no \
-             longer has. To accept a gap, run ALTER SINK {name} ACKNOWLEDGE GAP. A sink into a new \
+            "The table of a stream or a history is not written again, because it can have rows that \
+             the topic no longer has. To accept a gap, run ALTER SINK {name} ACKNOWLEDGE GAP. A sink into a new \
              table gets every record that the topic still has."
         )));
     }
@@ -296,6 +305,16 @@ fn has_owner(config: &Properties, owner: &str) -> bool {
     config.get(OWNER).is_some_and(|stored| stored == owner)
 }
 
+/// The settings of the connector with this name, which must have the token `owner` if it exists.
+async fn owned(worker: &Worker, name: &str, owner: &str) -> Result<Option<Properties>> {
+    match stored(worker, name).await? {
+        Some(stored) if !has_owner(&stored, owner) => {
+            Err(HttpError::new(StatusCode::CONFLICT, format!("Connector {name} already exists")))
+        }
+        stored => Ok(stored),
+    }
+}
+
 async fn draft<'a>(
     worker: &'a Worker,
     direction: Direction,
@@ -303,10 +322,7 @@ async fn draft<'a>(
     owner: &str,
     url: Option<&str>,
 ) -> Result<Draft<'a>> {
-    match (stored(worker, name).await?, url) {
-        (Some(stored), _) if !has_owner(&stored, owner) => {
-            Err(HttpError::new(StatusCode::CONFLICT, format!("Connector {name} already exists")))
-        }
+    match (owned(worker, name, owner).await?, url) {
         (stored, Some(url)) => {
             in_time(Draft::of_url(worker, direction, (name, owner), url, stored)).await
         }

@@ -301,6 +301,7 @@ impl State {
         self.owners.ended_grants.extend(dropped.map(|(_, it)| it.grant_resource));
         self.owners.connectors.retain(|name, _| self.catalog.connector(name).is_some());
         self.owners.queries.retain(|id, _| self.origins.contains_key(id));
+        self.owners.inherit(&self.catalog, &command.change);
         self.owners.apply(command, user, entry.may_hide, entry.owner);
         self.owners.name_grant_resources(entry.nonce);
         self.messages.insert(entry.command_id, entry.message);

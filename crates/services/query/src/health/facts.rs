@@ -46,7 +46,7 @@ pub(super) struct Facts {
     pub grants: Option<Fact<Grants>>,
     /// By the name of a sink, why this server could not pause it for a DENY.
     pub pause_errors: BTreeMap<String, String>,
-    /// By the name of a source of all tables, why it leaves some out.
+    /// By the name of a source or sink of all tables, why it leaves some out.
     pub uncaptured_tables: BTreeMap<String, Vec<String>>,
 }
 

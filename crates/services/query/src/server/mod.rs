@@ -65,6 +65,8 @@ pub(crate) struct Server {
     pub sink_pause_errors: Mutex<BTreeMap<String, String>>,
     /// By the name of a source of all tables, why this server's last attempt has left some out.
     pub uncaptured_tables: Mutex<BTreeMap<String, Vec<String>>>,
+    /// The same for the sink of a whole source, by the name of its first member.
+    pub unwritten_tables: Mutex<BTreeMap<String, Vec<String>>>,
     pub transient: TransientQueries,
     /// By topic, the estimated rows of a large table, with the time of that estimate.
     pub row_estimates: Mutex<BTreeMap<String, (Instant, i64)>>,
@@ -108,6 +110,7 @@ impl Server {
             grants: GrantCache::default(),
             sink_pause_errors: Mutex::default(),
             uncaptured_tables: Mutex::default(),
+            unwritten_tables: Mutex::default(),
             transient: TransientQueries::new(context.settings()),
             row_estimates: Mutex::default(),
             processing_log: ProcessingLog::new(&context, &service_id),

@@ -48,17 +48,21 @@ pub(super) fn record(
 /// Names what a source or sink reads and writes, after a statement that can change that. The
 /// catalog has the database's address without credentials and parameters.
 fn data_flow(state: &State, Manage { name, action, .. }: &Manage) -> String {
-    use ManageAction::{AddTables, Adopt, CreateSink, CreateSource, SetUrl};
+    use ManageAction::{AddTables, Adopt, Refresh, SetUrl};
 
-    let (Some(managed), CreateSource { .. } | CreateSink { .. } | AddTables(_) | SetUrl(_) | Adopt) =
-        (state.catalog.connector(&name.text), action)
-    else {
-        return String::new();
-    };
+    let mut all = state.catalog.members_of(&name.text);
+    let can_change = action.verb() == "CREATE"
+        || matches!(action, AddTables(_) | SetUrl(_) | Adopt)
+        || *action == Refresh && !all.is_empty();
+    all.extend(state.catalog.connector(&name.text));
+    let Some(managed) = all.first().filter(|_| can_change) else { return String::new() };
 
-    let topics = state.catalog.tables_of(managed).into_iter();
+    let topics = all.iter().flat_map(|it| state.catalog.tables_of(it));
     let topics = Vec::from_iter(topics.map(|table| format!("TOPIC {}", table.topic))).join(", ");
-    let tables = managed.tables.iter().map(|table| format!("TABLE {}", table.qualified_table()));
+    let tables = all
+        .iter()
+        .flat_map(|it| &it.tables)
+        .map(|table| format!("TABLE {}", table.qualified_table()));
     let tables = Vec::from_iter(tables).join(", ");
 
     let database = &managed.database;

@@ -43,7 +43,7 @@ use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
 pub(crate) use draft::Draft;
-pub(crate) use managed::{all_tables, conversion, identities};
+pub(crate) use managed::{all_tables, conversion, identities, new_members};
 pub(crate) use names::visible_statement;
 pub(crate) use prepared::Plans;
 pub(crate) use transaction::Definition;

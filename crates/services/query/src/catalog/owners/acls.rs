@@ -117,6 +117,11 @@ impl<'a> Needs<'a> {
         Needs { user, owner, rights, groups_since_creation: Vec::new(), depends_on_allows }
     }
 
+    /// The same owner with other rights.
+    pub(crate) fn with_rights(self, rights: Vec<(AclOperation, &'a str)>) -> Needs<'a> {
+        Needs { rights, ..self }
+    }
+
     /// Whether the loss of the owner's credential or of an ALLOW can be noticed.
     pub(crate) fn can_be_lost(&self) -> bool {
         self.owner.is_scram_user || self.depends_on_allows
@@ -196,6 +201,10 @@ impl Denials {
         let (denials, allows) =
             acls.into_iter().partition(|it| it.entry.permission_type == AclPermissionType::Deny);
         *lock(&self.0) = Arc::new(TopicAcls { denials, allows });
+    }
+
+    pub(crate) fn of(&self, needs: &Needs<'_>) -> Option<String> {
+        needs.denial(&Arc::clone(&lock(&self.0)))
     }
 
     /// Returns `state` with the denied queries paused, and the denied sources and sinks listed.

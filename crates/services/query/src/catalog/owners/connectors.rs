@@ -2,10 +2,12 @@
 
 use headwater_client::admin::AclPermissionType;
 use headwater_host::{AclOperation, Caller, Context};
+use headwater_sql::SourceOrSink;
 
 use super::Owner;
-use super::acls::Needs;
-use super::rights::topic_acls;
+use super::acls::{Denials, Needs, owned_connectors};
+use super::rights::{Grants, pausing_acls, topic_acls};
+use crate::catalog::State;
 use crate::failure::Result;
 
 /// Describes the caller as the owner of a source, or of a sink that reads the topic `input`.
@@ -26,4 +28,24 @@ pub(crate) async fn describe(
         owner.had_allow = needs.missing_rights(&allows).is_empty();
     }
     Ok(Some(owner))
+}
+
+/// Why the owner of `sink` may not export another topic through a sink that is added without that
+/// user's credentials.
+pub(crate) async fn refusal(
+    context: &Context,
+    state: &State,
+    sink: &SourceOrSink,
+    topic: &str,
+) -> Result<Option<String>> {
+    let owned = owned_connectors(state).find(|it| it.connector.name == sink.name);
+    let Some(owned) = owned.filter(|it| it.can_be_paused) else { return Ok(None) };
+    let needs = owned.needs.with_rights(vec![(AclOperation::Read, topic)]);
+
+    let denials = Denials::default();
+    denials.replace(pausing_acls(context).await?);
+    let loss = Grants::read(context, state).await?.loss(&needs);
+    Ok(denials.of(&needs).or(loss.map(|_| {
+        format!("Its owner User:{} does not exist, or lacks READ on topic {topic}.", needs.user)
+    })))
 }

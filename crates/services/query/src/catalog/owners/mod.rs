@@ -10,7 +10,7 @@ pub(crate) mod rights;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_host::{AclOperation, Caller, Resource};
-use headwater_sql::{Change, Command, ObjectChange};
+use headwater_sql::{Catalog, Change, Command, ObjectChange};
 use serde::{Deserialize, Serialize};
 
 use crate::failure::Result;
@@ -146,6 +146,20 @@ impl Owners {
         let known = self.updates.entry(updated_user).or_default();
         if owner.groups_issued_ms >= known.groups_issued_ms {
             *known = owner;
+        }
+    }
+
+    /// Gives a new member of a group of sinks the owner of the others, and not the user who adds it.
+    pub(crate) fn inherit(&mut self, catalog: &Catalog, change: &Change) {
+        if let Change::PutConnector(member, _) = change
+            && let Some(group) = &member.group
+            && let Some(owner) = catalog
+                .members_of(group)
+                .iter()
+                .find_map(|it| self.connectors.get(&it.name))
+                .cloned()
+        {
+            self.connectors.entry(member.name.clone()).or_insert(owner);
         }
     }
 

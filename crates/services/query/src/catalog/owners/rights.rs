@@ -88,7 +88,7 @@ fn publish(sender: &watch::Sender<Arc<State>>, state: Arc<State>) {
 }
 
 /// Reads the DENY ACLs on topics, and the others too if one of them names a group.
-async fn pausing_acls(context: &Context) -> Result<Vec<AclBinding>> {
+pub(super) async fn pausing_acls(context: &Context) -> Result<Vec<AclBinding>> {
     let mut acls = topic_acls(context, AclPermissionType::Deny).await?.unwrap_or_default();
     if acls.iter().any(|it| it.entry.principal.starts_with("Group:")) {
         acls.extend(topic_acls(context, AclPermissionType::Allow).await?.unwrap_or_default());

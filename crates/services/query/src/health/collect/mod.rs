@@ -124,7 +124,10 @@ impl<'a> Collector<'a> {
             grants,
             pause_errors: lock(&server.sink_pause_errors).clone(),
             uncaptured_tables: match checks_tables {
-                true => lock(&server.uncaptured_tables).clone(),
+                true => [&server.uncaptured_tables, &server.unwritten_tables]
+                    .into_iter()
+                    .flat_map(|it| lock(it).clone())
+                    .collect(),
                 false => BTreeMap::new(),
             },
         }

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use headwater_host::platform::definition::Export;
 use headwater_host::{AclOperation, Resource};
-use headwater_sql::ast::{ConnectorKind, Create, Literal, Subject, TableMapping};
+use headwater_sql::ast::{AllTables, ConnectorKind, Create, Literal, Subject, TableMapping};
 use headwater_sql::{
     Catalog, Collection, CollectionKind, Column, ColumnRole, Dialect, Index, IndexColumn, KEYWORDS,
-    PersistentQuery, PlainView, SourceOrSink, SqlFunction, is_altered, written_identifier,
+    PersistentQuery, PlainView, SinkGroup, SourceOrSink, SqlFunction, is_altered,
+    written_identifier,
 };
 
 use super::{existing_state, is_fixed};
@@ -122,7 +123,10 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
         script.add_comment(subject, text);
     }
 
-    sinks.iter().filter(|_| administers).for_each(|sink| script.add_connector(sink));
+    if administers {
+        sinks.iter().filter(|it| it.group.is_none()).for_each(|sink| script.add_connector(sink));
+        catalog.sink_groups().for_each(|group| script.add_sink_group(group));
+    }
     Ok(Export { script: script.statements.join("\n"), hidden })
 }
 
@@ -265,19 +269,14 @@ impl Script<'_> {
                 let (input, table) =
                     (relation(self.catalog, &table.sql_name), database_table(table));
                 format!("CREATE SINK {own_name} FROM {input} INTO {url} TABLE {table}")
+                    + history(connector.keeps_history)
             }
             // FOR ALL TABLES cannot express a column list or another name.
             (_, tables)
                 if let Some(all) = &connector.all_tables
                     && tables.iter().all(|it| it.columns.is_empty() && self.has_own_name(it)) =>
             {
-                let excluded = joined(all.excluded.iter().map(|(schema, table)| {
-                    let schema = schema.iter().map(|schema| in_database(schema) + ".");
-                    schema.chain([in_database(table)]).collect()
-                }));
-                let except =
-                    if excluded.is_empty() { excluded } else { format!(" EXCEPT ({excluded})") };
-                format!("CREATE SOURCE {own_name} FROM {url}\n  FOR ALL TABLES{except}")
+                format!("CREATE SOURCE {own_name} FROM {url}\n  FOR ALL TABLES{}", except(all))
             }
             (_, tables) => {
                 let tables = joined(tables.iter().map(source_table));
@@ -286,6 +285,32 @@ impl Script<'_> {
         };
         self.statements.push(CREDENTIALS.to_owned() + &terminated(&statement));
     }
+
+    fn add_sink_group(&mut self, group: &SinkGroup) {
+        let Some(member) = self.catalog.members_of(&group.name).pop() else { return };
+        let statement = format!(
+            "CREATE SINK {} FROM SOURCE {}{}\n  INTO {} SCHEMA {}{}",
+            name(&group.name),
+            name(&group.source),
+            except(&group.tables),
+            string(&member.database),
+            in_database(&group.schema),
+            history(group.keeps_history)
+        );
+        self.statements.push(CREDENTIALS.to_owned() + &terminated(&statement));
+    }
+}
+
+fn except(all: &AllTables) -> String {
+    let excluded = joined(all.excluded.iter().map(|(schema, table)| {
+        let schema = schema.iter().map(|schema| in_database(schema) + ".");
+        schema.chain([in_database(table)]).collect()
+    }));
+    if excluded.is_empty() { excluded } else { format!(" EXCEPT ({excluded})") }
+}
+
+fn history(keeps_history: bool) -> &'static str {
+    if keeps_history { " WITH HISTORY" } else { "" }
 }
 
 fn in_database(name: &str) -> String {

@@ -22,8 +22,8 @@ use crate::server::{Call, Server};
 use crate::statements::{Executed, Execution, audit};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// After this time, an unfinished ADD TABLES is taken to have been interrupted.
-const INTERRUPTION_TIME: Duration = Duration::from_secs(60);
+/// After this time, an unfinished statement is taken to have been interrupted.
+pub(super) const INTERRUPTION_TIME: Duration = Duration::from_secs(60);
 
 /// Adds the new tables of all sources. Every server does so, and the catalog lets one succeed.
 pub(crate) async fn run(

@@ -223,7 +223,7 @@ pub(super) fn rows(
     })
 }
 
-fn is_iceberg(url: &str) -> bool {
+pub(super) fn is_iceberg(url: &str) -> bool {
     url.trim_start().get(.."iceberg".len()).is_some_and(|it| it.eq_ignore_ascii_case("iceberg"))
 }
 

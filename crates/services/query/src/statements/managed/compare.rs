@@ -7,10 +7,10 @@ use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{
     ConnectorKind, DatabaseUrl, Manage, ManageAction, Statement, TableMapping,
 };
-use headwater_sql::{ConnectorPhase, SourceOrSink};
+use headwater_sql::{ConnectorPhase, SinkGroup, SourceOrSink};
 
-use super::connect::{Settings, missing_connector};
-use super::{canonical_url, columns, find, require_ready};
+use super::connect::{Address, Settings, missing_connector};
+use super::{canonical_url, columns, find, group, require_ready};
 use crate::failure::{Failure, Result};
 use crate::statements::Execution;
 use crate::statements::definition::{Difference, DryRun};
@@ -54,6 +54,15 @@ impl Execution<'_> {
     ) -> Result<Difference> {
         self.call.caller.require(AclOperation::Alter, Resource::Cluster).await?;
 
+        if let Some((new, url)) = group::declared(manage) {
+            return self.compare_group(run, manage, &new, url).await;
+        } else if run.state.catalog.sink_group(&manage.name.text).is_some() {
+            let name = &manage.name.text;
+            return Err(Failure::statement(format!(
+                "The sink {name} writes a whole source. DROP it first."
+            )));
+        }
+
         let listed = self.tables_of_all(run, manage).await?;
         let (url, tables) = match &manage.action {
             ManageAction::CreateSource { url, all_tables: Some(_), .. } => (url, &listed[..]),
@@ -76,6 +85,48 @@ impl Execution<'_> {
             // The statement also completes an interrupted creation.
             _ => self.check_new(run, manage, url, tables).await,
         }
+    }
+
+    async fn compare_group(
+        &self,
+        run: &DryRun<'_>,
+        manage: &Manage,
+        new: &SinkGroup,
+        url: &DatabaseUrl,
+    ) -> Result<Difference> {
+        let (state, name) = (run.state, &new.name);
+        let known = state.catalog.sink_group(name);
+        known.map_or(Ok(()), |known| group::require_same_group(known, new))?;
+
+        let is_ready = known.is_some_and(|it| it.phase == ConnectorPhase::Ready);
+        let Some(model) = group::model(state, name).filter(|_| is_ready) else {
+            // An earlier statement of the same files may create the source.
+            let is_unchecked = state.catalog.connector(&new.source).is_none();
+            if !is_unchecked {
+                self.plan_members(state, known.unwrap_or(new), url).await?;
+            }
+            let summary = format!("create sink {name}");
+            return Ok(Difference::change(summary, self.statement.clone(), is_unchecked));
+        };
+
+        // An interrupted SET URL has left the first members with the new one.
+        self.require_adopted(model).await?;
+        let members = state.catalog.members_of(name);
+        if self.has_other_url(run, members.last().unwrap_or(&model), url).await? {
+            let action = ManageAction::SetUrl(url.clone());
+            let statement = Statement::Manage(Manage { action, ..manage.clone() });
+            return Ok(Difference::change(
+                format!("change sink {name}: set its URL"),
+                statement,
+                false,
+            ));
+        }
+        for member in members {
+            if let failed @ Difference::Failed(_) = self.report_failure(member).await? {
+                return Ok(failed);
+            }
+        }
+        Ok(Difference::None)
     }
 
     /// The tables that FOR ALL TABLES would give a new source. An existing one adds its own.
@@ -111,11 +162,12 @@ impl Execution<'_> {
     async fn check_new(
         &self,
         run: &mut DryRun<'_>,
-        Manage { kind, name, .. }: &Manage,
+        Manage { kind, name, action }: &Manage,
         url: &DatabaseUrl,
         tables: &[TableMapping],
     ) -> Result<Difference> {
         let mut draft = self.draft(run.state, *kind, name).await?;
+        draft.keeps_history = keeps_history(action);
         let mut is_unchecked = false;
 
         if *kind == ConnectorKind::Source {
@@ -131,7 +183,8 @@ impl Execution<'_> {
                 let rows = columns::rows(catalog, input, None)?;
                 draft.tables =
                     vec![TableMapping { sql_name: input.name.clone(), ..tables[0].clone() }];
-                self.plan_new_sink(run.state, &mut draft, url, (&input.topic, rows)).await?;
+                self.plan_new_sink(run.state, &mut draft, Address::Url(url), (&input.topic, rows))
+                    .await?;
             }
         }
 
@@ -169,7 +222,10 @@ impl Execution<'_> {
 
         let added = match known.kind {
             ConnectorKind::Source => added_tables(known, tables)?,
-            ConnectorKind::Sink => require_same_table(known, &tables[0]).map(|()| Vec::new())?,
+            ConnectorKind::Sink => {
+                require_same_table(known, &tables[0], keeps_history(&manage.action))
+                    .map(|()| Vec::new())?
+            }
         };
         if !added.is_empty() {
             self.check_tables(known, has_new_url.then_some(url), &added).await?;
@@ -225,7 +281,7 @@ impl Execution<'_> {
             ConnectorKind::Sink => {
                 let input = run.catalog.require(&known.tables[0].sql_name)?;
                 let rows = columns::rows(&run.catalog, input, None)?;
-                connector.plan_sink(Some(url), &input.topic, rows).await?
+                connector.plan_sink(Address::Url(url), &input.topic, rows).await?
             }
         };
         if canonical_url(&plan.database) != canonical_url(&known.database) && !plan.can_continue {
@@ -272,17 +328,26 @@ fn added_tables(source: &SourceOrSink, declared: &[TableMapping]) -> Result<Vec<
     Ok(added)
 }
 
-fn require_same_table(sink: &SourceOrSink, declared: &TableMapping) -> Result<()> {
+fn keeps_history(action: &ManageAction) -> bool {
+    matches!(action, ManageAction::CreateSink { keeps_history: true, .. })
+}
+
+fn require_same_table(
+    sink: &SourceOrSink,
+    declared: &TableMapping,
+    is_history: bool,
+) -> Result<()> {
     require_ready(sink)?;
 
     let known = &sink.tables[0];
-    let has_input = declared.sql_name == known.sql_name;
+    let has_input = declared.sql_name == known.sql_name && sink.keeps_history == is_history;
     if has_input && (&known.schema, &known.table) == (&declared.schema, &declared.table) {
         return Ok(());
     }
     Err(Failure::statement(format!(
-        "The sink {} writes {} into {}. Keep that, or DROP it first.",
+        "The sink {} writes {}{} into {}. Keep that, or DROP it first.",
         sink.name,
+        if sink.keeps_history { "the history of " } else { "" },
         known.sql_name,
         known.qualified_table()
     )))

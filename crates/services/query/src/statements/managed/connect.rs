@@ -46,6 +46,14 @@ pub(super) fn missing_connector(managed: &SourceOrSink) -> String {
     crate::health::explain(managed, crate::health::Code::Missing)
 }
 
+/// Where the plan of a sink gets its URL and its password.
+#[derive(Clone, Copy)]
+pub(super) enum Address<'a> {
+    Stored,
+    Url(&'a DatabaseUrl),
+    Like(&'a SourceOrSink),
+}
+
 pub(super) struct Connector<'a> {
     pub call: &'a Call,
     pub managed: &'a SourceOrSink,
@@ -100,19 +108,26 @@ impl Connector<'_> {
         }
     }
 
-    pub async fn plan_sink(
-        &self,
-        url: Option<&DatabaseUrl>,
-        topic: &str,
-        rows: Rows,
-    ) -> Result<Plan> {
+    pub async fn plan_sink(&self, address: Address<'_>, topic: &str, rows: Rows) -> Result<Plan> {
+        let rows = match (rows, self.managed.keeps_history) {
+            (Rows::Captured { connector, table }, true) => Rows::History { connector, table },
+            (_, true) => return Err(Failure::statement("WITH HISTORY needs a table of a source.")),
+            (rows, false) => rows,
+        };
+        let (url, model) = match address {
+            Address::Stored => (None, None),
+            Address::Url(url) => (Some(url.expose().to_owned()), None),
+            Address::Like(sink) => (None, Some((sink.connector_name(), sink.token.clone()))),
+        };
+
         self.require_workers(Need::NoneTooOld).await?;
         self.plan(
             "",
             to_sorted(&SinkRequest {
                 connector: self.managed.connector_name(),
                 owner: self.managed.token.clone(),
-                url: url.map(|url| url.expose().to_owned()),
+                url,
+                model,
                 topic: topic.to_owned(),
                 table: table_name(&self.managed.tables[0]),
                 rows,

@@ -11,7 +11,9 @@ mod compare;
 mod connect;
 pub(crate) mod conversion;
 mod gaps;
+mod group;
 pub(crate) mod identities;
+pub(crate) mod new_members;
 mod omitted_fields;
 mod sink;
 mod source;
@@ -38,7 +40,7 @@ use crate::persistent::cuts;
 use crate::properties::Properties;
 use crate::server::Call;
 use crate::topics::topic_settings::require_deletable;
-use connect::{Connector, Settings};
+use connect::{Address, Connector, Settings};
 
 fn find<'a>(state: &'a State, kind: ConnectorKind, name: &Name) -> Result<&'a SourceOrSink> {
     match state.catalog.connector(&name.text) {
@@ -82,6 +84,7 @@ fn require_same_definition(state: &State, new: &SourceOrSink) -> Result<()> {
         Some(old)
             if old.tables != new.tables
                 || old.all_tables != new.all_tables
+                || old.keeps_history != new.keeps_history
                 || canonical_url(&old.database) != canonical_url(&new.database) =>
         {
             Err(Failure::statement(format!(
@@ -121,6 +124,10 @@ impl Execution<'_> {
 
         let _turn = self.call.server.connector_turn.lock().await;
         let state = &*self.call.server.catalog().await?.complete().await?;
+        if let group @ Some(_) = state.catalog.sink_group(&name.text) {
+            return Box::pin(self.manage_group(state, statement, group)).await;
+        }
+
         let known = state.catalog.connector(&name.text);
         if let Some(known) = known {
             find(state, *kind, name)?;
@@ -131,6 +138,7 @@ impl Execution<'_> {
         match action {
             ManageAction::CreateSource { if_not_exists: true, .. }
             | ManageAction::CreateSink { if_not_exists: true, .. }
+            | ManageAction::CreateSinkGroup { if_not_exists: true, .. }
                 if known.is_some_and(|it| it.phase == ConnectorPhase::Ready) =>
             {
                 Ok(warning(format!("The {kind} {} exists already.", name.text)))
@@ -144,8 +152,19 @@ impl Execution<'_> {
                 };
                 self.create_source(state, source, url, tables).await
             }
-            ManageAction::CreateSink { url, table, .. } => {
-                self.create_sink(state, self.draft(state, *kind, name).await?, url, table).await
+            ManageAction::CreateSink { url, table, keeps_history, .. } => {
+                let draft = self.draft(state, *kind, name).await?;
+                let sink = SourceOrSink { keeps_history: *keeps_history, ..draft };
+                self.create_sink(state, sink, url, table).await
+            }
+            ManageAction::CreateSinkGroup { .. } => {
+                Box::pin(self.manage_group(state, statement, None)).await
+            }
+            ManageAction::AddTables(_) | ManageAction::Refresh if *kind == ConnectorKind::Sink => {
+                Err(Failure::statement(format!(
+                    "The sink {} writes one table. Only one FROM SOURCE gets others.",
+                    existing()?.name
+                )))
             }
             ManageAction::AddTables(tables) => self.add_tables(state, existing()?, tables).await,
             ManageAction::DropTables { tables, deletes_topics } => {
@@ -163,6 +182,7 @@ impl Execution<'_> {
                 Ok(warning(format!("There is no {kind} {}.", name.text)))
             }
             ManageAction::Drop { deletes_rows, keeps_slot, .. } => {
+                group::require_other_member(state, existing()?)?;
                 self.drop_managed(state, existing()?, *deletes_rows, *keeps_slot).await
             }
         }
@@ -195,11 +215,11 @@ impl Execution<'_> {
 
     /// Describes the caller, if the statement makes that user the owner of a source or sink.
     async fn new_owner(&self, change: &Change) -> Result<Option<Owner>> {
-        use ManageAction::{Adopt, CreateSink, CreateSource};
+        use ManageAction::{Adopt, CreateSink, CreateSinkGroup, CreateSource};
 
         let (
             Statement::Manage(Manage {
-                action: CreateSource { .. } | CreateSink { .. } | Adopt,
+                action: CreateSource { .. } | CreateSink { .. } | CreateSinkGroup { .. } | Adopt,
                 ..
             }),
             Change::PutConnector(managed, _),
@@ -221,10 +241,19 @@ impl Execution<'_> {
         expected: Option<&SourceOrSink>,
         change: Change,
     ) -> Result<u64> {
+        self.store_if(name, &|state| state.catalog.connector(name) == expected, change).await
+    }
+
+    async fn store_if(
+        &self,
+        name: &str,
+        is_unchanged: &(dyn Fn(&State) -> bool + Sync),
+        change: Change,
+    ) -> Result<u64> {
         let owner = self.new_owner(&change).await?;
         let command = Command::from(change);
         let entry = |state: &State| {
-            if state.catalog.connector(name) != expected {
+            if !is_unchanged(state) {
                 return Err(Failure::statement(format!(
                     "Another statement changed {name} at the same time. Run this one again."
                 )));
@@ -248,7 +277,11 @@ impl Execution<'_> {
 
     /// The result of a statement. `done` is a verb in the past tense.
     async fn completed(&self, done: &str, managed: &SourceOrSink) -> Result<Entity> {
-        let message = format!("{done} the {} {}", managed.kind, managed.name);
+        self.completed_as(done, managed.kind, &managed.name).await
+    }
+
+    async fn completed_as(&self, done: &str, kind: ConnectorKind, name: &str) -> Result<Entity> {
+        let message = format!("{done} the {kind} {name}");
         Ok(Entity::CurrentStatus {
             command_id: command_id(self.statement),
             command_status: CommandStatus { message, query_id: Some(None), status: SUCCESS },
@@ -276,6 +309,8 @@ impl Execution<'_> {
             tables: Vec::new(),
             writes_cuts: kind == ConnectorKind::Source,
             all_tables: None,
+            group: None,
+            keeps_history: false,
         })
     }
 
@@ -287,15 +322,25 @@ impl Execution<'_> {
         tables: Vec<Collection>,
         settings: &Settings,
     ) -> Result<Entity> {
-        let SourceOrSink { kind, name, .. } = new;
-        let connector = self.connector(new);
-
         // Only the response to an earlier attempt may have been lost.
         if new.phase == ConnectorPhase::Ready {
-            connector.require_own().await?;
-            return Ok(warning(format!("The {kind} {name} exists already.")));
+            self.connector(new).require_own().await?;
+            return Ok(warning(format!("The {} {} exists already.", new.kind, new.name)));
         }
 
+        self.put_connector(state, new, tables, settings).await?;
+        self.await_connector(new).await?;
+        self.completed("Created", new).await
+    }
+
+    async fn put_connector(
+        &self,
+        state: &State,
+        new: &SourceOrSink,
+        tables: Vec<Collection>,
+        settings: &Settings,
+    ) -> Result<()> {
+        let (name, connector) = (&new.name, self.connector(new));
         self.store(name, state.catalog.connector(name), put(new, tables)).await?;
         let mut settings = settings.clone();
         if new.writes_cuts {
@@ -311,12 +356,15 @@ impl Execution<'_> {
             }
             return Err(failure);
         }
+        Ok(())
+    }
 
-        if !connector.await_start(self.wait_until).await? {
-            self.host
-                .warn(format!("The connector has not started yet. See SHOW {}S.", kind.keyword()));
+    async fn await_connector(&self, new: &SourceOrSink) -> Result<()> {
+        if !self.connector(new).await_start(self.wait_until).await? {
+            let kind = new.kind.keyword();
+            self.host.warn(format!("The connector has not started yet. See SHOW {kind}S."));
         }
-        self.completed("Created", new).await
+        Ok(())
     }
 
     async fn set_url(
@@ -335,7 +383,7 @@ impl Execution<'_> {
                 let input = state.catalog.require(&managed.tables[0].sql_name)?;
                 let rows =
                     columns::rows(&state.catalog, input, state.catalog.next_query(&input.name))?;
-                connector.plan_sink(Some(url), &input.topic, rows).await?
+                connector.plan_sink(Address::Url(url), &input.topic, rows).await?
             }
         };
 

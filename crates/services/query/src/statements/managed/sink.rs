@@ -7,6 +7,7 @@ use headwater_sql::ast::{DatabaseUrl, TableMapping};
 use headwater_sql::{Collection, Consistency, Format, Host as _, PersistentQuery, SourceOrSink};
 
 use super::built_input::require_built;
+use super::connect::Address;
 use super::{columns, omitted_fields, require_ready, require_same_definition};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
@@ -14,6 +15,7 @@ use crate::ksql::entity::Entity;
 use crate::statements::Execution;
 use crate::topics::offsets::ranges;
 use crate::topics::table_topics::{expired_rows, expiring_rows, old_results};
+use crate::topics::topic_settings::TopicSettings;
 
 /// The words of Connect's refusal of a table that has another sink's token, or none.
 const FOREIGN_TABLE: &str = "exists, and this sink has not created it";
@@ -24,15 +26,56 @@ impl Execution<'_> {
     pub(super) async fn create_sink(
         &self,
         state: &State,
-        mut sink: SourceOrSink,
+        sink: SourceOrSink,
         url: &DatabaseUrl,
         table: &TableMapping,
     ) -> Result<Entity> {
+        columns::require_rows(state.catalog.require(&table.sql_name)?, url.expose())?;
+        let (sink, plan) = self.check_sink(state, sink, Address::Url(url), table).await?;
+        self.raise_topic_settings(state, &sink, &plan).await?;
+        self.create_connector(state, &sink, Vec::new(), &plan.config).await
+    }
+
+    /// Creates a sink that [`Self::check_sink`] has planned, without waiting for its task.
+    pub(super) async fn put_sink(
+        &self,
+        state: &State,
+        sink: &SourceOrSink,
+        plan: &Plan,
+    ) -> Result<()> {
+        self.raise_topic_settings(state, sink, plan).await?;
+        self.put_connector(state, sink, Vec::new(), &plan.config).await
+    }
+
+    async fn raise_topic_settings(
+        &self,
+        state: &State,
+        sink: &SourceOrSink,
+        plan: &Plan,
+    ) -> Result<()> {
+        let topic = &state.catalog.require(&sink.tables[0].sql_name)?.topic;
+        for (name, least) in &plan.topic_settings {
+            let settings = TopicSettings::read(&self.call.server, topic).await?.unwrap_or_default();
+            if settings.get(name).parse::<i64>().ok() < least.parse().ok() {
+                let admin = self.call.caller.clients().admin()?;
+                admin.set_topic_config(topic, &[(name.as_str(), Some(least.as_str()))]).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// All checks of a CREATE SINK. It returns the sink with its table and its database.
+    pub(super) async fn check_sink(
+        &self,
+        state: &State,
+        mut sink: SourceOrSink,
+        address: Address<'_>,
+        table: &TableMapping,
+    ) -> Result<(SourceOrSink, Plan)> {
         let server = &self.call.server;
         let input = state.catalog.require(&table.sql_name)?;
         self.authorize_topics(sink.kind, vec![input]).await?;
         self.require_unambiguous(state, &input.name).await?;
-        columns::require_rows(input, url.expose())?;
         let rows = columns::rows(&state.catalog, input, None)?;
 
         if let Some(writer) = state.catalog.materializer(&input.name)
@@ -55,7 +98,7 @@ impl Execution<'_> {
 
         sink.tables = vec![TableMapping { sql_name: input.name.clone(), ..table.clone() }];
         let new_token = sink.token.clone();
-        let mut plan = self.plan_new_sink(state, &mut sink, url, (&input.topic, rows)).await?;
+        let mut plan = self.plan_new_sink(state, &mut sink, address, (&input.topic, rows)).await?;
         if sink.token != new_token {
             require_built(state, input)?;
         }
@@ -65,11 +108,10 @@ impl Execution<'_> {
                 |it| (omitted_fields::SETTING.to_owned(), serde_json::json!(it).to_string());
             plan.config.extend(paths.map(setting));
         }
-        plan.notes.into_iter().for_each(|note| self.host.warn(note));
-        sink.database = plan.database;
+        plan.notes.drain(..).for_each(|note| self.host.warn(note));
+        sink.database.clone_from(&plan.database);
         require_same_definition(state, &sink)?;
-
-        self.create_connector(state, &sink, Vec::new(), &plan.config).await
+        Ok((sink, plan))
     }
 
     /// The fields that a stream leaves out of its schemas; `None` if those are not known yet.
@@ -107,11 +149,11 @@ impl Execution<'_> {
         &self,
         state: &State,
         sink: &mut SourceOrSink,
-        url: &DatabaseUrl,
+        address: Address<'_>,
         (topic, rows): (&str, Rows),
     ) -> Result<Plan> {
         let is_foreign = |failure: &Failure| failure.message.contains(FOREIGN_TABLE);
-        let refusal = match self.connector(sink).plan_sink(Some(url), topic, rows.clone()).await {
+        let refusal = match self.connector(sink).plan_sink(address, topic, rows.clone()).await {
             Err(failure)
                 if is_foreign(&failure) && state.catalog.connector(&sink.name).is_none() =>
             {
@@ -123,7 +165,7 @@ impl Execution<'_> {
         let dropped = state.catalog.dropped_sinks(&sink.tables[0].table, &sink.cluster_id);
         for former in dropped.into_iter().take(MAX_TRIED_SINKS) {
             sink.token.clone_from(&former.token);
-            match self.connector(sink).plan_sink(Some(url), topic, rows.clone()).await {
+            match self.connector(sink).plan_sink(address, topic, rows.clone()).await {
                 Err(failure) if is_foreign(&failure) => {}
                 outcome => return outcome,
             }
@@ -145,7 +187,7 @@ impl Execution<'_> {
             if rows != columns::rows(&state.catalog, view, None)? {
                 require_ready(sink)?;
                 let connector = self.connector(sink);
-                let plan = connector.plan_sink(None, &view.topic, rows).await?;
+                let plan = connector.plan_sink(Address::Stored, &view.topic, rows).await?;
                 connector.patch_tasks(&plan.config).await?;
             }
         }

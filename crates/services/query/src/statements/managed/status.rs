@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use headwater_host::AclOperation;
+use headwater_sql::SourceOrSink;
 use headwater_sql::ast::{ConnectorKind, Name};
 
 use super::find;
@@ -17,8 +18,17 @@ impl Execution<'_> {
         state: &State,
         kind: ConnectorKind,
     ) -> Result<Entity> {
+        let all = state.catalog.connectors().filter(|it| it.kind == kind);
+        self.list_visible(state, kind, all.collect()).await
+    }
+
+    async fn list_visible(
+        &self,
+        state: &State,
+        kind: ConnectorKind,
+        mut all: Vec<&SourceOrSink>,
+    ) -> Result<Entity> {
         let visible = self.call.visible_topics(state).await?;
-        let mut all = Vec::from_iter(state.catalog.connectors().filter(|it| it.kind == kind));
         all.retain(|it| state.catalog.tables_of(it).iter().all(|it| visible.contains(&it.topic)));
 
         let statuses = listings::connectors(self.call, state, &all).await?;
@@ -34,6 +44,10 @@ impl Execution<'_> {
         kind: ConnectorKind,
         name: &Name,
     ) -> Result<Entity> {
+        if kind == ConnectorKind::Sink && state.catalog.sink_group(&name.text).is_some() {
+            return self.list_visible(state, kind, state.catalog.members_of(&name.text)).await;
+        }
+
         let managed = find(state, kind, name)?;
         for table in state.catalog.tables_of(managed) {
             self.call.require(AclOperation::Describe, &table.topic).await?;
