@@ -37,7 +37,7 @@ def a_view_is_queried_in_duckdb(demo: Demo, readers: Readers) -> None:
 
 
 def a_stream_is_appended(demo: Demo, readers: Readers) -> None:
-    [statement] = re.findall(r"^CREATE SINK [^;]*;", GUIDE, re.MULTILINE)
+    [statement] = re.findall(r"^CREATE SINK history [^;]*;", GUIDE, re.MULTILINE)
     demo.sql(statement)
     eventually(lambda: must(readers.summary("flights.departures"), "the table has no snapshot"), WAIT_S, 0.5)
     [(first, count)] = readers.duckdb.execute("SELECT min(_offset), count(*) FROM lake.flights.departures").fetchall()

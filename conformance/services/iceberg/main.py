@@ -5,6 +5,7 @@ from pathlib import Path
 
 import binlog_input
 import captured
+import clouds
 import cluster
 import foreign
 import guide
@@ -12,12 +13,17 @@ import plain
 import schemas
 import signed
 import streams
+import trino
+import whole_source
 
 from harness.results import Checks, run_parts
 
 PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "directory": captured.in_directory,
     "s3": captured.in_s3,
+    "source": whole_source.run,
+    "owner": whole_source.secured,
+    "clouds": clouds.run,
     "partitions": captured.with_partitions,
     "streams": streams.run,
     "plain": plain.run,
@@ -30,6 +36,7 @@ PARTS: dict[str, Callable[[Checks, Path], None]] = {
     "guide": guide.run,
     "signed": signed.run,
     "java": foreign.run,
+    "trino": trino.run,
 }
 
 

@@ -292,14 +292,16 @@ pub(super) const ROWS: &[Suite] = &[
             "crates/connectors/connector-iceberg",
             "crates/connectors/file-formats",
         ],
-        run: "conformance/services/iceberg/run directory streams",
+        run: "conformance/services/iceberg/run directory source streams",
         full: &[Area {
             name: "iceberg",
-            what: "the Iceberg sink with S3, MySQL, three nodes, a restore, ACLs, SigV4 and Spark",
+            what: "the Iceberg sink with three clouds, MySQL, three nodes, a restore, ACLs, Spark and Trino",
             build: &[RELEASE],
             parts: Parts::Named {
                 names: &[
                     "s3",
+                    "owner",
+                    "clouds",
                     "partitions",
                     "streams",
                     "plain",
@@ -312,6 +314,7 @@ pub(super) const ROWS: &[Suite] = &[
                     "guide",
                     "signed",
                     "java",
+                    "trino",
                 ],
                 run: "KILLS=20 conformance/services/iceberg/run $part",
             },
