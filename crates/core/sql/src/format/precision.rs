@@ -1,6 +1,8 @@
 //! Finds the times that lose digits when they are cut to milliseconds. For that a record is decoded
 //! a second time, with column types that keep the stored values.
 
+use std::sync::Arc;
+
 use super::Format;
 use crate::types::{Field, Type};
 use crate::value::Value;
@@ -40,6 +42,22 @@ pub(crate) fn is_truncated(time: &Value, stored: &Value) -> bool {
         _ => return false,
     };
     cut_nanoseconds(ms, stored) != 0
+}
+
+/// Replaces each timestamp in `value` that has lost microseconds by the text that a result has for it.
+pub(crate) fn print_cut_times(value: &mut Value, stored: &Value) {
+    match value {
+        Value::Timestamp(ms) if let nanos @ 1.. = cut_nanoseconds(*ms, stored) => {
+            let micros =
+                if nanos < 1_000 { String::new() } else { format!("{:03}", nanos / 1_000) };
+            *value = format!("{}{micros}", value.display(&Type::Timestamp)).into();
+        }
+        Value::Array(items) | Value::Struct(items) => {
+            let pairs = Arc::make_mut(items).iter_mut().zip(stored.as_slice().unwrap_or_default());
+            pairs.for_each(|(item, stored)| print_cut_times(item, stored));
+        }
+        _ => {}
+    }
 }
 
 /// Whether the text of a time has more than milliseconds.

@@ -1,5 +1,6 @@
 //! Finds the times by which a query identifies, groups, joins or sorts rows. Cutting those to
-//! milliseconds changes more than their own digits.
+//! milliseconds changes more than their own digits. A history query must not cut any time that its
+//! result depends on.
 
 use headwater_topology::Part;
 
@@ -17,6 +18,8 @@ pub(crate) struct ComparedColumns {
     paths: Vec<(String, Path)>,
     /// Whether a query fails at a value that it would cut, instead of counting that.
     pub is_strict: bool,
+    /// The columns that a history query only returns, each with its topic.
+    returned: Vec<(String, usize)>,
 }
 
 /// The functions whose result does not depend on the microseconds of their arguments. Those of ksqlDB
@@ -32,6 +35,33 @@ fn path_of(expr: &Expr) -> Option<Path> {
         Op::Column(index, _) => Some(vec![index]),
         Op::Field(index) => Some([path_of(&expr.args[0])?, vec![index]].concat()),
         _ => None,
+    }
+}
+
+impl Step {
+    /// The positions of the columns that a step reads. For a join they refer to the joined row.
+    pub fn columns_read(&self) -> Vec<usize> {
+        let exprs: Vec<&Expr> = match self {
+            Step::Filter(condition) => vec![condition],
+            Step::Explode(exprs) | Step::PartitionBy { keys: exprs, .. } | Step::Project(exprs) => {
+                exprs.iter().collect()
+            }
+            Step::Repartition { keys, .. } => keys.iter().flatten().collect(),
+            // Any condition that filters a table also appears in the later filter step, and the other
+            // steps read the result of a projection.
+            Step::View(_)
+            | Step::ToTable
+            | Step::ToFilteredTable(_)
+            | Step::Rank(_)
+            | Step::RepartitionTable(_) => Vec::new(),
+            Step::Join(join) => {
+                let right = join.right_keys.iter().flat_map(Expr::columns);
+                let left = join.left_keys.iter().chain(join.condition()).flat_map(Expr::columns);
+                return left.chain(right.map(|index| index + join.left_width)).collect();
+            }
+            Step::Aggregate(aggregate) => aggregate.keys.iter().chain(&aggregate.calls).collect(),
+        };
+        exprs.into_iter().flat_map(Expr::columns).collect()
     }
 }
 
@@ -69,7 +99,7 @@ impl ComparedColumns {
         }
 
         let joined = pipeline.joins().map(|join| (&join.right, join.left_width));
-        let mut columns = ComparedColumns { paths: Vec::new(), is_strict: true };
+        let mut columns = ComparedColumns { is_strict: true, ..ComparedColumns::default() };
         for (Pipeline { source, used, .. }, offset) in joined.chain([(pipeline, 0)]) {
             for path in paths.iter().filter(|it| (offset..offset + used.len()).contains(&it[0])) {
                 let own = [&[path[0] - offset], &path[1..]].concat();
@@ -77,6 +107,40 @@ impl ComparedColumns {
             }
         }
         columns
+    }
+
+    /// Notes the columns that a history query computes nothing from, if the first `width` expressions
+    /// of its projection go to its client. Their times can have any form.
+    pub fn note_returned(&mut self, pipeline: &Pipeline, width: usize) {
+        let Some((Step::Project(columns), earlier)) = pipeline.steps.split_last() else { return };
+        if earlier.iter().any(|step| matches!(step, Step::Project(_) | Step::Aggregate(_))) {
+            return;
+        }
+
+        let (results, sort_keys) = columns.split_at(width);
+        let computed = results.iter().filter(|it| path_of(it).is_none()).chain(sort_keys);
+        let mut read = Vec::from_iter(computed.flat_map(Expr::columns));
+        read.extend(earlier.iter().flat_map(Step::columns_read));
+
+        let joined = pipeline.joins().map(|join| (&join.right, join.left_width));
+        let sources = Vec::from_iter(joined.chain([(pipeline, 0)]));
+        for &(Pipeline { source, .. }, offset) in &sources {
+            // The uses of a topic are not told apart, and an event time is read from its column.
+            let is_alone =
+                sources.iter().filter(|it| it.0.source.topic == source.topic).count() == 1;
+            let values = source.fields(Part::Value).into_iter().enumerate();
+            let returned = values.filter(|(index, field)| {
+                is_alone
+                    && !read.contains(&(offset + index))
+                    && source.timestamp.as_ref().is_none_or(|it| it.column != field.name)
+            });
+            self.returned.extend(returned.map(|(index, _)| (source.topic.clone(), index)));
+        }
+    }
+
+    /// The positions of the value columns of `source` that [`Self::note_returned`] has found.
+    pub fn returned(&self, source: &Collection) -> Vec<usize> {
+        self.returned.iter().filter(|it| it.0 == source.topic).map(|it| it.1).collect()
     }
 
     /// Whether any time of `source` is among the columns, as one in a table's key always is.

@@ -55,6 +55,8 @@ pub(crate) struct RowReader {
     pub keeps_microseconds: bool,
     /// Whether a compared time that has microseconds makes its record unreadable.
     pub refuses_microseconds: bool,
+    /// The columns that go to a client unchanged, so that such a time can become its text instead.
+    pub returned_columns: Vec<usize>,
     /// Whether such a row has the time 24:00 instead of midnight.
     pub keeps_end_of_day: bool,
     /// Whether a row whose schema does not fit the columns gets a note, as [`migration`] describes.
@@ -102,6 +104,7 @@ impl RowReader {
             is_quiet: false,
             keeps_microseconds: false,
             refuses_microseconds: false,
+            returned_columns: Vec::new(),
             keeps_end_of_day: true,
             notes_migrations: false,
             captured: None,
@@ -203,14 +206,20 @@ impl RowReader {
             return Ok(());
         }
 
+        for &index in &self.returned_columns {
+            if let Some((value, stored)) = row.get_mut(index).zip(stored.get(index)) {
+                precision::print_cut_times(value, stored);
+            }
+        }
+
         for (path, warning) in compared.iter().flat_map(|it| &it.paths) {
             let is_cut = |time: &Value| path.any(&stored, &|it| precision::is_truncated(time, it));
             if !path.any(row, &is_cut) {
                 continue;
             } else if self.refuses_microseconds {
                 return Err(FormatError::Invalid(format!(
-                    "{path} has microseconds, which a SELECT cannot keep beside a clause or \
-                     function that only ksqlDB has. For its milliseconds, write \
+                    "{path} has microseconds, with which a SELECT cannot compute beside a clause \
+                     or function that only ksqlDB has. For its milliseconds, write \
                      FROM_UNIXTIME(UNIX_TIMESTAMP({path}))."
                 )));
             }

@@ -41,6 +41,7 @@ impl TopicFormat {
             })?;
             format.reader.refuses_microseconds = compared.is_strict && !host.skips_errors();
         }
+        value.reader.returned_columns = compared.returned(source);
         Ok([key, value])
     }
 

@@ -36,6 +36,7 @@ const SHARED: &[&str] = &[
     "DATE '2026-01-01'", "TIME '10:00:00'", "day = '2026-01-03 10:00:00'", "day + 1", "day - day", "ms + INTERVAL '1' DAY",
     "at::date", "DATE_TRUNC('hour', at)", "EXTRACT(YEAR FROM day)", "EXTRACT(EPOCH FROM ms)", "DATE_PART('year', ms)",
     "UNIX_TIMESTAMP(at)", "FORMAT_TIMESTAMP(at, 'ss.SSS')", "FROM_UNIXTIME(n)", "MASK(t)", "UCASE(t)", "TRIM(t)", "t || i",
+    "ROWTIME < '2024'", "CAST(ms AS STRING)", "CAST(n + 1 AS DOUBLE)", "CAST(NULL AS DOUBLE)", "'1'::DOUBLE",
     "t ILIKE 'a%'", "t COLLATE \"C\"", "ROWOFFSET", "ROWTIME::text", "ROW_NUMBER() OVER (ORDER BY i)",
     "COUNT(*), COUNT(DISTINCT i)", "SUM(i), SUM(n), SUM(d), SUM(f::real)", "AVG(i), AVG(d), MIN(d), MAX(d + 1)",
     "STDDEV(i), STDDEV_POP(d), VARIANCE(n), VAR_SAMP(d), VAR_POP(i), VAR_POP(n::float), STDDEV_POP(n::float)",
@@ -47,6 +48,7 @@ const SHARED: &[&str] = &[
 const OF_VIEWS: &[(&str, &str)] = &[
     ("at", "AT has microseconds"),
     ("r->seen", "R->SEEN has microseconds"),
+    ("CAST(at AS STRING)", "AT has microseconds"),
     ("COUNT(DISTINCT at)", "AT has microseconds"),
     ("LATEST_BY_OFFSET(at)", "AT has microseconds"),
     ("MASK(t), at > '2026-01-01 10:00:00.123'", "AT has microseconds"),
@@ -141,6 +143,24 @@ fn what_only_the_planner_of_views_computes_is_refused_beside_a_lambda() {
     let remedy =
         format!("SELECT FROM_UNIXTIME(UNIX_TIMESTAMP(at)) FROM s WHERE i = 1 AND {LAMBDA}");
     assert_eq!(result(&mut session, &remedy).unwrap()[1], r#""2026-01-01T10:00:00.123""#);
+}
+
+#[test]
+fn a_time_that_is_only_returned_keeps_its_microseconds_beside_a_lambda() {
+    let mut session = session();
+    for list in ["at", "r->seen, i", "DISTINCT at"] {
+        let select = format!("SELECT {list} FROM s");
+        assert_eq!(
+            differences(&mut session, &select, &[format!("{select} WHERE {LAMBDA}")]),
+            [""; 0]
+        );
+    }
+
+    // The planner of views returns no struct with a time.
+    let nested = result(&mut session, "SELECT r FROM s WHERE i = 1").unwrap();
+    assert_eq!(nested[1], r#"{"X":1,"SEEN":"2026-01-01T10:00:00.000001"}"#);
+    let sorted = result(&mut session, &format!("SELECT at FROM s WHERE {LAMBDA} ORDER BY at"));
+    assert!(sorted.unwrap_err().contains("AT has microseconds"));
 }
 
 fn number(random: &mut Random, depth: u32) -> String {

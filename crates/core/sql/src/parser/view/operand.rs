@@ -310,6 +310,8 @@ impl ViewParser<'_, '_, '_> {
         let position = self.position();
         let kind = if self.dialect.is_for_catalogs {
             self.cast_target()?
+        } else if let Some(kind) = self.ksqldb_type() {
+            kind
         } else if matches!(value.kind, ExprKind::Literal(Literal::String(_)))
             && self.is_custom_type()
         {
@@ -326,6 +328,21 @@ impl ViewParser<'_, '_, '_> {
             self.cast_target()?
         };
         self.with_interval_unit(node(kind, vec![value], position)?)
+    }
+
+    /// Parses one of ksqlDB's names of types, which a SELECT has in both grammars.
+    fn ksqldb_type(&mut self) -> Option<ExprKind> {
+        const NAMES: [(&str, Type, &str); 3] = [
+            ("BYTES", Type::Bytes, "BYTEA"),
+            ("DOUBLE", Type::Double, "FLOAT8"),
+            ("STRING", Type::String, "TEXT"),
+        ];
+
+        if !self.reads_topics || self.is("DOUBLE PRECISION") || *self.peek(1) == Token::Period {
+            return None;
+        }
+        let (_, ty, name) = NAMES.into_iter().find(|it| self.take(it.0))?;
+        Some(ExprKind::Cast(CastTarget::Type(ty), name))
     }
 
     /// Parses the name of a type that is not built in, or of an array of one, if that is next.

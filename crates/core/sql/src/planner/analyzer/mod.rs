@@ -482,21 +482,33 @@ fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Result<Expr> {
     Ok(Expr::new(Op::Arithmetic(operator), Type::decimal(whole + scale, scale), args))
 }
 
-/// Converts the operands of a comparison to a common type. A string may be compared with a date or
-/// time, and a string literal also with ROWTIME, WINDOWSTART or WINDOWEND.
-fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
+/// Whether ROWTIME, WINDOWSTART or WINDOWEND is among the operands of a comparison. If so, each
+/// constant that is the text of a time becomes its milliseconds.
+pub(super) fn compare_with_record_time(operands: &mut [Expr]) -> bool {
     let is_time = |arg: &Expr| match &arg.op {
-        Op::Column(_, name) => {
+        Op::Column(_, name) if arg.ty == Type::BigInt => {
             [ROWTIME, WINDOWSTART, WINDOWEND].contains(&name.rsplit('.').next().unwrap_or(name))
         }
         _ => false,
     };
-    if args.iter().any(is_time) {
+    let has_time = operands.iter().any(is_time);
+    for operand in operands.iter_mut().filter(|_| has_time) {
+        if let Op::Literal(Literal::String(text)) = &operand.op
+            && let Some(ms) = temporal::parse_timestamp(text)
+        {
+            *operand = Expr::literal(Literal::BigInt(ms), Type::BigInt);
+        }
+    }
+    has_time
+}
+
+/// Converts the operands of a comparison to a common type. A string may be compared with a date or
+/// time, and a string literal also with ROWTIME, WINDOWSTART or WINDOWEND.
+fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
+    if compare_with_record_time(&mut args) {
         for arg in &mut args {
             if let Op::Literal(Literal::String(text)) = &arg.op {
-                let ms = temporal::parse_timestamp(text)
-                    .ok_or_else(|| cast::invalid(text, &Type::Timestamp))?;
-                *arg = Expr::literal(Literal::BigInt(ms), Type::BigInt);
+                return Err(cast::invalid(text, &Type::Timestamp).into());
             } else if matches!(arg.ty, Type::Date | Type::Timestamp) {
                 *arg = Expr::new(
                     Op::Call("UNIX_TIMESTAMP".to_owned()),

@@ -16,7 +16,7 @@ use crate::expr::postgres::{
 use crate::expr::{Expr, Op};
 use crate::format::find_field;
 use crate::identifier::folded_name;
-use crate::planner::analyzer::{compare_as_times, ksqldb_function};
+use crate::planner::analyzer::{compare_as_times, compare_with_record_time, ksqldb_function};
 use crate::types::Type;
 use crate::value::Value;
 
@@ -190,14 +190,20 @@ impl Binder<'_> {
                 generic::mark_parameters(expr, &mut args);
                 if matches!(kind, ExprKind::Operator(name) if COMPARISONS.contains(name)) {
                     convert_char_beside_text(&expr.args, &mut args)?;
-                    if self.is_history()
-                        && self.inputs.iter().any(|it| it.source.has_inferred_columns())
-                    {
-                        compare_as_times(&mut args);
-                    }
+                    self.convert_times(&mut args);
                 }
                 self.naming_types(args, |binder, args| binder.operation(kind, args, cx))
             }
+        }
+    }
+
+    /// In a history query, a comparison takes texts for times where the planner of streams does.
+    fn convert_times(&self, operands: &mut [Expr]) {
+        if self.is_history()
+            && !compare_with_record_time(operands)
+            && self.inputs.iter().any(|it| it.source.has_inferred_columns())
+        {
+            compare_as_times(operands);
         }
     }
 
@@ -251,6 +257,12 @@ impl Binder<'_> {
                     && types::constant_text(&args[0]) == Some("now") =>
             {
                 self.clock(ty)
+            }
+            // A history query takes a declared timestamp for one without a time zone.
+            ExprKind::Cast(CastTarget::Type(Type::String), _)
+                if self.is_history() && args[0].ty == Type::Timestamp =>
+            {
+                cast(cast(args.remove(0), &LOCAL_TIMESTAMP)?, &Type::String)
             }
             ExprKind::Cast(CastTarget::Type(ty), _) if args[0].op == Op::Struct => {
                 calls::cast_row(args.remove(0), ty)

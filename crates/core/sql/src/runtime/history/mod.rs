@@ -179,12 +179,15 @@ impl History {
 
         let host = shared.host;
         let width = select.columns.len();
-        let compared = match select.dialect {
+        let mut compared = match select.dialect {
             Dialect::Postgres => ComparedColumns::exact_times(&select.pipeline),
             Dialect::Ksqldb => {
                 ComparedColumns::of(&select.pipeline, width..width + select.order.len())
             }
         };
+        if compared.is_strict && std::ptr::eq(select, shared.root) {
+            compared.note_returned(&select.pipeline, width);
+        }
 
         let mut inputs = VecDeque::new();
         for ((pipeline, filter), subquery) in
