@@ -8,6 +8,7 @@ use super::postgres::{Function, LOCAL_TIMESTAMP, MIN_PADDED_PLACES, QUOTIENT_PLA
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::error::{Condition, Error, Result};
+use crate::limits::MAX_PRECISION;
 use crate::types::Type;
 
 pub(crate) const COMPARISONS: [(Comparison, Function); 6] = [
@@ -129,6 +130,13 @@ pub(crate) fn cast(value: Expr, to: &Type) -> Result<Expr> {
         (Type::Time | Type::Timestamp, Type::String) => (Function::Cast, in_microseconds(value)),
         (_, Type::String) if is_padded && value.as_column().is_none() => {
             return Err(varying_scale());
+        }
+        // A source's NUMERIC without a scale has the largest precision.
+        (Type::Decimal { precision: MAX_PRECISION, scale: 1.. }, Type::String)
+            if value.op != Op::Postgres(Function::Round)
+                && value.op != Op::Postgres(Function::Trunc) =>
+        {
+            return Err(only_in_views(varying_scale().message));
         }
         (_, Type::String) if mixes_scales(&value) => {
             return Err(only_in_views(varying_scale().message));

@@ -237,6 +237,12 @@ impl Cursor<'_, '_> {
                     self.position(),
                     "Use -> and not '.' for the field of a struct.",
                 ));
+            } else if self.is("AT TIME ZONE") {
+                return Err(Error::at(
+                    self.position(),
+                    "Only a view and a SELECT with PostgreSQL's clauses have AT TIME ZONE. Use \
+                     CONVERT_TZ(time, 'UTC', 'Europe/Berlin').",
+                ));
             } else if *self.peek(0) == Token::DoubleEq {
                 return Err(Error::at(self.position(), "Use = and not == to compare."));
             } else {

@@ -6,6 +6,8 @@ use headwater_topology::Part;
 
 use super::{Pipeline, Step};
 use crate::collection::{Collection, CollectionKind, Column, ColumnRole};
+use crate::expr::differences::DIFFERENCE;
+use crate::expr::postgres::{Function, constant_text};
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 
@@ -18,6 +20,8 @@ pub(crate) struct ComparedColumns {
     paths: Vec<(String, Path)>,
     /// Whether a query fails at a value that it would cut, instead of counting that.
     pub is_strict: bool,
+    /// The times at whose microseconds a continuous query fails, because it computes with them.
+    decisive: Vec<(String, Path)>,
     /// The columns that a history query only returns, each with its topic.
     returned: Vec<(String, usize)>,
 }
@@ -27,7 +31,7 @@ pub(crate) struct ComparedColumns {
 #[rustfmt::skip]
 const COARSE: &[&str] = &[
     "CONVERT_TZ", "COUNT", "DATE_TRUNC", "FORMAT_TIME", "FORMAT_TIMESTAMP", "TIMEADD",
-    "TIMESTAMPADD", "TIMESTAMPSUB", "TIMESUB", "UNIX_TIMESTAMP",
+    "TIMESTAMPADD", "TIMESTAMPSUB", "TIMESTAMP_DIFFERENCE", "TIMESUB", "UNIX_TIMESTAMP",
 ];
 
 fn path_of(expr: &Expr) -> Option<Path> {
@@ -78,7 +82,68 @@ fn find_exact_times(expr: &Expr, found: &mut Vec<Path>) {
     args.for_each(|arg| find_exact_times(arg, found));
 }
 
+/// Collects the times that an expression with PostgreSQL's values compares with each other,
+/// subtracts, or turns into seconds or text.
+fn find_decisive_times(expr: &Expr, found: &mut Vec<Path>) {
+    let times = expr.args.iter().filter(|arg| arg.ty.has_time() && !arg.columns().is_empty());
+    let has_fraction = |field: &str| field == "epoch" || field.ends_with("second");
+    let is_decisive = match expr.op {
+        Op::Postgres(Function::Extract) => constant_text(&expr.args[0]).is_some_and(has_fraction),
+        Op::Postgres(Function::Cast | Function::TextInZone) => expr.ty == Type::String,
+        Op::Postgres(_) => expr.as_test().is_some() && times.count() > 1,
+        _ => {
+            expr.is_call_of(&[DIFFERENCE])
+                && expr
+                    .args
+                    .iter()
+                    .any(|arg| arg.op == Op::Cast && arg.args[0].ty == Type::Timestamp)
+        }
+    };
+    match is_decisive {
+        true => find_exact_times(expr, found),
+        false => expr.args.iter().for_each(|arg| find_decisive_times(arg, found)),
+    }
+}
+
+fn includes(paths: &[(String, Path)], source: &Collection, part: Part, path: &[usize]) -> bool {
+    let mut in_row = path.to_vec();
+    if part == Part::Key {
+        in_row[0] += source.fields(Part::Value).len();
+    }
+    paths.iter().any(|(topic, it)| *topic == source.topic && in_row.starts_with(it))
+}
+
 impl ComparedColumns {
+    /// Follows the times with which the steps compute back to their sources. `paths` has those that
+    /// later steps take from the result.
+    fn trace_decisive(&mut self, pipeline: &Pipeline, mut paths: Vec<Path>) {
+        for step in pipeline.steps.iter().rev() {
+            let values = step.values();
+            match step {
+                Step::Project(_) | Step::Aggregate(_) => {
+                    for path in std::mem::take(&mut paths) {
+                        match values.get(path[0]).map(|value| (value, path_of(value))) {
+                            Some((_, Some(own))) => paths.push([&own, &path[1..]].concat()),
+                            Some((value, None)) => find_exact_times(value, &mut paths),
+                            None => {}
+                        }
+                    }
+                }
+                Step::Join(join) => {
+                    let mut right: Vec<_> =
+                        paths.extract_if(.., |path| path[0] >= join.left_width).collect();
+                    right.iter_mut().for_each(|path| path[0] -= join.left_width);
+                    self.trace_decisive(&join.right, right);
+                    continue;
+                }
+                _ => {}
+            }
+            let exprs = values.into_iter().chain(step.condition());
+            exprs.for_each(|expr| find_decisive_times(expr, &mut paths));
+        }
+        self.decisive.extend(paths.into_iter().map(|path| (pipeline.source.topic.clone(), path)));
+    }
+
     /// The times on whose microseconds the result of a history query depends.
     pub fn exact_times(pipeline: &Pipeline) -> ComparedColumns {
         let mut paths = Vec::new();
@@ -154,6 +219,7 @@ impl ComparedColumns {
     pub fn of(pipeline: &Pipeline, sorted: std::ops::Range<usize>) -> ComparedColumns {
         let mut columns = ComparedColumns::default();
         columns.trace(pipeline, sorted.map(|index| vec![index]).collect());
+        columns.trace_decisive(pipeline, Vec::new());
         columns
     }
 
@@ -195,12 +261,13 @@ impl ComparedColumns {
 
     /// Whether the field at `path` of a source's key or value is compared.
     pub fn contains(&self, source: &Collection, part: Part, path: &[usize]) -> bool {
-        let mut in_row = path.to_vec();
-        if part == Part::Key {
-            in_row[0] += source.fields(Part::Value).len();
-        }
-
         part == Part::Key && source.kind == CollectionKind::Table
-            || self.paths.iter().any(|(topic, it)| *topic == source.topic && in_row.starts_with(it))
+            || includes(&self.paths, source, part, path)
+            || includes(&self.decisive, source, part, path)
+    }
+
+    /// Whether the query fails at the microseconds of such a field.
+    pub fn refuses(&self, source: &Collection, part: Part, path: &[usize]) -> bool {
+        self.is_strict || includes(&self.decisive, source, part, path)
     }
 }

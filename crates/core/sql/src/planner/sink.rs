@@ -5,6 +5,7 @@ use headwater_schema::Schema;
 use headwater_topology::Part;
 
 use super::create::to_columns;
+use super::lineage::Lineage;
 use super::persistent::replacement;
 use super::projection::Item;
 use super::properties::{WithClause, of_part};
@@ -16,6 +17,7 @@ use crate::catalog::Change;
 use crate::collection::{Collection, CollectionKind};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
+use crate::expr::meaning::Meaning;
 use crate::expr::{Expr, joined};
 use crate::format::{self, Format, FormatSpec, ProtobufNulls};
 use crate::limits::MAX_DURATION_MS;
@@ -151,6 +153,19 @@ impl Planner<'_> {
         let width = values.len();
         let mut pipeline = query::finish(pipeline, values);
         self.print_reals(&mut pipeline, &[], width);
+
+        let zone = self.zone_of_statement().ok().filter(|zone| zone != "UTC");
+        if let Some(zone) = zone.filter(|_| self.dialect() == Dialect::Postgres)
+            && Lineage::new(self)
+                .of_pipeline(&pipeline, &[])
+                .values()
+                .any(|it| *it == Meaning::Instant)
+        {
+            self.host.warn(format!(
+                "A TIMESTAMPTZ becomes a TIMESTAMP with the time of UTC here. For its dates in {zone}, \
+                 readers must append ::timestamptz. A materialized view keeps the type."
+            ));
+        }
         pipeline
     }
 

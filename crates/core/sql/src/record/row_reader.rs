@@ -53,8 +53,6 @@ pub(crate) struct RowReader {
     is_quiet: bool,
     /// Whether timestamps are read as [`microseconds`], for a materialized view.
     pub keeps_microseconds: bool,
-    /// Whether a compared time that has microseconds makes its record unreadable.
-    pub refuses_microseconds: bool,
     /// The columns that go to a client unchanged, so that such a time can become its text instead.
     pub returned_columns: Vec<usize>,
     /// Whether such a row has the time 24:00 instead of midnight.
@@ -66,8 +64,9 @@ pub(crate) struct RowReader {
 
 /// The times that a query uses as keys or sort values.
 struct ComparedTimes {
-    /// Each column or field, with the warning for a value of it that is cut to milliseconds.
-    paths: Vec<(ColumnPath, String)>,
+    /// Each column or field, with the warning for a value of it that is cut to milliseconds. Without
+    /// a warning, such a value makes its record unreadable.
+    paths: Vec<(ColumnPath, Option<String>)>,
     /// Reads the times as they are stored.
     reader: RowReader,
 }
@@ -103,7 +102,6 @@ impl RowReader {
             compared_times: None,
             is_quiet: false,
             keeps_microseconds: false,
-            refuses_microseconds: false,
             returned_columns: Vec::new(),
             keeps_end_of_day: true,
             notes_migrations: false,
@@ -175,7 +173,7 @@ impl RowReader {
                      time, declare it with its stored type, BIGINT or STRING."
                 );
                 wanted[path.positions()[0]] = true;
-                paths.push((path, warning));
+                paths.push((path, Some(warning)));
             }
         }
 
@@ -188,6 +186,13 @@ impl RowReader {
             self.compared_times = Some(Box::new(ComparedTimes { paths, reader }));
         }
         Ok(())
+    }
+
+    /// Makes the reader fail instead of counting, in the fields whose positions meet `is_refused`.
+    pub fn refuse_microseconds(&mut self, is_refused: impl Fn(&[usize]) -> bool) {
+        for (path, warning) in self.compared_times.iter_mut().flat_map(|it| &mut it.paths) {
+            warning.take_if(|_| is_refused(path.positions()));
+        }
     }
 
     /// Counts the compared times that have lost digits, or restores their microseconds.
@@ -216,13 +221,14 @@ impl RowReader {
             let is_cut = |time: &Value| path.any(&stored, &|it| precision::is_truncated(time, it));
             if !path.any(row, &is_cut) {
                 continue;
-            } else if self.refuses_microseconds {
+            }
+            let Some(warning) = warning else {
                 return Err(FormatError::Invalid(format!(
-                    "{path} has microseconds, with which a SELECT cannot compute beside a clause \
-                     or function that only ksqlDB has. For its milliseconds, write \
+                    "{path} has microseconds, with which only a view and a SELECT with \
+                     PostgreSQL's clauses can compute. For its milliseconds, write \
                      FROM_UNIXTIME(UNIX_TIMESTAMP({path}))."
                 )));
-            }
+            };
             self.host.count_warning(WarningCode::TimeTruncated, warning);
         }
         Ok(())

@@ -39,7 +39,9 @@ impl TopicFormat {
             format.reader.count_truncated_times(&source.topic, |path| {
                 compared.contains(source, part, path)
             })?;
-            format.reader.refuses_microseconds = compared.is_strict && !host.skips_errors();
+            format.reader.refuse_microseconds(|path| {
+                !host.skips_errors() && compared.refuses(source, part, path)
+            });
         }
         value.reader.returned_columns = compared.returned(source);
         Ok([key, value])

@@ -219,11 +219,42 @@ fn a_continuous_query_computes_as_a_select_does() {
 }
 
 #[test]
+fn a_continuous_query_stops_at_microseconds_that_would_change_what_it_computes() {
+    for (query, stops) in [
+        ("SELECT i FROM s WHERE at > ms", true),
+        ("SELECT EXTRACT(EPOCH FROM at - ms) FROM s", true),
+        ("SELECT r->seen::text FROM s", true),
+        ("SELECT i FROM (SELECT i, at AS x, ms FROM s) AS y WHERE x > ms", true),
+        ("SELECT b, COUNT(*) FROM s GROUP BY b HAVING MAX(at) > MIN(ms)", true),
+        (
+            "SELECT TIMESTAMP_DIFFERENCE(at, ms), FROM_UNIXTIME(UNIX_TIMESTAMP(at)) > ms FROM s",
+            false,
+        ),
+        ("SELECT at, EXTRACT(HOUR FROM at), at::date FROM s WHERE at >= '2026-01-01'", false),
+    ] {
+        let lines = session().run(&format!("{query} EMIT CHANGES")).join("\n");
+        assert_eq!(lines.contains("has microseconds"), stops, "{query}: {lines}");
+        assert_eq!(lines.contains("error"), stops, "{query}: {lines}");
+    }
+}
+
+#[test]
 fn the_remedies_of_the_refusals_work() {
     let mut session = session();
     let difference = |list| format!("CREATE STREAM e AS SELECT {list} FROM s");
+    let push = |list| format!("SELECT {list} FROM s EMIT CHANGES");
     let latest = |list| format!("CREATE MATERIALIZED VIEW l AS SELECT {list} AS x FROM s");
     for (refused, remedy, accepted) in [
+        (
+            push("at AT TIME ZONE 'UTC'"),
+            "CONVERT_TZ",
+            push("CONVERT_TZ(at, 'UTC', 'Europe/Berlin')"),
+        ),
+        (
+            push("d::decimal(1000, 30)::text"),
+            "ROUND it",
+            push("ROUND(d::decimal(1000, 30), 2)::text"),
+        ),
         (
             difference("at - ms AS x"),
             "EXTRACT(EPOCH FROM AT - MS) for the seconds, or TIMESTAMP_DIFFERENCE(AT, MS)",

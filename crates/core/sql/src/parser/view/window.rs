@@ -8,6 +8,13 @@ use crate::error::Result;
 
 impl ViewParser<'_, '_, '_> {
     pub(super) fn named_window(&mut self) -> Result<(String, Window)> {
+        let is_of_streams = ["TUMBLING", "HOPPING", "SESSION"].iter().any(|it| self.is(it));
+        if is_of_streams && *self.peek(1) == Token::LParen {
+            return Err(self.refusal(
+                "ksqlDB's WINDOW clause. Group by DATE_TRUNC or DATE_BIN, or send the SELECT over HTTP",
+            ));
+        }
+
         let name = self.identifier()?.text;
         self.expect("AS")?;
         Ok((name, self.window()?))

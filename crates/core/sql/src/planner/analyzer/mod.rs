@@ -133,7 +133,7 @@ impl<'a> Analyzer<'a> {
         if is_standard && matches!(kind, ExprKind::Compare(_) | ExprKind::Between) {
             convert_texts_beside_date(&mut args);
         }
-        let typed = match self.scope.has_inferred_columns {
+        let mut typed = match self.scope.has_inferred_columns {
             true => inferred_operator(kind, args)?,
             false => operator(kind, args)?,
         };
@@ -147,6 +147,12 @@ impl<'a> Analyzer<'a> {
                  PostgreSQL's clauses have. Write EXTRACT(EPOCH FROM {end} - {start}) for the \
                  seconds, or TIMESTAMP_DIFFERENCE({end}, {start}) for the milliseconds."
             )));
+        }
+
+        // The cast tells the operator, which needs microseconds, from TIMESTAMP_DIFFERENCE.
+        let is_difference = typed.is_call_of(&[differences::DIFFERENCE]);
+        for time in typed.args.iter_mut().filter(|_| is_difference) {
+            *time = Expr::new(Op::Cast, Type::Timestamp, vec![time.clone()]);
         }
         standard::operator(typed)
     }

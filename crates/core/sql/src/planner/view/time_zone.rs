@@ -245,16 +245,15 @@ impl Binder<'_> {
             ))
         };
 
-        let Some(&zone) = zones.first() else {
-            let named = self.planner.properties.get(TIME_ZONE);
-            return match named.map(|it| checked(it, TIME_ZONE)).transpose()?.flatten() {
-                Some(zone) if self.needs_zone(relation, exprs, false) => {
-                    Err(choice(&zone, "the view, like this session,"))
-                }
-                _ => Ok(None),
-            };
-        };
+        let named = self.planner.properties.get(TIME_ZONE);
+        if let Some(own) = named.map(|it| checked(it, TIME_ZONE)).transpose()?.flatten()
+            && zones.iter().all(|zone| *zone == "UTC")
+            && self.needs_zone(relation, exprs, false)
+        {
+            return Err(choice(&own, "the view, like this session,"));
+        }
 
+        let Some(&zone) = zones.first() else { return Ok(None) };
         if zone == "UTC" && zones.len() == 1 || !self.needs_zone(relation, exprs, true) {
             Ok(None)
         } else if is_ambiguous(&zones) {
