@@ -12,12 +12,14 @@ use super::scope::{Depth, Scope, Target};
 use super::{Health, collect, failed_rows};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
+use crate::persistent::backlog;
 use crate::persistent::catch_up::{CatchUp, Goal};
 use crate::persistent::lineage::Lineage;
 use crate::server::Call;
 use crate::server::recent::RecentChecks;
 
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+const BACKLOG_WAIT: Duration = Duration::from_secs(20);
 const PUSH_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a wait outlasts a stopped source or a failed query. Their statuses change only some time
 /// after RESUME, and a query restarts by itself after a temporary error.
@@ -89,6 +91,47 @@ pub(crate) async fn await_build(call: &Call, table: &Collection, deadline: Insta
         stop = until_stopped(call, table, SELECT_GRACE) => stop.map(drop),
         () = call.server.context.until_stopping() => Err(Failure::unavailable("The server is stopping.")),
     }
+}
+
+/// Waits until the queries behind `input` have computed their backlog, or one of them has
+/// failed. A backlog can take hours, so at `deadline` the reader gets the rows so far and a warning.
+pub(crate) async fn await_backlog(
+    call: &Call,
+    state: &State,
+    input: &Collection,
+    deadline: Instant,
+    host: &dyn Host,
+) -> Result<()> {
+    let queries = backlog::unfinished(&call.server, state, input);
+    if queries.is_empty() {
+        return Ok(());
+    }
+
+    call.require_select(state, input).await?;
+    let until_failed = async {
+        let has_failed = |it: &&_| collect::of_instance(&call.server, state, it).error.is_some();
+        while !queries.iter().any(has_failed) {
+            sleep(STOP_CHECK_INTERVAL).await;
+        }
+    };
+    let wait = async {
+        tokio::select! {
+            biased;
+            () = until_failed => Ok(()),
+            () = backlog::await_all(call, state, &queries) => Ok(()),
+            () = call.server.context.until_stopping() => Err(Failure::unavailable("The server is stopping.")),
+        }
+    };
+    timeout_at(deadline.min(Instant::now() + BACKLOG_WAIT), Box::pin(wait)).await.unwrap_or_else(
+        |_| {
+            host.warn(format!(
+            "{} is incomplete, because a query has not yet computed the records that its input had \
+             when it was created. EXPLAIN of that query has its lag.",
+            input.name
+        ));
+            Ok(())
+        },
+    )
 }
 
 /// The warnings for a reader of `table`: one about its build, one about the worst of its other

@@ -52,7 +52,7 @@ pub(crate) async fn pause(began: Instant) {
     sleep((began.elapsed() / 8).clamp(Duration::from_millis(20), Duration::from_secs(1))).await;
 }
 
-fn has_reached(offsets: &CommittedOffsets, ends: &Ends) -> bool {
+pub(super) fn has_reached(offsets: &CommittedOffsets, ends: &Ends) -> bool {
     ends.iter().all(|(partition, end)| offsets.get(partition).map_or(0, |it| it.offset) >= *end)
 }
 

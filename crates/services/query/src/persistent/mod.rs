@@ -2,6 +2,7 @@
 //! the query's streams group distributes the partitions among them.
 
 pub(crate) mod admission;
+pub(crate) mod backlog;
 pub(crate) mod builds;
 pub(crate) mod catch_up;
 pub(crate) mod cautions;

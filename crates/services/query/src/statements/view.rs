@@ -85,6 +85,10 @@ impl Execution<'_> {
         deadline: Instant,
     ) -> Result<Option<Arc<State>>> {
         let inputs = select.inputs.iter().map(|input| &input.source);
+        for input in inputs.clone().filter(|_| !select.is_push) {
+            readers::await_backlog(self.call, state, input, deadline, &*self.host).await?;
+        }
+
         let mut awaited = Vec::from_iter(inputs.clone());
         awaited.retain(|input| readers::is_building(state, input));
         // A push query follows a build, except that of a table in which it looks up rows.

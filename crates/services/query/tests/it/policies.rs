@@ -186,6 +186,31 @@ fn a_push_query_ends_with_the_error_of_its_view() {
 }
 
 #[test]
+fn a_select_waits_for_the_backlog_of_new_queries() {
+    let it = without_settings();
+    it.produce([1, 2, 3].map(|n| sale(json!(n))));
+    let script = "CREATE STREAM c AS SELECT * FROM s;
+         CREATE TABLE t AS SELECT shop, SUM(n) * 1111 AS total FROM c GROUP BY shop;
+         SELECT total FROM t;";
+    let reply = it.server.client().post("/sql/script", script).text();
+    assert!(reply.contains("6666") || reply.contains("T is incomplete"), "{reply}");
+}
+
+#[test]
+fn the_result_of_a_stopped_query_cannot_be_read_after_a_restart() {
+    let it = without_settings();
+    it.produce([sale(json!(0))]);
+    it.run("CREATE STREAM o AS SELECT 8 / n AS q FROM s;");
+    it.await_error("O", "offset 0 of s-0");
+
+    let Fixture { server, broker } = it;
+    drop(server);
+    let server = Server::open(&options(&broker));
+    let reply = server.client().post("/sql/script", "SELECT * FROM o;").text();
+    assert!(reply.contains("O is incomplete"), "{reply}");
+}
+
+#[test]
 fn a_response_has_each_name_once() {
     let it = without_settings();
     for select in [

@@ -295,7 +295,14 @@ impl Fixture {
 
     #[track_caller]
     pub fn await_rows(&self, query: &str, expected: &str) {
-        eventually(|| self.rows(query), expected);
+        // On a busy machine a build can outlast the wait of one SELECT.
+        let rows = || {
+            let reply = self.server.client().post("/sql/query-stream", query);
+            let (status, text) = (reply.status, reply.text());
+            assert!(status == 200 || text.contains("is still being built"), "{text}");
+            if status == 200 { text.lines().skip(1).collect::<Vec<_>>().join(" ") } else { text }
+        };
+        eventually(rows, expected);
     }
 
     pub fn produce(&self, records: impl IntoIterator<Item = Record>) {
