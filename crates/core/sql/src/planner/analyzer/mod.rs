@@ -163,15 +163,15 @@ impl<'a> Analyzer<'a> {
 
         let (is_any_numeric, is_standard) =
             (*to == Type::ANY_NUMERIC, self.dialect == Dialect::Postgres);
-        let to = match to {
+        let to = match *to {
             _ if is_any_numeric => &NUMERIC,
-            &REAL if is_standard => return self.cast(value, &Type::Double).map(reals::as_real),
-            &REAL => &Type::Double,
-            &Type::SMALLINT if is_standard => {
+            REAL if is_standard => return self.cast(value, &Type::Double).map(reals::as_real),
+            REAL => &Type::Double,
+            Type::SMALLINT if is_standard => {
                 let number = self.cast(value, &Type::Integer)?;
                 return Ok(standard::call(Function::AsSmallint, Type::Integer, vec![number]));
             }
-            &Type::SMALLINT => &Type::Integer,
+            Type::SMALLINT => &Type::Integer,
             _ => to,
         };
         match (self.dialect, &value.ty, to) {

@@ -238,28 +238,29 @@ impl Binder<'_> {
     pub fn zone_of_inputs(&self, relation: &Relation, exprs: &[Expr]) -> Result<Option<String>> {
         let inputs = self.inputs.iter().map(|input| &input.source);
         let zones = self.planner.catalog.zones_behind(inputs.collect());
-        let choice = |zone: &str, subject: &str| {
-            Error::new(format!(
-                "The result depends on whether {subject} has the time zone {zone}. Add WITH \
-                 (TIME_ZONE = '{zone}') if so, and otherwise WITH (TIME_ZONE = 'UTC')."
-            ))
-        };
-
-        let named = self.planner.properties.get(TIME_ZONE);
-        if let Some(own) = named.map(|it| checked(it, TIME_ZONE)).transpose()?.flatten()
-            && zones.iter().all(|zone| *zone == "UTC")
+        let zone = zones.first().copied().unwrap_or("UTC");
+        if let Some(named) = self.planner.properties.get(TIME_ZONE)
+            && let own = checked(named, TIME_ZONE)?.unwrap_or_else(|| "UTC".to_owned())
+            && !is_ambiguous(&zones)
+            && own != checked(zone, TIME_ZONE)?.as_deref().unwrap_or("UTC")
             && self.needs_zone(relation, exprs, false)
         {
-            return Err(choice(&own, "the view, like this session,"));
+            return Err(Error::new(format!(
+                "The result depends on the time zone. This session has {own}, but a view of these \
+                 inputs has {zone}. Add WITH (TIME_ZONE = '{own}') or WITH (TIME_ZONE = '{zone}')."
+            )));
         }
 
-        let Some(&zone) = zones.first() else { return Ok(None) };
-        if zone == "UTC" && zones.len() == 1 || !self.needs_zone(relation, exprs, true) {
+        if zone == "UTC" && zones.len() <= 1 || !self.needs_zone(relation, exprs, true) {
             Ok(None)
         } else if is_ambiguous(&zones) {
             Err(ambiguous(&zones, "Add WITH (TIME_ZONE = '…')."))
         } else if any_expr(relation, exprs, &depends_on_declared) {
-            Err(choice(zone, "a declared TIMESTAMP, like the database,"))
+            Err(Error::new(format!(
+                "The result depends on whether a declared TIMESTAMP, like the database, has the time \
+                 zone {zone}. Add WITH (TIME_ZONE = '{zone}') if so, and otherwise WITH (TIME_ZONE = \
+                 'UTC')."
+            )))
         } else {
             checked(zone, "The time zone of the database")
         }

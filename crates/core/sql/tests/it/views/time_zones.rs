@@ -180,7 +180,19 @@ fn a_new_view_takes_the_zone_of_its_database() {
     capture(&mut world, "A", "Asia/Tokyo");
     capture(&mut world, "B", "Europe/Berlin");
     world.execute("CREATE MATERIALIZED VIEW copy AS SELECT * FROM a").unwrap();
-    world.properties.insert(TIME_ZONE.to_owned(), "America/Lima".to_owned());
+
+    // As a SELECT in these sessions, the query would have other dates.
+    for zone in ["America/Lima", "UTC"] {
+        world.properties.insert(TIME_ZONE.to_owned(), zone.to_owned());
+        let refusal = View::create(&world, "SELECT t::date FROM a").err().unwrap().message;
+        assert!(
+            refusal.contains(&format!("'{zone}') or WITH (TIME_ZONE = 'Asia/Tokyo')")),
+            "{refusal}"
+        );
+    }
+    world.properties.insert(TIME_ZONE.to_owned(), "asia/tokyo".to_owned());
+    assert!(View::create(&world, "SELECT t::date FROM a").is_ok());
+    world.properties.remove(TIME_ZONE);
 
     let mut view = View::create(&world, "SELECT t::date AS day FROM a").unwrap();
     view.send("a", 0, Some(ROW));
