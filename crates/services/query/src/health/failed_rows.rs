@@ -48,11 +48,16 @@ pub(super) async fn require_none(call: &Call, health: &Health<'_>, name: &str) -
 }
 
 /// Fails if `input` lacks results for good, because a query has stopped at a record. A view that was
-/// complete before keeps that state instead, and its readers get a warning.
-pub(super) async fn require_no_stop(call: &Call, state: &State, input: &Collection) -> Result<()> {
+/// complete before keeps that state instead, and its readers get a warning unless they need changes.
+pub(super) async fn require_no_stop(
+    call: &Call,
+    state: &State,
+    input: &Collection,
+    needs_changes: bool,
+) -> Result<()> {
     for query in Lineage::of(state, &input.topic).queries {
         let was_complete = view_of(query).is_some_and(|it| !state.builds.contains_key(&it.name));
-        if was_complete || query.paused {
+        if was_complete && !needs_changes || query.paused {
             continue;
         }
 

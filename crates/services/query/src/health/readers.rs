@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_sql::{Collection, Host, Input, SKIP_IN_SESSION, WarningCode};
+use headwater_sql::{Collection, Host, Input, PersistentQuery, SKIP_IN_SESSION, WarningCode};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::audience::Audience;
@@ -19,7 +19,6 @@ use crate::server::Call;
 use crate::server::recent::RecentChecks;
 
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(250);
-const BACKLOG_WAIT: Duration = Duration::from_secs(20);
 const PUSH_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a wait outlasts a stopped source or a failed query. Their statuses change only some time
 /// after RESUME, and a query restarts by itself after a temporary error.
@@ -93,8 +92,8 @@ pub(crate) async fn await_build(call: &Call, table: &Collection, deadline: Insta
     }
 }
 
-/// Waits until the queries behind `input` have computed their backlog, or one of them has
-/// failed. A backlog can take hours, so at `deadline` the reader gets the rows so far and a warning.
+/// Waits until the queries behind `input` have computed their backlog, or something upstream has
+/// stopped, which [`check_input`] then reports. Fails if `deadline` comes first.
 pub(crate) async fn await_backlog(
     call: &Call,
     state: &State,
@@ -108,30 +107,39 @@ pub(crate) async fn await_backlog(
     }
 
     call.require_select(state, input).await?;
+    // A stream is no target of a health check.
+    let has_failed = |query: &&PersistentQuery| {
+        let instance = call.server.persistent.get(&state.application(&query.id));
+        instance.is_some_and(|it| it.error.is_some() && it.is_error_permanent)
+    };
     let until_failed = async {
-        let has_failed = |it: &&_| collect::of_instance(&call.server, state, it).error.is_some();
         while !queries.iter().any(has_failed) {
             sleep(STOP_CHECK_INTERVAL).await;
         }
     };
-    let wait = async {
-        tokio::select! {
-            biased;
-            () = until_failed => Ok(()),
-            () = backlog::await_all(call, state, &queries) => Ok(()),
-            () = call.server.context.until_stopping() => Err(Failure::unavailable("The server is stopping.")),
-        }
+    let is_complete = tokio::select! {
+        biased;
+        () = until_failed => true,
+        outcome = Box::pin(backlog::await_all(call, state, &queries, deadline)) => outcome?,
+        stop = Box::pin(until_stopped(call, input, SELECT_GRACE)) => stop.map(|_| true)?,
+        () = call.server.context.until_stopping() => return Err(Failure::unavailable("The server is stopping.")),
     };
-    timeout_at(deadline.min(Instant::now() + BACKLOG_WAIT), Box::pin(wait)).await.unwrap_or_else(
-        |_| {
-            host.warn(format!(
-            "{} is incomplete, because a query has not yet computed the records that its input had \
-             when it was created. EXPLAIN of that query has its lag.",
-            input.name
-        ));
-            Ok(())
-        },
-    )
+
+    if is_complete {
+        return Ok(());
+    }
+    let problem = format!(
+        "{} is still being built, so its rows would be incomplete: a query has not yet read the \
+         records that its input had when it was created.",
+        input.name
+    );
+    if !host.skips_errors() {
+        return Err(Failure::statement(format!(
+            "{problem} To read the rows so far, {SKIP_IN_SESSION}"
+        )));
+    }
+    host.warn(problem);
+    Ok(())
 }
 
 /// The warnings for a reader of `table`: one about its build, one about the worst of its other
@@ -165,7 +173,7 @@ pub(super) fn warnings<'a>(
 }
 
 /// Fails a SELECT if one of its inputs is still being built, lacks a row that cannot be computed, or
-/// has a query that has stopped. Warns it of what else is wrong with that input, other than a query's lag.
+/// has a query that has stopped. Warns it of what else is wrong with that input, other than a lag.
 pub(crate) async fn check_input(
     call: &Call,
     state: &State,
@@ -173,7 +181,7 @@ pub(crate) async fn check_input(
     host: &dyn Host,
 ) -> Result<()> {
     if !host.skips_errors() {
-        failed_rows::require_no_stop(call, state, &input.source).await?;
+        failed_rows::require_no_stop(call, state, &input.source, false).await?;
     }
     let depth = match call.extensions.get::<RecentChecks>() {
         _ if input.bounds.keys.is_some() || input.index.is_some() => Depth::LOOKUP,
@@ -183,10 +191,15 @@ pub(crate) async fn check_input(
     let (health, name) = (check(call, state, &input.source, depth).await, &input.source.name);
     warn_of(call, &health, name, host).await?;
 
-    if !host.skips_errors() && is_building(state, &input.source) {
+    require_built(state, &input.source, host)
+}
+
+pub(crate) fn require_built(state: &State, input: &Collection, host: &dyn Host) -> Result<()> {
+    if !host.skips_errors() && is_building(state, input) {
         return Err(Failure::statement(format!(
-            "{name} is still being built, so its rows would be incomplete. SHOW VIEWS and SHOW \
-             SOURCES have the reason. To read the rows so far, {SKIP_IN_SESSION}"
+            "{} is still being built, so its rows would be incomplete. SHOW VIEWS and SHOW SOURCES \
+             have the reason. To read the rows so far, {SKIP_IN_SESSION}",
+            input.name
         )));
     }
     Ok(())
@@ -198,7 +211,7 @@ pub(crate) async fn require_flowing(call: &Call, inputs: &[Input], host: &dyn Ho
     let state = current_state(call).await?;
     for Input { source, .. } in inputs.iter().filter(|_| !host.skips_errors()) {
         if !Lineage::of(&state, &source.topic).queries.is_empty() {
-            failed_rows::require_no_stop(call, &state, source).await?;
+            failed_rows::require_no_stop(call, &state, source, true).await?;
             let health = check(call, &state, source, Depth::LOOKUP).await;
             failed_rows::require_none(call, &health, &source.name).await?;
         }

@@ -41,6 +41,8 @@ pub(crate) struct Instance {
     pub is_error_permanent: bool,
     /// Whether the instance has joined its group and started its tasks at least once.
     pub has_started: bool,
+    /// Whether a SELECT has waited for the query's backlog since it was started, altered or resumed.
+    pub is_past_backlog: bool,
     unusable_records: BTreeMap<Cause, u64>,
     pub bad_records: BadRecordHistory,
     /// The warnings since the query's last start.
@@ -65,6 +67,16 @@ impl Instances {
 
     pub(crate) fn remove(&self, application: &str) {
         lock(&self.0).remove(application);
+    }
+
+    pub(crate) fn is_past_backlog(&self, application: &str) -> bool {
+        lock(&self.0).get(application).is_some_and(|it| it.is_past_backlog)
+    }
+
+    pub(crate) fn note_past_backlog(&self, application: &str) {
+        if let Some(instance) = lock(&self.0).get_mut(application) {
+            instance.is_past_backlog = true;
+        }
     }
 
     pub(crate) fn count_unusable(&self, application: &str, cause: Cause) {

@@ -55,8 +55,6 @@ pub(crate) struct Server {
     on_catalog_open: fn(&Arc<Server>, &Arc<CatalogLog>),
     pool: OnceCell<Pool>,
     pub persistent: Instances,
-    /// The applications that are known to have computed the backlog that they were created with.
-    pub computed_backlogs: Mutex<BTreeSet<String>>,
     /// By query id, why this server's last attempt to switch a view has failed.
     pub switch_errors: Mutex<BTreeMap<String, String>>,
     /// Held by the statement that changes a source or sink, for all its steps.
@@ -118,7 +116,6 @@ impl Server {
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
             leases: Leases::default(),
-            computed_backlogs: Mutex::default(),
             copies: Copies::new(context.settings()),
             contact: Contact::default(),
             health: OnceLock::new(),

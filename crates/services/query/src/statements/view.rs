@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_sql::ast::{Create, Name};
-use headwater_sql::{Change, Select};
+use headwater_sql::{Change, CollectionKind, Select};
 use tokio::time::{Instant, sleep};
 
 use super::change::command_id;
@@ -91,8 +91,8 @@ impl Execution<'_> {
 
         let mut awaited = Vec::from_iter(inputs.clone());
         awaited.retain(|input| readers::is_building(state, input));
-        // A push query follows a build, except that of a table in which it looks up rows.
-        awaited.retain(|it| !select.is_push || select.looked_up_tables().any(|table| table == *it));
+        // A push query begins with the rows of a table, but only follows a stream.
+        awaited.retain(|input| !select.is_push || input.kind == CollectionKind::Table);
         if awaited.is_empty() || Instant::now() >= deadline {
             return Ok(None);
         }

@@ -23,7 +23,8 @@ use std::sync::Arc;
 
 use headwater_host::AclOperation;
 use headwater_sql::{
-    ErrorPolicy, Field, Host as _, ResultRow, Select, Type, Value, describe_with_columns,
+    CollectionKind, ErrorPolicy, Field, Host as _, ResultRow, Select, Type, Value,
+    describe_with_columns,
 };
 use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
@@ -90,10 +91,11 @@ impl Query {
         lock(&host.diagnostics).policy = ErrorPolicy::of_select(properties);
         let (work, kind) = if select.is_push {
             Box::pin(readers::require_flowing(call, &select.inputs, &*host)).await?;
-            (
-                Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)),
-                QueryKind::Push,
-            )
+            let push = Push::new(call, state, select, &host, properties).await?;
+            for table in push.inputs().iter().filter(|it| it.source.kind == CollectionKind::Table) {
+                readers::require_built(state, &table.source, &*host)?;
+            }
+            (Work::Push(Box::new(push)), QueryKind::Push)
         } else {
             lock(&host.diagnostics).warns_of_nonstandard_results = true;
             let reads = match call.extensions.get::<PinnedReads>() {

@@ -140,6 +140,10 @@ fn a_select_fails_if_it_gives_up_and_a_built_view_stays_built() {
 
     let client = fixture.server.client();
     client.refused("SELECT * FROM ranks;", 40001, "RANKS is still being built");
+    client.refused("SELECT * FROM ranks EMIT CHANGES;", 40001, "RANKS is still being built");
+    fixture.produce([sale(1, 5)]);
+    fixture.run("CREATE STREAM copy AS SELECT * FROM sales;");
+    client.refused("SELECT * FROM copy;", 40001, "COPY is still being built");
     let asked = "SET 'ksql.errors.policy' = 'skip'; SELECT * FROM ranks;";
     let so_far = client.post("/sql/script", asked).text();
     assert!(so_far.contains("its rows may be incomplete"), "{so_far}");

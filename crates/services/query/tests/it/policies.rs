@@ -183,6 +183,13 @@ fn a_push_query_ends_with_the_error_of_its_view() {
     next_with("The view V cannot compute").expect("the error");
     let refusal = it.server.client().post("/query-stream", push).text();
     assert!(refusal.contains("The view V cannot compute"), "{refusal}");
+
+    it.produce([sale(json!(4))]);
+    let select = || it.server.client().post("/query-stream", "SELECT q FROM v;").text();
+    eventually(|| select().contains("[2]"), true);
+    it.produce([sale(json!("n/a"))]);
+    it.await_error("V", "offset 3 of s-0");
+    it.server.client().refused(push, 40001, "offset 3 of s-0");
 }
 
 #[test]
@@ -193,13 +200,13 @@ fn a_select_waits_for_the_backlog_of_new_queries() {
          CREATE TABLE t AS SELECT shop, SUM(n) * 1111 AS total FROM c GROUP BY shop;
          SELECT total FROM t;";
     let reply = it.server.client().post("/sql/script", script).text();
-    assert!(reply.contains("6666") || reply.contains("T is incomplete"), "{reply}");
+    assert!(reply.contains("6666"), "{reply}");
 }
 
 #[test]
 fn the_result_of_a_stopped_query_cannot_be_read_after_a_restart() {
     let it = without_settings();
-    it.produce([sale(json!(0))]);
+    it.produce([sale(json!(0)), sale(json!(1))]);
     it.run("CREATE STREAM o AS SELECT 8 / n AS q FROM s;");
     it.await_error("O", "offset 0 of s-0");
 
@@ -208,6 +215,17 @@ fn the_result_of_a_stopped_query_cannot_be_read_after_a_restart() {
     let server = Server::open(&options(&broker));
     let reply = server.client().post("/sql/script", "SELECT * FROM o;").text();
     assert!(reply.contains("O is incomplete"), "{reply}");
+
+    // The query that continues is not read before it has passed that record either.
+    let altered = "ALTER QUERY csas_o_0 SET 'ksql.errors.dead.letter.topic' = 'dead';";
+    server.client().run(altered);
+    let mut reply = String::new();
+    let is_refused = || {
+        reply = server.client().post("/sql/script", "SELECT q * 1111 FROM o;").text();
+        reply.contains("has stopped")
+    };
+    eventually(is_refused, false);
+    assert!(reply.contains("8888"), "{reply}");
 }
 
 #[test]
