@@ -240,6 +240,9 @@ impl Instance {
         loop {
             let id = self.context.advertised_address().to_string();
             let open = async {
+                if self.config.mode == Mode::Service {
+                    self.context.register_principal().await.map_err(connect_error)?;
+                }
                 Worker::open(
                     Arc::clone(&self.config),
                     self.context.clients().config().map_err(connect_error)?,

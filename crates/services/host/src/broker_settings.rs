@@ -17,16 +17,19 @@ pub async fn read_broker_numbers<const N: usize>(
     admin: &SharedAdmin,
     names: [&'static str; N],
 ) -> [Option<u64>; N] {
-    read_from_any(admin, names).await.unwrap_or_else(|error| {
-        tracing::debug!(%error, ?names, "cannot read the brokers' settings");
-        [None; N]
-    })
+    match read_broker_settings(admin, names).await {
+        Ok(values) => values.map(|value| value?.parse().ok()),
+        Err(error) => {
+            tracing::debug!(%error, ?names, "cannot read the brokers' settings");
+            [None; N]
+        }
+    }
 }
 
-async fn read_from_any<const N: usize>(
+pub(crate) async fn read_broker_settings<const N: usize>(
     admin: &SharedAdmin,
     names: [&'static str; N],
-) -> Result<[Option<u64>; N]> {
+) -> Result<[Option<String>; N]> {
     let cluster = admin.run(async |admin| admin.describe_cluster(false).await).await??;
 
     let ids = Vec::from_iter(cluster.brokers.iter().map(|broker| broker.broker_id));
@@ -40,20 +43,17 @@ async fn read_from_any<const N: usize>(
             return outcome?;
         }
     }
-    Ok([None; N])
+    Ok([const { None }; N])
 }
 
 async fn read_from<const N: usize>(
     admin: &Admin,
     broker_id: i32,
     names: [&'static str; N],
-) -> Result<[Option<u64>; N]> {
+) -> Result<[Option<String>; N]> {
     let resource = ConfigResource::new(ResourceType::Broker, &broker_id.to_string());
     let wanted = vec![(resource, Some(names.map(str::to_owned).to_vec()))];
     let settings = admin.describe_configs(wanted, false, false).await.swap_remove(0).1?;
 
-    Ok(names.map(|name| {
-        let setting = settings.iter().find(|setting| setting.name == name)?;
-        setting.value.as_ref()?.parse().ok()
-    }))
+    Ok(names.map(|name| settings.iter().find(|setting| setting.name == name)?.value.clone()))
 }

@@ -71,6 +71,8 @@ pub(crate) struct Common {
     pub(crate) directory: Option<PathBuf>,
     /// The services' state directory for this cluster, initialized on first use.
     pub(crate) state: OnceCell<PathBuf>,
+    /// Set after the first attempt to register the services' principal.
+    pub(crate) registration: OnceCell<()>,
     /// The background tasks that services register during startup, to be run if they have stored
     /// state to resume. `None` once all services have started.
     pub(crate) stored_work: Mutex<Option<Vec<StoredWork>>>,

@@ -117,6 +117,7 @@ impl Host {
 
         let common = Arc::new(Common {
             tasks: Tasks::new(handle.clone()),
+            registration: tokio::sync::OnceCell::new(),
             stopping: tokio_util::sync::CancellationToken::new(),
             peers,
             authenticator: config

@@ -62,6 +62,7 @@ mod peer_lists;
 mod peers;
 mod ports;
 mod process;
+mod registration;
 mod reports;
 mod service;
 mod session_timeout;

@@ -281,7 +281,7 @@ impl NodeRules {
                 format!(
                     "{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.* \
                      or headwater.acl.protect.shared.names, and covers the services' state only \
-                     for headwater.acl.services.principals"
+                     for headwater.acl.services.principals or headwater.acl.services.registrations"
                 )
             }
             _ => rule.to_string(),

@@ -17,6 +17,7 @@ mod by_resource_type;
 mod dead_letters;
 mod identity;
 mod protected;
+mod registrations;
 #[cfg(test)]
 mod tests;
 
@@ -30,7 +31,8 @@ use headwater_base::{Principal, Resource};
 use headwater_metadata::acls::AclsImage;
 
 pub use identity::{Groups, Identity, Member, group};
-pub use protected::{NameList, NodeProtection, ProtectedResources};
+pub use protected::{NameList, NodeProtection, ProtectedResources, Protection};
+pub use registrations::Registrations;
 
 /// The principal and host of a request.
 #[derive(Clone, Copy, Debug)]

@@ -12,14 +12,14 @@ use headwater_base::acl::{
 };
 use headwater_base::config::node::NodeConfig;
 use headwater_base::config::protection::{
-    PROTECT_SHARED_NAMES, SERVICE_GROUPS, SERVICE_PRINCIPALS, SERVICE_TOPICS, entry_matches,
-    shared_names,
+    PROTECT_SHARED_NAMES, SERVICE_GROUPS, SERVICE_PRINCIPALS, SERVICE_REGISTRATIONS,
+    SERVICE_TOPICS, entry_matches, shared_names,
 };
 use headwater_base::{NodeId, Principal, Resource};
 use headwater_metadata::acls::AclsImage;
 use headwater_metadata::{ConfigResource, ConfigsImage};
 
-use super::{Identity, Rule, StandardAuthorizer, dead_letters, matching};
+use super::{Identity, Registrations, Rule, StandardAuthorizer, dead_letters, matching};
 
 /// Names of resources. An entry that ends with `*` is a prefix.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,6 +52,7 @@ struct ServiceState {
     topics: NameList,
     groups: NameList,
     principals: Vec<Principal>,
+    registrations: String,
 }
 
 impl ServiceState {
@@ -62,6 +63,7 @@ impl ServiceState {
             topics: NameList::parse(text(SERVICE_TOPICS)),
             groups: NameList::parse(text(SERVICE_GROUPS)),
             principals: principals.filter_map(Principal::parse).collect(),
+            registrations: text(SERVICE_REGISTRATIONS).to_owned(),
         }
     }
 
@@ -73,10 +75,11 @@ impl ServiceState {
         }
     }
 
-    /// Whether the client is the services. If their principal is unknown, that is every client with
-    /// the rights that they cannot work without.
+    /// Whether the client is the services. Unless the node knows their principal, that is every
+    /// client which the registrations admit, and which has the rights that they cannot work without.
     fn is_owned_by(
         &self,
+        registrations: Registrations<'_>,
         client: impl Identity,
         kind: AclResourceType,
         name: &str,
@@ -84,6 +87,9 @@ impl ServiceState {
     ) -> bool {
         if !self.principals.is_empty() {
             return self.principals.iter().any(|it| it.name == WILDCARD || client.is(it));
+        }
+        if !registrations.admit(client) {
+            return false;
         }
 
         let keeps_state_in = |topic: &str| {
@@ -149,19 +155,45 @@ impl ProtectedResources {
             || self.listed.iter().any(|(listed, names)| *listed == kind && names.contains(name))
     }
 
+    /// The names and prefixes of the services' own topics.
+    pub fn service_topics(&self) -> impl Iterator<Item = &str> {
+        self.services.topics.0.iter().map(String::as_str)
+    }
+}
+
+/// Protected resources, with the registrations that are in force.
+#[derive(Clone, Copy, Debug)]
+pub struct Protection<'a> {
+    resources: &'a ProtectedResources,
+    /// The dynamic settings, which are looked up only for the services' own names.
+    configs: Option<&'a ConfigsImage>,
+}
+
+impl<'a> From<&'a ProtectedResources> for Protection<'a> {
+    fn from(resources: &'a ProtectedResources) -> Self {
+        Self { resources, configs: None }
+    }
+}
+
+impl Protection<'_> {
     /// Whether this client needs an ACL with the name of a resource, or a prefix of it. `allows`
     /// decides an operation on a topic by Kafka's rules.
     #[must_use]
     pub fn applies_to(
-        &self,
+        self,
         client: impl Identity,
         kind: AclResourceType,
         name: &str,
         allows: impl Fn(AclOperation, &str) -> bool,
     ) -> bool {
-        self.contains(kind, name)
-            || self.services.contains(kind, name)
-                && !self.services.is_owned_by(client, kind, name, allows)
+        let services = &self.resources.services;
+        let registrations = || {
+            let stored = self.configs.and_then(Registrations::stored_in);
+            stored.unwrap_or(Registrations(&services.registrations))
+        };
+        self.resources.contains(kind, name)
+            || services.contains(kind, name)
+                && !services.is_owned_by(registrations(), client, kind, name, allows)
     }
 }
 
@@ -193,11 +225,15 @@ impl NodeProtection {
 
     /// The protected resources with which to authorize `resource`, given the dynamic settings.
     #[must_use]
-    pub fn for_resource(
-        &self,
-        configs: &ConfigsImage,
+    pub fn for_resource<'a>(
+        &'a self,
+        configs: &'a ConfigsImage,
         resource: Resource<'_>,
-    ) -> &ProtectedResources {
+    ) -> Protection<'a> {
+        Protection { resources: self.resources(configs, resource), configs: Some(configs) }
+    }
+
+    fn resources(&self, configs: &ConfigsImage, resource: Resource<'_>) -> &ProtectedResources {
         // Requests for ordinary topics and groups do not pay for the lookup of the setting.
         if !self.with_shared_names.contains(resource.kind(), resource.name()) {
             return &self.listed;
@@ -227,7 +263,7 @@ impl StandardAuthorizer {
     #[must_use]
     pub fn authorize_protecting<'a>(
         &self,
-        protected: &ProtectedResources,
+        protected: Protection<'_>,
         acls: &'a AclsImage,
         client: impl Identity,
         operation: AclOperation,
@@ -243,11 +279,11 @@ impl StandardAuthorizer {
         dead_letters::following_source(operation, resource, decide)
     }
 
-    /// [`ProtectedResources::applies_to`] with these ACLs.
+    /// [`Protection::applies_to`] with these ACLs.
     #[must_use]
     pub fn protects(
         &self,
-        protected: &ProtectedResources,
+        protected: Protection<'_>,
         acls: &AclsImage,
         client: impl Identity,
         resource: Resource<'_>,

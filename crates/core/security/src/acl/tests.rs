@@ -267,7 +267,13 @@ fn a_protected_resource_needs_an_acl_that_names_it() {
         let client = Client { principal: &ann, host: "10.0.0.1" };
         let allows = |resource| {
             rules
-                .authorize_protecting(&protected, &image.acls, client, AclOperation::Read, resource)
+                .authorize_protecting(
+                    (&protected).into(),
+                    &image.acls,
+                    client,
+                    AclOperation::Read,
+                    resource,
+                )
                 .allows()
         };
         assert_eq!(resources.map(allows), expected, "{acls:?}");
@@ -294,18 +300,23 @@ fn a_wildcard_covers_the_state_of_the_services_only_for_their_principal() {
         },
     };
 
-    for (principals, operation, is_allowed) in [
-        ("", Read, false),
-        ("", Write, false),
-        ("", All, true),
-        ("User:services", All, false),
-        ("User:services; User:ann", All, true),
-        ("User:*", Read, true),
+    for (principals, registrations, operation, is_allowed) in [
+        ("", "", Read, false),
+        ("", "", Write, false),
+        ("", "", All, true),
+        ("", "User:services", All, true),
+        ("", "User:services,complete", All, false),
+        ("", "User:services,complete,User:ann", All, true),
+        ("", "User:ann,complete", Read, false),
+        ("User:services", "User:ann,complete", All, false),
+        ("User:services; User:ann", "User:services,complete", All, true),
+        ("User:*", "complete", Read, true),
     ] {
         let protected =
             ProtectedResources::read(|name| match name.strip_prefix("headwater.acl.")? {
                 "services.topics" | "services.groups" => Some("_sql-*"),
                 "services.principals" => Some(principals),
+                "services.registrations" => Some(registrations),
                 "protected.topics" => Some("_sql-secret"),
                 _ => None,
             });
@@ -315,7 +326,7 @@ fn a_wildcard_covers_the_state_of_the_services_only_for_their_principal() {
         let allows = |resource| {
             StandardAuthorizer::default()
                 .authorize_protecting(
-                    &protected,
+                    (&protected).into(),
                     &image.acls,
                     client,
                     AclOperation::Describe,
@@ -325,7 +336,7 @@ fn a_wildcard_covers_the_state_of_the_services_only_for_their_principal() {
         };
 
         let state = [Resource::Topic("_sql-catalog"), Resource::Group("_sql-query")];
-        assert_eq!(state.map(allows), [is_allowed; 2], "{principals} {operation}");
+        assert_eq!(state.map(allows), [is_allowed; 2], "{principals} {registrations} {operation}");
         assert!(allows(Resource::Topic("orders")) && !allows(Resource::Topic("_sql-secret")));
     }
 }
@@ -367,7 +378,7 @@ fn a_default_dead_letter_topic_has_the_readers_of_its_source() {
         let allows = |operation| {
             let topic = Resource::Topic(topic);
             StandardAuthorizer::default()
-                .authorize_protecting(&protected, &image.acls, client, operation, topic)
+                .authorize_protecting((&protected).into(), &image.acls, client, operation, topic)
                 .allows()
         };
         assert_eq!([Read, Describe, Delete].map(allows), expected, "{acls:?} {topic}");

@@ -12,7 +12,7 @@ use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_operations::acls::{host_of, why_unmatched};
 use headwater_operations::passwords::{self, NODE_USERS};
 use headwater_security::acl::{
-    Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, group,
+    Client, Groups, Member, ProtectedResources, Protection, Rule, StandardAuthorizer, group,
 };
 
 use super::access::{acl, acl_word, acls, principal};
@@ -85,12 +85,16 @@ impl Question {
         let rules = &authorizer.rules;
 
         // For one of the services' groups, its own ACLs stand in for those of their topics.
-        let is_protected =
-            authorizer.protected.applies_to(member(), *kind, name, |operation, _| {
+        let is_protected = Protection::from(&authorizer.protected).applies_to(
+            member(),
+            *kind,
+            name,
+            |operation, _| {
                 let operation =
                     if *kind == AclResourceType::Topic { operation } else { AclOperation::Read };
                 rules.authorize_by(acls.iter(), member(), operation).allows()
-            });
+            },
+        );
         let rule = match is_protected {
             true => rules.authorize_protected_by(acls.iter(), member(), *operation),
             false => rules.authorize_by(acls.iter(), member(), *operation),

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use headwater_base::acl::AclResourceType::{Group, Topic};
 use headwater_base::config::protection::{
-    PROFILE, PROTECT_SHARED_NAMES, SECURED, SERVICE_PRINCIPALS, SERVICE_TOPICS, entry_matches,
-    shared_names,
+    PROFILE, PROTECT_SHARED_NAMES, REGISTRATION_COMPLETE, SECURED, SERVICE_PRINCIPALS,
+    SERVICE_REGISTRATIONS, SERVICE_TOPICS, entry_matches, shared_names,
 };
 use headwater_client::admin::{AclBinding, AclOperation, AclPermissionType, PatternType};
 
@@ -14,7 +14,7 @@ use super::facts::Access;
 use super::{Facts, Finding, some_of, word};
 
 /// The settings that [`Access::add_broker`] reads.
-pub(super) const BROKER_SETTINGS: [&str; 7] = [
+pub(super) const BROKER_SETTINGS: [&str; 8] = [
     PROFILE,
     PROTECTED_TOPICS,
     PROTECTED_GROUPS,
@@ -22,6 +22,7 @@ pub(super) const BROKER_SETTINGS: [&str; 7] = [
     STRICT_SUBJECTS,
     SERVICE_TOPICS,
     SERVICE_PRINCIPALS,
+    SERVICE_REGISTRATIONS,
 ];
 
 const PROTECTED_GROUPS: &str = "headwater.acl.protected.groups";
@@ -46,8 +47,10 @@ impl Access {
 
         let listed = protected(Topic, PROTECTED_TOPICS);
         let with_services = format!("{listed},{}", value(SERVICE_TOPICS).unwrap_or_default());
+        let registrations = value(SERVICE_REGISTRATIONS).unwrap_or_default();
+        let is_complete = registrations.split(',').any(|it| it.trim() == REGISTRATION_COMPLETE);
         let (strict, guarded) = match value(SERVICE_PRINCIPALS).unwrap_or_default().trim() {
-            "" => (&listed, &with_services),
+            "" if !is_complete => (&listed, &with_services),
             ALL_USERS => (&listed, &listed),
             _ => (&with_services, &with_services),
         };

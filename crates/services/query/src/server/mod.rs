@@ -161,6 +161,7 @@ impl Server {
     /// queries.
     pub(crate) async fn catalog(self: &Arc<Self>) -> Result<&CatalogLog> {
         let open = async {
+            self.context.register_principal().await?;
             let log = Arc::new(CatalogLog::open(&self.context, &self.name("catalog")).await?);
             (self.on_catalog_open)(self, &log);
             Ok(log)

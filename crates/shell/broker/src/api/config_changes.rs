@@ -19,7 +19,7 @@ use super::authorization::check_config;
 use super::controller::ControllerChannel;
 use super::dead_letter_access::record_owner;
 use super::forwarding::Forwarder;
-use super::{Close, ControllerRequest, Reply};
+use super::{Close, ControllerRequest, Reply, service_registration};
 use crate::loggers::{LogLevel, ROOT};
 use crate::shared_server::SharedServer;
 use crate::tls::renewal;
@@ -87,6 +87,7 @@ pub(super) fn handle<R: AlterRequest>(
     let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
     let prepared = prepare(request, R::KIND, mode, &asked);
     record_owner(request, &mut asked);
+    service_registration::name_client(request, &mut asked);
     let passed = R::from_parts(left(resources, &prepared), validate_only);
 
     Ok(request.answerer.later(async move {
@@ -132,6 +133,10 @@ fn prepare(
             return Some(Err(invalid_config(format!(
                 "Only the cluster sets {DEAD_LETTER_OWNER}."
             ))));
+        }
+
+        if style == AlterKind::Incremental && service_registration::is_permitted(request, it) {
+            return None;
         }
 
         // Skip validation of a forwarded request: the forwarding broker has validated the change,

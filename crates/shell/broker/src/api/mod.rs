@@ -84,6 +84,7 @@ mod raft;
 mod renew_delegation_token;
 mod sasl_authenticate;
 mod sasl_handshake;
+mod service_registration;
 mod share;
 mod stable_offsets;
 mod streams_group_describe;

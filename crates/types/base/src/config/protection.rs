@@ -14,6 +14,12 @@ pub const SERVICE_TOPICS: &str = "headwater.acl.services.topics";
 pub const SERVICE_GROUPS: &str = "headwater.acl.services.groups";
 /// The setting that names the principals for which an ALLOW on `*` covers those topics and groups.
 pub const SERVICE_PRINCIPALS: &str = "headwater.acl.services.principals";
+/// The cluster-wide list to which the services add their principal, for nodes that do not know it.
+pub const SERVICE_REGISTRATIONS: &str = "headwater.acl.services.registrations";
+/// The entry for which the controller stores the principal of the client that appends it.
+pub const REGISTER_SELF: &str = "self";
+/// The entry that ends the registration, and so excludes every principal that is not listed.
+pub const REGISTRATION_COMPLETE: &str = "complete";
 
 /// Whether an entry of a list of names matches `name`. An entry that ends with `*` is a prefix.
 #[must_use]

@@ -97,9 +97,9 @@ const OF_SHARE_GROUPS: &[Change<ShareGroup>] = &[
 const OF_WILDCARD_PRINCIPALS: &[Change<()>] = &[Change {
     affects: |()| true,
     effect: "an ALLOW on * no longer covers the state of the services",
-    step: "Name the services' principals in headwater.acl.services.principals, and give backup \
-           users ACLs for those topics and groups. headwater.security.profile=kafka keeps Kafka's \
-           rules.",
+    step: "Give backup users ACLs for those topics and groups. If the services have several \
+           principals, name them in headwater.acl.services.principals. \
+           headwater.security.profile=kafka keeps Kafka's rules.",
 }];
 
 /// A listener's own setting has a prefix, and takes the place of the general one.

@@ -31,7 +31,9 @@ pub(in crate::config) const NODE: &[Definition] = &[
     list("headwater.acl.services.groups", is("")).used()
         .doc("The services' own groups, which are protected. The node adds those that follow from its settings."),
     text("headwater.acl.services.principals", is("")).used()
-        .doc("The principals of the services, separated by semicolons. An ALLOW on * covers the services' topics and groups only for them. The default is the user of the node's own services; if that is unknown, it is every principal that may both read and write those topics."),
+        .doc("The principals of the services, separated by semicolons. An ALLOW on * covers the services' topics and groups only for them. The default is the user of the node's own services; if that is unknown, headwater.acl.services.registrations decides."),
+    list("headwater.acl.services.registrations", is("")).cluster_wide().used()
+        .doc("The principals that the services have registered, with %2C for a comma and %25 for a percent sign. Once it has the entry complete, an ALLOW on * covers the services' topics and groups for no other principal. Until then it covers them for every principal that may both read and write those topics."),
     boolean("headwater.acl.strict.subjects", is("false")).cluster_wide().used()
         .doc("Whether the Schema Registry requires ALTER_CONFIGS on a topic to configure its subjects, and DELETE to delete them. If false, it requires WRITE."),
     boolean("headwater.audit.enable", is("false")).used()
