@@ -263,6 +263,8 @@ def swapped(schema: CapturedSchema) -> None:
     must(summary == f"The repair wrote 0 reads, 7 updates and 2 deletes to {schema.topic('items')}.", summary)
     schema.must_add_up("items")
 
+    # This setting says that the copy may be an archive.
+    schema.capture({"skipped.operations": "t", "gaps.auto.repair": "true"})
     swap(2)
     gap = schema.await_gap("missed-changes", "OPEN", "more keys would be deleted")
     written = [event["op"] for event in schema.events("items")[18:]]

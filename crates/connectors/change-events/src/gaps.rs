@@ -7,7 +7,9 @@ use headwater_connector_api::Fields;
 pub use headwater_connector_api::gaps::kinds::LATE_TABLE;
 use headwater_connector_api::gaps::kinds::MISSED_CHANGES;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
-use headwater_connector_api::tables::{ALTERED, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
+use headwater_connector_api::tables::{
+    ALTERED, EXPLAINS_DELETES, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS,
+};
 
 use crate::warnings::list;
 
@@ -84,8 +86,8 @@ pub fn unread(table: &impl Display) -> Gap {
 pub fn never_delivered(table: &impl Display) -> Gap {
     let cause = format!("The new table {table} is not published, so its rows have no events.");
     gap(table, LATE_TABLE, cause, Repair::Manual).with_remedy(
-        "Exclude it, or give it a primary key and publish it as the task's warning describes. A \
-         snapshot then reads it. Without a key, only its later changes can be captured.",
+        "Exclude it, or let it be published as the task's warning describes. A snapshot then reads \
+         it.",
     )
 }
 
@@ -93,6 +95,18 @@ pub fn never_delivered(table: &impl Display) -> Gap {
 pub fn late(table: &impl Display) -> Gap {
     let cause = format!("The rows that {table} had before it was published have no events yet.");
     gap(table, LATE_TABLE, cause, Repair::Task)
+}
+
+/// As [`late`], for a table whose first rows cannot be told from those that have events.
+pub fn late_without_key(table: &impl Display) -> Gap {
+    let cause = format!(
+        "The rows that {table} had before it was published have no events, and it has no key by \
+         which a snapshot could match the others."
+    );
+    gap(table, LATE_TABLE, cause, Repair::Manual).with_remedy(
+        "Stop the connector, empty this table's copies, reset the offsets for a new snapshot of all \
+         tables, and resume the connector.",
+    )
 }
 
 /// An incremental snapshot has failed, so the rows that it was to read may have no events.
@@ -112,6 +126,17 @@ pub fn truncated(table: &impl Display) -> Gap {
 /// that the gap of a table that returns replaces that of its removal.
 pub fn missed_changes(table: &impl Display, cause: String) -> Gap {
     gap(table, MISSED_CHANGES, cause, Repair::Verification).with_remedy(FORCE)
+}
+
+/// As [`missed_changes`], for a cause that can remove all rows, and that the connector has seen
+/// itself. A wrong or empty database cannot be mistaken for it.
+pub fn removed_rows(table: &impl Display, cause: String) -> Gap {
+    gap(table, MISSED_CHANGES, cause, Repair::Verification)
+        .with_details(Fields::new().with(EXPLAINS_DELETES, true))
+        .with_remedy(
+            "If the copy may be an archive and most of the table's rows are gone, its repair needs \
+             --force.",
+        )
 }
 
 /// The table's changes still do not arrive, so no repair can succeed yet.
@@ -141,6 +166,7 @@ pub fn removed(table: &impl Display) -> Gap {
          changes."
     );
     undelivered(table, cause)
+        .with_details(Fields::new().with(EXPLAINS_DELETES, true))
         .with_remedy("If it was renamed, make sure that the connector captures the new name.")
 }
 

@@ -135,6 +135,11 @@ impl SnapshotQueue {
         self.requests.front().filter(|_| !self.is_paused)
     }
 
+    /// All requests in their order, also while the queue is paused.
+    pub fn requests(&self) -> impl Iterator<Item = &SnapshotRequest> {
+        self.requests.iter()
+    }
+
     pub fn last_key(&self) -> Option<&[String]> {
         self.last_key.as_deref()
     }
@@ -151,7 +156,7 @@ impl SnapshotQueue {
 
     pub fn push(&mut self, request: SnapshotRequest) {
         if let Some((id, _)) = request.gap() {
-            if self.requests.contains(&request) {
+            if self.requests.iter().any(|queued| queued.gap == request.gap) {
                 return;
             }
 

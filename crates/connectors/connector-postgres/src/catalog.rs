@@ -462,7 +462,7 @@ pub async fn showing_wait<T>(query: impl Future<Output = T>, id: &TableId, conte
 /// Whether all transactions in `xids` are visible in a PostgreSQL snapshot of the form
 /// `XMIN:XMAX:RUNNING,RUNNING`. The snapshot's ids have 64 bits; those from the WAL have 32 and
 /// wrap around.
-fn sees_all(snapshot: &str, xids: &[u32]) -> Option<bool> {
+pub fn sees_all(snapshot: &str, xids: &[u32]) -> Option<bool> {
     let ids = snapshot.split([':', ',']).filter(|id| !id.is_empty());
     let ids: Vec<u32> =
         ids.map(|id| Some(id.parse::<u64>().ok()? as u32)).collect::<Option<_>>()?;

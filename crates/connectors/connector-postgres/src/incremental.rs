@@ -10,7 +10,7 @@
 use std::collections::HashMap;
 
 use headwater_change_events::{
-    Batch, Change, ChunkBackoff, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest,
+    Batch, Change, ChunkBackoff, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, gaps,
     kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
@@ -18,6 +18,7 @@ use headwater_connector_api::{Progress, Signal, now_us};
 
 use crate::catalog::{TableId, showing_wait};
 use crate::chunks::{ChunkQuery, has_ranges, key_of};
+use crate::first_rows::{self, FirstRows};
 use crate::migrations::writers;
 use crate::publication::published_part;
 use crate::session::Session;
@@ -26,12 +27,12 @@ use crate::table::{ColumnValues, Columns, Table};
 use crate::wire::{Cell, Lsn, Row};
 
 /// The table that the incremental snapshot is reading.
-struct TableScan {
-    table: Table,
+pub struct TableScan {
+    pub table: Table,
     /// The columns by which the table's rows are sorted.
     order: Vec<usize>,
     /// The publication's condition for rows.
-    row_filter: String,
+    pub row_filter: String,
     estimated_rows: u64,
     rows: u64,
     /// The end of the WAL when the table's definition was read.
@@ -62,6 +63,7 @@ pub struct Incremental {
     pub queue: SnapshotQueue,
     current: Option<TableScan>,
     chunk: Option<Chunk>,
+    first_rows: Option<FirstRows>,
 }
 
 impl Incremental {
@@ -107,13 +109,18 @@ impl Incremental {
     /// Reads the incremental snapshot's next chunk, once the recently streamed transactions in
     /// `streamed` are visible to queries.
     pub async fn read_chunk(&mut self, session: &mut Session, streamed: &[u32]) -> Result<()> {
-        let Some(request) = self.queue.active().filter(|_| self.chunk.is_none()).cloned() else {
-            return Ok(());
-        };
+        // A signal can have stopped the request.
+        self.first_rows.take_if(|it| self.queue.requests().next() != Some(&it.request));
+
+        let is_due = self.chunk.is_none() && self.first_rows.is_none();
+        let Some(request) = self.queue.active().filter(|_| is_due).cloned() else { return Ok(()) };
         if !session.catalog.await_visible(streamed).await? {
             return Ok(());
         }
         match self.query(&request, session).await {
+            Err(error) if !error.is_retriable() && first_rows::is_requested(&request) => {
+                self.give_up_first_rows(&error, session);
+            }
             Err(error) if !error.is_retriable() => {
                 self.queue.abandon(&error, &session.context);
                 self.current = None;
@@ -121,6 +128,41 @@ impl Incremental {
             outcome => self.chunk = outcome?,
         }
         Ok(())
+    }
+
+    fn give_up_first_rows(&mut self, error: &ConnectError, session: &Session) {
+        if let Some(SnapshotRequest { table, .. }) = self.queue.requests().next() {
+            let position = format!("time {} µs", now_us());
+            session.context.report_gap(gaps::late_without_key(table).at(position));
+        }
+        self.queue.abandon(error, &session.context);
+        (self.current, self.first_rows) = (None, None);
+    }
+
+    /// Sends some [first rows](first_rows), and returns whether the stream has to wait for them.
+    pub async fn send_first_rows(
+        &mut self,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) -> Result<bool> {
+        let Some(rows) = self.first_rows.as_mut().filter(|it| it.is_sending()) else {
+            return Ok(false);
+        };
+        match rows.send(&mut self.queue, session, batch).await {
+            Err(error) if !error.is_retriable() => self.give_up_first_rows(&error, session),
+            outcome => outcome?,
+        }
+        Ok(true)
+    }
+
+    /// Whether a change of the transaction `xid` is left to the table's [first rows](first_rows).
+    pub fn has_change(&self, table: &Table, xid: u32) -> bool {
+        let is_of_table =
+            |it: &SnapshotRequest| first_rows::is_requested(it) && it.table == table.id.to_string();
+        match self.first_rows.as_ref().filter(|it| is_of_table(&it.request)) {
+            Some(rows) => rows.includes(xid),
+            None => self.queue.requests().any(is_of_table),
+        }
     }
 
     /// Returns `None` while the snapshot waits for a transaction.
@@ -139,6 +181,13 @@ impl Incremental {
         if is_first && !session.catalog.have_ended(&current.writers).await? {
             let description = format!("waiting for open transactions that wrote to {}", table.id);
             session.context.set_progress(Some(Progress { description, done: 0, total: None }));
+            return Ok(None);
+        }
+
+        if first_rows::is_requested(request) {
+            let scan =
+                self.current.take().filter(|_| is_first).ok_or_else(first_rows::interrupted)?;
+            self.first_rows = Some(FirstRows::open(request.clone(), scan, session).await?);
             return Ok(None);
         }
 
@@ -221,28 +270,14 @@ impl Incremental {
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<()> {
+        if self.first_rows.take_if(|it| it.is_complete(streamed)).is_some() {
+            self.queue.advance(None, &session.context);
+        }
+
         let chunk = self.chunk.take_if(|chunk| chunk.high_watermark <= streamed);
         let Some((chunk, current)) = chunk.zip(self.current.as_mut()) else { return Ok(()) };
 
-        let source = Source {
-            time_us: now_us(),
-            snapshot: Some(SnapshotMarker::Incremental),
-            ..Source::default()
-        };
-        let source = session.events.shared_source(&current.table.id, &source);
-        for row in chunk.rows.iter().flatten() {
-            let table = &current.table;
-            let Some((key, after)) = table.convert_or_skip(&row.cells())? else { continue };
-            let change = Change::new(Operation::Read, key, Value::Null, after);
-            batch.records.push(session.events.change(table, change, source.clone(), Value::Null));
-        }
-
-        current.rows += chunk.rows.len() as u64;
-        session.context.set_progress(Some(Progress {
-            description: format!("incremental snapshot of {}", current.table.id),
-            done: current.rows,
-            total: (current.estimated_rows > 0).then(|| current.estimated_rows.max(current.rows)),
-        }));
+        send_rows(current, chunk.rows.iter().flatten(), session, batch)?;
 
         if chunk.last_key.is_none() {
             self.current = None;
@@ -250,6 +285,35 @@ impl Incremental {
         self.queue.advance(chunk.last_key, &session.context);
         Ok(())
     }
+}
+
+/// Adds a read event for each row to the batch.
+pub fn send_rows<'a>(
+    scan: &mut TableScan,
+    rows: impl Iterator<Item = &'a Row>,
+    session: &mut Session,
+    batch: &mut Batch,
+) -> Result<()> {
+    let table = &scan.table;
+    let source = Source {
+        time_us: now_us(),
+        snapshot: Some(SnapshotMarker::Incremental),
+        ..Source::default()
+    };
+    let source = session.events.shared_source(&table.id, &source);
+    for row in rows {
+        scan.rows += 1;
+        let Some((key, after)) = table.convert_or_skip(&row.cells())? else { continue };
+        let change = Change::new(Operation::Read, key, Value::Null, after);
+        batch.records.push(session.events.change(table, change, source.clone(), Value::Null));
+    }
+
+    session.context.set_progress(Some(Progress {
+        description: format!("incremental snapshot of {}", table.id),
+        done: scan.rows,
+        total: (scan.estimated_rows > 0).then(|| scan.estimated_rows.max(scan.rows)),
+    }));
+    Ok(())
 }
 
 /// Whether the table has a key by which it can be read in ranges.
@@ -279,7 +343,7 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
             .unwrap_or_default(),
         None => table.unique_columns.clone(),
     };
-    if !has_ranges(&table, &order) {
+    if !has_ranges(&table, &order) && !first_rows::is_requested(request) {
         return Err(ConnectError::data(
             "It needs a primary key, or a surrogate-key that is unique and NOT NULL.",
         ));

@@ -27,6 +27,7 @@ mod connector;
 mod coverage;
 mod end_position;
 mod events;
+mod first_rows;
 mod hosting;
 mod incremental;
 mod inspection;

@@ -287,6 +287,7 @@ impl Task {
     }
 
     async fn close(&mut self) {
+        self.coverage.withdraw_warnings(&self.session.context);
         match mem::replace(&mut self.phase, Phase::Finished) {
             Phase::Snapshot(mut snapshot) => snapshot.guard.interrupt("the task has stopped").await,
             Phase::Stream(mut stream) => stream.close().await,

@@ -127,7 +127,7 @@ impl Reporter<'_> {
                 "Another table has taken the name {id}. The rows that this removed or added have \
                  no events."
             );
-            gaps::missed_changes(id, cause)
+            gaps::removed_rows(id, cause)
         };
         // A table that was dropped earlier has left its rows in the topic.
         let was_removed = |id: &TableId| {

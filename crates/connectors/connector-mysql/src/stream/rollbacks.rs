@@ -80,7 +80,7 @@ impl Rollbacks {
 fn undone(tables: &BTreeSet<TableId>) -> Vec<Gap> {
     let gap = |id: &TableId| {
         let cause = format!("Changes of {id} that have events were rolled back.");
-        gaps::missed_changes(id, cause)
+        gaps::removed_rows(id, cause)
     };
     tables.iter().map(gap).collect()
 }

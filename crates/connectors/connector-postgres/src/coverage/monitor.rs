@@ -14,13 +14,13 @@ use super::history::{Gap, History, MAX_STORED_TABLES};
 use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
 use super::{creation_warning, delivered, problems, stopped_tables};
 use crate::catalog::TableId;
-use crate::incremental;
 use crate::migrations::{Migrations, StreamedPartition, is_empty, writers};
 use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
 use crate::setup::{Setup, SetupPhase};
 use crate::wire::Lsn;
+use crate::{first_rows, incremental};
 
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";
@@ -32,6 +32,14 @@ const PARTITIONS: &str = "headwater_partitions";
 pub struct Outcome {
     pub snapshots: Vec<SnapshotRequest>,
     pub failure: Option<ConnectError>,
+}
+
+/// What a check knows about the tables that have a gap, by their OIDs.
+struct Causes {
+    /// The check itself has published them, so none of their changes has been streamed.
+    just_published: BTreeSet<u32>,
+    /// They have taken the name of another table.
+    successors: BTreeSet<u32>,
 }
 
 pub struct Monitor {
@@ -47,6 +55,8 @@ pub struct Monitor {
     texts: [(&'static str, Option<String>); 2],
     timer: Timer,
     pending: Option<Outcome>,
+    /// The warnings of the last check, which end with their causes.
+    warnings: Vec<String>,
 }
 
 impl Monitor {
@@ -63,7 +73,13 @@ impl Monitor {
             texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
             timer: Timer::new(settings.config.status_interval),
             pending: None,
+            warnings: Vec::new(),
         }
+    }
+
+    /// The next run of the task repeats those that still apply.
+    pub fn withdraw_warnings(&self, context: &Context) {
+        self.warnings.iter().for_each(|warning| context.withdraw_warning(warning));
     }
 
     pub fn add_to_offset(&self, offset: Fields) -> Fields {
@@ -86,7 +102,7 @@ impl Monitor {
             self.checked_partitions = self.partitions.observe(&setup, catalog).await?.present;
             self.store(context);
         }
-        Self::report(&setup, context)?;
+        self.report(&setup, context)?;
         self.migrations.check_all(&setup, &delivered(&setup), session).await
     }
 
@@ -121,8 +137,10 @@ impl Monitor {
 
         let mut gaps = observe(&mut setup);
         let applied = setup.apply(&mut session.catalog, phase, &session.context).await;
-        gaps.extend(observe(&mut setup));
-        let result = applied.and_then(|()| Self::report(&setup, &session.context));
+        let added = observe(&mut setup);
+        let just_published = BTreeSet::from_iter(added.iter().map(|(id, _): &(TableId, _)| id.oid));
+        gaps.extend(added);
+        let result = applied.and_then(|()| self.report(&setup, &session.context));
 
         self.migrations.check_all(&setup, &delivered(&setup), session).await?;
         self.report_undelivered(&setup, &session.context);
@@ -138,7 +156,10 @@ impl Monitor {
         self.last_detachments.extend(changes.detached.iter().map(|id| (id.oid, end)));
 
         let position = format!("before LSN {end}");
-        let mut outcome = plan_gap_snapshots(gaps, &position, session).await?;
+        let successors = gaps.iter().map(|(id, _)| id.oid);
+        let successors = successors.filter(|oid| self.migrations.successors.remove(oid)).collect();
+        let causes = Causes { just_published, successors };
+        let mut outcome = plan_gap_snapshots(gaps, &causes, &position, session).await?;
         plan_partition_snapshots(changes, &position, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
 
@@ -180,19 +201,22 @@ impl Monitor {
         }
     }
 
-    fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
+    fn report(&mut self, setup: &Setup<'_>, context: &Context) -> Result<()> {
         for (id, reason) in stopped_tables(setup) {
             context.report_stopped_table(GapSubject::Table(id.to_string()), &reason);
         }
 
-        for problem in setup.publication.iter().flat_map(|publication| problems(setup, publication))
-        {
-            if !problem.is_warning {
-                return Err(ConnectError::fatal(problem.message));
-            }
-            context.warn(problem.message);
+        let problems =
+            setup.publication.iter().flat_map(|publication| problems(setup, publication));
+        let (warnings, errors): (Vec<_>, Vec<_>) = problems.partition(|it| it.is_warning);
+        let messages = Vec::from_iter(warnings.into_iter().map(|it| it.message));
+        for ended in self.warnings.iter().filter(|it| !messages.contains(it)) {
+            context.withdraw_warning(ended);
         }
-        Ok(())
+        messages.iter().for_each(|message| context.warn(message));
+        self.warnings = messages;
+
+        errors.into_iter().next().map_or(Ok(()), |error| Err(ConnectError::fatal(error.message)))
     }
 
     fn store(&mut self, context: &Context) {
@@ -285,6 +309,7 @@ async fn plan_partition_snapshots(
 
 async fn plan_gap_snapshots(
     tables: Vec<(TableId, Gap)>,
+    causes: &Causes,
     position: &str,
     session: &mut Session,
 ) -> Result<Outcome> {
@@ -306,6 +331,7 @@ async fn plan_gap_snapshots(
         let gap = match kind {
             Gap::Added => gaps::unread(&id),
             Gap::Created => gaps::late(&id),
+            _ if causes.successors.contains(&id.oid) => gaps::removed_rows(&id, missing(&name)),
             Gap::Replaced | Gap::Interrupted => gaps::missed_changes(&id, missing(&name)),
         };
         let gap_id = gap.id();
@@ -319,13 +345,22 @@ async fn plan_gap_snapshots(
                 && session.settings.config.snapshot_mode != SnapshotMode::NoData);
         let is_readable = is_wanted && may_read(&id, session).await?;
         if is_readable && kind != Gap::Created && session.context.repairs_with_updates() {
-            let details = Fields::new().with(DEFERRED_SNAPSHOT, true);
+            let details = gap.details.clone().with(DEFERRED_SNAPSHOT, true);
             session.context.report_gap(gap.at(position).with_details(details));
             continue;
         }
 
+        let lacks_only_key = kind == Gap::Created
+            && !is_readable
+            && session.settings.common.may_read_whole(&name)
+            && !session.settings.common.isolates_tables;
+        if lacks_only_key && !causes.just_published.contains(&id.oid) {
+            session.context.report_gap(gaps::late_without_key(&id).at(position));
+            continue;
+        }
+
         session.context.report_gap(gap.at(position));
-        if !is_readable {
+        if !is_readable && !lacks_only_key {
             lost.extend((kind == Gap::Interrupted).then_some(name));
             continue;
         }
@@ -333,6 +368,7 @@ async fn plan_gap_snapshots(
         // A snapshot writes no deletes, so it ends only the gap of a table without earlier events.
         let mut reported = session.context.open_gaps().into_iter();
         outcome.snapshots.push(match reported.find(|it| it.id == gap_id && kind == Gap::Created) {
+            Some(gap) if lacks_only_key => first_rows::request(&gap),
             Some(gap) => SnapshotRequest::repairing(&gap),
             None => SnapshotRequest::of_table(name),
         });

@@ -49,6 +49,8 @@ pub struct Migrations {
     unstored: SourceOffsets,
     /// The OIDs of the tables that were altered since [`Self::take_altered`].
     altered: BTreeSet<u32>,
+    /// The OIDs of the tables that have taken another's name, until their gaps are reported.
+    pub successors: BTreeSet<u32>,
 }
 
 impl Migrations {
@@ -184,6 +186,7 @@ impl Migrations {
             }
 
             // The publication's check reports a table that has replaced another.
+            self.successors.extend(old.is_some_and(|old| old.oid != id.oid).then_some(id.oid));
             if let Some(old) = old.filter(|old| old.oid == id.oid) {
                 let old_horizon = previous.map_or(old.horizon, |check| check.horizon);
                 compare(old, &state, old_horizon, session).await?;

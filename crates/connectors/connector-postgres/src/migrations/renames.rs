@@ -41,5 +41,5 @@ pub async fn report_reused_topic(id: &TableId, session: &mut Session) -> Result<
     }
 
     let cause = format!("The topic of {id} has the rows of an earlier table with that name.");
-    report(gaps::missed_changes(id, cause), session).await
+    report(gaps::removed_rows(id, cause), session).await
 }

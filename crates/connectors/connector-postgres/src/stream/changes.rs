@@ -407,6 +407,10 @@ impl Changes {
             return Ok(());
         }
         self.incremental.table_changed(oid);
+        let xid = self.recent_xids.back().copied().unwrap_or_default();
+        if self.incremental.has_change(&captured.table, xid) {
+            return Ok(());
+        }
 
         let change =
             Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
@@ -501,7 +505,8 @@ impl Changes {
         batch: &mut Batch,
     ) -> Result<()> {
         let RowChange { relation, operation, old, new } = change;
-        if captured.skips(lsn, session) {
+        let xid = self.recent_xids.back().copied().unwrap_or_default();
+        if captured.skips(lsn, session) || self.incremental.has_change(&captured.table, xid) {
             return Ok(());
         }
 
@@ -517,7 +522,7 @@ impl Changes {
                 types,
                 key: key_fingerprint(table.key_schema()),
                 after: self.position.complete.0,
-                xid: self.recent_xids.back().copied().unwrap_or_default(),
+                xid,
             });
         }
 

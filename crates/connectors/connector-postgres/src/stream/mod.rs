@@ -96,6 +96,10 @@ impl Stream {
     ) -> Result<Option<Fields>> {
         self.changes.incremental.queue.accept_repairs(&session.settings.common, &session.context);
         self.changes.read_chunk(session).await?;
+        if self.changes.incremental.send_first_rows(session, batch).await? {
+            self.keep_alive().await?;
+            return Ok(Some(self.offset()));
+        }
         if let Some(asked_at_ms) = self.marks.due() {
             let end = session.catalog.end_of_stream(self.replication.pid()).await?;
             self.marks.add(asked_at_ms, end);

@@ -193,6 +193,47 @@ async fn by_default_a_later_table_is_published_only_if_it_can_still_be_updated()
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
+async fn a_later_table_without_a_key_has_each_row_once_when_it_gets_a_replica_identity() {
+    let settings = [("incremental.snapshot.chunk.size", "7")];
+    let mut database = Database::create("later_keyless", ITEMS, &settings).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+
+    database.sql("CREATE TABLE log AS SELECT n / 2 AS n FROM generate_series(1, 50) n").await;
+    while !task.warnings().contains("not in the publication: public.log") {
+        task.poll(&mut database).await;
+    }
+
+    // The table changes before, during and after its snapshot.
+    database.sql("ALTER TABLE log REPLICA IDENTITY FULL").await;
+    let mut records = Vec::new();
+    for step in 0.. {
+        let change = format!(
+            "INSERT INTO log VALUES ({step}); UPDATE log SET n = n + 1 WHERE n % 5 = {step} % 5"
+        );
+        database.sql(&change).await;
+        if task.gaps().is_empty() {
+            break;
+        }
+        records.extend(task.poll(&mut database).await);
+    }
+    records.extend(task.catch_up(&mut database).await);
+
+    let mut rows = Vec::new();
+    for record in &records {
+        if let Some(old) = field(record, "before.n").as_i64() {
+            rows.swap_remove(rows.iter().position(|n| *n == old).expect("a row that has an event"));
+        }
+        rows.extend(field(record, "after.n").as_i64());
+    }
+    rows.sort_unstable();
+    let expected = database.text("SELECT string_agg(n::text, ', ' ORDER BY n) FROM log").await;
+    assert_eq!(format!("{rows:?}"), format!("[{expected}]"));
+    assert!(!task.warnings().contains("publication"), "{}", task.warnings());
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn by_default_a_later_outbox_loses_no_event() {
     let router = [
         ("transforms", "outbox"),

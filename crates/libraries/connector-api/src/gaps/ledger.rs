@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::{Gap, GapState, GapSubject, Repair, RepairOutcome, StoredGap, kinds};
 use crate::clock::now_ms;
+use crate::tables::EXPLAINS_DELETES;
 
 /// The maximum number of open gaps of a connector. Further ones are occurrences of a single gap of
 /// the whole connector.
@@ -231,8 +232,13 @@ impl Entries {
             if earlier.state.is_open() {
                 order = earlier_order;
                 new.occurrences = earlier.occurrences.saturating_add(1);
-                new.first_position = earlier.first_position;
+                if !earlier.first_position.is_empty() {
+                    new.first_position = earlier.first_position;
+                }
                 new.opened_ms = earlier.opened_ms;
+                if earlier.gap.details.get(EXPLAINS_DELETES).is_some() {
+                    new.gap.details = new.gap.details.with(EXPLAINS_DELETES, true);
+                }
             }
         }
 

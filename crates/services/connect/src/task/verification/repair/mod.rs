@@ -29,10 +29,10 @@ use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::gaps::kinds::{
-    FORMER_KEYS, Losses, STOPPED_TABLE, UNREAD_ROWS, UNSENT_TRUNCATE,
+    FORMER_KEYS, LOST_LOG, Losses, STOPPED_TABLE, UNREAD_ROWS, UNSENT_TRUNCATE,
 };
 use headwater_connector_api::gaps::{GapSubject, StoredGap};
-use headwater_connector_api::tables::KEYS_MOVED;
+use headwater_connector_api::tables::{EXPLAINS_DELETES, KEYS_MOVED};
 use headwater_connector_api::{Fields, Plugin};
 use headwater_host::platform::verification::Report;
 use headwater_table_repair::{Destination, Limits, Tally, Writer};
@@ -46,7 +46,7 @@ use super::source::{describe_columns, require_one_cluster};
 use super::topics::{TopicReader, has_record_before};
 use super::writers::suspect_topics;
 use super::{Job, unsupported};
-use crate::capture::{Capture, may_be_summed};
+use crate::capture::{Capture, has_truncate_events, may_be_summed};
 use crate::config::ConnectorConfig;
 use crate::consumers::are_all_pruned;
 use crate::encoded::EncodedRecords;
@@ -228,10 +228,7 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         written.topics.entry(topic.clone()).or_default().miscounted = tally.miscounted;
     }
 
-    // The deletes stand for a truncate event, which would have deleted all rows. The skipped changes
-    // of a stopped table can include one in a source of SQL. Another source may feed an archive.
-    let may_delete_all = gap.gap.kind == UNSENT_TRUNCATE
-        || (gap.gap.kind == STOPPED_TABLE && !may_be_summed(&job.connector));
+    let may_delete_all = may_delete_all(job, gap);
     let limits_deletes =
         |topic: &str| losses.deletes && !may_delete_all && limits[topic].archive.is_none();
     let suspects = suspect_topics(job, &events.topics, limits_deletes).await?;
@@ -255,6 +252,22 @@ async fn compare_and_write(source: &Source<'_>, written: Option<&mut Written>) -
         written,
     };
     writing.run(on_disk(move || plan.into_changes()).await?, rows).await
+}
+
+/// Whether the gap's deletes stand for a TRUNCATE, or for something else that empties a table.
+fn may_delete_all(job: &Job, StoredGap { gap, .. }: &StoredGap) -> bool {
+    let is_source_of_sql = !may_be_summed(&job.connector);
+    if gap.details.get(EXPLAINS_DELETES).is_none() {
+        // A stopped table's skipped changes can include a TRUNCATE. Another source may feed an archive.
+        return gap.kind == UNSENT_TRUNCATE || (gap.kind == STOPPED_TABLE && is_source_of_sql);
+    }
+
+    // After a lost log, the connector may be reading another database.
+    let Some(task) = job.task.upgrade() else { return false };
+    let follows_truncates = is_source_of_sql
+        || task.context.replaces_truncates()
+        || has_truncate_events(job.connector.properties());
+    follows_truncates && task.context.open_gaps().iter().all(|it| it.gap.kind != LOST_LOG)
 }
 
 async fn stored_runs(job: &Job) -> Result<HashSet<Writer>> {

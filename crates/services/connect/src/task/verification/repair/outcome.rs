@@ -122,7 +122,9 @@ pub(super) fn inexact_warning(topic: &str, rows: u64) -> Option<String> {
     (rows > 0).then(|| {
         format!(
             "Events have updated, repeated or deleted {rows} rows of {topic} without their last \
-             values as before, so a consumer that adds and subtracts may have wrong results."
+             values as before, so a consumer that adds and subtracts may have wrong results. \
+             Other consumers are not affected. In Flink, declare a primary key and set \
+             table.exec.source.cdc-events-duplicate=true."
         )
     })
 }
