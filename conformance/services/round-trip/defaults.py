@@ -88,6 +88,41 @@ def chosen(schema: CapturedSchema) -> None:
     must((found := own_settings(schema, schema.topic("brief"))) == {"retention.ms": DAY_MS}, f"brief has {found}")
 
 
+def adopted(schema: CapturedSchema) -> None:
+    """A topic that a consumer has created gets the source's settings, unless it has had a record or someone has chosen what it keeps."""
+    for table in "items", "brief", "used":
+        schema.create(table, 3)
+        schema.servers.kafka_topics("--create", "--topic", schema.topic(table), *["--config", f"retention.ms={DAY_MS}"] * (table == "brief"))
+    arguments = "--bootstrap-server", schema.servers.bootstrap, "--topic", schema.topic("used"), "--property", "parse.key=true", "--property", "null.marker=NULL"
+    headwater("kafka-console-producer", *arguments, stdin=json.dumps({"schema": None, "payload": {"id": 0}}) + "\tNULL\n").check_returncode()
+    schema.capture()
+
+    found = [own_settings(schema, schema.topic(table)) for table in ("items", "brief", "used")]
+    must(found[0].get("cleanup.policy") == "compact" and found[1:] == [{"retention.ms": DAY_MS}, {}], f"the topics have {found}")
+
+
+def recreated(schema: CapturedSchema) -> None:
+    """The copy of a table that is dropped and created again has only the new rows, whether or not the source looks in between."""
+    schema.create("items", 9)
+    schema.capture()
+    schema.copy("items")
+    schema.sql("DROP TABLE $.items; CREATE TABLE $.items (id int PRIMARY KEY, n int); INSERT INTO $.items VALUES (30, 0), (31, 0), (32, 0)")
+    schema.await_gap("missed-changes", "REPAIRED")
+    schema.await_equal("items")
+
+    schema.sql("DROP TABLE $.items")
+    schema.await_gap("missed-changes", "OPEN")
+    schema.sql("CREATE TABLE $.items (id int PRIMARY KEY, n int)")
+    schema.await_gap("missed-changes", "REPAIRED")
+    schema.await_equal("items")
+    if schema.is_postgres:
+        return
+
+    schema.sql("XA START 'x'; INSERT INTO $.items VALUES (5, 5); XA END 'x'; XA PREPARE 'x'; XA ROLLBACK 'x'")
+    schema.eventually(lambda: must("".join(it["op"] for it in schema.events("items")).endswith("cd"), str(schema.gaps())))
+    schema.await_equal("items")
+
+
 def migrated(schema: CapturedSchema) -> None:
     """The copy gets the values that a migration has given to existing rows."""
     schema.create("items", 20)
@@ -145,7 +180,7 @@ def withheld(schema: CapturedSchema) -> None:
 def truncated(schema: CapturedSchema) -> None:
     """A TRUNCATE deletes the rows before the next ones arrive, also in a topic that is not compacted. No consumer gets or awaits its event."""
     schema.create("items", 3)
-    schema.servers.kafka_topics("--create", "--topic", schema.topic("items"))
+    schema.servers.kafka_topics("--create", "--topic", schema.topic("items"), "--config", "cleanup.policy=delete")
     schema.capture({"provide.transaction.metadata": "true"})
     schema.copy("items")
 
@@ -158,6 +193,21 @@ def truncated(schema: CapturedSchema) -> None:
         ends = [json.loads(it)["payload"]["event_count"] for it in schema.servers.read(f"{schema.name}.transaction", "%s")]
         must(sum(count or 0 for count in ends) == 1, f"the transactions count {ends} events")
     schema.eventually(must_count_only_the_insert)
+
+
+def quiet(schema: CapturedSchema) -> None:
+    """A TRUNCATE of updated rows is healthy work, whatever the table's replica identity."""
+    schema.sql("CREATE TABLE $.items (id int PRIMARY KEY, n int NOT NULL, name varchar(9) NOT NULL, note varchar(9) DEFAULT 'a')",
+               "INSERT INTO $.items VALUES (1, 1, 'a', 'b'), (2, 2, 'b', NULL), (3, 3, 'c', NULL), (4, 4, 'd', NULL)")
+    schema.capture()
+    schema.copy("items")
+    schema.sql("UPDATE $.items SET n = n + 5", "UPDATE $.items SET id = 9 WHERE id = 3", "DELETE FROM $.items WHERE id = 4")
+    schema.await_equal("items")
+
+    schema.sql("TRUNCATE $.items", "INSERT INTO $.items VALUES (1, 0, 'e', NULL)")
+    schema.await_gap("unsent-truncate", "REPAIRED")
+    schema.await_equal("items")
+    must("adds and subtracts" not in (status := schema.command("status")), status)
 
 
 def unwrapped(schema: CapturedSchema) -> None:
@@ -300,5 +350,5 @@ def emptied(schema: CapturedSchema) -> None:
     must(not schema.gaps(), str(schema.gaps()))
 
 
-CASES = (retained, unkeyed, chosen, migrated, inherited, corrected, withheld, truncated, unwrapped, archived, routed, appended, stopped, unconverted,
-         unregistered, emptied)
+CASES = (retained, unkeyed, chosen, adopted, recreated, migrated, inherited, corrected, withheld, truncated, quiet, unwrapped, archived, routed,
+         appended, stopped, unconverted, unregistered, emptied)

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::ErrorCode;
-use headwater_client::admin::NewTopic;
+use headwater_client::admin::{
+    AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType,
+};
 use headwater_client::config::properties;
 use headwater_client::shared::SharedAdmin;
 use headwater_connect_data::{Properties, Result};
@@ -17,7 +19,7 @@ use headwater_connector_api::{Context, SourceConnector};
 use tokio::time::Instant;
 
 use super::Attempt;
-use super::table_topics::{CLEANUP_POLICY, topic_settings};
+use super::table_topics::{CLEANUP_POLICY, has_had_records, topic_settings};
 use super::topic_creation::planned_settings;
 use crate::capture::{Capture, TOMBSTONE_RETENTION_MS, has_truncate_events};
 use crate::clients::{connect_error, ensure_topic};
@@ -26,6 +28,8 @@ const RETENTION_MS: &str = "retention.ms";
 const MAX_LAG_MS: &str = "max.compaction.lag.ms";
 /// With any of these in `topic.creation.*`, the user has chosen which records the topic keeps.
 const CHOICES: [&str; 3] = [CLEANUP_POLICY, RETENTION_MS, "retention.bytes"];
+/// The source of a topic's own settings in a DescribeConfigs response.
+const DYNAMIC_TOPIC_CONFIG: i8 = 1;
 /// How long the task relies on a topic's cleanup policy.
 const POLICY_LIFETIME: Duration = Duration::from_secs(10);
 
@@ -73,10 +77,10 @@ impl RowTopics {
         self.decided.insert(topic.into());
     }
 
-    /// Creates a topic unless it exists. `plain` has the settings from `topic.creation.*`.
+    /// Creates a topic, or configures an unused one. `plain` has the settings from `topic.creation.*`.
     pub(super) async fn create(&mut self, plain: NewTopic) -> Result<()> {
         let name = plain.name.clone();
-        match self.create_if_missing(plain).await {
+        match self.prepare(plain).await {
             Err(error) if error.is_retriable() => return Err(error),
             Err(error) => self.context.warn(format!(
                 "The topic {name} will keep rows only for the brokers' retention: {error}"
@@ -87,18 +91,20 @@ impl RowTopics {
         Ok(())
     }
 
-    async fn create_if_missing(&mut self, mut topic: NewTopic) -> Result<()> {
-        if has_chosen_retention(&topic) {
+    async fn prepare(&mut self, mut topic: NewTopic) -> Result<()> {
+        let exists = match self.admin.describe_topic(&topic.name).await {
+            Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => false,
+            outcome => outcome.map(|_| true).map_err(connect_error)?,
+        };
+        if !exists && has_chosen_retention(&topic) {
             return Ok(());
-        }
-        match self.admin.describe_topic(&topic.name).await {
-            Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
-            outcome => return outcome.map(drop).map_err(connect_error),
         }
 
-        let Some(inherited) = planned_settings(&self.admin, topic.clone()).await? else {
-            return Ok(());
+        let planned = match exists {
+            true => None,
+            false => planned_settings(&self.admin, topic.clone()).await?,
         };
+        let Some(inherited) = planned else { return self.adopt(topic).await };
         if inherited.is_empty() {
             self.context.warn(format!(
                 "The topic {} keeps all records for ever, because the connector lacks \
@@ -106,22 +112,58 @@ impl RowTopics {
                 topic.name
             ));
         }
-        let settings = settings_that_keep_rows(&inherited);
-        if settings.is_empty() {
-            return Ok(());
-        }
 
-        let (name, is_compacted) = (topic.name.clone(), settings.contains_key(CLEANUP_POLICY));
-        for (setting, value) in settings {
-            if topic.configs.iter().all(|(given, _)| *given != setting) {
-                topic.configs.push((setting, Some(value)));
-            }
-        }
+        let Some(is_compacted) = add_settings(&mut topic, &inherited) else { return Ok(()) };
+        let name = topic.name.clone();
         ensure_topic(&self.admin, topic).await?;
 
         // Other brokers may not know the topic yet.
         self.policies.insert(name, (is_compacted, Instant::now()));
         Ok(())
+    }
+
+    /// Gives an existing topic the settings of a new one, if it has never had a record and no
+    /// setting of its own says what it keeps. A consumer that subscribes before the source writes creates such a
+    /// topic.
+    async fn adopt(&mut self, mut topic: NewTopic) -> Result<()> {
+        let name = topic.name.clone();
+        let resource = ConfigResource::new(ResourceType::Topic, &name);
+        let wanted = vec![(resource.clone(), None)];
+        let described = self.admin.run(async |it| it.describe_configs(wanted, false, false).await);
+        let entries = match described.await.and_then(|mut results| results.swap_remove(0).1) {
+            Err(error) if error.retriable() => return Err(connect_error(error)),
+            entries => entries.unwrap_or_default(),
+        };
+        let is_own = |setting: &str| {
+            entries.iter().any(|it| it.name == setting && it.config_source == DYNAMIC_TOPIC_CONFIG)
+        };
+        if entries.is_empty()
+            || CHOICES.into_iter().any(is_own)
+            || has_had_records(&self.admin, &name).await?
+        {
+            return Ok(());
+        }
+
+        if !has_chosen_retention(&topic) {
+            let inherited =
+                entries.iter().filter_map(|it| Some((it.name.clone(), it.value.clone()?)));
+            if let Some(is_compacted) = add_settings(&mut topic, &inherited.collect()) {
+                self.policies.insert(name.clone(), (is_compacted, Instant::now()));
+            }
+        }
+
+        let settings = topic.configs.into_iter().filter(|(setting, _)| !is_own(setting));
+        let set = |(name, value)| AlterConfig { name, operation: AlterOperation::Set, value };
+        let changes = Vec::from_iter(settings.map(set));
+        if changes.is_empty() {
+            return Ok(());
+        }
+
+        tracing::info!(topic = name, "giving an empty topic the settings of a table's topic");
+        let changes = vec![(resource, changes)];
+        let results = self.admin.run(async |it| it.incremental_alter_configs(changes, false).await);
+        let outcome = results.await.and_then(|mut results| results.swap_remove(0).1);
+        outcome.inspect_err(|_| _ = self.policies.remove(&name)).map_err(connect_error)
     }
 
     /// A recent result of [`Self::read_policy`].
@@ -146,6 +188,18 @@ fn has_chosen_retention(topic: &NewTopic) -> bool {
 
 fn is_compacted(settings: &Properties) -> bool {
     settings.get(CLEANUP_POLICY).is_some_and(|policy| policy.contains("compact"))
+}
+
+/// Adds the [`settings_that_keep_rows`]. If there are any, returns whether they compact the topic.
+fn add_settings(topic: &mut NewTopic, inherited: &Properties) -> Option<bool> {
+    let settings = settings_that_keep_rows(inherited);
+    let is_compacted = (!settings.is_empty()).then(|| settings.contains_key(CLEANUP_POLICY));
+    for (setting, value) in settings {
+        if topic.configs.iter().all(|(given, _)| *given != setting) {
+            topic.configs.push((setting, Some(value)));
+        }
+    }
+    is_compacted
 }
 
 /// What a topic needs beside the settings that it has `inherited` from the brokers. Those are empty

@@ -64,17 +64,17 @@ async fn has_earlier_records(
     let existing = admin.list_topics().await.map_err(connect_error)?;
 
     for topic in existing.iter().map(|it| it.name.as_str()) {
-        if !topics.contains(topic) {
-            continue;
-        }
-
-        let partitions = partitions_of(&admin, topic).await?;
-        let ends = list_offsets(&admin, &partitions, OffsetSpec::Latest).await?;
-        if ends.values().any(|end| *end > 0) {
+        if topics.contains(topic) && has_had_records(&admin, topic).await? {
             return Ok(Some(true));
         }
     }
     Ok(Some(false))
+}
+
+pub(super) async fn has_had_records(admin: &SharedAdmin, topic: &str) -> Result<bool> {
+    let partitions = partitions_of(admin, topic).await?;
+    let ends = list_offsets(admin, &partitions, OffsetSpec::Latest).await?;
+    Ok(ends.values().any(|end| *end > 0))
 }
 
 /// `None` if the topic does not exist, or if the connector may not describe its settings.
