@@ -16,6 +16,7 @@
 //! | `ownership.rs` | pauses a connector of another cluster, and has a sink create its own table |
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
+//! | `slow_writes.rs` | the warning of a producer that waits for the brokers |
 //! | `topic_creation.rs` | `topic.creation.*` |
 //! | `row_topics.rs` | creates compacted topics for captured tables with a key |
 
@@ -31,6 +32,7 @@ mod recreated_topics;
 mod row_topics;
 mod signals;
 mod sink;
+mod slow_writes;
 mod source;
 mod stopped_tables;
 pub(crate) mod table_topics;

@@ -23,6 +23,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::cuts::NextCut;
 use super::foreign_records::{OwnOffsets, Unaccounted, Written};
+use super::slow_writes::showing_wait;
 use super::topic_ends::TopicEnds;
 use super::{Attempt, bulk, deleted_rows};
 use crate::clients::{ClientSettings, connect_error, is_fault_of_record};
@@ -498,7 +499,8 @@ impl ProducerLoop {
 
             let is_cut_due = self.cut.as_ref().is_some_and(NextCut::is_due);
             if batch.confirm {
-                self.write_confirmed(&mut producer, batch).await?;
+                let status = Arc::clone(&self.status);
+                showing_wait(runtime, &status, self.write_confirmed(&mut producer, batch)).await?;
             } else if batch.is_boundary.is_some() || !batch.repairs.is_empty() || is_cut_due {
                 carried = self.write_batches(runtime, producer.begin().await?, batch).await?;
             } else {
@@ -535,13 +537,13 @@ impl ProducerLoop {
         mut session: Session<'_>,
         mut batch: Batch,
     ) -> Result<Option<Batch>> {
-        let started = Instant::now();
+        let (started, status) = (Instant::now(), Arc::clone(&self.status));
         let mut may_end = true;
         let mut offsets = SourceOffsets::new();
         let mut repairs = Vec::new();
 
         let carried = loop {
-            self.enqueue(&mut session, &batch.encoded).await?;
+            showing_wait(runtime, &status, self.enqueue(&mut session, &batch.encoded)).await?;
 
             // Collect the producer's acknowledgements after each batch, so that memory does not
             // grow with the number of records in a commit.
@@ -582,7 +584,8 @@ impl ProducerLoop {
             self.note_batch(&mut batch);
         };
 
-        self.commit(session, offsets, repairs, false).await.map(|()| carried)
+        showing_wait(runtime, &status, self.commit(session, offsets, repairs, false)).await?;
+        Ok(carried)
     }
 
     async fn enqueue(&self, session: &mut Session<'_>, encoded: &EncodedRecords) -> Result<()> {

@@ -10,6 +10,8 @@ mod mirror;
 mod plans;
 #[cfg(feature = "services")]
 mod released;
+#[cfg(feature = "services")]
+mod replicas;
 mod restore;
 mod state;
 #[cfg(feature = "services")]
