@@ -12,7 +12,8 @@ use headwater_serdes::{
     SchemaType, Version, topic_subject,
 };
 
-use crate::losses::LossRules;
+use crate::losses::{LossRules, ReadLosses};
+use crate::protobuf::{Numbers, UsedNumbers};
 use crate::settings::{Options, Selection};
 use crate::{avro, json_schema, protobuf};
 
@@ -36,6 +37,8 @@ pub struct RegistryConverter {
     /// The readers for [`Self::read_back`], whose schemas need not be registered.
     own_readers: SchemaCache<Reader>,
     loss_rules: LossRules,
+    /// Those of the last record that was read, if [`Self::watch_reads`] was called.
+    read_losses: Option<ReadLosses>,
 }
 
 struct Readers {
@@ -52,6 +55,7 @@ struct Target {
     codec: RecordCodec,
     /// The record's own Avro schema, if it differs from the registered one.
     own: Option<RecordCodec>,
+    numbers: Numbers,
 }
 
 enum Reader {
@@ -87,7 +91,19 @@ impl RegistryConverter {
             readers: HashMap::new(),
             own_readers: SchemaCache::default(),
             loss_rules: LossRules::new(format == SchemaType::Protobuf, properties),
+            read_losses: None,
         })
+    }
+
+    /// Makes [`Self::deserialize`] look for [`Self::read_losses`], which parses JSON twice.
+    pub fn watch_reads(&mut self) {
+        self.read_losses = Some(ReadLosses::default());
+    }
+
+    /// What the last call of [`Self::deserialize`] has lost of its record.
+    #[must_use]
+    pub fn read_losses(&self) -> ReadLosses {
+        self.read_losses.unwrap_or_default()
     }
 
     /// Adds what [`Self::serialize`] would lose of `data`.
@@ -114,7 +130,7 @@ impl RegistryConverter {
         };
         out.extend_from_slice(&target.prefix);
         let start = out.len();
-        self.write(data, out)?;
+        self.write(data, &target.numbers, out)?;
 
         if let Some(own) = &target.own {
             let record = out.split_off(start);
@@ -144,15 +160,15 @@ impl RegistryConverter {
 
         let schema = data.schema.as_ref();
         if let Some(reader) = schema.and_then(|schema| self.own_readers.get(schema)) {
-            self.write(data, &mut bytes)?;
-            return reader.read(&bytes);
+            self.write(data, Numbers::BY_POSITION, &mut bytes)?;
+            return reader.read(&bytes, None);
         }
 
         let text = SchemaText::new(self.format, self.schema_text(schema, &self.options)?);
         let own = self.client.resolve(text).await.map_err(failure)?;
         let reader = self.reader(&own, own.codec().map_err(failure)?)?;
-        self.write(data, &mut bytes)?;
-        let read = reader.read(&bytes);
+        self.write(data, Numbers::BY_POSITION, &mut bytes)?;
+        let read = reader.read(&bytes, None);
         if let Some(schema) = schema {
             self.own_readers.insert(schema, reader);
         }
@@ -160,11 +176,11 @@ impl RegistryConverter {
     }
 
     /// Appends a value in its own schema, without a schema id.
-    fn write(&self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<()> {
+    fn write(&self, data: &SchemaAndValue, numbers: &Numbers, out: &mut Vec<u8>) -> Result<()> {
         match (self.format, data.schema.as_ref()) {
             (SchemaType::Avro, schema) => avro::write(out, schema, &data.value, &self.options),
             (SchemaType::Protobuf, Some(schema)) => {
-                protobuf::write(out, schema, &data.value, &self.options)
+                protobuf::write(out, schema, &data.value, numbers, &self.options)
             }
             (_, schema) => json::write(out, schema, &data.value, self.options.json),
         }
@@ -173,7 +189,9 @@ impl RegistryConverter {
     fn schema_text(&self, schema: Option<&Schema>, options: &Options) -> Result<String> {
         Ok(match (self.format, schema) {
             (SchemaType::Avro, _) => avro::schema_text(schema, options)?,
-            (SchemaType::Protobuf, Some(schema)) => protobuf::schema_text(schema, options)?,
+            (SchemaType::Protobuf, Some(schema)) => {
+                protobuf::schema_text(schema, options, &UsedNumbers::default())?.0
+            }
             (SchemaType::Json, Some(schema)) => json_schema::schema_text(schema, options)?,
             (format, None) => {
                 return Err(ConnectError::data(format!(
@@ -212,12 +230,18 @@ impl RegistryConverter {
         schema: Option<&Schema>,
         text: &str,
     ) -> Result<Target> {
-        let selected = self.select(topic, text).await;
+        let used = self.used_numbers(topic, text).await.map_err(failure)?;
+        let form = |options: &Options| match (self.format, schema) {
+            (SchemaType::Protobuf, Some(schema)) => protobuf::schema_text(schema, options, &used),
+            _ => Ok((self.schema_text(schema, options)?, Numbers::default())),
+        };
+
+        let (text, numbers) = form(&self.options)?;
+        let selected = self.select(topic, &text, numbers).await;
         if let Err(headwater_serdes::Error::Refused { status: 404 | 422, .. }) = selected {
-            let options = Options { names_time_types: false, ..self.options };
-            let unnamed = self.schema_text(schema, &options)?;
+            let (unnamed, numbers) = form(&Options { names_time_types: false, ..self.options })?;
             if unnamed != text {
-                return self.select(topic, &unnamed).await.map_err(failure);
+                return self.select(topic, &unnamed, numbers).await.map_err(failure);
             }
         }
         selected.map_err(|error| match error {
@@ -232,6 +256,47 @@ impl RegistryConverter {
         })
     }
 
+    /// The field numbers that a new Protobuf schema has to keep. `text` has them by position, which
+    /// stays right if the subject has that form, so that no key changes its bytes.
+    async fn used_numbers(&self, topic: &str, text: &str) -> headwater_serdes::Result<UsedNumbers> {
+        let mut used = UsedNumbers::default();
+        let is_chosen = !matches!(self.options.selection, Selection::Register | Selection::Lookup);
+        if self.format != SchemaType::Protobuf || is_chosen {
+            return Ok(used);
+        }
+
+        let client = &self.client;
+        let own = client.resolve(SchemaText::new(self.format, text)).await?;
+        let subject = self.subject(topic, &own)?;
+        let versions = match client.lookup(&subject, own.source(), self.options.normalizes).await {
+            Err(headwater_serdes::Error::Refused { status: 404, .. }) => {
+                client.versions(&subject).await
+            }
+            outcome => outcome.map(|_| Vec::new()),
+        };
+        let versions = match versions {
+            // The subject is new, or the converter may only register in it.
+            Err(headwater_serdes::Error::Refused { status: 403 | 404, .. }) => Vec::new(),
+            versions => versions?,
+        };
+
+        for version in versions.into_iter().rev() {
+            let id = client.version(&subject, Version::Number(version)).await?.registration.id;
+            let registered = client.schema_in(&subject, SchemaId::Id(id)).await?;
+            used.add_earlier(&registered.codec()?.protobuf_messages().unwrap_or_default());
+        }
+        Ok(used)
+    }
+
+    fn subject(&self, topic: &str, own: &ResolvedSchema) -> headwater_serdes::Result<String> {
+        let subject = self.options.strategy.subject(topic, self.is_key, own.codec()?.record_name());
+        subject.ok_or_else(|| {
+            headwater_serdes::Error::Schema(
+                "The subject name strategy needs a schema with a name".to_owned(),
+            )
+        })
+    }
+
     async fn register(&self, subject: &str, schema: &SchemaText) -> headwater_serdes::Result<i32> {
         let Options { normalizes, allows_incompatible, .. } = self.options;
         match self.client.register(subject, schema, normalizes).await {
@@ -243,17 +308,16 @@ impl RegistryConverter {
         }
     }
 
-    async fn select(&self, topic: &str, text: &str) -> headwater_serdes::Result<Target> {
+    async fn select(
+        &self,
+        topic: &str,
+        text: &str,
+        numbers: Numbers,
+    ) -> headwater_serdes::Result<Target> {
         let client = &self.client;
         let normalizes = self.options.normalizes;
         let own = client.resolve(SchemaText::new(self.format, text)).await?;
-
-        let subject = self.options.strategy.subject(topic, self.is_key, own.codec()?.record_name());
-        let subject = subject.ok_or_else(|| {
-            headwater_serdes::Error::Schema(
-                "The subject name strategy needs a schema with a name".to_owned(),
-            )
-        })?;
+        let subject = self.subject(topic, &own)?;
 
         let (id, is_strict) = match self.options.selection {
             Selection::Register => (self.register(&subject, own.source()).await?, None),
@@ -271,6 +335,7 @@ impl RegistryConverter {
                 prefix: own.codec()?.prefix(id),
                 codec: own.codec()?.clone(),
                 own: None,
+                numbers,
             });
         };
 
@@ -294,6 +359,7 @@ impl RegistryConverter {
             prefix: codec.prefix(id),
             codec,
             own: (self.format == SchemaType::Avro).then(|| own.clone()),
+            numbers,
         })
     }
 
@@ -305,6 +371,7 @@ impl RegistryConverter {
         bytes: Option<&[u8]>,
         id_header: Option<&[u8]>,
     ) -> Result<SchemaAndValue> {
+        self.read_losses = self.read_losses.map(|_| ReadLosses::default());
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         let frame = Frame::read(id_header, bytes).map_err(bad_record)?;
 
@@ -332,13 +399,13 @@ impl RegistryConverter {
             .get(&address)
             .and_then(|readers| readers.by_name.iter().find(|(known, _)| known.as_deref() == name));
         if let Some((_, reader)) = cached {
-            return reader.read(record);
+            return reader.read(record, self.read_losses.as_mut());
         }
 
         let reader = self
             .reader(&registered, &codec)
             .map_err(|error| error.context(format_args!("Schema {}", frame.id)))?;
-        let data = reader.read(record);
+        let data = reader.read(record, self.read_losses.as_mut());
 
         if self.readers.len() >= MAX_CACHED {
             self.readers.clear();
@@ -367,11 +434,17 @@ impl RegistryConverter {
 }
 
 impl Reader {
-    fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
+    fn read(&self, record: &[u8], losses: Option<&mut ReadLosses>) -> Result<SchemaAndValue> {
         match self {
             Self::Avro(reader) => reader.read(record),
-            Self::Protobuf(reader) => reader.read(record),
-            Self::Json(reader) => reader.read(record),
+            Self::Protobuf(reader) => {
+                reader.read(record, losses.unwrap_or(&mut Default::default()))
+            }
+            Self::Json(reader) => {
+                let data = reader.read(record)?;
+                losses.into_iter().for_each(|losses| reader.find_losses(record, losses));
+                Ok(data)
+            }
         }
     }
 }

@@ -30,6 +30,7 @@ pub use avro::{AvroDatumReader, AvroDatumWriter};
 pub use converter::RegistryConverter;
 use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_serdes::SchemaType;
+pub use losses::{ReadLoss, ReadLosses};
 
 /// A converter plugin that uses a schema registry: its Java class name and schema format.
 pub struct RegistryPlugin {

@@ -6,6 +6,32 @@ use headwater_connect_data::{Field, Properties, SchemaType, Value};
 const LABELING_OPTIONAL: &str = "optional.for.nullables=true";
 pub(crate) const NULLS_AS_EMPTY: &str = "headwater.null.collections.as.empty";
 
+/// How a value that was read differs from its record, because Connect has no type for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReadLoss {
+    /// A Protobuf time has lost a fraction of a millisecond or microsecond.
+    Time,
+    /// A JSON number is rounded, or an unsigned Protobuf number is negative.
+    Number,
+    /// An object has a property that its JSON Schema does not declare.
+    Property,
+}
+
+/// The losses of one record. Each is accepted by another setting, so all of them are kept.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ReadLosses([bool; 3]);
+
+impl ReadLosses {
+    pub(crate) fn add_if(&mut self, is_lost: bool, loss: ReadLoss) {
+        self.0[loss as usize] |= is_lost;
+    }
+
+    #[must_use]
+    pub fn contains(self, loss: ReadLoss) -> bool {
+        self.0[loss as usize]
+    }
+}
+
 pub(crate) struct LossRules {
     /// Whether a null scalar is written so that it is read as zero.
     writes_zero: bool,

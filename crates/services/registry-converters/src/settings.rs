@@ -147,6 +147,8 @@ settings! {
         wraps_optional: bool = boolean("wrapper.for.nullables").default(false).low();
         /// Whether a source task writes a null array or map as an empty one, instead of failing.
         _nulls_as_empty: bool = boolean(NULLS_AS_EMPTY).default(false).low();
+        /// Whether a Timestamp is read with its microseconds, as Debezium's MicroTimestamp in UTC.
+        reads_microseconds: bool = boolean("headwater.micro.timestamps").default(false).low();
         /// Whether enums are read as numbers.
         enums_as_numbers: bool = boolean("int.for.enums").default(false).low();
         /// Whether the members of a oneof are read as ordinary fields.
@@ -223,6 +225,7 @@ pub(crate) struct Options {
     pub names_time_types: bool,
     pub labels_optional: bool,
     pub wraps_optional: bool,
+    pub reads_microseconds: bool,
     pub enums_as_numbers: bool,
     pub flattens_oneofs: bool,
     pub indexes_oneofs: bool,
@@ -272,6 +275,7 @@ impl Options {
             names_time_types: format == SchemaType::Protobuf && !is_key,
             labels_optional: protobuf.labels_optional,
             wraps_optional: protobuf.wraps_optional,
+            reads_microseconds: protobuf.reads_microseconds,
             enums_as_numbers: protobuf.enums_as_numbers,
             flattens_oneofs: protobuf.flattens_oneofs,
             indexes_oneofs: protobuf.indexes_oneofs,

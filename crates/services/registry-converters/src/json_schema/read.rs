@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use headwater_connect_data::json::{self, Members};
 use headwater_connect_data::{
-    ConnectError, Result, Schema, SchemaAndValue, SchemaType, Struct, Value,
+    BigDecimal, ConnectError, Result, Schema, SchemaAndValue, SchemaType, Struct, Value,
 };
 use serde_json::value::RawValue;
 
 use super::read_schema::{Located, Mapper};
 use super::{JSON_TEXT, ONE_OF};
 use crate::document::{self, Expansion};
+use crate::losses::{ReadLoss, ReadLosses};
 use crate::settings::Options;
 use crate::wire::in_field;
 
@@ -55,6 +56,41 @@ impl Reader {
         };
         Ok(SchemaAndValue::new(self.schema.clone(), value?))
     }
+
+    /// Adds what [`Self::read`] has lost of a record.
+    pub fn find_losses(&self, record: &[u8], losses: &mut ReadLosses) {
+        find_losses(str::from_utf8(record).unwrap_or_default().trim(), &self.schema, losses);
+    }
+}
+
+fn find_losses(text: &str, schema: &Schema, losses: &mut ReadLosses) {
+    match (schema.schema_type(), schema.value_schema()) {
+        (SchemaType::Float64, _) => losses.add_if(is_rounded(text), ReadLoss::Number),
+        // Which branch was read is not known here.
+        _ if schema.name() == Some(ONE_OF) => {}
+        (SchemaType::Array, Some(item)) => {
+            for json in serde_json::from_str::<Vec<&RawValue>>(text).unwrap_or_default() {
+                find_losses(json.get(), item, losses);
+            }
+        }
+        (SchemaType::Struct | SchemaType::Map, of_values) => {
+            for (name, json) in Members::parse(text).ok().flatten().iter().flat_map(Members::iter) {
+                match of_values.or_else(|| schema.field(name).map(|it| &it.schema)) {
+                    Some(schema) => find_losses(json, schema, losses),
+                    None => losses.add_if(json != "null", ReadLoss::Property),
+                }
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Whether a number is neither the shortest text of a 64-bit float, nor that float with 17 digits.
+fn is_rounded(text: &str) -> bool {
+    let is_short = text.len() <= f64::DIGITS as usize && !text.contains(['e', 'E']);
+    let Some(float) = text.parse::<f64>().ok().filter(|_| !is_short) else { return false };
+    let number = |text: &str| text.parse::<BigDecimal>().ok();
+    [format!("{float:e}"), format!("{float:.16e}")].iter().all(|it| number(it) != number(text))
 }
 
 /// The slow JSON reader, which also supports `oneOf`, embedded JSON text, and maps encoded as

@@ -1,9 +1,11 @@
 //! Protobuf, with the mapping of Confluent's `ProtobufData`.
 
+mod numbers;
 mod read;
 mod read_schema;
 mod write;
 
+pub(crate) use numbers::{Numbers, UsedNumbers};
 pub(crate) use read::Reader;
 pub(crate) use write::{schema_text, write};
 
@@ -12,3 +14,4 @@ const DATE: &str = "google.type.Date";
 const TIME: &str = "google.type.TimeOfDay";
 const TIMESTAMP: &str = "google.protobuf.Timestamp";
 const PRECISION: &str = "connect.decimal.precision";
+const MICRO_TIMESTAMP: &str = "io.debezium.time.MicroTimestamp";

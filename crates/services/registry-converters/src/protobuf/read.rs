@@ -8,8 +8,10 @@ use headwater_schema::binary::protobuf::{self, Occurrence, Raw, WireType};
 use headwater_schema::binary::{Strictness, from_zigzag};
 use headwater_schema::{ProtobufLabel, ProtobufType, RecordCodec};
 
+use super::MICRO_TIMESTAMP;
 use super::read_schema::{Layout, Mapper, Node, Slot};
 use crate::document::Expansion;
+use crate::losses::{ReadLoss, ReadLosses};
 use crate::settings::Options;
 use crate::wire::{malformed, out_of_range, undecodable};
 
@@ -32,10 +34,10 @@ impl Reader {
             .map(Self)
     }
 
-    pub fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
+    pub fn read(&self, record: &[u8], losses: &mut ReadLosses) -> Result<SchemaAndValue> {
         Ok(SchemaAndValue::new(
             self.0.schema.clone(),
-            value(&self.0, &[untagged(Raw { bytes: record, bits: 0 })])?,
+            value(&self.0, &[untagged(Raw { bytes: record, bits: 0 })], losses)?,
         ))
     }
 }
@@ -63,24 +65,29 @@ fn last<'a>(fields: &[Occurrence<'a>], number: u64) -> Raw<'a> {
     fields.iter().rfind(|raw| raw.number == number).map(|it| it.value).unwrap_or_default()
 }
 
-fn value(node: &Node, occurrences: &[Occurrence<'_>]) -> Result<Value> {
+fn value(node: &Node, occurrences: &[Occurrence<'_>], losses: &mut ReadLosses) -> Result<Value> {
     match &node.layout {
         Layout::Scalar(field_type) => scalar(
             field_type,
             &node.schema,
             occurrences.last().map(|it| it.value).unwrap_or_default(),
+            losses,
         ),
-        Layout::Wrapper(inner) => value(inner, &[untagged(last(&fields(occurrences)?, 1))]),
-        Layout::Logical => {
-            logical(&node.schema, &fields(occurrences)?).ok_or_else(|| out_of_range(&node.schema))
-        }
+        Layout::Wrapper(inner) => value(inner, &[untagged(last(&fields(occurrences)?, 1))], losses),
+        Layout::Logical => logical(&node.schema, &fields(occurrences)?, losses)
+            .ok_or_else(|| out_of_range(&node.schema)),
         Layout::Message(slots) => {
-            message(&node.schema, slots, fields(occurrences)?).map(Value::from)
+            message(&node.schema, slots, fields(occurrences)?, losses).map(Value::from)
         }
     }
 }
 
-fn message(schema: &Schema, slots: &[Slot], mut fields: Vec<Occurrence<'_>>) -> Result<Struct> {
+fn message(
+    schema: &Schema,
+    slots: &[Slot],
+    mut fields: Vec<Occurrence<'_>>,
+    losses: &mut ReadLosses,
+) -> Result<Struct> {
     // Of the members of a oneof, the last on the wire counts.
     let oneof_of =
         |number| slots[slots.binary_search_by_key(&number, |slot| slot.number).ok()?].oneof;
@@ -94,7 +101,7 @@ fn message(schema: &Schema, slots: &[Slot], mut fields: Vec<Occurrence<'_>>) -> 
     {
         let from = fields.partition_point(|raw| raw.number < slot.number);
         let to = fields.partition_point(|raw| raw.number <= slot.number);
-        let mut found = field(slot, &fields[from..to])?;
+        let mut found = field(slot, &fields[from..to], losses)?;
         if let Some(index) = slot.index_in_oneof {
             let mut oneof = Struct::new(schema.fields()[slot.index].schema.clone());
             oneof.values_mut()[index] = found;
@@ -105,12 +112,12 @@ fn message(schema: &Schema, slots: &[Slot], mut fields: Vec<Occurrence<'_>>) -> 
     Ok(result)
 }
 
-fn field(slot: &Slot, occurrences: &[Occurrence<'_>]) -> Result<Value> {
+fn field(slot: &Slot, occurrences: &[Occurrence<'_>], losses: &mut ReadLosses) -> Result<Value> {
     match slot.label {
         ProtobufLabel::Optional if occurrences.is_empty() => Ok(Value::Null),
-        ProtobufLabel::Optional | ProtobufLabel::Implicit => value(&slot.node, occurrences),
+        ProtobufLabel::Optional | ProtobufLabel::Implicit => value(&slot.node, occurrences, losses),
         ProtobufLabel::Map => {
-            let entry = |raw: &Occurrence<'_>| match value(&slot.node, &[*raw])? {
+            let entry = |raw: &Occurrence<'_>| match value(&slot.node, &[*raw], losses)? {
                 Value::Struct(entry) => <[Value; 2]>::try_from(entry.into_values())
                     .map(Into::into)
                     .map_err(|_| malformed()),
@@ -124,12 +131,12 @@ fn field(slot: &Slot, occurrences: &[Occurrence<'_>]) -> Result<Value> {
                 let Some(wire_type) =
                     packed_wire_type(&slot.node).filter(|_| raw.wire_type == WireType::Delimited)
                 else {
-                    items.push(value(&slot.node, &[*raw])?);
+                    items.push(value(&slot.node, &[*raw], losses)?);
                     continue;
                 };
                 let mut reader = protobuf::Reader::new(raw.value.bytes, Strictness::Strict);
                 while let Some(item) = reader.next_packed(wire_type).map_err(undecodable)? {
-                    items.push(value(&slot.node, &[untagged(item)])?);
+                    items.push(value(&slot.node, &[untagged(item)], losses)?);
                 }
             }
 
@@ -143,12 +150,23 @@ fn packed_wire_type(node: &Node) -> Option<WireType> {
     Some(field_type.wire_type()).filter(|it| *it != WireType::Delimited)
 }
 
-fn scalar(field_type: &ProtobufType, schema: &Schema, raw: Raw<'_>) -> Result<Value> {
+fn scalar(
+    field_type: &ProtobufType,
+    schema: &Schema,
+    raw: Raw<'_>,
+    losses: &mut ReadLosses,
+) -> Result<Value> {
     let number = match field_type {
         ProtobufType::Zigzag { .. } => from_zigzag(raw.bits),
         ProtobufType::Varint { is_signed: false, is_64_bits: false } => (raw.bits as u32).into(),
         _ => raw.bits as i64,
     };
+    let is_unsigned = matches!(
+        field_type,
+        ProtobufType::Varint { is_signed: false, .. }
+            | ProtobufType::Fixed { is_signed: false, .. }
+    );
+    losses.add_if(is_unsigned && number < 0, ReadLoss::Number);
 
     Ok(match (schema.schema_type(), field_type) {
         (SchemaType::Int8, _) => {
@@ -175,17 +193,26 @@ fn scalar(field_type: &ProtobufType, schema: &Schema, raw: Raw<'_>) -> Result<Va
     })
 }
 
-fn logical(schema: &Schema, fields: &[Occurrence<'_>]) -> Option<Value> {
+fn logical(schema: &Schema, fields: &[Occurrence<'_>], losses: &mut ReadLosses) -> Option<Value> {
     let int32 = |number| i64::from(last(fields, number).bits as i32);
+    let mut fraction = |number, nanos_per_unit| {
+        losses.add_if(int32(number) % nanos_per_unit != 0, ReadLoss::Time);
+        int32(number) / nanos_per_unit
+    };
+    if schema.name() == Some(MICRO_TIMESTAMP) {
+        let whole = (last(fields, 1).bits as i64).checked_mul(1_000_000)?;
+        return Some(Value::Int64(whole.checked_add(fraction(2, 1000))?));
+    }
+
     Some(match schema.logical()? {
         Logical::Date => Value::Date(days_of(int32(1), int32(2), int32(3)).try_into().ok()?),
         Logical::Time => Value::Time(
-            (((int32(1) * 60 + int32(2)) * 60 + int32(3)) * 1000 + int32(4) / 1_000_000)
+            (((int32(1) * 60 + int32(2)) * 60 + int32(3)) * 1000 + fraction(4, 1_000_000))
                 .try_into()
                 .ok()?,
         ),
         Logical::Timestamp => Value::Timestamp(
-            (last(fields, 1).bits as i64).checked_mul(1000)?.checked_add(int32(2) / 1_000_000)?,
+            (last(fields, 1).bits as i64).checked_mul(1000)?.checked_add(fraction(2, 1_000_000))?,
         ),
         Logical::Decimal { scale } => {
             let own_scale =

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use headwater_connect_data::{ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType};
 use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
 
-use super::{DATE, DECIMAL, PRECISION, TIME, TIMESTAMP};
+use super::{DATE, DECIMAL, MICRO_TIMESTAMP, PRECISION, TIME, TIMESTAMP};
 use crate::document::Expansion;
 use crate::names::last_part;
 use crate::settings::Options;
@@ -234,6 +234,9 @@ impl Mapper<'_> {
                     }
                     DATE => SchemaBuilder::date(),
                     TIME => SchemaBuilder::time(),
+                    TIMESTAMP if self.options.reads_microseconds => {
+                        SchemaBuilder::new(SchemaType::Int64).name(MICRO_TIMESTAMP).version(1)
+                    }
                     TIMESTAMP => SchemaBuilder::timestamp(),
                     _ if self.options.wraps_optional && is_wrapper(message) => {
                         return self.wrapper(message, field, true);

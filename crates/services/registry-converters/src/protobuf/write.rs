@@ -1,12 +1,13 @@
-//! Converts Connect schemas and values to Protobuf. Fields are numbered by their position.
+//! Converts Connect schemas and values to Protobuf.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use headwater_connect_data::java::date_of;
 use headwater_connect_data::{ConnectError, Field, Logical, Result, Schema, SchemaType, Value};
 use headwater_schema::binary::protobuf::{WireType, write_bits, write_delimited, write_tag};
 
-use super::{DATE, DECIMAL, PRECISION, TIME, TIMESTAMP};
+use super::{DATE, DECIMAL, Numbers, PRECISION, TIME, TIMESTAMP, UsedNumbers};
 use crate::names::{self, last_part};
 use crate::settings::Options;
 use crate::wire::{checked, in_field, unscaled};
@@ -26,21 +27,28 @@ fn scalar_names(schema_type: SchemaType) -> Option<(&'static str, &'static str)>
     })
 }
 
-pub(crate) fn schema_text(schema: &Schema, options: &Options) -> Result<String> {
+/// The text of a schema whose fields keep the numbers that are `used`, and the numbers in that text.
+pub(crate) fn schema_text(
+    schema: &Schema,
+    options: &Options,
+    used: &UsedNumbers,
+) -> Result<(String, Numbers)> {
     match (schema.schema_type(), scalar_names(schema.schema_type())) {
-        (_, Some((scalar, wrapper))) if schema.logical().is_none() => Ok(format!(
-            "syntax = \"proto3\";\npackage google.protobuf;\nmessage {wrapper} {{ {scalar} value = \
-             1; }}\n"
-        )),
+        (_, Some((scalar, wrapper))) if schema.logical().is_none() => {
+            let message = format!("message {wrapper} {{ {scalar} value = 1; }}\n");
+            let text = format!("syntax = \"proto3\";\npackage google.protobuf;\n{message}");
+            Ok((text, Numbers::default()))
+        }
         (SchemaType::Struct, _) => {
-            let mut file = File { options, imports: Vec::new(), unnamed: 0 };
+            let mut file = File { options, used, imports: Vec::new(), unnamed: 0 };
             let full_name = file.name_of(schema)?;
-            let message = file.message(last_part(&full_name), schema.fields())?;
+            let (message, numbers) = file.message(&full_name, schema.fields())?;
             let package =
                 full_name.rsplit_once('.').map(|(package, _)| format!("package {package};\n"));
             let imports: String =
                 file.imports.iter().map(|path| format!("import \"{path}.proto\";\n")).collect();
-            Ok(format!("syntax = \"proto3\";\n{}{imports}{message}", package.unwrap_or_default()))
+            let package = package.unwrap_or_default();
+            Ok((format!("syntax = \"proto3\";\n{package}{imports}{message}"), numbers))
         }
         _ => Err(ConnectError::data(format!(
             "A key or value of {schema} must be in a struct to be written as Protobuf; HoistField \
@@ -51,6 +59,7 @@ pub(crate) fn schema_text(schema: &Schema, options: &Options) -> Result<String> 
 
 struct File<'a> {
     options: &'a Options,
+    used: &'a UsedNumbers,
     imports: Vec<&'static str>,
     unnamed: usize,
 }
@@ -69,13 +78,17 @@ impl File<'_> {
         )
     }
 
-    fn message(&mut self, name: &str, fields: &[Field]) -> Result<String> {
-        let mut text = format!("message {name} {{\n");
+    fn message(&mut self, full_name: &str, fields: &[Field]) -> Result<(String, Numbers)> {
+        let mut text = format!("message {} {{\n", last_part(full_name));
         let mut nested = Nested::new();
         let mut seen = BTreeSet::new();
+        let names = fields.iter().map(|it| names::identifier(&it.name, self.options.scrubs_names));
+        let names = names.collect::<Result<Vec<_>>>()?;
+        let mut types = Vec::new();
 
-        for (number, field) in (1..).zip(fields) {
-            let name = names::identifier(&field.name, self.options.scrubs_names)?;
+        for ((number, name), field) in
+            self.used.assign(full_name, &names).into_iter().zip(names).zip(fields)
+        {
             if !seen.insert(name.clone()) {
                 return Err(ConnectError::data(format!("Two fields have the name {name}")));
             }
@@ -97,17 +110,21 @@ impl File<'_> {
                     "Protobuf has no arrays of arrays or maps",
                 )));
             }
-            text += &format!(
-                "{label}{} {name} = {number}{};\n",
-                self.type_name(item, &name, &mut nested)?,
-                field_meta(item, self.options)
-            );
+            let type_name = self.type_name(item, &name, &mut nested)?;
+            let meta = field_meta(item, self.options);
+            text += &format!("{label}{type_name} {name} = {number}{meta};\n");
+            types.push((number, type_name));
         }
 
+        let mut declared = BTreeMap::new();
         for (name, fields) in nested {
-            text += &self.message(&name, &fields)?;
+            let (message, numbers) = self.message(&format!("{full_name}.{name}"), &fields)?;
+            text += &message;
+            declared.insert(name, Arc::new(numbers));
         }
-        Ok(text + "}\n")
+
+        let numbers = |(number, name)| (number, declared.get(&name).cloned().unwrap_or_default());
+        Ok((text + "}\n", Numbers(types.into_iter().map(numbers).collect())))
     }
 
     fn import(&mut self, path: &'static str, type_name: &str) -> String {
@@ -213,12 +230,13 @@ pub(crate) fn write(
     out: &mut Vec<u8>,
     schema: &Schema,
     value: &Value,
+    numbers: &Numbers,
     options: &Options,
 ) -> Result<()> {
     match checked(value, schema, options)? {
         Value::Struct(fields) => {
-            (1..).zip(fields.iter()).try_for_each(|(number, (field, value))| {
-                write_field(out, number, &field.schema, value, options)
+            fields.iter().enumerate().try_for_each(|(index, (field, value))| {
+                write_field(out, numbers.of_field(index), &field.schema, value, options)
                     .map_err(in_field(&field.name))
             })
         }
@@ -229,9 +247,10 @@ pub(crate) fn write(
     }
 }
 
+/// `place` has the field's number, and those of its message.
 fn write_field(
     out: &mut Vec<u8>,
-    number: u64,
+    place @ (number, numbers): (u64, &Numbers),
     schema: &Schema,
     value: &Value,
     options: &Options,
@@ -242,21 +261,21 @@ fn write_field(
     match checked(value, schema, options)? {
         Value::Null => Ok(()),
         Value::Array(values) => {
-            write_repeated(out, number, schema.value_schema().ok_or_else(missing)?, values, options)
+            write_repeated(out, place, schema.value_schema().ok_or_else(missing)?, values, options)
         }
         Value::Map(entries) => {
             let (keys, items) =
                 schema.key_schema().zip(schema.value_schema()).ok_or_else(missing)?;
             entries.iter().try_for_each(|(key, value)| {
                 write_delimited(out, number, |out| {
-                    write_field(out, 1, keys, key, options)
-                        .and_then(|()| write_field(out, 2, items, value, options))
+                    write_field(out, numbers.of_field(0), keys, key, options)
+                        .and_then(|()| write_field(out, numbers.of_field(1), items, value, options))
                 })
             })
         }
         single => write_single(
             out,
-            number,
+            place,
             schema,
             single,
             options.labels_optional && schema.is_optional(),
@@ -267,7 +286,7 @@ fn write_field(
 
 fn write_repeated(
     out: &mut Vec<u8>,
-    number: u64,
+    place @ (number, _): (u64, &Numbers),
     schema: &Schema,
     values: &[Value],
     options: &Options,
@@ -282,7 +301,7 @@ fn write_repeated(
     if !is_packed || values.is_empty() {
         return values
             .iter()
-            .try_for_each(|value| write_single(out, number, schema, item(value)?, true, options));
+            .try_for_each(|value| write_single(out, place, schema, item(value)?, true, options));
     }
     write_delimited(out, number, |out| {
         values.iter().try_for_each(|value| {
@@ -294,7 +313,7 @@ fn write_repeated(
 /// Writes one value of a Protobuf field. If `has_presence` is set, a default value is written too.
 fn write_single(
     out: &mut Vec<u8>,
-    number: u64,
+    (number, numbers): (u64, &Numbers),
     schema: &Schema,
     value: &Value,
     has_presence: bool,
@@ -329,7 +348,7 @@ fn write_single(
             integers(out, 1, &[ms.div_euclid(1000), ms.rem_euclid(1000) * 1_000_000])
         }),
         _ if matches!(value, Value::Struct(_)) || is_wrapped(schema, options) => {
-            write_delimited(out, number, |out| write(out, schema, value, options))
+            write_delimited(out, number, |out| write(out, schema, value, numbers, options))
         }
         scalar => {
             write_scalar(out, number, scalar, has_presence);

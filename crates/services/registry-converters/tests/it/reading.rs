@@ -1,6 +1,7 @@
 //! Tests that the converters read records written by other serializers.
 
 use headwater_connect_data::Result;
+use headwater_registry_converters::ReadLoss;
 use headwater_serdes::{Reference, SchemaId, SchemaText, SchemaType, block_on};
 
 use crate::{Registry, as_json, read};
@@ -188,4 +189,60 @@ fn an_id_is_read_in_the_context_of_its_topic() {
         let data = block_on(converter.deserialize(topic, Some(&[0, 0, 0, 0, 1, 2]), None)).unwrap();
         assert_eq!(as_json(&data), format!(r#"{{"{topic}":1}}"#));
     }
+}
+
+#[test]
+fn a_value_that_connect_cannot_hold_is_a_loss() {
+    use ReadLoss::{Number, Property, Time};
+
+    const PROTOBUF: &str = r#"syntax = "proto3"; import "google/protobuf/timestamp.proto";
+        message E { uint64 u = 1; fixed64 f = 2; int64 i = 3; repeated google.protobuf.Timestamp at = 4; fixed32 g = 5; }"#;
+    const JSON: &str = r#"{"type":"object","properties":{"n":{"type":"number"},"i":{"type":"integer"},
+        "rows":{"type":"array","items":{"type":"object","properties":{"id":{"type":"integer"}}}}}}"#;
+    const MICROS: &[(&str, &str)] = &[("headwater.micro.timestamps", "true")];
+
+    let registry = Registry::start();
+    let read_back = |settings, record: &str| {
+        let is_json = ["\"n\"", "rows"].iter().any(|it| record.contains(it));
+        let (class, schema) = match is_json {
+            true => ("JsonSchema", SchemaText::new(SchemaType::Json, JSON)),
+            false => ("Protobuf", SchemaText::new(SchemaType::Protobuf, PROTOBUF)),
+        };
+        let id = block_on(registry.client.register(class, &schema, false)).unwrap().id;
+        let codec = block_on(registry.client.resolve(schema)).unwrap().codec().unwrap().clone();
+        let mut bytes = codec.prefix(SchemaId::Id(id));
+        match is_json {
+            true => bytes.extend(record.bytes()),
+            false => codec.from_json(record, &mut bytes).unwrap(),
+        }
+
+        let converter = &mut registry.converter(class, settings);
+        converter.watch_reads();
+        let data = read(converter, &bytes).unwrap();
+        (
+            as_json(&data),
+            [Time, Number, Property].into_iter().find(|it| converter.read_losses().contains(*it)),
+        )
+    };
+
+    for (settings, record, expected) in [
+        (
+            &[][..],
+            r#"{"u":"9223372036854775807","i":"-1","g":4294967295,"at":["2020-01-01T00:00:00.123Z"]}"#,
+            None,
+        ),
+        (&[], r#"{"u":"18446744073709551615"}"#, Some(Number)),
+        (&[], r#"{"f":"9223372036854775808"}"#, Some(Number)),
+        (&[], r#"{"at":["2020-01-01T00:00:00.123456Z"]}"#, Some(Time)),
+        (MICROS, r#"{"at":["2020-01-01T00:00:00.123456789Z"]}"#, Some(Time)),
+        (&[], r#"{"n":0.10000000000000001,"i":9007199254740993,"rows":[{"id":1,"x":null}]}"#, None),
+        (&[], r#"{"n":9007199254740993}"#, Some(Number)),
+        (&[], r#"{"n":1234567890.123456789}"#, Some(Number)),
+        (&[], r#"{"rows":[{"id":1,"n":2}]}"#, Some(Property)),
+    ] {
+        assert_eq!(read_back(settings, record).1, expected, "{record}");
+    }
+
+    let (exact, loss) = read_back(MICROS, r#"{"at":["2020-01-01T00:00:00.123456Z"]}"#);
+    assert!(exact.contains("[1577836800123456]") && loss.is_none(), "{exact}");
 }

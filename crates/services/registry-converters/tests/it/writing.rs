@@ -293,3 +293,44 @@ fn a_struct_from_a_template_has_the_same_bytes_and_errors_in_each_format() {
         }
     }
 }
+
+#[test]
+fn a_protobuf_field_keeps_its_number_and_no_other_field_gets_it() {
+    let event = |columns: &[&str]| {
+        let row = SchemaBuilder::structure().name("db.t.Value").optional();
+        let row = columns.iter().fold(row, |row, name| row.field(*name, Schema::string())).build();
+        let rows = SchemaBuilder::array(row.clone()).build();
+        let schema = SchemaBuilder::structure().name("db.t.Envelope");
+        let schema = schema.field("after", row).field("rows", rows).build();
+
+        let row = Vec::from_iter(columns.iter().map(|name| format!(r#""{name}":"{name}""#)));
+        let text = format!(r#"{{"after":{{{0}}},"rows":[{{{0}}}]}}"#, row.join(","));
+        let value = json::read(&text, Some(&schema), EXACT);
+        SchemaAndValue::new(schema, value.unwrap())
+    };
+
+    let registry = Registry::start();
+    let first =
+        write(&mut registry.converter("Protobuf", &[]), "t", &event(&["nick", "email", "phone"]))
+            .unwrap();
+
+    // Each new converter is a restarted task. The first schema stands for a generated class.
+    for (columns, expected) in [
+        (&["email", "phone"][..], ["", "email", "phone"]),
+        (&["email"], ["", "email", ""]),
+        (&["city", "email"], ["", "email", ""]),
+        (&["phone", "email", "nick"], ["nick", "email", "phone"]),
+    ] {
+        let (converter, data) = (&mut registry.converter("Protobuf", &[]), event(columns));
+        let bytes = write(converter, "t", &data).unwrap();
+        assert_eq!(write(&mut registry.converter("Protobuf", &[]), "t", &data).unwrap(), bytes);
+        let members =
+            |it: &SchemaAndValue| serde_json::from_str::<serde_json::Value>(&as_json(it)).unwrap();
+        assert_eq!(members(&read(converter, &bytes).unwrap()), members(&data));
+
+        let old = read(converter, &[&first[..5], &bytes[5..]].concat()).unwrap().value;
+        let field =
+            |name| old.get("after").unwrap().get(name).unwrap().as_str().unwrap_or_default();
+        assert_eq!(["nick", "email", "phone"].map(field), expected, "{columns:?}");
+    }
+}
