@@ -112,6 +112,10 @@ impl Settings {
         if is_ignored { self.id_without_key } else { IdSource::Key }
     }
 
+    pub(crate) fn uses_all_keys(&self) -> bool {
+        !self.ignores_keys && self.topics_without_key.is_empty()
+    }
+
     pub(crate) fn uses_schema(&self, topic: &str) -> bool {
         !self.ignores_schemas && self.topics_without_schema.iter().all(|it| it != topic)
     }

@@ -49,6 +49,10 @@ pub(crate) struct Task {
 
 #[async_trait]
 impl SinkTask for Task {
+    fn writes_keys(&self) -> bool {
+        self.settings.uses_all_keys()
+    }
+
     fn needs_topics(&self) -> bool {
         true
     }

@@ -35,7 +35,8 @@ fn after_string(mut rest: &str) -> Option<&str> {
 }
 
 fn is_exact(number: &str) -> bool {
-    if number.parse::<i64>().is_ok() {
+    let is_short = number.len() <= f64::DIGITS as usize && !number.contains(['e', 'E']);
+    if is_short || number.parse::<i64>().is_ok() {
         return true;
     }
     let Ok(float) = number.parse::<f64>() else { return false };

@@ -58,6 +58,17 @@ pub trait SinkTask: Send {
     /// end offsets of the topics from which it was restored or mirrored.
     fn set_topic_origins(&mut self, _topic: &str, _origins: String) {}
 
+    /// Whether the destination gets the records' keys. The worker then stops before a key that its
+    /// converter would change, as it does for a value.
+    fn writes_keys(&self) -> bool {
+        false
+    }
+
+    /// The same for headers, which then also keep their exact text.
+    fn writes_headers(&self) -> bool {
+        false
+    }
+
     /// The setting that the user must give before this record is written. The worker passes the
     /// earlier records to `put`, commits them, and fails the task whatever `errors.tolerance` says.
     /// `is_update` says that the record is, or was before a transform, the change event of an update.

@@ -138,6 +138,18 @@ impl TaskConverter {
         losses
     }
 
+    /// Makes [`Self::has_lost`] work.
+    pub(crate) fn watch_reads(&mut self) {
+        if let Instance::Registry(converter) = &mut self.instance {
+            converter.watch_reads();
+        }
+    }
+
+    /// Whether the last deserialized key or value has this loss.
+    pub(crate) fn has_lost(&self, loss: registry::ReadLoss) -> bool {
+        matches!(&self.instance, Instance::Registry(it) if it.read_losses().contains(loss))
+    }
+
     /// The class, and those of its [`FORMAT_SETTINGS`] that differ from their defaults, such as
     /// `JsonConverter schemas.enable=false`. The text is stored, so its form must not change.
     pub(crate) fn format(&self) -> String {

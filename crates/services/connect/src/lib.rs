@@ -34,6 +34,7 @@
 //! Kafka client.
 
 mod capture;
+mod changed_input;
 mod clients;
 mod config;
 mod connector_file;

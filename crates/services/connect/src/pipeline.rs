@@ -14,10 +14,11 @@ use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
     ConnectError, ErrorKind, ErrorTolerance, Header, Record, Result, SchemaAndValue, Value, Written,
 };
-use headwater_connector_api::Context;
+use headwater_connector_api::{Choice, Context};
 use tokio::task::coop::consume_budget;
 
 use crate::capture::REPEATED_HEADER;
+use crate::changed_input::InputChecks;
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Part, TaskConverter};
 use crate::encoded::{EncodedRecord, EncodedRecords, Span};
@@ -71,6 +72,9 @@ pub(crate) struct Pipeline {
     /// Whether the last decoded record was the change event of an update before the transforms, or
     /// a row that a repair has repeated.
     has_decoded_update: bool,
+    input_checks: InputChecks,
+    /// The setting that the last decoded record needs because of those checks.
+    pub decoded_choice: Option<&'static Choice>,
     /// See [`Self::take_refused_topic`].
     refused_topic: Option<Arc<str>>,
 }
@@ -88,6 +92,8 @@ impl Pipeline {
             losses: None,
             event_topics: None,
             has_decoded_update: false,
+            input_checks: InputChecks::default(),
+            decoded_choice: None,
             refused_topic: None,
         })
     }
@@ -194,9 +200,18 @@ impl Pipeline {
         let key =
             key.map_err(|failure| failure.naming_window(consumed.key(), consumed.timestamp()))?;
         let value = deserialize(&mut self.value, consumed, consumed.value()).await?;
+
+        let checks = self.input_checks;
+        self.decoded_choice = checks
+            .choice(&self.key, consumed.key(), &key)
+            .or_else(|| checks.choice(&self.value, consumed.value(), &value));
+
         let mut record = Record::new(Arc::clone(topic), key, value);
         for (name, bytes) in consumed.headers() {
             let value = deserialize(&mut self.header, consumed, bytes).await?;
+            let value = checks.header(&self.header, bytes, value);
+            self.decoded_choice =
+                self.decoded_choice.or(checks.choice(&self.header, bytes, &value));
             record.headers.push(Header::new(String::from_utf8_lossy(name), value));
         }
         (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
@@ -209,6 +224,15 @@ impl Pipeline {
             topics.insert(Arc::clone(topic));
         }
         self.transform(record)
+    }
+
+    /// Makes [`Self::decode`] set `decoded_choice`.
+    pub(crate) fn check_input(&mut self, checks: InputChecks) {
+        self.input_checks = checks;
+        if checks.needs_losses() {
+            self.key.watch_reads();
+            self.value.watch_reads();
+        }
     }
 
     pub(crate) fn has_decoded_update(&self) -> bool {

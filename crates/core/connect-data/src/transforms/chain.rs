@@ -228,6 +228,13 @@ fn known<'a, T: ?Sized>(
                 "This class is abstract. Did you mean {name}$Key or {name}$Value?"
             )))
         }
+        None if name.starts_with("io.debezium.connector.mongodb.transforms.") => {
+            Err(ConnectError::config(format!(
+                "Class {name} is not built in. Run the connector on the Java worker, or capture \
+                 the collection with MongoSourceConnector and publish.full.document.only=true, \
+                 whose records need no transform."
+            )))
+        }
         None => Err(ConnectError::config(format!("Class {name} could not be found."))),
     }
 }

@@ -167,6 +167,18 @@ settings! {
         /// A pattern of the topics to read, in place of topics.
         topics_regex: Option<String> = string("topics.regex").default("").validator(Validator::Regex).high()
             .display_name("Topics regex");
+        /// Whether a converter may change a number that fits no 64-bit float or signed integer.
+        /// Otherwise the task stops before it.
+        rounds_numbers: bool = boolean("headwater.round.numbers").default(false).low();
+        /// Whether ProtobufConverter may cut off the last digits of a time. Otherwise the task stops
+        /// before it.
+        rounds_times: bool = boolean("headwater.round.times").default(false).low();
+        /// Whether JsonSchemaConverter may leave out a property that the record's schema does not
+        /// declare. Otherwise the task stops before it.
+        drops_undeclared_properties: bool = boolean("headwater.drop.undeclared.properties").default(false).low();
+        /// Whether bytes that are no text in their converter's encoding are replaced. Otherwise the
+        /// task stops before them.
+        replaces_invalid_bytes: bool = boolean("headwater.replace.invalid.bytes").default(false).low();
         .group("Error Handling");
         /// The topic to which bad records are written.
         dead_letter_topic: Option<String> = string(DEAD_LETTER_TOPIC).default("")

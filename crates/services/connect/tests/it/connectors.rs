@@ -337,6 +337,14 @@ impl SinkTask for MemoryTask {
         (is_update && !self.properties.contains_key("updates")).then_some(choice)
     }
 
+    fn writes_keys(&self) -> bool {
+        self.properties.contains_key("whole")
+    }
+
+    fn writes_headers(&self) -> bool {
+        self.properties.contains_key("whole")
+    }
+
     fn keeps_transactions(&self) -> bool {
         with(&self.properties["name"], |system| system.commits_early)
     }
@@ -351,6 +359,10 @@ impl SinkTask for MemoryTask {
         for (index, record) in records.iter().enumerate() {
             match record.record.value.value.to_string() {
                 text if text == "refused" => bad.report(index, "The system refuses it.")?,
+                _ if self.writes_headers() => {
+                    self.buffer
+                        .extend(record.record.headers.iter().map(|it| it.value.value.to_string()));
+                }
                 text => self.buffer.push(text),
             }
         }

@@ -17,6 +17,8 @@ pub(super) struct Backlog {
     origins: Vec<usize>,
     /// For each converted record, whether it came from the change event of an update.
     updates: Vec<bool>,
+    /// The settings that records need because of their conversion, by their index in `records`.
+    choices: BTreeMap<usize, &'static Choice>,
     /// The records that failed conversion, by index in `batch`. Each is reported only when the
     /// records around it are written, so that retries during an outage do not duplicate dead
     /// letters.
@@ -47,7 +49,7 @@ impl Backlog {
         let mut records = Vec::with_capacity(batch.len());
         let mut origins = Vec::with_capacity(batch.len());
         let mut updates = Vec::with_capacity(batch.len());
-        let mut failures = BTreeMap::new();
+        let (mut failures, mut choices) = (BTreeMap::new(), BTreeMap::new());
         let mut partition = Partition { topic: "".into(), index: 0 };
 
         for (origin, consumed) in Vec::from_iter(batch.records()).iter().enumerate() {
@@ -57,6 +59,7 @@ impl Backlog {
             partition.index = consumed.partition;
             match decoder.decode(&partition.topic, consumed).await {
                 Ok(Some(record)) => {
+                    choices.extend(decoder.pipeline.decoded_choice.map(|it| (records.len(), it)));
                     records.push(SinkRecord {
                         record,
                         partition: partition.clone(),
@@ -76,7 +79,16 @@ impl Backlog {
             }
         }
 
-        Ok(Self { batch, records, origins, updates, failures, next_record: 0, next_consumed: 0 })
+        Ok(Self {
+            batch,
+            records,
+            origins,
+            updates,
+            choices,
+            failures,
+            next_record: 0,
+            next_consumed: 0,
+        })
     }
 
     pub(super) fn has_failures(&self) -> bool {
@@ -95,7 +107,8 @@ impl Backlog {
     pub(super) fn first_choice(&self, sink: &dyn SinkTask) -> Option<(usize, Choice)> {
         let records = self.records().iter().zip(&self.updates[self.next_record..]);
         records.enumerate().find_map(|(index, (it, is_update))| {
-            Some((index, sink.required_choice(&it.record, *is_update)?))
+            let of_conversion = self.choices.get(&(self.next_record + index)).map(|it| **it);
+            Some((index, sink.required_choice(&it.record, *is_update).or(of_conversion)?))
         })
     }
 

@@ -40,6 +40,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::recreated_topics::{self, COMPARE_DESTINATION, TopicWatch};
 use super::{Attempt, Command, stop_in_time};
+use crate::changed_input::InputChecks;
 use crate::clients::{ClientSettings, connect_error};
 use crate::consumers::reads_captured_table;
 use crate::pipeline::Pipeline;
@@ -67,7 +68,7 @@ pub(super) async fn run(
 ) -> Result<()> {
     let task = attempt.task;
     let pipeline = Pipeline::of_task(&task.worker.config, attempt.connector, &task.status.context)?;
-    let decoder = Decoder::new(pipeline, &task.worker.config, attempt.connector)?
+    let mut decoder = Decoder::new(pipeline, &task.worker.config, attempt.connector)?
         .reporting_to(&task.status.context);
 
     let start = async {
@@ -82,6 +83,7 @@ pub(super) async fn run(
 
     let Some(started) = task.unless_stopped(start).await else { return Ok(()) };
     let (sink, outputs, consumer) = started?;
+    decoder.pipeline.check_input(InputChecks::new(attempt.connector, &*sink));
     attempt.note_start();
 
     let mut running = Running {
