@@ -44,7 +44,7 @@ class Platform:
 
     def create_bucket_sink(self, topics_dir: str) -> None:
         self.connect.worker.put("bucket", {"connector.class": "io.confluent.connect.s3.S3SinkConnector", "topics": "payments", "flush.size": "5",
-                                           "store.kafka.keys": "false",
+                                           "store.kafka.keys": "false", "store.kafka.headers": "false",
                                            "format.class": FORMATS["json"], **self.store.settings(topics_dir), **CREDENTIALS, **PLAIN_JSON})
 
     def create_source(self, settings: dict[str, str]) -> None:

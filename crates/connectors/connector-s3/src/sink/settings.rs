@@ -10,6 +10,7 @@ use crate::key;
 
 const ON_NULL: &str = "behavior.on.null.values";
 const STORES_KEYS: &str = "store.kafka.keys";
+const STORES_HEADERS: &str = "store.kafka.headers";
 const TAGS: &str = "s3.object.tagging.key.value.pairs";
 /// S3 allows ten tags on an object, and the sink sets three itself.
 const MAX_EXTRA_TAGS: usize = 7;
@@ -18,6 +19,12 @@ const KEY_CHOICE: Choice = Choice {
     cause: "has a key",
     setting: STORES_KEYS,
     values: &[("true", "store keys, so that a restore has them"), ("false", "store only values")],
+};
+
+const HEADER_CHOICE: Choice = Choice {
+    cause: "has a header",
+    setting: STORES_HEADERS,
+    values: &[("true", "store headers, so that a restore has them"), ("false", "leave them out")],
 };
 
 fn check_delimiter(text: &str) -> Result<()> {
@@ -60,8 +67,9 @@ settings! {
         stores_keys: Named<bool> = boolean(STORES_KEYS).default(false);
         /// The format of the files with keys.
         key_format: Format = class("keys.format.class").default(Format::Avro).low();
-        /// Whether headers are written too.
-        stores_headers: bool = boolean("store.kafka.headers").default(false);
+        /// Whether headers are written too. If it is not set, the task stops at the first record
+        /// with a header.
+        stores_headers: Named<bool> = boolean(STORES_HEADERS).default(false);
         /// The format of the files with headers.
         header_format: Format = class("headers.format.class").default(Format::Avro).low();
         /// How a tombstone is handled: it is treated as an error, it is skipped, or its key is
@@ -158,6 +166,7 @@ pub(super) struct Settings {
     pub encodings: [Option<Encoding>; 3],
     /// `None` if the user has chosen whether keys are stored.
     pub key_choice: Option<Choice>,
+    pub header_choice: Option<Choice>,
     pub on_null: OnNull,
     pub flush_size: usize,
     pub rotate_interval_ms: Option<i64>,
@@ -197,6 +206,7 @@ impl Settings {
                 config.stores_headers.then(|| encoding(config, config.header_format)),
             ],
             key_choice: (!config.stores_keys.is_set).then_some(KEY_CHOICE),
+            header_choice: (!config.stores_headers.is_set).then_some(HEADER_CHOICE),
             on_null,
             flush_size: config.flush_size,
             rotate_interval_ms: Some(config.rotate_interval_ms).filter(|ms| *ms > 0),

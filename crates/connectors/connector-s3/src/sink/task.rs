@@ -174,6 +174,14 @@ impl Task {
 
 #[async_trait]
 impl SinkTask for Task {
+    fn writes_keys(&self) -> bool {
+        self.settings.encodings[1].is_some()
+    }
+
+    fn writes_headers(&self) -> bool {
+        self.settings.encodings[2].is_some()
+    }
+
     fn needs_topics(&self) -> bool {
         true
     }
@@ -183,7 +191,10 @@ impl SinkTask for Task {
     }
 
     fn required_choice(&self, record: &Record, _: bool) -> Option<Choice> {
-        self.settings.key_choice.filter(|_| !record.key.value.is_null())
+        // Debezium's context only identifies the task that has written a record.
+        let has_header = record.headers.iter().any(|it| !it.key.starts_with("__debezium.context."));
+        let of_key = self.settings.key_choice.filter(|_| !record.key.value.is_null());
+        of_key.or(self.settings.header_choice.filter(|_| has_header))
     }
 
     async fn put(&mut self, records: &[SinkRecord], bad: &mut PutContext) -> Result<Durable> {

@@ -154,3 +154,18 @@ async fn a_record_with_a_key_needs_a_choice() {
         assert_eq!([choice(&keyed), choice(&grouped(1, 1))], [expected, None]);
     }
 }
+
+#[tokio::test]
+async fn a_record_with_a_header_needs_a_choice() {
+    let mock = Mock::start().await;
+    let with = |name| {
+        let headers = vec![headwater_connect_data::Header::new(name, SchemaAndValue::string("7"))];
+        Record { headers, ..grouped(1, 1) }
+    };
+    let setting = "store.kafka.headers";
+    for (given, expected) in [(&[][..], Some(setting)), (&[(setting, "false")], None)] {
+        let task = mock.sink(given).await;
+        let choice = |name| task.required_choice(&with(name), false).map(|it| it.setting);
+        assert_eq!(["trace", "__debezium.context.runId"].map(choice), [expected, None]);
+    }
+}
