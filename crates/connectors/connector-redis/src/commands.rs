@@ -8,6 +8,7 @@ use headwater_connect_data::json::{self, Options};
 use headwater_connect_data::{ConnectError, Defaults, Record, Result, Value, choices};
 use redis::{Cmd, cmd};
 
+use crate::extra_fields::WrittenHash;
 use crate::settings::TTL;
 
 choices! {
@@ -79,6 +80,14 @@ impl Mapping {
 
         commands.extend(ttl_s.map(|seconds| command("EXPIRE").arg(seconds).take()));
         Ok(commands)
+    }
+
+    /// The hash to which the [commands](Self::commands) of the record at `index` write, if any.
+    pub fn written_hash(&self, record: &Record, index: usize) -> Option<WrittenHash> {
+        let value = Some(&record.value.value).filter(|_| self.kind == Kind::Hash)?;
+        let fields = fields(value, |_| true).ok()?;
+        let names = fields.into_iter().map(|(name, _)| name.into_owned()).collect();
+        Some(WrittenHash { key: self.key(record).ok()?, names, index })
     }
 
     /// Whether the record replaces a whole value, and has a placeholder instead of one of its

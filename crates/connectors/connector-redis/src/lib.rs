@@ -14,6 +14,7 @@
 //! about which it only warns.
 
 mod commands;
+mod extra_fields;
 mod settings;
 mod task;
 #[cfg(test)]

@@ -11,6 +11,7 @@ use redis::{
 };
 
 use crate::commands::{Kind, Mapping};
+use crate::extra_fields::{self, OtherFields};
 
 /// The name of the TTL setting, and of the header that overrides it for one record.
 pub const TTL: &str = "redis.key.ttl";
@@ -65,6 +66,12 @@ settings! {
         /// Whether a stream skips tombstones, for which it has no entry. Unless this is given, the
         /// task stops at the first.
         on_null: Option<String> = string("behavior.on.null.values").one_of(&["ignore"]).low();
+        /// Whether a string or a JSON document is replaced by one with the marker of an
+        /// unchanged value. Otherwise the task stops at the first such record.
+        writes_placeholders: bool = boolean("headwater.write.unavailable.values").default(false).low();
+        /// Whether the fields of a hash that its last record lacks are deleted or kept. Unless this
+        /// is given, the task stops at the first record that leaves such a field.
+        other_fields: Option<OtherFields> = string(extra_fields::SETTING).low();
         .group("Writes");
         /// Whether each batch is written in a Redis transaction (MULTI and EXEC).
         is_transactional: bool = boolean("redis.multiexec").default(false).low();
@@ -91,6 +98,8 @@ pub struct Settings {
     pub timeout: Duration,
     pub mapping: Mapping,
     pub skips_tombstones: bool,
+    pub writes_placeholders: bool,
+    pub other_fields: Option<OtherFields>,
     pub is_transactional: bool,
     pub replicas: i64,
     pub replica_timeout_ms: i64,
@@ -108,6 +117,8 @@ impl Settings {
             mapping: mapping(&config)?,
             address_setting: if config.uri.is_some() { config.uri.name } else { config.host.name },
             skips_tombstones: config.on_null.is_some(),
+            writes_placeholders: config.writes_placeholders,
+            other_fields: config.other_fields,
             is_transactional: config.is_transactional,
             replicas: config.replicas,
             replica_timeout_ms: config.replica_timeout_ms,

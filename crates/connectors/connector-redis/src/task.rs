@@ -11,6 +11,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Client, ConnectionAddr, Pipeline, RedisError, Value, cmd};
 
 use crate::commands::Kind;
+use crate::extra_fields::{self, OtherFields, WrittenHash};
 use crate::settings::Settings;
 
 /// The retriable Redis error codes: the server is starting, busy, full, unable to persist, or no
@@ -112,6 +113,52 @@ impl Task {
         }
     }
 
+    /// Deletes the fields that the hashes' last records lack, or stops at the first such record. Its
+    /// write is right whichever way the user then decides.
+    async fn settle_other_fields(
+        &mut self,
+        records: &[SinkRecord],
+        put: &mut PutContext,
+    ) -> Result<()> {
+        if self.settings.other_fields == Some(OtherFields::Keep) {
+            return Ok(());
+        }
+
+        let mapping = &self.settings.mapping;
+        let hashes = records.iter().enumerate();
+        let hashes = hashes.filter_map(|(index, it)| mapping.written_hash(&it.record, index));
+        let hashes = WrittenHash::last_of_each(hashes.collect());
+        if hashes.is_empty() {
+            return Ok(());
+        }
+
+        let listings = self.send_all(hashes.iter().map(WrittenHash::listing).collect()).await?;
+        let deletions = hashes.iter().zip(&listings);
+        let deletions = Vec::from_iter(
+            deletions.filter_map(|(it, listed)| Some((it.index, it.deletion(listed)?))),
+        );
+        match (deletions.first(), self.settings.other_fields) {
+            (None, _) => Ok(()),
+            (Some((index, _)), None) => {
+                if self.settings.replicas == 0 {
+                    put.acknowledge(*index);
+                }
+                Err(extra_fields::CHOICE.error(&records[*index]))
+            }
+            _ => self.send_all(deletions.into_iter().map(|(_, it)| it).collect()).await.map(drop),
+        }
+    }
+
+    /// As [`Self::send`], but fails at a refusal. That of a key with another type is its record's.
+    async fn send_all(&mut self, commands: Vec<redis::Cmd>) -> Result<Vec<Value>> {
+        let responses = self.send(commands).await?;
+        let refusal = responses.iter().find_map(|response| match response {
+            Value::ServerError(error) if error.code() != "WRONGTYPE" => Some(error.clone()),
+            _ => None,
+        });
+        refusal.map_or(Ok(responses), |error| Err(classify(error.into())))
+    }
+
     /// Waits for Redis replicas to acknowledge the writes. `WAIT` covers all earlier writes of the
     /// connection, so a retry need not resend them.
     async fn wait_for_replicas(&mut self) -> Result<Durable> {
@@ -132,6 +179,10 @@ impl Task {
 
 #[async_trait]
 impl SinkTask for Task {
+    fn writes_keys(&self) -> bool {
+        self.settings.mapping.kind != Kind::Stream
+    }
+
     fn required_choice(&self, record: &Record, _: bool) -> Option<Choice> {
         required_choice(record, &self.settings)
     }
@@ -147,11 +198,6 @@ impl SinkTask for Task {
         for (index, SinkRecord { record, .. }) in records.iter().enumerate() {
             if self.settings.mapping.overwrites_with_placeholder(record) {
                 self.context.add_to_gauge("placeholders_written", 1);
-                self.context.warn(
-                    "A record has the placeholder of an unchanged value, and replaces the whole \
-                     value in Redis. The gauge placeholders_written counts such records. Use \
-                     redis.type=HASH, or REPLICA IDENTITY FULL in PostgreSQL.",
-                );
             }
             match self.settings.mapping.commands(record) {
                 Ok(more) => commands.extend(more),
@@ -160,10 +206,9 @@ impl SinkTask for Task {
             indexes.resize(commands.len(), index);
         }
 
-        if commands.is_empty() {
-            return Ok(Durable::All);
-        }
-        for (response, index) in self.send(commands).await?.into_iter().zip(indexes) {
+        // A record without fields has no command, but its hash can have fields.
+        let responses = if commands.is_empty() { Vec::new() } else { self.send(commands).await? };
+        for (response, index) in responses.into_iter().zip(indexes) {
             match response {
                 Value::ServerError(error) if error.code() == "WRONGTYPE" => {
                     put.report(index, "The key already has a value of another type in Redis.")?;
@@ -177,6 +222,8 @@ impl SinkTask for Task {
                 _ => {}
             }
         }
+
+        self.settle_other_fields(records, put).await?;
 
         self.awaits_replicas = self.settings.replicas > 0;
         self.wait_for_replicas().await
@@ -193,6 +240,15 @@ pub fn required_choice(record: &Record, settings: &Settings) -> Option<Choice> {
         setting: "behavior.on.null.values",
         values: &[("ignore", "skip it")],
     };
+    const PLACEHOLDERS: Choice = Choice {
+        cause: "has the placeholder of an unchanged value, whose field only redis.type=HASH can keep",
+        setting: "headwater.write.unavailable.values",
+        values: &[("true", "replace the value with the placeholder")],
+    };
+    if !settings.writes_placeholders && settings.mapping.overwrites_with_placeholder(record) {
+        return Some(PLACEHOLDERS);
+    }
+
     let is_lost = settings.mapping.kind == Kind::Stream && record.is_tombstone();
     (is_lost && !settings.skips_tombstones).then_some(TOMBSTONES)
 }

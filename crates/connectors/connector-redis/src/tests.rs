@@ -3,7 +3,9 @@
 
 use headwater_connect_data::{Header, Properties, Record, SchemaAndValue, Value, json};
 use headwater_connector_api::suite::{SinkFixture, check_sink};
-use headwater_connector_api::{Context, FileAccess};
+use headwater_connector_api::{
+    Context, FileAccess, Partition, PutContext, SinkConnector as _, SinkRecord,
+};
 use redis::{Arg, Cmd, cmd};
 
 use crate::RedisSink;
@@ -74,8 +76,13 @@ fn a_hash_keeps_the_field_of_an_unavailable_value() {
     assert_eq!(commands(&own, &record("t", 7, r#"{"b": "?"}"#)).as_deref(), Some(""));
 
     for (kind, overwrites) in [("HASH", false), ("JSON", true), ("STRING", true)] {
-        let mapping = settings(&[("redis.type", kind)]).expect("valid settings").mapping;
-        assert_eq!(mapping.overwrites_with_placeholder(&update), overwrites, "{kind}");
+        let stops = |more: &[(&str, &str)]| {
+            let settings =
+                settings(&[&[("redis.type", kind)], more].concat()).expect("valid settings");
+            crate::task::required_choice(&update, &settings).is_some()
+        };
+        assert_eq!(stops(&[]), overwrites, "{kind}");
+        assert!(!stops(&[("headwater.write.unavailable.values", "true")]), "{kind}");
     }
 }
 
@@ -180,6 +187,46 @@ async fn the_sink_passes_the_shared_suite() {
             .exec(&mut connection)
             .expect("a string is stored");
         check_sink(&RedisSink, &mut Hashes { name, uri: uri.clone(), connection }).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs Redis"]
+async fn a_hash_with_a_field_that_its_last_record_lacks_needs_a_choice() {
+    let uri = std::env::var("REDIS_URI").expect("REDIS_URI is set");
+    let mut connection =
+        redis::Client::open(&*uri).and_then(|it| it.get_connection()).expect("Redis");
+
+    for (choice, expected) in
+        [(None, None), (Some("delete"), Some("n t|")), (Some("keep"), Some("n t x|n"))]
+    {
+        let topic = format!("other-{}", choice.unwrap_or_default());
+        let mut settings = properties(&[("redis.uri", &uri), ("redis.type", "HASH")]);
+        settings.extend(choice.map(|it| (crate::extra_fields::SETTING.to_owned(), it.to_owned())));
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+        let mut task = RedisSink.start(&settings, context).await.expect("a task");
+
+        let mut put = async |records: &[(&str, &str)]| {
+            let records = records.iter().zip(0..).map(|((key, value), offset)| SinkRecord {
+                record: record(&topic, *key, value),
+                partition: Partition { topic: topic.as_str().into(), index: 0 },
+                offset,
+            });
+            task.put(&Vec::from_iter(records), &mut PutContext::new(false)).await
+        };
+        put(&[("a", r#"{"n":1}"#), ("a", r#"{"n":2,"t":1,"x":1}"#), ("b", r#"{"n":1}"#)])
+            .await
+            .expect("no other field");
+        let outcome =
+            put(&[("a", r#"{"n":3,"t":"__debezium_unavailable_value"}"#), ("b", "{}")]).await;
+
+        let names = ["a", "b"].map(|key| {
+            let names =
+                cmd("HKEYS").arg(format!("{topic}:{key}")).query::<Vec<String>>(&mut connection);
+            Vec::from_iter(std::collections::BTreeSet::from_iter(names.expect("the names")))
+                .join(" ")
+        });
+        assert_eq!(outcome.ok().map(|_| names.join("|")).as_deref(), expected, "{choice:?}");
     }
 }
 
