@@ -36,7 +36,8 @@ def late_commit(broker: Broker, work: Path) -> None:
             for name, mode in MODES.items():
                 worker.put(name, {"connector.class": "io.confluent.connect.jdbc.JdbcSourceConnector", "table.whitelist": "late", "mode": mode,
                                   "connection.url": f"jdbc:postgresql://127.0.0.1:{standby.port}/postgres?user=postgres", "topic.prefix": f"{name}-",
-                                  "timestamp.column.name": "at", "timestamp.granularity": "micros_long", "poll.interval.ms": "50"})
+                                  "timestamp.column.name": "at", "timestamp.granularity": "micros_long", "poll.interval.ms": "50"}
+                           | ({"headwater.wait.for.writers": "true"} if name == "by-time" else {}))
             wait_for(lambda: len(worker.owners()) == len(MODES), PATIENCE_S, "a task is not running")
             # This leaves time for polls that would pass row 1.
             time.sleep(2)
@@ -50,3 +51,6 @@ def late_commit(broker: Broker, work: Path) -> None:
             must(ids == [1, 2], f"{name} has read {ids}: {consumed.stderr}")
         warnings = {name: worker.task(name).get("warnings") for name in MODES}
         must("is a replica" in str(warnings["by-time"]) and not warnings["by-id"], f"the warnings are {warnings}")
+
+        worker.request("PATCH", "/connectors/by-time/config", {"headwater.wait.for.writers": None})
+        wait_for(lambda: "To accept skipped rows" in str(worker.request("GET", "/connectors/by-time/status")), PATIENCE_S, "the task runs without a choice")

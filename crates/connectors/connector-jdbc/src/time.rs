@@ -1,5 +1,6 @@
 //! Converts dates and times between SQL text notation and the time elapsed since 1970.
 
+use headwater_connect_data::java::date_of;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
@@ -19,20 +20,26 @@ fn civil(nanos: Nanos) -> Option<DateTime> {
     EPOCH.checked_add(SignedDuration::new(seconds, nanos.rem_euclid(SECOND) as i32)).ok()
 }
 
-/// Formats a date as `2024-02-29`; `None` beyond the year 9999.
+/// Formats a date as `2024-02-29`; `None` beyond the range of every database.
 pub(crate) fn date_text(nanos: Nanos) -> Option<String> {
-    civil(nanos).map(|day| with_era(day, ""))
+    with_era(nanos, "", 5_874_897)
 }
 
 /// Formats a timestamp as `2024-02-29 13:00:00.123456`, omitting a zero fraction; `None` beyond the
-/// year 9999.
+/// range of every database.
 pub(crate) fn timestamp_text(nanos: Nanos) -> Option<String> {
-    civil(nanos).map(|day| with_era(day, &format!(" {}", time_text(nanos.rem_euclid(DAY)))))
+    // Debezium's value for infinity is in the next year.
+    with_era(nanos, &format!(" {}", time_text(nanos.rem_euclid(DAY))), 294_246)
 }
 
-fn with_era(day: DateTime, time: &str) -> String {
-    let (year, era) = if day.year() > 0 { (day.year(), "") } else { (1 - day.year(), " BC") };
-    format!("{year:04}-{:02}-{:02}{time}{era}", day.month(), day.day())
+fn with_era(nanos: Nanos, time: &str, last_year: i64) -> Option<String> {
+    let (year, month, day) = match civil(nanos) {
+        Some(it) => (it.year().into(), it.month().into(), it.day().into()),
+        // PostgreSQL's years go beyond those of jiff. Java's calendar differs only before 1582.
+        None => date_of(i32::try_from(nanos.div_euclid(DAY)).ok().filter(|it| *it > 0)?.into()),
+    };
+    let (shown, era) = if year > 0 { (year, "") } else { (1 - year, " BC") };
+    (year <= last_year).then(|| format!("{shown:04}-{month:02}-{day:02}{time}{era}"))
 }
 
 /// Formats a time as `13:00:00.123456`. MySQL's times may be negative or exceed a day. Nanoseconds
@@ -143,6 +150,11 @@ mod tests {
 
         let berlin = TimeZone::get("Europe/Berlin").expect("a zone");
         let last = parse_timestamp("9999-12-31 23:59:59").expect("a timestamp");
+        assert_eq!(
+            timestamp_text(last + SECOND + 59 * DAY).as_deref(),
+            Some("10000-02-29 00:00:00")
+        );
+        assert_eq!(timestamp_text(9_223_372_036_825_200_000 * MICROSECOND), None);
         for local in [noon, last] {
             assert_eq!(to_instant(local, &berlin), local - 3600 * SECOND);
             assert_eq!(to_local(local - 3600 * SECOND, &berlin), local);

@@ -169,9 +169,20 @@ pub(super) struct Layout {
     pub is_partial: bool,
     /// Whether the key of these change events has other columns than the table's primary key.
     pub has_other_key: bool,
+    /// A bit for each key column whose collation can take two keys of the source for one. The
+    /// statements fail rather than overwrite the row of such another key.
+    pub guarded_keys: u64,
 }
 
 impl Layout {
+    /// The items of the [guarded](Self::guarded_keys) columns among those of the `key`.
+    pub(super) fn guarded<'a, T>(&self, key: &'a [T]) -> impl Iterator<Item = &'a T> {
+        key.iter()
+            .zip(0..u64::BITS)
+            .filter(|(_, bit)| self.guarded_keys >> bit & 1 == 1)
+            .map(|(it, _)| it)
+    }
+
     pub(super) fn new(table: TableName, columns: Vec<String>, key_count: usize) -> Self {
         Self {
             table,
@@ -183,6 +194,7 @@ impl Layout {
             avoids_upsert: false,
             is_partial: false,
             has_other_key: false,
+            guarded_keys: 0,
         }
     }
 
@@ -269,6 +281,16 @@ struct Binding {
 }
 
 impl Binding {
+    /// Whether this is a key column whose collation takes different keys of the source for one. A
+    /// MySQL source usually has the same collation as its copy.
+    fn merges_keys(&self, record: &Record) -> bool {
+        let connector = record.value.value.get("source").and_then(|it| it.get("connector"));
+        self.field.is_key
+            && self.meaning == LogicalType::Plain
+            && self.definition.merges_texts
+            && connector.and_then(Value::as_str) == Some("postgresql")
+    }
+
     fn capacity(&self, dialect: Dialect) -> Capacity<'_> {
         Capacity {
             dialect,
@@ -365,6 +387,11 @@ impl Mapping {
             && key.iter().all(|name| table.primary_key.contains(name));
         layout.has_other_key = !uses_primary_key && !key.is_empty() && is_change_event(record);
 
+        if !settings.accepts_changed_values && settings.owned.is_none() {
+            let merging = columns.iter().zip(0..u64::BITS).filter(|(it, _)| it.merges_keys(record));
+            layout.guarded_keys = merging.map(|(_, bit)| 1 << bit).sum();
+        }
+
         Ok(Self {
             key_schema: key_schema(record, settings).cloned(),
             row_schema: row.map(Struct::schema).cloned(),
@@ -379,20 +406,13 @@ impl Mapping {
         })
     }
 
-    /// Warns of key columns whose collation takes different keys of the source for one.
+    /// Warns of key columns whose collation takes different keys of the source for one, if that is
+    /// accepted.
     pub(super) fn warn(&self, record: &Record, context: &Context) {
-        // A MySQL source usually has the same collation as its copy.
-        let connector = record.value.value.get("source").and_then(|it| it.get("connector"));
-        if connector.and_then(Value::as_str) != Some("postgresql") {
-            return;
-        }
-
-        let merging = self.columns.iter().filter(|it| {
-            it.field.is_key && it.meaning == LogicalType::Plain && it.definition.merges_texts
-        });
+        let merging = self.columns.iter().filter(|it| it.merges_keys(record));
         let names = merging.map(|it| format!("{}.{}", self.layout.table, it.column.name));
         let names = Vec::from_iter(names);
-        if !names.is_empty() {
+        if !names.is_empty() && self.layout.guarded_keys == 0 {
             context.warn(format!(
                 "Rows overwrite each other if their keys differ only in case, accents or trailing \
                  spaces, unless these columns get the collation utf8mb4_0900_bin or \
@@ -587,7 +607,7 @@ impl Mapping {
             }
 
             // A refusal would stop the sink at this record even after the row is corrected.
-            let cell = cell.and_then(|it| encoder.check_date(it, *meaning, column.column_type));
+            let cell = cell.and_then(|it| encoder.check_range(it, *meaning, column.column_type));
             cells.push(cell.unwrap_or_else(|reason| {
                 nulled.push((column.name.clone(), reason));
                 Cell::Null

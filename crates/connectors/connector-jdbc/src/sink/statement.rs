@@ -50,7 +50,28 @@ pub(super) fn upsert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
             assignments(|column| format!("excluded.{column}"))
         ),
     };
-    insert(layout, rows, dialect) + &clause
+
+    // MySQL has no expression that raises an error, but it refuses NULL in a key.
+    let guard = |column: &String| {
+        let (stored, new) = (bytes_of(column), bytes_of(&format!("VALUES({column})")));
+        format!(", {column} = IF({stored} = {new}, {column}, NULL)")
+    };
+    insert(layout, rows, dialect) + &clause + &String::from_iter(layout.guarded(key).map(guard))
+}
+
+/// A text of MySQL in a form that no collation applies to.
+fn bytes_of(text: &str) -> String {
+    format!("CAST(CONVERT({text} USING utf8mb4) AS BINARY)")
+}
+
+/// As [`update`], but it leaves the row of another key alone that a collation takes for this one.
+/// The guarded columns of the key are parameters once more.
+pub(super) fn guarded_update(layout: &Layout, dialect: Dialect) -> String {
+    // A CHAR column has dropped the trailing spaces of its value.
+    let trimmed = |text: &str| bytes_of(&format!("RTRIM({text})"));
+    let guard = |column: &String| format!(" AND {} = {}", trimmed(column), trimmed("?"));
+    let key = quoted(&layout.columns[..layout.key_count], dialect);
+    update(layout, dialect) + &String::from_iter(layout.guarded(&key).map(guard))
 }
 
 /// The UPDATE statement for one row. The key's parameters come last.

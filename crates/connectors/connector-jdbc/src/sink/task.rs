@@ -27,7 +27,7 @@ use super::mapping::{Change, Mapping};
 use super::owned::Conformer;
 use super::plan::{may_move, plan};
 use super::restructuring::{self, Step};
-use super::settings::{InsertMode, Settings};
+use super::settings::{InsertMode, KeyMode, Settings};
 use super::tables::Tables;
 use super::target::Target;
 use super::tombstones::Tombstones;
@@ -526,6 +526,10 @@ async fn warn_if_slow<T>(work: impl Future<Output = T>, context: &Context) -> T 
 
 #[async_trait]
 impl SinkTask for Task {
+    fn writes_keys(&self) -> bool {
+        self.settings.key_mode == KeyMode::RecordKey
+    }
+
     fn needs_topics(&self) -> bool {
         self.settings.truncates || self.settings.owned.is_some()
     }

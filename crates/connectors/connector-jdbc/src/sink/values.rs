@@ -34,6 +34,21 @@ pub(super) struct Encoder<'a> {
     pub type_name: &'a str,
 }
 
+/// Whether JSON has an escape for which there is no character in PostgreSQL's text.
+fn has_invalid_escape(json: &str) -> bool {
+    let mut units = Vec::new();
+    let mut rest = json;
+    while let Some((before, escape)) = rest.split_once('\\') {
+        let unit =
+            escape.strip_prefix('u').and_then(|it| u16::from_str_radix(it.get(..4)?, 16).ok());
+        // A space stands for the text between two escapes, which separates a pair.
+        units.extend((!before.is_empty()).then_some(u16::from(b' ')));
+        units.push(unit.unwrap_or(b' '.into()));
+        rest = escape.get(if unit.is_some() { 5 } else { 1 }..).unwrap_or_default();
+    }
+    char::decode_utf16(units).any(|it| it.is_err() || it == Ok('\0'))
+}
+
 impl Encoder<'_> {
     pub(super) fn cell(
         self,
@@ -78,8 +93,8 @@ impl Encoder<'_> {
         }
     }
 
-    /// Refuses a date or timestamp that [`Self::cell`] passes on, but that MySQL would reject.
-    pub(super) fn check_date(
+    /// Refuses a value that [`Self::cell`] passes on, but that no column of its kind can hold.
+    pub(super) fn check_range(
         self,
         cell: Cell,
         meaning: LogicalType,
@@ -87,15 +102,30 @@ impl Encoder<'_> {
     ) -> Result<Cell, Refusal> {
         use LogicalType::{Date, Instant, LocalTimestamp, ZonedTimestamp};
 
-        if self.dialect == Dialect::MySql
-            && column != ColumnType::Text
-            && matches!(meaning, Date | Instant | LocalTimestamp(_) | ZonedTimestamp)
-            && let Cell::Text(text) = &cell
-            && (text.find('-') != Some("YYYY".len()) || text.ends_with(" BC"))
-        {
-            return Err("the date is outside the years 1 to 9999");
+        let Cell::Text(text) = &cell else { return Ok(cell) };
+        let digits_before =
+            |end| text.trim_start_matches('-').split(end).next().map_or(0, str::len);
+        match (self.dialect, meaning, column) {
+            (_, _, ColumnType::Text) => Ok(cell),
+            (Dialect::MySql, Date | Instant | LocalTimestamp(_) | ZonedTimestamp, _)
+                if text.find('-') != Some("YYYY".len()) || text.ends_with(" BC") =>
+            {
+                Err("the date is outside the years 1 to 9999")
+            }
+            (Dialect::MySql, _, ColumnType::Decimal(Some((precision @ 65, scale))))
+                if digits_before('.') as i64 > i64::from(precision) - i64::from(scale) =>
+            {
+                Err("the number has more digits than MySQL's DECIMAL")
+            }
+            (Dialect::Postgres, LogicalType::Time(_), ColumnType::Time)
+                if text.starts_with('-')
+                    || digits_before(':') > 2
+                    || text.as_str() > "24:00:00" =>
+            {
+                Err("the time is not a time of day")
+            }
+            _ => Ok(cell),
         }
-        Ok(cell)
     }
 
     fn plain(self, value: &Value, schema: &Schema, column: ColumnType) -> Result<Cell, Refusal> {
@@ -105,6 +135,9 @@ impl Encoder<'_> {
                     "PostgreSQL cannot store the NUL character in text, such as the key of a \
                      windowed table has",
                 );
+            }
+            Value::String(text) if self.type_name == "jsonb" && has_invalid_escape(text) => {
+                return Err("PostgreSQL's jsonb cannot store NUL or half of a surrogate pair");
             }
             Value::String(text) => Cell::from(&**text),
             Value::Boolean(flag) if column == ColumnType::Text => Cell::Text(flag.to_string()),
@@ -209,6 +242,9 @@ impl Encoder<'_> {
                     }
                     // Pass the string on unchanged if the column is text or the string does not
                     // parse, such as `infinity`. The database validates it.
+                    None if is_postgres && column != ColumnType::Text => {
+                        Some(text.trim_start_matches('+').to_owned())
+                    }
                     _ => Some(text.to_string()),
                 }
             }
@@ -234,7 +270,10 @@ impl Encoder<'_> {
             _ => return Err(MISMATCH),
         };
 
-        text.map(Cell::Text).ok_or("the date is infinite, or beyond the year 9999")
+        // Only PostgreSQL has later years, whose text begins with more digits.
+        let is_date = count.is_some() && !matches!(meaning, LogicalType::Time(_));
+        let fits = |text: &String| is_postgres || !is_date || text.find('-') <= Some("YYYY".len());
+        text.filter(fits).map(Cell::Text).ok_or("the date is infinite, or beyond the year 9999")
     }
 
     /// Formats a Connect array as a PostgreSQL array literal.
@@ -348,4 +387,41 @@ fn mysql_vector(items: &[Value]) -> Result<Cell, Refusal> {
         _ => Err("a vector needs floating-point numbers"),
     };
     Ok(Cell::Bytes(items.iter().map(bytes).collect::<Result<Vec<_>, _>>()?.concat()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn jsonb_lacks_only_nul_and_halves_of_surrogate_pairs() {
+        for (json, is_invalid) in [
+            (r#""\u0000""#, true),
+            (r#""\ud83d \ude00""#, true),
+            (r#""\\\u0000""#, true),
+            (r#""\\u0000""#, false),
+            (r#""\ud83d\ude00\né\u00e9""#, false),
+        ] {
+            assert_eq!(has_invalid_escape(json), is_invalid, "{json}");
+        }
+    }
+
+    #[test]
+    fn a_time_or_number_outside_its_column_is_refused() {
+        let time = (Dialect::Postgres, LogicalType::Time(1), ColumnType::Time);
+        let number =
+            (Dialect::MySql, LogicalType::VariableDecimal, ColumnType::Decimal(Some((65, 30))));
+        for ((dialect, meaning, column), text, fits) in [
+            (time, "24:00:00".to_owned(), true),
+            (time, "24:00:00.000001".to_owned(), false),
+            (time, "100:00:00".to_owned(), false),
+            (time, "-00:00:01".to_owned(), false),
+            (number, format!("-{}.5", "9".repeat(35)), true),
+            (number, "9".repeat(36), false),
+        ] {
+            let encoder = Encoder { dialect, time_zone: &TimeZone::UTC, type_name: "" };
+            let checked = encoder.check_range(Cell::Text(text.clone()), meaning, column);
+            assert_eq!(checked.is_ok(), fits, "{text}");
+        }
+    }
 }

@@ -18,6 +18,10 @@ use super::{statement, transaction};
 
 /// The most rows of one statement.
 const MAX_ROWS: usize = 512;
+const MERGED_KEY_REMEDY: &str = "If this is about the primary key, the table has a key that differs \
+    only in case, accents or trailing spaces. Give its columns the collation utf8mb4_0900_bin or \
+    utf8mb4_nopad_bin, or let such rows overwrite each other with \
+    headwater.accept.changed.values=true.";
 
 /// The most bytes of a statement with several rows; below MySQL's smallest default for
 /// `max_allowed_packet`.
@@ -184,17 +188,17 @@ impl<'a> Writer<'a> {
         let mut incomplete = Vec::new();
         for group in &groups {
             let failure = |error: database::Error| {
-                let Layout { table, has_other_key, .. } = &*group[0].layout;
+                let Layout { table, has_other_key, guarded_keys, .. } = &*group[0].layout;
                 let error = ConnectError::from(
                     error.context(format_args!("Cannot write to the table {table}")),
                 );
-                match *has_other_key && !error.is_retriable() {
-                    true => {
-                        ConnectError::new(error.kind(), format!("{error}. {CHANGED_KEY_REMEDY}"))
-                            .with_source(error)
-                    }
-                    false => error,
-                }
+                let remedy = match (has_other_key, guarded_keys) {
+                    _ if error.is_retriable() => return error,
+                    (true, _) => CHANGED_KEY_REMEDY,
+                    (false, 0) => return error,
+                    (false, _) => MERGED_KEY_REMEDY,
+                };
+                ConnectError::new(error.kind(), format!("{error}. {remedy}")).with_source(error)
             };
             if self.inserts_partial_row(group).await.map_err(failure)? {
                 incomplete.push(group[0]);
@@ -275,10 +279,10 @@ async fn update_each(
 ) -> database::Result<()> {
     let layout = &*group[0].layout;
     let dialect = connection.dialect();
-    let sql = statement::update(layout, dialect);
+    let sql = statement::guarded_update(layout, dialect);
     for change in group {
         let (key, updated) = layout.key_and_updated(&change.cells);
-        let parameters: Vec<&Cell> = updated.iter().chain(key).collect();
+        let parameters: Vec<&Cell> = updated.iter().chain(key).chain(layout.guarded(key)).collect();
         if connection.execute(&sql, &parameters).await? == 0 && mode == InsertMode::Upsert {
             let parameters: Vec<&Cell> = layout.inserted(&change.cells).iter().collect();
             connection.execute(&statement::insert(layout, 1, dialect), &parameters).await?;

@@ -1,11 +1,11 @@
 //! Positions in a table, and the conditions that select the rows between two of them.
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{Context, Fields};
+use headwater_connector_api::Fields;
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table};
 use jiff::tz::TimeZone;
 
-use super::settings::Settings;
+use super::settings::{Settings, WAIT_FOR_WRITERS};
 use super::tables::Subject;
 use crate::time::{self, DAY, MILLISECOND, Nanos, SECOND};
 
@@ -57,6 +57,7 @@ pub(super) struct Order {
     zone: TimeZone,
     /// Whether the timestamp column is a DATE.
     has_days: bool,
+    waits_for_writers: bool,
 }
 
 impl Order {
@@ -71,6 +72,7 @@ impl Order {
             incrementing: None,
             zone: settings.time_zone.clone(),
             has_days: false,
+            waits_for_writers: settings.waits_for_writers,
         };
 
         let check_not_null = |columns: &[&Column]| match columns
@@ -205,24 +207,37 @@ impl Order {
         })
     }
 
-    /// Whether a day is read only when it is over, since the next poll begins after it. PostgreSQL
-    /// compares a DATE that way by itself, and a DATE of SQLite can hold a time.
-    fn waits_for_whole_days(&self) -> bool {
+    /// Whether a poll has the rows of the present day unless it waits for its end. PostgreSQL
+    /// compares a DATE so that it never has them, and a DATE of SQLite can hold a time.
+    fn can_read_partial_days(&self) -> bool {
         self.has_days
             && match self.dialect {
-                Dialect::Postgres => true,
-                Dialect::MySql => self.incrementing.is_none(),
-                Dialect::Sqlite => false,
+                Dialect::Postgres => false,
+                Dialect::MySql => self.incrementing.is_some(),
+                Dialect::Sqlite => true,
             }
     }
 
-    pub(super) fn warn_of_dates(&self, subject: &Subject, context: &Context) {
-        if self.has_days && !self.waits_for_whole_days() {
-            context.warn(format!(
+    /// Whether a day is read only when it is over, since the next poll begins after it.
+    fn waits_for_whole_days(&self) -> bool {
+        self.has_days && (self.waits_for_writers || !self.can_read_partial_days())
+    }
+
+    /// Fails unless the user has chosen between missed changes and the delay of a day.
+    pub(super) fn require_choice_for_dates(
+        &self,
+        subject: &Subject,
+        settings: &Settings,
+    ) -> Result<()> {
+        if self.can_read_partial_days() && !settings.has_chosen_waiting {
+            return Err(ConnectError::config(format!(
                 "The timestamp column of {subject} is a DATE, so a poll can miss a row that changes \
-                 after another one of the same day was read. Use a column with a time."
-            ));
+                 after another one of the same day was read. Use a column with a time, or set \
+                 {WAIT_FOR_WRITERS} to true to read each day when it is over, or to false to read \
+                 it at once."
+            )));
         }
+        Ok(())
     }
 
     fn literal(&self, instant: Nanos) -> String {
@@ -230,8 +245,10 @@ impl Order {
     }
 
     fn local_literal(&self, local: Nanos) -> String {
-        let text =
-            |nanos| time::timestamp_text(nanos).unwrap_or_else(|| "9999-12-31 23:59:59".to_owned());
+        let text = |nanos| {
+            let text = time::timestamp_text(nanos).filter(|it| it.find('-') == Some("YYYY".len()));
+            text.unwrap_or_else(|| "9999-12-31 23:59:59".to_owned())
+        };
         match self.dialect {
             Dialect::Sqlite => format!(
                 "'{}.{:03}'",

@@ -136,7 +136,7 @@ impl Poller {
             if std::mem::take(&mut self.has_new_shape)
                 && let Some((_, schema)) = &self.shape
             {
-                order.warn_of_dates(&self.subject, context);
+                order.require_choice_for_dates(&self.subject, settings)?;
                 let position = (&order, self.last);
                 self.migrations.check_columns(connection, schema, position, context).await?;
             }
@@ -245,13 +245,19 @@ impl Poller {
         context: &Context,
         batches: &Batches,
     ) -> Result<Option<Range>> {
-        if !std::mem::replace(&mut self.has_checked_server, true)
+        if !self.has_checked_server
             && settings.waits_for_writers
             && let Some(warning) =
                 hidden_writers_warning(connection, settings, &self.subject).await?
         {
+            if !settings.has_chosen_waiting {
+                return Err(ConnectError::config(format!(
+                    "{warning} To accept skipped rows instead, set {WAIT_FOR_WRITERS}=true."
+                )));
+            }
             context.warn(warning);
         }
+        self.has_checked_server = true;
 
         let end = self.choose_end(connection, order, settings, batches).await?;
         if settings.mode == Mode::Incrementing {

@@ -91,8 +91,10 @@ settings! {
         /// be declared NOT NULL if the mode uses them. Rows without an incrementing value or a
         /// timestamp would be skipped.
         requires_not_null: bool = boolean("validate.non.null").default(true).low();
-        /// Whether to wait for open transactions, whose rows could otherwise be skipped.
-        waits_for_writers: bool = boolean(WAIT_FOR_WRITERS).default(true).low();
+        /// Whether to wait for open transactions, whose rows could otherwise be skipped, and for
+        /// the end of a DATE's day. Unless this is given, the task fails on a replica that hides such
+        /// transactions, and where it could also read a day at once.
+        waits_for_writers: Named<bool> = boolean(WAIT_FOR_WRITERS).default(true).low();
         /// How often each table is polled.
         poll_interval: Duration = int("poll.interval.ms").default(5000).at_least(1).high();
         .group("Values");
@@ -216,6 +218,7 @@ pub(super) struct Settings {
     pub delay: Nanos,
     pub requires_not_null: bool,
     pub waits_for_writers: bool,
+    pub has_chosen_waiting: bool,
     pub poll_interval: Duration,
     pub numeric_mapping: NumericMapping,
     /// If set, timestamps are produced as plain numbers in this time unit, instead of as Kafka
@@ -247,7 +250,8 @@ impl Settings {
             initial_timestamp_ms: config.initial_timestamp_ms,
             delay: Nanos::from(config.delay_ms) * MILLISECOND,
             requires_not_null: config.requires_not_null,
-            waits_for_writers: config.waits_for_writers,
+            waits_for_writers: *config.waits_for_writers,
+            has_chosen_waiting: config.waits_for_writers.is_set,
             poll_interval: config.poll_interval,
             numeric_mapping: match config.numeric_mapping {
                 Some(mapping) => mapping,

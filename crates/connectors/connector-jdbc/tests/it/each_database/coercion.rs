@@ -5,7 +5,7 @@ use headwater_connector_api::tables::Effect;
 use headwater_database::Dialect;
 
 use super::evolution::{at, event, gap_kinds, must_refuse, required, servers, start, write};
-use super::sink::{ACCEPTS_CHANGES, DEBEZIUM, put, row, typed};
+use super::sink::{ACCEPTS_CHANGES, DEBEZIUM, put, row, try_put, typed};
 use super::verification::{effects, open, scan};
 
 fn accepting() -> String {
@@ -78,15 +78,31 @@ async fn a_new_table_keeps_keys_apart_that_differ_in_case_or_trailing_spaces() {
 }
 
 #[tokio::test]
-async fn keys_that_a_collation_merges_are_a_warning_and_a_difference() {
+async fn keys_that_a_collation_merges_are_refused_or_a_warning_and_a_difference() {
     for mut database in servers("merged").await {
         if database.dialect != Dialect::MySql {
             continue;
         }
         let key = "id VARCHAR(9) CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci PRIMARY KEY";
-        database.run(&format!("CREATE TABLE merged ({key}, v TEXT)")).await;
         let records = inserts("merged", &["a", "A"]);
-        let (mut task, context) = start(&database, DEBEZIUM).await;
+
+        // With a second unique index, the sink updates each row instead of an upsert.
+        for index in [", u INT UNIQUE", ""] {
+            database.run("DROP TABLE IF EXISTS merged").await;
+            database.run(&format!("CREATE TABLE merged ({key}, v TEXT{index})")).await;
+            let (mut task, context) = start(&database, DEBEZIUM).await;
+            put(&mut *task, inserts("merged", &["a", "Bé", "a"])).await;
+            put(&mut *task, inserts("merged", &["Bé"])).await;
+            assert_eq!(context.report().warnings, [""; 0]);
+
+            let outcome = try_put(&mut *task, inserts("merged", &["A"])).await;
+            let is_refused = format!("{outcome:?}").contains("utf8mb4_0900_bin");
+            assert!(is_refused || !index.is_empty(), "{outcome:?}");
+            let waits = context.report().gauges.get("deferred_records").is_some_and(|it| *it == 1);
+            assert!(is_refused || waits, "{outcome:?}");
+        }
+
+        let (mut task, context) = start(&database, &accepting()).await;
         put(&mut *task, records.clone()).await;
         assert!(context.report().warnings.concat().contains("Rows overwrite each other"));
 

@@ -157,7 +157,7 @@ async fn the_first_poll_reads_rows_from_before_1970() {
 }
 
 #[tokio::test]
-async fn a_day_is_read_when_it_is_over_or_the_task_warns() {
+async fn a_day_is_read_when_it_is_over_unless_the_user_chooses_otherwise() {
     for mut database in databases("dated").await {
         database.run("CREATE TABLE dated (id int NOT NULL PRIMARY KEY, at DATE NOT NULL)").await;
         database.run("INSERT INTO dated VALUES (1, '2024-01-01'), (2, '2024-01-02')").await;
@@ -169,11 +169,19 @@ async fn a_day_is_read_when_it_is_over_or_the_task_warns() {
             "table.whitelist=dated; mode=timestamp; timestamp.column.name=at; \
              timestamp.delay.interval.ms={delay}"
         );
-        let (mut task, context) = start(&database, &settings, &SourceOffsets::new()).await;
-
-        let ids = read_ids(&mut *task, 1).await;
-        let warns = context.report().warnings.concat().contains("is a DATE");
         let is_sqlite = database.dialect == Dialect::Sqlite;
-        assert_eq!((ids, warns), (if is_sqlite { vec![1, 2] } else { vec![1] }, is_sqlite));
+        for (waits, expected) in [(true, &[1][..]), (false, if is_sqlite { &[1, 2] } else { &[1] })]
+        {
+            let settings = format!("{settings}; headwater.wait.for.writers={waits}");
+            let (mut task, _) = start(&database, &settings, &SourceOffsets::new()).await;
+            assert_eq!(read_ids(&mut *task, 1).await, expected);
+        }
+
+        let (mut task, _) = start(&database, &settings, &SourceOffsets::new()).await;
+        if is_sqlite {
+            assert!(task.poll().await.expect_err("no choice").message().contains("is a DATE"));
+        } else {
+            assert_eq!(read_ids(&mut *task, 1).await, [1]);
+        }
     }
 }
