@@ -88,6 +88,7 @@ impl Page {
 
         let key_pointer =
             settings.key_pointer.as_deref().filter(|_| settings.writes_changes != Some(true));
+        require_same_beginning(&items, key_pointer, position, settings)?;
         let (new, mut next) = match &settings.mode {
             Mode::Count => {
                 let count = position
@@ -137,12 +138,6 @@ impl Page {
                     .to_owned(),
             );
         }
-        if next.seen.count > MAX_HASHES {
-            warnings.push(format!(
-                "The last page has more than {MAX_HASHES} records, so only records at its end are \
-                 recognized as new."
-            ));
-        }
         let is_inexact = |item: &&str| first_inexact_number(item).is_some();
         if !settings.rounds_numbers && new.iter().any(is_inexact) {
             return Err(ConnectError::fatal(
@@ -164,6 +159,32 @@ impl Page {
         let records = new.into_iter().map(record).collect::<Result<_>>()?;
         Ok(Self { records, next, warnings, skipped_changes })
     }
+}
+
+/// Fails if the new records of a page cannot be told from those that it had before.
+fn require_same_beginning(
+    items: &[&str],
+    key_pointer: Option<&str>,
+    position: &Position,
+    settings: &Settings,
+) -> Result<()> {
+    // With a chain, a page that has none of the repeated records is the next one.
+    let is_next = |pointer: &str| {
+        items.first().is_some_and(|it| {
+            scalar(it, pointer).is_ok_and(|it| it.as_ref() != Some(&position.offset))
+        })
+    };
+    if position.seen.have_moved(items, key_pointer)
+        && settings.writes_changes != Some(false)
+        && !matches!(&settings.mode, Mode::Chaining(pointer) if is_next(pointer))
+    {
+        return Err(ConnectError::fatal(format!(
+            "A repeated page had more than {MAX_HASHES} records, and no longer begins with \
+                 them, so its new records cannot be found. Request smaller pages, or take only those \
+                 after that number with http.key.changes.enable=false."
+        )));
+    }
+    Ok(())
 }
 
 /// Implements the `CHAINING` offset mode, in which the next request's offset comes from the

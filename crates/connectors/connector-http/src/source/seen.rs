@@ -19,29 +19,50 @@ pub(super) struct SeenRecords {
     /// The sorted hashes of the records' whole text, if `hashes` are those of their keys. They show
     /// that a skipped record has changed.
     text_hashes: Vec<u64>,
+    /// One hash of all the records in their order, if they are too many for `hashes`.
+    sequence_hash: Option<u64>,
 }
 
 impl SeenRecords {
     pub(super) fn of(items: &[&str], key_pointer: Option<&str>) -> Self {
         let text_hashes = key_pointer.map(|_| sorted_hashes(items, None)).unwrap_or_default();
-        Self { count: items.len(), hashes: sorted_hashes(items, key_pointer), text_hashes }
+        let sequence_hash = (items.len() > MAX_HASHES).then(|| sequence_hash(items, key_pointer));
+        Self {
+            count: items.len(),
+            hashes: sorted_hashes(items, key_pointer),
+            text_hashes,
+            sequence_hash,
+        }
+    }
+
+    /// Whether [`Self::unseen`] would skip other items than the produced ones, because it knows only
+    /// their number.
+    pub(super) fn have_moved(&self, items: &[&str], key_pointer: Option<&str>) -> bool {
+        let first = &items[..self.count.min(items.len())];
+        !items.is_empty()
+            && self.sequence_hash.is_some_and(|it| it != sequence_hash(first, key_pointer))
     }
 
     pub(super) fn from_fields(fields: &Fields) -> Option<Self> {
         let hashes = |name| {
             let hashes = fields.text(name).unwrap_or_default().split_terminator(',');
-            hashes.map(|text| u64::from_str_radix(text, 16).ok()).collect::<Option<_>>()
+            hashes.map(|text| u64::from_str_radix(text, 16).ok()).collect::<Option<Vec<_>>>()
         };
         Some(Self {
             count: fields.integer("skipped").unwrap_or(0).try_into().ok()?,
             hashes: hashes("hashes")?,
             text_hashes: hashes("text_hashes")?,
+            sequence_hash: hashes("sequence_hash")?.first().copied(),
         })
     }
 
     pub(super) fn add_to(&self, mut fields: Fields) -> Fields {
         fields = fields.with("skipped", self.count);
-        for (name, hashes) in [("hashes", &self.hashes), ("text_hashes", &self.text_hashes)] {
+        for (name, hashes) in [
+            ("hashes", self.hashes.as_slice()),
+            ("text_hashes", self.text_hashes.as_slice()),
+            ("sequence_hash", self.sequence_hash.as_slice()),
+        ] {
             if !hashes.is_empty() {
                 let hashes = Vec::from_iter(hashes.iter().map(|hash| format!("{hash:x}")));
                 fields = fields.with(name, hashes.join(","));
@@ -94,6 +115,10 @@ fn sorted_hashes(items: &[&str], key_pointer: Option<&str>) -> Vec<u64> {
     let mut hashes = Vec::from_iter(hashed.iter().map(|item| identity(item, key_pointer)));
     hashes.sort_unstable();
     hashes
+}
+
+fn sequence_hash(items: &[&str], key_pointer: Option<&str>) -> u64 {
+    hash(&String::from_iter(items.iter().map(|item| format!("{:x},", identity(item, key_pointer)))))
 }
 
 /// The hash that identifies an item: that of its key, or else of its text. The key is preferred,

@@ -164,6 +164,21 @@ async fn the_records_of_a_changing_page_are_identified_also_after_an_offset_with
 }
 
 #[tokio::test]
+async fn a_page_that_is_too_large_for_hashes_may_only_grow_at_its_end() -> Result<()> {
+    let large = "a".repeat(super::seen::MAX_HASHES + 1);
+    for mode in ["CURSOR_PAGINATION", "CHAINING"] {
+        let read = async |page: String| {
+            read_pages(mode, Fields::new().with("offset", "1"), &[&large, &page]).await
+        };
+        assert_eq!(read(format!("{large}b")).await?, (format!("{large}b"), Vec::new()), "{mode}");
+
+        let error = read(format!("b{large}")).await.expect_err("the new record is not found");
+        assert!(error.message().contains("no longer begins with them"), "{error}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn stored_hashes_stay_valid_and_a_page_of_equal_offsets_is_a_warning() -> Result<()> {
     let stored =
         Fields::new().with("offset", "1").with("skipped", 1).with("hashes", "3a30ffe6a0592368");
