@@ -1,5 +1,6 @@
 """MongoDB: events beside the Java connectors', both sources and the sink under kills, TLS, and a position that has left the oplog."""
 import json
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -25,6 +26,7 @@ def run(connect: Connect) -> None:
             captured = connect.check("all configurations run", mongodb_events.capture, connect, worker, server)
         connect.check("events and documents equal those of the Java connectors", mongodb_events.compare_all, captured)
         connect.check("both sources send each change once, and the sink copies them, despite kills", copy, connect, server)
+        connect.check("the remedy of a dropped collection's gap makes its copy equal", dropped, connect, server)
     with SecuredReplicaSet() as secured:
         connect.check("over TLS with a password, a lost position stops the task or starts a snapshot", lost_position, connect, secured)
 
@@ -75,6 +77,42 @@ def copy(connect: Connect, server: ReplicaSet) -> None:
     original = documents("load")
     connect.until(lambda: must(server.client.copy.items.count_documents({}) == len(original), "the copy is incomplete"))
     connect.until(lambda: must_match(documents("copy"), original))
+    for name in list(connect.connectors):
+        connect.delete(name)
+
+
+def dropped(connect: Connect, server: ReplicaSet) -> None:
+    """MongoDB's quick start, whose source begins at the present."""
+    def must_have(*ids: int) -> None:
+        must((found := sorted(it["_id"] for it in copied.find())) == list(ids), f"the copy has {found}")
+
+    def insert_first() -> None:
+        items.replace_one({"_id": 1}, {"at": time.time()}, upsert=True)
+        must_have(1)
+
+    def remedy() -> str:
+        must(gaps := connect.worker.request("GET", f"{path}/gaps")["gaps"], "the source has no gap")
+        return str(gaps[0]["remedy"])
+
+    items, copied, path = server.client.quick.items, server.client.quickcopy.items, "/connectors/dropped-source"
+    connect.create_topic("quick.items")
+    connect.create("dropped-sink", {"connector.class": SINK, "connection.uri": server.uri, "database": "quickcopy", "collection": "items", "topics": "quick.items",
+                                    "change.data.capture.handler": "com.mongodb.kafka.connect.sink.cdc.mongodb.ChangeStreamHandler", **STRINGS})
+    connect.create("dropped-source", {"connector.class": NATIVE, "connection.uri": server.uri, "database": "quick", "collection": "items", **STRINGS})
+    connect.until(insert_first)
+    items.drop()
+    items.insert_one({"_id": 9})
+    must("startup.mode=copy_existing" in eventually(remedy, 60), "the remedy names no setting")
+    connect.until(lambda: must_have(1, 9))
+
+    connect.worker.stop_connector("dropped-source")
+    connect.worker.request("PATCH", f"{path}/config", {"startup.mode": "copy_existing"})
+    copied.delete_many({})
+    connect.worker.request("DELETE", f"{path}/offsets")
+    connect.worker.request("PUT", f"{path}/resume")
+    connect.until(lambda: must_have(9))
+    items.insert_one({"_id": 10})
+    connect.until(lambda: must_have(9, 10))
     for name in list(connect.connectors):
         connect.delete(name)
 
