@@ -85,6 +85,21 @@ impl Written {
             && settings.iter().all(|name| self.lacks(name))
     }
 
+    fn is_plain_sink(&self) -> bool {
+        self.is_plain()
+            && !self.is_of(&[MIRROR])
+            && (self.has("topics") || self.has("topics.regex"))
+    }
+
+    /// Whether it is a sink that leaves `setting` at its default, and that has this converter or the
+    /// worker's.
+    fn may_read_with(&self, converter: &str, setting: &str) -> bool {
+        let has_it = |name| self.lacks(name) || self.get(name).ends_with(converter);
+        self.is_plain_sink()
+            && self.lacks(setting)
+            && ["key.converter", "value.converter"].into_iter().any(has_it)
+    }
+
     fn writes_protobuf(&self) -> bool {
         self.get("value.converter").ends_with("ProtobufConverter")
             && self.lacks("topics")
@@ -172,6 +187,17 @@ pub(super) const CHANGES: &[Change<Written>] = &[
                partitions and replication.factor of that group at -1.",
     },
     Change {
+        affects: |it| {
+            it.is_plain()
+                && it.is_of(&[POSTGRESQL, MYSQL, MARIADB])
+                && it.is("gaps.auto.repair", "true")
+                && it.has("skipped.operations")
+                && !it.get("skipped.operations").contains('t')
+        },
+        effect: "a source deletes all former rows of a table that is dropped and created again",
+        step: "If a copy is an archive, add t to skipped.operations.",
+    },
+    Change {
         affects: |it| it.is_plain() && it.leaves(&[MYSQL, MARIADB], "headwater.accept.cascades"),
         effect: "a cascading foreign key that the binary log lacks is a gap",
         step: "Remove the cascade, exclude its table, or set headwater.accept.cascades=true.",
@@ -218,10 +244,7 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "To copy them, set source.consumer.isolation.level=read_uncommitted.",
     },
     Change {
-        affects: |it| {
-            let is_sink = !it.is_of(&[MIRROR]) && (it.has("topics") || it.has("topics.regex"));
-            is_sink && it.is_plain() && it.lacks("consumer.override.isolation.level")
-        },
+        affects: |it| it.is_plain_sink() && it.lacks("consumer.override.isolation.level"),
         effect: "a sink gets no aborted records, and waits for open transactions",
         step: "To get them at once, set consumer.override.isolation.level=read_uncommitted.",
     },
@@ -372,7 +395,8 @@ pub(super) const CHANGES: &[Change<Written>] = &[
                     "headwater.accept.changed.values",
                 )
         },
-        effect: "a JDBC sink stops at a value that its column would round or store as another kind",
+        effect: "a JDBC sink stops at a value that its column would round or store as another kind, \
+                 and at a key that its collation takes for another",
         step: "Change the column's type, or keep such values with \
                headwater.accept.changed.values=true.",
     },
@@ -412,11 +436,74 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "To keep failing the task, set errors.tolerance=none.",
     },
     Change {
-        affects: |it| {
-            it.leaves(&[HTTP_SOURCE], "http.key.changes.enable") && it.has("http.key.json.pointer")
-        },
-        effect: "an HTTP source stops at a repeated record that has changed",
+        affects: |it| it.leaves(&[HTTP_SOURCE], "http.key.changes.enable"),
+        effect: "an HTTP source stops at a repeated record that has changed, and at a page of over \
+                 10,000 records that has changed before its end",
         step: "Set http.key.changes.enable=true, or keep skipping it with false.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[JDBC_SOURCE], "headwater.wait.for.writers") && !it.is("mode", "bulk")
+        },
+        effect: "a JDBC source stops on a replica, or at a DATE column whose changes it could miss",
+        step: "If its status has such a warning, keep polling with headwater.wait.for.writers=true \
+               on a replica, or with false for a DATE.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[REDIS_SINK], "headwater.write.unavailable.values")
+                && [
+                    ("redis.type", "STRING"),
+                    ("redis.type", "JSON"),
+                    ("redis.command", "SET"),
+                    ("redis.command", "JSONSET"),
+                ]
+                .iter()
+                .any(|(name, value)| it.is(name, value))
+        },
+        effect: "a sink of Redis strings or documents stops at the placeholder of a TOAST value",
+        step: "To keep writing it, set headwater.write.unavailable.values=true.",
+    },
+    Change {
+        affects: |it| {
+            it.leaves(&[REDIS_SINK], "headwater.hash.other.fields")
+                && (it.is("redis.type", "HASH") || it.is("redis.command", "HSET"))
+        },
+        effect: "a sink of Redis hashes stops at a record that lacks a field of its hash",
+        step: "Set headwater.hash.other.fields=delete, or go on merging the records with keep.",
+    },
+    Change {
+        affects: |it| it.leaves(&[S3_SINK], "store.kafka.headers"),
+        effect: "an S3 sink stops at a record with a header",
+        step: "Set store.kafka.headers=true, or keep dropping headers with false.",
+    },
+    Change {
+        affects: |it| {
+            it.may_read_with("JsonConverter", "headwater.round.numbers")
+                && (it.lacks("value.converter") || it.is("value.converter.schemas.enable", "false"))
+                || it.may_read_with("JsonSchemaConverter", "headwater.round.numbers")
+                || it.may_read_with("ProtobufConverter", "headwater.round.numbers")
+        },
+        effect: "a sink of JSON or Protobuf stops at a number beyond 64 bits",
+        step: "To keep rounding it in the sink, set headwater.round.numbers=true.",
+    },
+    Change {
+        affects: |it| it.may_read_with("ProtobufConverter", "headwater.round.times"),
+        effect: "a sink of Protobuf stops at a time with a fraction of a millisecond",
+        step: "Set value.converter.headwater.micro.timestamps=true, or go on cutting it with \
+               headwater.round.times=true.",
+    },
+    Change {
+        affects: |it| {
+            it.may_read_with("JsonSchemaConverter", "headwater.drop.undeclared.properties")
+        },
+        effect: "a sink with a JSON Schema stops at a property that the schema lacks",
+        step: "To keep leaving it out, set headwater.drop.undeclared.properties=true.",
+    },
+    Change {
+        affects: |it| it.may_read_with("StringConverter", "headwater.replace.invalid.bytes"),
+        effect: "a sink with StringConverter stops at bytes that are no text",
+        step: "To keep replacing them in the sink, set headwater.replace.invalid.bytes=true.",
     },
     Change {
         affects: |it| it.leaves(&[S3_SOURCE], "headwater.allow.expired"),

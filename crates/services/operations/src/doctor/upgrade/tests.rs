@@ -94,3 +94,78 @@ fn a_query_is_listed_for_its_skipped_records_and_its_windows() {
     assert_eq!(affected(&findings, "GRACE PERIOD"), "query A.");
     assert_eq!(affected(&findings, "NULLIF"), "query C.");
 }
+
+/// Each row has a part of a finding's step, a connector as release 0.5.0 accepted it, and the
+/// setting with which that finding ends.
+#[test]
+fn each_stop_is_listed_for_a_connector_of_the_previous_release_until_it_has_chosen() {
+    const POSTGRESQL: &str = "connector.class=io.debezium.connector.postgresql.PostgresConnector \
+        database.hostname=localhost topic.prefix=shop";
+    const MYSQL: &str = "connector.class=io.debezium.connector.mysql.MySqlConnector";
+    const MONGODB: &str = "connector.class=io.debezium.connector.mongodb.MongoDbConnector";
+    const JDBC_SINK: &str = "connector.class=io.debezium.connector.jdbc.JdbcSinkConnector topics=a";
+    const JDBC_SOURCE: &str = "connector.class=JdbcSourceConnector mode=timestamp";
+    const MIRROR: &str = "connector.class=MirrorSourceConnector source.cluster.alias=east";
+    const ACCEPTS: &str = "headwater.accept.changed.values=true";
+    const WARNS: &str = "event.converting.failure.handling.mode=warn";
+    const CHILDREN: &str = "headwater.accept.uncaptured.children=true";
+    const EXPIRES: &str = "topic.creation.default.cleanup.policy=delete";
+    const WRITES: &str = "headwater.write.unavailable.values=true";
+
+    let fine = format!("{JDBC_SOURCE} timestamp.granularity=micros_long");
+    let truncating = format!("{MYSQL} gaps.auto.repair=true skipped.operations=none");
+    for (step, connector, choice) in [
+        ("errors.tolerance=none", POSTGRESQL, "errors.tolerance=none"),
+        ("errors.tolerance=none", MYSQL, "errors.tolerance=all"),
+        ("column.exclude.list", POSTGRESQL, WARNS),
+        ("money.fraction.digits=3", POSTGRESQL, "money.fraction.digits=2"),
+        (CHILDREN, POSTGRESQL, CHILDREN),
+        ("add t to skipped.operations", &truncating, "skipped.operations=t"),
+        (EXPIRES, MONGODB, EXPIRES),
+        ("keep such values", JDBC_SINK, ACCEPTS),
+        ("cutting it to milliseconds", &fine, ACCEPTS),
+        ("headwater.wait.for.writers", JDBC_SOURCE, "headwater.wait.for.writers=true"),
+        ("headwater.wait.for.writers", JDBC_SOURCE, "mode=bulk"),
+        ("http.key.changes.enable", "connector.class=HttpSource", "http.key.changes.enable=false"),
+        ("headwater.allow.expired", "connector.class=S3Source", "headwater.allow.expired=true"),
+        (WRITES, "connector.class=RedisSink redis.type=JSON", WRITES),
+        (
+            "merging",
+            "connector.class=RedisSink redis.type=HASH",
+            "headwater.hash.other.fields=keep",
+        ),
+        ("store.kafka.headers", "connector.class=S3Sink", "store.kafka.headers=true"),
+        ("rounding it in the sink", JDBC_SINK, "headwater.round.numbers=true"),
+        ("replacing them in the sink", JDBC_SINK, "headwater.replace.invalid.bytes=true"),
+        ("headwater.round.times", JDBC_SINK, "value.converter=a key.converter=StringConverter"),
+        ("undeclared", JDBC_SINK, "headwater.drop.undeclared.properties=true"),
+        ("replication.factor=2", MIRROR, "replication.factor=2"),
+    ] {
+        let chosen = format!("{connector} {choice}");
+        let connectors = [("old", connector), ("chosen", &chosen), ("other", "connector.class=A")];
+        let connectors = connectors.map(|(name, settings)| (name.to_owned(), written(settings)));
+        let findings =
+            EarlierServices { connectors: connectors.into(), ..Default::default() }.changes();
+        assert_eq!(affected(&findings, step), "connector old.", "{step} of {connector}");
+    }
+}
+
+#[test]
+fn a_share_group_with_its_own_dead_letter_topic_is_listed_until_it_chooses_the_content() {
+    const TOPIC: &str = "errors.deadletterqueue.topic.name=dlq.jobs";
+    let groups = [
+        ("default", String::new(), ""),
+        ("named", TOPIC.to_owned(), ""),
+        ("offsets", format!("{TOPIC} errors.deadletterqueue.copy.record.enable=false"), ""),
+        ("off", TOPIC.to_owned(), "errors.deadletterqueue.auto.create.topics.enable=false"),
+    ];
+    let groups = groups.map(|(name, settings, broker)| {
+        (name.to_owned(), ShareGroup { settings: written(&settings), broker: written(broker) })
+    });
+    let brokers = [("1".to_owned(), Broker::default())];
+    let earlier = EarlierBrokers { brokers: brokers.into(), share_groups: groups.into() };
+    let findings = of_brokers(&Facts { earlier, ..Facts::default() });
+
+    assert_eq!(affected(&findings, "copy.record.enable"), "share group named.");
+    assert_eq!(affected(&findings, "auto.create.topics.enable"), "share group default.");
+}
