@@ -115,6 +115,7 @@ def recreated(schema: CapturedSchema) -> None:
     schema.sql("CREATE TABLE $.items (id int PRIMARY KEY, n int)")
     schema.await_gap("missed-changes", "REPAIRED")
     schema.await_equal("items")
+    schema.eventually(lambda: must("matches" not in (status := schema.command("status")), status))
     if schema.is_postgres:
         return
 

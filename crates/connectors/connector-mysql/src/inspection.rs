@@ -22,6 +22,14 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     Ok(problems)
 }
 
+/// As [`report`], for the result of [`problems`]. The warnings that it no longer has end, such as
+/// that of a missing table which has been created again.
+pub fn report_all(problems: Vec<Problem>, context: &Context) -> Result<()> {
+    let (warnings, errors): (Vec<_>, Vec<_>) = problems.into_iter().partition(|it| it.is_warning);
+    context.replace_warnings("server", warnings.into_iter().map(|it| it.message).collect());
+    report(errors, context)
+}
+
 /// Reports the problems found on the MySQL server: adds warnings to the task's status, and fails at
 /// the first error.
 pub fn report(problems: Vec<Problem>, context: &Context) -> Result<()> {

@@ -76,7 +76,7 @@ impl Task {
         if let (Ok(filter), Some(fields)) = (&log_filter, fields) {
             filter.report_gaps(fields, &mut connection, (&settings, &server), &context).await?;
         }
-        inspection::report(problems, &context)?;
+        inspection::report_all(problems, &context)?;
         let log_filter = log_filter?;
         if fields.is_none() {
             let refusals = cascades::refusals(&mut connection, &settings, &server).await?;

@@ -287,7 +287,6 @@ impl Task {
     }
 
     async fn close(&mut self) {
-        self.coverage.withdraw_warnings(&self.session.context);
         match mem::replace(&mut self.phase, Phase::Finished) {
             Phase::Snapshot(mut snapshot) => snapshot.guard.interrupt("the task has stopped").await,
             Phase::Stream(mut stream) => stream.close().await,
@@ -313,9 +312,8 @@ impl Task {
 async fn inspect(session: &mut Session) -> Result<()> {
     let Session { settings, context, catalog, .. } = session;
     let setup = Setup::read(catalog, settings).await?;
-    for warning in inspection::warnings(catalog, &setup).await? {
-        context.warn(warning.message);
-    }
+    let warnings = inspection::warnings(catalog, &setup).await?;
+    context.replace_warnings("tables", warnings.into_iter().map(|it| it.message).collect());
     Ok(())
 }
 

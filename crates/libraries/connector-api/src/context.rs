@@ -189,6 +189,12 @@ impl Context {
         self.warnings().withdraw(message);
     }
 
+    /// Reports the warnings of a check that the task repeats, and withdraws those of that check's
+    /// previous result that it lacks.
+    pub fn replace_warnings(&self, check: &'static str, messages: Vec<String>) {
+        self.warnings().replace(check, messages);
+    }
+
     /// Reports that data may be missing from the destination, as a gap of the whole connector that
     /// only an acknowledgement ends. [`Self::report_gap`] can name a table, a position and a repair.
     pub fn warn_of_gap(&self, message: impl Into<String>) {

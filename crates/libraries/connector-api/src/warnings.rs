@@ -1,6 +1,6 @@
 //! The warnings of a task: the latest ones for its status, and each one once for the log.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// The maximum number of warnings of each kind that a task's status shows.
 pub(crate) const MAX_SHOWN: usize = 20;
@@ -23,6 +23,7 @@ pub(crate) struct Warnings {
     shown: Latest<MAX_SHOWN>,
     unlogged: Latest<MAX_UNLOGGED>,
     remembered: VecDeque<String>,
+    by_check: BTreeMap<&'static str, Vec<String>>,
 }
 
 /// The last `MAX` warnings of each [`Kind`]. A warning displaces only older ones of its own kind.
@@ -63,6 +64,12 @@ impl Warnings {
     pub(crate) fn withdraw(&mut self, message: &str) {
         self.shown.by_kind[Kind::Other as usize].retain(|it| it != message);
         self.remembered.retain(|it| it != message);
+    }
+
+    pub(crate) fn replace(&mut self, check: &'static str, messages: Vec<String>) {
+        let previous = self.by_check.insert(check, messages.clone()).unwrap_or_default();
+        previous.iter().filter(|it| !messages.contains(it)).for_each(|it| self.withdraw(it));
+        messages.into_iter().for_each(|message| self.add(Kind::Other, message));
     }
 
     /// Adds the message of a gap to the log only. The status shows it for as long as it is open.
@@ -119,6 +126,17 @@ mod tests {
             assert_eq!(context.report().warnings, ["other"]);
         }
         assert_eq!(context.take_unlogged_warnings(), ["other", "locked", "locked"]);
+    }
+
+    #[test]
+    fn a_repeated_check_ends_only_its_own_former_warnings() {
+        let context = Context::new("c", 0, FileAccess::Unrestricted);
+        context.replace_warnings("server", vec!["old".into()]);
+        context.replace_warnings("tables", vec!["a".into(), "b".into()]);
+        context.replace_warnings("tables", vec!["b".into(), "c".into()]);
+
+        assert_eq!(context.report().warnings, ["old", "b", "c"]);
+        assert_eq!(context.take_unlogged_warnings(), ["old", "a", "b", "c"]);
     }
 
     #[test]

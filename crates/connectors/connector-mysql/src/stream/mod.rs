@@ -254,7 +254,7 @@ impl Stream {
         if has_ddl {
             cascades::report_gaps(&mut connection, &self.session).await?;
             let problems = inspection::problems(&mut connection, settings, &server).await?;
-            return inspection::report(problems, context);
+            return inspection::report_all(problems, context);
         }
 
         let problems = inspection::log_problems(&mut connection, settings, &server).await?;

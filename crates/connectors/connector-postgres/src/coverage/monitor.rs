@@ -55,8 +55,6 @@ pub struct Monitor {
     texts: [(&'static str, Option<String>); 2],
     timer: Timer,
     pending: Option<Outcome>,
-    /// The warnings of the last check, which end with their causes.
-    warnings: Vec<String>,
 }
 
 impl Monitor {
@@ -73,13 +71,7 @@ impl Monitor {
             texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
             timer: Timer::new(settings.config.status_interval),
             pending: None,
-            warnings: Vec::new(),
         }
-    }
-
-    /// The next run of the task repeats those that still apply.
-    pub fn withdraw_warnings(&self, context: &Context) {
-        self.warnings.iter().for_each(|warning| context.withdraw_warning(warning));
     }
 
     pub fn add_to_offset(&self, offset: Fields) -> Fields {
@@ -102,7 +94,7 @@ impl Monitor {
             self.checked_partitions = self.partitions.observe(&setup, catalog).await?.present;
             self.store(context);
         }
-        self.report(&setup, context)?;
+        Self::report(&setup, context)?;
         self.migrations.check_all(&setup, &delivered(&setup), session).await
     }
 
@@ -140,7 +132,7 @@ impl Monitor {
         let added = observe(&mut setup);
         let just_published = BTreeSet::from_iter(added.iter().map(|(id, _): &(TableId, _)| id.oid));
         gaps.extend(added);
-        let result = applied.and_then(|()| self.report(&setup, &session.context));
+        let result = applied.and_then(|()| Self::report(&setup, &session.context));
 
         self.migrations.check_all(&setup, &delivered(&setup), session).await?;
         self.report_undelivered(&setup, &session.context);
@@ -201,7 +193,7 @@ impl Monitor {
         }
     }
 
-    fn report(&mut self, setup: &Setup<'_>, context: &Context) -> Result<()> {
+    fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
         for (id, reason) in stopped_tables(setup) {
             context.report_stopped_table(GapSubject::Table(id.to_string()), &reason);
         }
@@ -209,13 +201,8 @@ impl Monitor {
         let problems =
             setup.publication.iter().flat_map(|publication| problems(setup, publication));
         let (warnings, errors): (Vec<_>, Vec<_>) = problems.partition(|it| it.is_warning);
-        let messages = Vec::from_iter(warnings.into_iter().map(|it| it.message));
-        for ended in self.warnings.iter().filter(|it| !messages.contains(it)) {
-            context.withdraw_warning(ended);
-        }
-        messages.iter().for_each(|message| context.warn(message));
-        self.warnings = messages;
-
+        context
+            .replace_warnings("publication", warnings.into_iter().map(|it| it.message).collect());
         errors.into_iter().next().map_or(Ok(()), |error| Err(ConnectError::fatal(error.message)))
     }
 
