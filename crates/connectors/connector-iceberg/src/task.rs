@@ -248,6 +248,11 @@ fn report(outcome: Result<()>, index: usize, put: &mut PutContext) -> Result<()>
 
 #[async_trait]
 impl SinkTask for Task {
+    fn writes_keys(&self) -> bool {
+        let config = &self.catalog.settings.config;
+        config.upserts && config.id_columns.is_empty()
+    }
+
     fn needs_topics(&self) -> bool {
         true
     }

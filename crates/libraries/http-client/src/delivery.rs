@@ -24,6 +24,11 @@ pub trait Destination: Send {
         false
     }
 
+    /// See [`SinkTask::writes_keys`].
+    fn writes_keys(&self) -> bool {
+        false
+    }
+
     /// The setting that the user must give before this record is sent. See
     /// [`SinkTask::required_choice`].
     fn required_choice(&self, _record: &Record) -> Option<Choice> {
@@ -149,6 +154,10 @@ impl<D: Destination> Delivery<D> {
 
 #[async_trait]
 impl<D: Destination> SinkTask for Delivery<D> {
+    fn writes_keys(&self) -> bool {
+        self.destination.writes_keys()
+    }
+
     fn required_choice(&self, record: &Record, _: bool) -> Option<Choice> {
         self.destination.required_choice(record)
     }

@@ -126,6 +126,10 @@ impl Destination for HttpApi {
             && matches!(self.settings.on_null, OnNull::Ignore | OnNull::Log)
     }
 
+    fn writes_keys(&self) -> bool {
+        self.settings.has_key
+    }
+
     fn required_choice(&self, record: &Record) -> Option<Choice> {
         self.settings.tombstone_choice.filter(|_| record.is_tombstone())
     }

@@ -106,6 +106,8 @@ pub(super) struct Settings {
     framing: [String; 3],
     /// Whether the URL or the headers depend on the record.
     pub has_variables: bool,
+    /// Whether its key is among those variables.
+    pub has_key: bool,
     pub max_records: usize,
     pub on_null: OnNull,
     /// `None` if the user has chosen.
@@ -129,9 +131,8 @@ impl Settings {
             if is_array && !text.is_set { bracket.to_owned() } else { text.0.clone() }
         };
 
-        if *config.on_null == OnNull::Delete
-            && url.names().chain(headers.names()).all(|name| name != "key")
-        {
+        let has_key = url.names().chain(headers.names()).any(|name| name == "key");
+        if *config.on_null == OnNull::Delete && !has_key {
             let message = format!(
                 "{ON_NULL}=delete needs ${{key}} in {URL} or headers, or a tombstone would delete \
                  everything."
@@ -143,6 +144,7 @@ impl Settings {
         Ok(Self {
             method: config.method.parse().expect("the setting lists valid methods"),
             has_variables,
+            has_key,
             url,
             headers,
             is_json,
