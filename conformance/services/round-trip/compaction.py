@@ -16,7 +16,7 @@ def create_topics(replica: Replica, partitions: dict[str, int]) -> None:
     compacted = TABLES if Feature.COMPACTION in replica.plan.features else ()
     for name in {*compacted, *partitions}:
         if f"origin.{name}" in replica.pipeline.tables:
-            settings = [word for setting in SETTINGS for word in ("--config", setting) if name in compacted]
+            settings = [word for setting in (SETTINGS if name in compacted else ["cleanup.policy=delete"]) for word in ("--config", setting)]
             replica.servers.kafka_topics("--create", "--topic", replica.pipeline.topic(f"origin.{name}"), "--partitions", str(partitions.get(name, 1)), *settings)
 
     # Compaction can leave only the marker for an unchanged TOAST value, which a source writes only on request.

@@ -215,7 +215,8 @@ class Migrations:
     def added_columns(self) -> None:
         self.database.sql("CREATE SCHEMA app; CREATE TABLE app.users (id int PRIMARY KEY, name varchar(9) NOT NULL);"
                           "INSERT INTO app.users VALUES " + ",".join(f"({key}, 'old')" for key in range(12)))
-        created = headwater("kafka-topics", "--bootstrap-server", self.bootstrap, "--create", "--topic", self.topic, "--partitions", "3")
+        created = headwater("kafka-topics", "--bootstrap-server", self.bootstrap, "--create", "--topic", self.topic, "--partitions", "3",
+                            "--config", "cleanup.policy=delete")
         must(created.returncode == 0, created.stderr)
         self.worker.put("users", self.source)
         self.worker.put("users-copy", self.sink)

@@ -105,6 +105,16 @@ def an_unstorable_value_becomes_null_and_a_gap(node: Node, shop: Shop) -> None:
         must_become_equal(lambda: mysql.sql(f"{query} reports.endless"), expected)
 
 
+def a_far_date_is_copied_and_no_json_stops_a_sink(node: Node, shop: Shop) -> None:
+    shop.sql(r"""CREATE TABLE far (id INT PRIMARY KEY, day DATE, at TIMESTAMP, instant TIMESTAMPTZ, body JSON);
+                 INSERT INTO far VALUES (1, '5874897-12-31', '12000-02-29 01:02:03.000004', '10000-01-01 00:00+00', '"\u0000"')""")
+    addition = "ALTER SOURCE shop ADD TABLES (far);"
+    shop.sql(node.advice(addition))
+    node.sql(f"{addition} CREATE SINK far FROM far INTO {shop.url('writer')};")
+    shop.must_equal("SELECT id, day, at, instant FROM writer.far", "SELECT id, day, at, instant FROM far")
+    node.shows("DESCRIBE SINK far;", "gets NULL")
+
+
 def neither_a_value_nor_a_name_stops_the_source(node: Node, shop: Shop) -> None:
     shop.sql("CREATE TABLE odd (id INT PRIMARY KEY, total NUMERIC(10, 2) NOT NULL, sizes INT[] NOT NULL, имя TEXT); INSERT INTO odd VALUES (1, 1, '{1}', 'a')")
     addition = "ALTER SOURCE shop ADD TABLES (odd);"
@@ -120,7 +130,7 @@ def neither_a_value_nor_a_name_stops_the_source(node: Node, shop: Shop) -> None:
 
 STEPS = [a_url_can_have_another_spelling, unchanged_and_widened_types_stop_no_view, another_type_stops_only_the_views_that_use_the_column,
          a_key_gets_another_type, a_formerly_generated_column_is_captured, a_column_of_a_view_cannot_return_with_another_type,
-         an_unstorable_value_becomes_null_and_a_gap, neither_a_value_nor_a_name_stops_the_source]
+         an_unstorable_value_becomes_null_and_a_gap, a_far_date_is_copied_and_no_json_stops_a_sink, neither_a_value_nor_a_name_stops_the_source]
 
 
 def run(checks: Checks, work: Path) -> None:
