@@ -6,10 +6,8 @@ use std::fmt::{self, Display};
 use headwater_connector_api::Fields;
 pub use headwater_connector_api::gaps::kinds::LATE_TABLE;
 use headwater_connector_api::gaps::kinds::MISSED_CHANGES;
-use headwater_connector_api::gaps::{Gap, GapSubject, Repair, kinds};
-use headwater_connector_api::tables::{
-    ALTERED, EXPLAINS_DELETES, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS,
-};
+use headwater_connector_api::gaps::{EXPLAINS_DELETES, Gap, GapSubject, Repair, kinds};
+use headwater_connector_api::tables::{ALTERED, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
 
 use crate::warnings::list;
 

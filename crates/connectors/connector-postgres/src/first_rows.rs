@@ -9,8 +9,8 @@ use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::StoredGap;
 
 use crate::catalog::{sees_all, showing_wait};
-use crate::incremental::{TableScan, send_rows};
 use crate::session::Session;
+use crate::table_scan::{TableScan, send_rows};
 use crate::wire::Lsn;
 
 /// Takes the place of a surrogate key in the stored request. No column can have this name.

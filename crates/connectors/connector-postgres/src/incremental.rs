@@ -10,10 +10,9 @@
 use std::collections::HashMap;
 
 use headwater_change_events::{
-    Batch, Change, ChunkBackoff, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, gaps,
-    kafka_signals,
+    Batch, ChunkBackoff, SnapshotQueue, SnapshotRequest, gaps, kafka_signals,
 };
-use headwater_connect_data::{ConnectError, Result, Value};
+use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Progress, Signal, now_us};
 
 use crate::catalog::{TableId, showing_wait};
@@ -22,33 +21,9 @@ use crate::first_rows::{self, FirstRows};
 use crate::migrations::writers;
 use crate::publication::published_part;
 use crate::session::Session;
-use crate::source::Source;
 use crate::table::{ColumnValues, Columns, Table};
+use crate::table_scan::{TableScan, send_rows};
 use crate::wire::{Cell, Lsn, Row};
-
-/// The table that the incremental snapshot is reading.
-pub struct TableScan {
-    pub table: Table,
-    /// The columns by which the table's rows are sorted.
-    order: Vec<usize>,
-    /// The publication's condition for rows.
-    pub row_filter: String,
-    estimated_rows: u64,
-    rows: u64,
-    /// The end of the WAL when the table's definition was read.
-    defined_at: Lsn,
-    /// The transactions that must end before the first chunk is read.
-    writers: Vec<u32>,
-    backoff: ChunkBackoff,
-}
-
-impl TableScan {
-    /// The columns that match a streamed change to a row of the snapshot chunk: the table's unique
-    /// columns, or else the scan's sort columns.
-    fn identity(&self) -> &[usize] {
-        if self.table.unique_columns.is_empty() { &self.order } else { &self.table.unique_columns }
-    }
-}
 
 struct Chunk {
     rows: Vec<Option<Row>>,
@@ -285,35 +260,6 @@ impl Incremental {
         self.queue.advance(chunk.last_key, &session.context);
         Ok(())
     }
-}
-
-/// Adds a read event for each row to the batch.
-pub fn send_rows<'a>(
-    scan: &mut TableScan,
-    rows: impl Iterator<Item = &'a Row>,
-    session: &mut Session,
-    batch: &mut Batch,
-) -> Result<()> {
-    let table = &scan.table;
-    let source = Source {
-        time_us: now_us(),
-        snapshot: Some(SnapshotMarker::Incremental),
-        ..Source::default()
-    };
-    let source = session.events.shared_source(&table.id, &source);
-    for row in rows {
-        scan.rows += 1;
-        let Some((key, after)) = table.convert_or_skip(&row.cells())? else { continue };
-        let change = Change::new(Operation::Read, key, Value::Null, after);
-        batch.records.push(session.events.change(table, change, source.clone(), Value::Null));
-    }
-
-    session.context.set_progress(Some(Progress {
-        description: format!("incremental snapshot of {}", table.id),
-        done: scan.rows,
-        total: (scan.estimated_rows > 0).then(|| scan.estimated_rows.max(scan.rows)),
-    }));
-    Ok(())
 }
 
 /// Whether the table has a key by which it can be read in ranges.

@@ -46,6 +46,7 @@ mod source;
 mod startup;
 mod stream;
 mod table;
+mod table_scan;
 mod task;
 mod timeline;
 mod types;

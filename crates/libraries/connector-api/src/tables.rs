@@ -27,11 +27,6 @@ pub const NEW_TOPIC: &str = "new_topic";
 /// requests that snapshot if it cannot write the rows.
 pub const DEFERRED_SNAPSHOT: &str = "deferred_snapshot";
 
-/// The flag in a gap's details that says that the connector has itself seen the cause of any number
-/// of missing rows, such as a dropped table. Later occurrences of an open gap keep it. The repair may
-/// then delete as much as a TRUNCATE would.
-pub const EXPLAINS_DELETES: &str = "explains_deletes";
-
 /// The [source](headwater_connect_data::ConnectError::with_source) of the error of a
 /// [scan](SourceTables::scan) that has given way to another session. The verification begins again.
 #[derive(Clone, Copy, Debug, thiserror::Error)]

@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::{Gap, GapState, GapSubject, Repair, RepairOutcome, StoredGap, kinds};
+use super::{EXPLAINS_DELETES, Gap, GapState, GapSubject, Repair, RepairOutcome, StoredGap, kinds};
 use crate::clock::now_ms;
-use crate::tables::EXPLAINS_DELETES;
 
 /// The maximum number of open gaps of a connector. Further ones are occurrences of a single gap of
 /// the whole connector.

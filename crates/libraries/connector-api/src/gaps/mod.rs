@@ -40,6 +40,10 @@ use std::fmt;
 use crate::offsets::Fields;
 pub use ledger::{FinishedRepair, GapLedger, MAX_GAPS};
 
+/// The flag in a gap's details that says that the connector has itself seen the cause of any number
+/// of missing rows, such as a dropped table. Later occurrences of an open gap keep it. The repair may
+/// then delete as much as a TRUNCATE would.
+pub const EXPLAINS_DELETES: &str = "explains_deletes";
 /// The field of a gap's details that has the digest of its fingerprint.
 const FINGERPRINT: &str = "fingerprint";
 

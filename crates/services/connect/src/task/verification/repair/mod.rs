@@ -31,8 +31,8 @@ use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::gaps::kinds::{
     FORMER_KEYS, LOST_LOG, Losses, STOPPED_TABLE, UNREAD_ROWS, UNSENT_TRUNCATE,
 };
-use headwater_connector_api::gaps::{GapSubject, StoredGap};
-use headwater_connector_api::tables::{EXPLAINS_DELETES, KEYS_MOVED};
+use headwater_connector_api::gaps::{EXPLAINS_DELETES, GapSubject, StoredGap};
+use headwater_connector_api::tables::KEYS_MOVED;
 use headwater_connector_api::{Fields, Plugin};
 use headwater_host::platform::verification::Report;
 use headwater_table_repair::{Destination, Limits, Tally, Writer};
