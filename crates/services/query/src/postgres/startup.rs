@@ -180,19 +180,20 @@ async fn log_in(
     })
 }
 
-/// Splits `options` at the spaces that no backslash escapes.
+/// Splits `options` at the spaces that no backslash escapes, except for those after `-c`.
 fn split_options(options: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut letters = options.chars();
     while let Some(letter) = letters.next() {
         let word = words.last_mut().expect("there is always a word");
         match letter {
+            ' ' if word == "-c" => {}
             ' ' => words.push(String::new()),
             '\\' => word.extend(letters.next()),
             _ => word.push(letter),
         }
     }
-    words.retain(|word| !word.is_empty() && word != "-c");
+    words.retain(|word| !word.is_empty());
     words
 }
 
@@ -214,4 +215,26 @@ fn initial_settings(parameters: &BTreeMap<&str, &str>) -> Result<Settings> {
         }
     }
     Ok(settings)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn options_have_all_forms_of_libpq() {
+        let value_with = |options| {
+            let settings = initial_settings(&BTreeMap::from([("options", options)]))?;
+            settings.get("application_name").map(|(_, value)| value.to_owned())
+        };
+        for options in [
+            r"-c application_name=a\ b",
+            r"-capplication_name=a\ b",
+            r"--application-name=a\ b",
+            r" -c statement_timeout=5  -c  application_name=a\ b ",
+        ] {
+            assert_eq!(value_with(options).as_deref(), Ok("a b"), "{options}");
+        }
+        assert!(value_with("application_name=a").is_err() && value_with("-c").is_err());
+    }
 }
