@@ -111,6 +111,23 @@ def shell_shows_rows(node: Node) -> None:
     must('"mz_diff":1,' in line and '"item2"' in line, f"the shell prints {line!r}")
 
 
+def gap_ends_subscription(node: Node, shop: Shop) -> None:
+    with psycopg.connect(node.postgresql) as connection:
+        connection.execute("DECLARE c CURSOR FOR SUBSCRIBE totals WITH (PROGRESS)")
+        connection.execute("FETCH 1 c")
+        shop.connection.execute("ALTER TABLE orders RENAME TO former_orders; UPDATE former_orders SET amount = 0")
+
+        def error() -> str | None:
+            try:
+                connection.execute("FETCH ALL c WITH (timeout = '1s')")
+            except psycopg.Error as failure:
+                return f"{failure.sqlstate} {failure}"
+            return None
+
+        text = wait_for(error, PATIENCE_S, "the subscription does not end")
+        must(text.startswith("55000 The rows of TOTALS may differ") and "gap" in text, text)
+
+
 def run(checks: Checks, work: Path) -> None:
     with PostgreSQL() as database, Node(work) as node, ExitStack() as stack:
         url = f"postgresql://postgres@127.0.0.1:{database.port}/postgres"
@@ -143,3 +160,4 @@ def run(checks: Checks, work: Path) -> None:
         node.start()
         shop.work(10)
         checks.check("subscribe: they resume after the node was killed", all_follow)
+        checks.check("subscribe: a gap of the table ends a subscription of its view", gap_ends_subscription, node, shop)

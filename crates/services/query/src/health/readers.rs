@@ -219,6 +219,33 @@ pub(crate) async fn require_flowing(call: &Call, inputs: &[Input], host: &dyn Ho
     Ok(())
 }
 
+/// Why the rows of a relation may be those of no state that its database had.
+#[derive(Clone)]
+pub(crate) struct Gap {
+    /// Whether it is expected to end by itself.
+    pub is_being_repaired: bool,
+    pub explanation: String,
+}
+
+/// The worst gap among the captured tables from which `table` is computed, as of a second ago.
+pub(crate) async fn known_gap(call: &Call, table: &Collection) -> Result<Option<Gap>> {
+    let state = current_state(call).await?;
+    if Lineage::of(&state, &table.topic).tables.is_empty() {
+        return Ok(None);
+    }
+
+    let health = check(call, &state, table, Depth::LOOKUP).await;
+    let Some(target) = health.scope.targets.first() else { return Ok(None) };
+    let gaps = health.delays(target).filter_map(|finding| match finding.code {
+        Code::StoppedTable | Code::OpenGap => Some((false, finding)),
+        Code::RepairingGap | Code::BeforeEndOfGap | Code::Snapshot => Some((true, finding)),
+        _ => None,
+    });
+    let Some((is_being_repaired, finding)) = gaps.min_by_key(|it| it.0) else { return Ok(None) };
+    let explanation = explain(finding, target, &Audience::of(call, &health).await);
+    Ok(Some(Gap { is_being_repaired, explanation }))
+}
+
 /// Ends with the error of [`require_flowing`]. A failed request proves nothing about the inputs.
 pub(crate) async fn until_failed(call: &Call, inputs: &[Input], host: &dyn Host) -> Failure {
     loop {

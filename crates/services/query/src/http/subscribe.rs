@@ -14,7 +14,7 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::{StreamExt as _, stream};
-use headwater_postgres_port::Subscribe;
+use headwater_postgres_port::{Command, Query as PortQuery, Subscribe};
 use headwater_sql::postgres::Parameter;
 use headwater_sql::{Field, JsonStyle, Row, Type, write_json};
 use serde::{Deserialize, Serialize};
@@ -73,8 +73,16 @@ fn parameter(json: &RawValue) -> Result<Parameter> {
     Ok(Parameter { ty: None, text })
 }
 
-fn parse(text: &str) -> Result<Subscribe> {
-    Subscribe::parse(text).map_err(|error| Failure::statement(error.message))
+fn parse(text: &str, given: usize) -> Result<Subscribe> {
+    match Command::parse(text).map_err(|error| Failure::statement(error.message))? {
+        (Command::Query(PortQuery::Subscribe(statement)), needed) if needed == given => {
+            Ok(statement)
+        }
+        (Command::Query(PortQuery::Subscribe(_)), needed) => Err(Failure::statement(format!(
+            "The request has {given} parameters; the statement has {needed}."
+        ))),
+        _ => Err(Failure::statement("This resource takes one SUBSCRIBE statement.")),
+    }
 }
 
 impl Statement {
@@ -86,7 +94,7 @@ impl Statement {
         let mut session = Session::new(self.properties.clone(), Map::new())?;
         session.user = issuer.as_ref().map(|issuer| issuer.user.clone());
         Ok(Request {
-            statement: parse(&self.sql)?,
+            statement: parse(&self.sql, self.parameters.len())?,
             parameters: self.parameters.iter().map(|it| parameter(it)).collect::<Result<_>>()?,
             session,
             last_position: last_position.filter(|it| !it.is_empty()),
@@ -184,7 +192,7 @@ pub(super) async fn run_in_script(
     output: &mut Output,
 ) -> Result<Infallible> {
     let request = Request {
-        statement: parse(&headwater_sql::substitute(text, &session.variables)?)?,
+        statement: parse(&headwater_sql::substitute(text, &session.variables)?, 0)?,
         parameters: Vec::new(),
         session: session.for_subscription(),
         last_position: None,

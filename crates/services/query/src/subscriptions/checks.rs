@@ -1,6 +1,6 @@
 //! Repeats what a SELECT checks once: the reader's right, that the server is in contact with its
-//! cluster, and that no view has failed. No broker checks the right, because a copy reads as the
-//! services.
+//! cluster, that no view has failed, and whether a table has a gap. No broker checks the right,
+//! because a copy reads as the services.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::catalog::owners::grants::MAX_AGE;
 use crate::failure::{Failure, Result};
-use crate::health::readers;
+use crate::health::readers::{self, Gap};
 use crate::mutex::lock;
 use crate::server::Call;
 use crate::server::access::grant_resource;
@@ -59,8 +59,8 @@ impl TokenIssuer {
     }
 }
 
-/// When the last check that passed had begun.
-type Passed = tokio::sync::Mutex<Option<Instant>>;
+/// When the last check that passed had begun, and the gap that it found.
+type Passed = tokio::sync::Mutex<Option<(Instant, Option<Gap>)>>;
 
 /// By everything on which a check depends.
 #[derive(Default)]
@@ -93,16 +93,16 @@ impl Checks {
 }
 
 impl Check {
-    /// Also fails if the right cannot be confirmed.
+    /// Also fails if the right cannot be confirmed. Returns the relation's gap, if it has one.
     pub(super) async fn require(
         &self,
         call: &Call,
         issuer: Option<&TokenIssuer>,
         plan: &Plan,
-    ) -> Result<()> {
+    ) -> Result<Option<Gap>> {
         let mut passed = self.0.lock().await;
-        if passed.is_some_and(|at| at.elapsed() < MAX_AGE) {
-            return Ok(());
+        if let Some((_, gap)) = passed.as_ref().filter(|(at, _)| at.elapsed() < MAX_AGE) {
+            return Ok(gap.clone());
         }
 
         let (began, server, input) = (Instant::now(), &call.server, &plan.input);
@@ -116,12 +116,13 @@ impl Check {
 
             match readers::require_flowing(call, std::slice::from_ref(input), &*plan.host).await {
                 // A failed request proves nothing about the view.
-                Err(failure) if failure.status().is_server_error() => Ok(()),
-                outcome => outcome,
+                Err(failure) if failure.status().is_server_error() => {}
+                outcome => outcome?,
             }
+            readers::known_gap(call, &input.source).await
         };
-        Box::pin(check).await?;
-        *passed = Some(began);
-        Ok(())
+        let gap = Box::pin(check).await?;
+        *passed = Some((began, gap.clone()));
+        Ok(gap)
     }
 }

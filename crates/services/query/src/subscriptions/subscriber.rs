@@ -1,8 +1,8 @@
 //! The task of one subscription.
 //!
 //! It joins the relation's feed, catches up from its position to the feed's state, and then forwards
-//! the feed's commits. It begins again whenever the feed drops it or the catalog changes, so a start,
-//! a reconnection, a full queue and a rebuilt copy are all the same case.
+//! the feed's commits. It begins again whenever the feed drops it, the catalog changes or a table
+//! has a gap. So a start, a reconnection, a full queue and a rebuilt copy are all the same case.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -20,7 +20,9 @@ use super::feed::{Admission, Current};
 use super::groups::Commit;
 use super::keys::{Point, end_of};
 use super::{Batch, Request, keys, shared};
+use crate::catalog::owners::grants::MAX_AGE;
 use crate::failure::{Failure, POSITION_LOST, Result, TOO_MANY_REQUESTS};
+use crate::health::readers::Gap;
 use crate::server::Call;
 use crate::server::transient_queries::Registration;
 use crate::statements::subscribe::{self, Plan};
@@ -99,12 +101,14 @@ impl Subscriber {
 
     async fn follow(&mut self) -> Result<Infallible> {
         loop {
+            Box::pin(self.outlast_gap()).await?;
             let admission = Box::pin(self.join()).await?;
             Box::pin(self.catch_up(&admission)).await?;
 
             // A state would keep the copy's files on the disk.
             let Admission { mut queue, .. } = { admission };
             while let Some(commit) = queue.next().await
+                && self.require_checks().await?.is_none()
                 && !self.is_outdated()
             {
                 self.forward(commit).await?;
@@ -114,6 +118,34 @@ impl Subscriber {
 
     fn setting(&self, name: &str) -> Duration {
         Duration::from_millis(self.call.server.context.settings().size(name) as u64)
+    }
+
+    async fn require_checks(&self) -> Result<Option<Gap>> {
+        self.check.require(&self.call, self.request.issuer.as_ref(), &self.plan).await
+    }
+
+    /// Sends nothing while a table has a gap, because its topic then has rows of several moments. An
+    /// open gap gets some time, in which its source can begin the repair.
+    async fn outlast_gap(&self) -> Result<()> {
+        let (began, mut repairing_at) = (Instant::now(), Instant::now());
+        while let Some(Gap { is_being_repaired, explanation }) = self.require_checks().await? {
+            if is_being_repaired {
+                repairing_at = Instant::now();
+            }
+
+            let wait = self.setting("query.state.wait.ms");
+            if repairing_at.elapsed() > wait
+                || began.elapsed() > wait + self.setting("query.build.wait.ms")
+            {
+                let name = &self.plan.input.source.name;
+                return Err(Failure::statement(format!(
+                    "The rows of {name} may differ from its database. {explanation} Resume the \
+                     subscription when the gap has ended."
+                )));
+            }
+            sleep(MAX_AGE).await;
+        }
+        Ok(())
     }
 
     /// Whether the catalog has changed since the query was planned.
@@ -129,10 +161,8 @@ impl Subscriber {
 
         let [old, new] = [&self.plan, &plan].map(|it| (&it.query.identity, &it.input.source.name));
         if old != new {
-            let name = &self.plan.input.source.name;
-            let message = format!(
-                "The definition of {name} or of the query has changed. Subscribe again without a position."
-            );
+            let message = "The definition of a relation or a function in the query has changed. \
+                           Subscribe again without a position.";
             return Err(Failure::new(POSITION_LOST, message));
         }
         self.plan = plan;
@@ -278,7 +308,8 @@ impl Subscriber {
             return Err(Failure::new(TOO_MANY_REQUESTS, message));
         };
 
-        self.check.require(&self.call, self.request.issuer.as_ref(), &self.plan).await?;
+        // A gap does not concern a state that was chosen before it.
+        self.require_checks().await?;
         permit.send(batch);
         Ok(())
     }

@@ -155,6 +155,8 @@ fn a_partitioned_stream_is_followed_through_a_view_with_one_partition() {
     let mut events =
         Events::of(post(&it.server.client(), "", &json!({"sql": sql, "parameters": ["tea"]})));
     assert_eq!(events.next(), "snapshot {removed:[],added:[{n:1,n_1:1}]}");
+    let refusal = post(&it.server.client(), "", &json!({"sql": sql})).text();
+    assert!(refusal.contains("has 0 parameters; the statement has 1"), "{refusal}");
     it.produce([order("jam", 3), order("tea", 4)]);
     assert_eq!(events.next(), "changes {removed:[{n:1,n_1:1}],added:[{n:5,n_1:5}]}");
 }
