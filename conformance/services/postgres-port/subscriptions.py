@@ -1,8 +1,9 @@
-"""Drivers and a browser keep copies of results with SUBSCRIBE, while the database changes and the node is killed.
+"""Drivers and a browser keep copies of results with SUBSCRIBE, while the database changes, its topics are compacted and the node is killed.
 
 Each client in `subscribers/` prints its whole copy at every mark, and a driver also reconnects after every few marks. The copies
 must be results that PostgreSQL has had, in their order.
 """
+import json
 import os
 import random
 import re
@@ -18,12 +19,13 @@ from harness.databases import PostgreSQL
 from harness.paths import CONFORMANCE, HEADWATER
 from harness.ports import free_port
 from harness.results import Checks, must, wait_for
-from servers import Node, psql
+from servers import Node, output, psql
 
 HERE, CLIENTS = Path(__file__).parent / "subscribers", os.environ["CLIENTS"]
 GUIDE = CONFORMANCE.parent / "docs/process/live-page.md"
 PATIENCE_S = 300
 
+TOPICS = ["shop.public.orders", "TOTALS"]
 VIEW = "SELECT customer, item, count(*) AS orders, sum(amount) AS total FROM orders GROUP BY customer, item"
 ORDERS = "SELECT id, item, amount FROM orders WHERE customer = $1"
 TOTALS = "SELECT item, orders, total FROM totals WHERE customer = $1"
@@ -102,6 +104,29 @@ def commands(node: Node, work: Path) -> dict[str, tuple[str, list[str]]]:
     }
 
 
+def compact(node: Node, shop: Shop) -> None:
+    """Lets the cleaner work at once, and waits until it has removed the first records of the table."""
+    def headwater(*arguments: str) -> str:
+        return output(HEADWATER, *arguments, "--server", node.bootstrap)
+
+    def is_compacted() -> bool:
+        shop.commit("UPDATE orders SET amount = amount + 1")
+        return bool(json.loads(headwater("consume", TOPICS[0], "--max-messages", "1", "--format", "json"))["offset"] > 0)
+
+    for topic in TOPICS:
+        headwater("topics", "config", topic, "segment.ms=500", "min.cleanable.dirty.ratio=0")
+    wait_for(is_compacted, PATIENCE_S, "the topic is not compacted", every=0.3)
+
+
+def restart_without_copies(node: Node, shop: Shop, work: Path) -> None:
+    """The node then has to find the clients' positions in the topics, as another node would."""
+    node.kill()
+    shop.work(10)
+    [copies] = work.glob("**/sql/copies")
+    copies.rename(work / "lost-copies")
+    node.start()
+
+
 def shell_shows_rows(node: Node) -> None:
     command = [HEADWATER, "sql", "--url", f"http://{node.id}/sql", "--format", "json", "-e", "SUBSCRIBE (SELECT item FROM orders WHERE id = 2)"]
     with subprocess.Popen(["timeout", str(PATIENCE_S), *command], stdout=subprocess.PIPE, text=True) as shell:
@@ -129,13 +154,16 @@ def gap_ends_subscription(node: Node, shop: Shop) -> None:
 
 
 def run(checks: Checks, work: Path) -> None:
-    with PostgreSQL() as database, Node(work) as node, ExitStack() as stack:
+    node = Node(work)
+    node.command.append("--override=log.cleaner.backoff.ms=200")
+    with PostgreSQL() as database, node, ExitStack() as stack:
         url = f"postgresql://postgres@127.0.0.1:{database.port}/postgres"
         shop = Shop(stack.enter_context(psycopg.connect(url, autocommit=True)))
         shop.commit("CREATE TABLE orders (id int PRIMARY KEY, customer text, item text, amount numeric(10, 2))",
                     f"CREATE VIEW totals AS {VIEW}", filling(40))
         psql(node.postgresql, f"CREATE SOURCE shop FROM '{url}' FOR TABLES (orders)", "CREATE INDEX ON orders (customer)",
              f"CREATE MATERIALIZED VIEW totals AS {VIEW}")
+        checks.check("subscribe: the topics are compacted", compact, node, shop)
         checks.check("subscribe: the shell", shell_shows_rows, node)
 
         environment = {"NODE_PATH": f"{CLIENTS}/node_modules", "HEADWATER": f"http://{node.id}", "PORT": str(free_port())}
@@ -155,9 +183,7 @@ def run(checks: Checks, work: Path) -> None:
         checks.check("subscribe: they follow a TRUNCATE and a large transaction", all_follow)
         shop.commit("DELETE FROM orders WHERE id > 30")
         shop.work(10)
-        node.kill()
-        shop.work(10)
-        node.start()
+        restart_without_copies(node, shop, work)
         shop.work(10)
         checks.check("subscribe: they resume after the node was killed", all_follow)
         checks.check("subscribe: a gap of the table ends a subscription of its view", gap_ends_subscription, node, shop)
