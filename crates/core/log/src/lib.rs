@@ -22,6 +22,8 @@
 //! - An empty log costs a directory and a small struct. Files are opened at first use and closed by
 //!   [`Log::close_idle`].
 //!
+//! A topic with key versions also has an index of its [`keys`], which is derived from the log.
+//!
 //! This crate has no replication, clock or threads; the caller passes the high watermark and the
 //! time. All I/O goes through [`Disk`].
 //!
@@ -39,6 +41,7 @@ pub mod epochs;
 pub mod error;
 mod index;
 pub mod journal;
+pub mod keys;
 mod lock;
 mod log;
 mod manifest;

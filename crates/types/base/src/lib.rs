@@ -15,6 +15,7 @@ pub mod config;
 pub mod error_code;
 pub mod extensions;
 pub mod ids;
+pub mod key_versions;
 pub mod planted;
 pub mod properties;
 pub mod uuid;

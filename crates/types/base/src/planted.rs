@@ -230,4 +230,9 @@ pub enum PlantedBug {
     JournalReleasedUnsynced,
     /// Injected bug: journal entries stay valid when their log is truncated, moved or deleted.
     JournalEntriesKept,
+    /// Injected bug: a leader checks key versions against an index that lacks the last records of
+    /// its log.
+    StaleKeyVersions,
+    /// Injected bug: a key index keeps the versions of records that a truncation has removed.
+    KeyVersionsOutliveTruncation,
 }

@@ -79,6 +79,13 @@ impl Append {
     }
 }
 
+/// The outcome of a leader's checks.
+enum Prepared {
+    Duplicate(BatchMetadata),
+    /// The batches' headers with their offsets, and their effect on the producer state.
+    New(Vec<BatchHeader>, Update),
+}
+
 /// Why an append failed.
 #[derive(Debug, thiserror::Error)]
 pub enum AppendError {
@@ -119,7 +126,7 @@ pub enum AppendError {
 }
 
 /// The marker in a control batch, if it holds one.
-pub(super) fn marker_of(batch: &BatchView<'_>) -> Option<Marker> {
+pub(crate) fn marker_of(batch: &BatchView<'_>) -> Option<Marker> {
     let mut space = Vec::new();
     let record = batch.records(&mut Scratch::new(), &mut space, 1 << 20).ok()?.next()?.ok()?;
     let marker = TransactionMarker::parse(record.key?, record.value?)?;
@@ -164,6 +171,35 @@ impl Log {
         bytes: &mut [u8],
         context: &AppendContext,
     ) -> Result<Append, AppendError> {
+        match self.prepare(bytes, context)? {
+            Prepared::Duplicate(original) => Ok(Append::duplicate_of(original)),
+            Prepared::New(headers, update) => {
+                self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
+            }
+        }
+    }
+
+    /// Makes the checks of [`Log::append_as_leader`], but writes nothing. Returns its result for
+    /// duplicates, and `None` for batches that it would write.
+    ///
+    /// # Errors
+    /// See [`AppendError`].
+    pub fn find_duplicate(
+        &mut self,
+        bytes: &mut [u8],
+        context: &AppendContext,
+    ) -> Result<Option<Append>, AppendError> {
+        Ok(match self.prepare(bytes, context)? {
+            Prepared::Duplicate(original) => Some(Append::duplicate_of(original)),
+            Prepared::New(..) => None,
+        })
+    }
+
+    fn prepare(
+        &mut self,
+        bytes: &mut [u8],
+        context: &AppendContext,
+    ) -> Result<Prepared, AppendError> {
         self.check_poison()?;
 
         let mut headers = parse(bytes)?;
@@ -197,7 +233,7 @@ impl Log {
 
             if context.origin == Origin::Client {
                 if let Some(original) = self.producers.find_duplicate(header) {
-                    return Ok(Append::duplicate_of(original));
+                    return Ok(Prepared::Duplicate(original));
                 }
                 self.check_producer_known(header)?;
             }
@@ -209,13 +245,13 @@ impl Log {
             if let Err(error) = checked {
                 return self
                     .find_earlier_duplicate(header)?
-                    .map(Append::duplicate_of)
+                    .map(Prepared::Duplicate)
                     .ok_or(error.into());
             }
         }
 
         self.check_size(bytes)?;
-        self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
+        Ok(Prepared::New(headers, update))
     }
 
     /// Appends batches copied from another partition, as the leader. They keep their offsets, get

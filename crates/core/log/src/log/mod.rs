@@ -37,6 +37,7 @@ use crate::manifest::Manifest;
 use crate::producer::ProducerState;
 use crate::segment::Segment;
 
+pub(crate) use append::marker_of;
 pub use append::{Append, AppendContext, AppendError, Appended};
 pub use duplicates::BatchSearch;
 pub use export::{ExportedSegment, Uncopied};

@@ -9,6 +9,7 @@ mod damage;
 mod following;
 mod handles;
 mod journal;
+mod keys;
 mod missing;
 mod model;
 mod old_formats;

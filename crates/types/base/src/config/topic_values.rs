@@ -106,6 +106,7 @@ pub struct TopicConfigValues {
     pub follower_throttled_replicas: ThrottledReplicas,
     pub headwater_acks_all: AcksAll,
     pub headwater_copy: bool,
+    pub headwater_key_versions: bool,
     /// The subject name strategy for schema validation; `None` if records are not validated.
     pub headwater_schema_validation: Option<SubjectNameStrategy>,
     pub index_interval_bytes: i32,
@@ -140,6 +141,11 @@ impl TopicConfigValues {
         let it = Effective { overrides, node };
         let policies = it.list("cleanup.policy");
         let has = |policy: &str| policies.iter().any(|it| it == policy);
+        // A key's version is in its last record, so neither retention nor the expiry of a tombstone
+        // may remove that, whatever the node's defaults are.
+        let has_versions = it.boolean(crate::key_versions::SETTING);
+        let unless_versioned =
+            |name, unlimited| if has_versions { unlimited } else { it.long(name) };
 
         Self {
             // Never compact a tiered topic: despite validation, it can inherit `compact` from a
@@ -147,7 +153,7 @@ impl TopicConfigValues {
             cleanup_compact: has("compact") && !it.boolean("remote.storage.enable"),
             cleanup_delete: has("delete"),
             compression_type: it.compression(),
-            delete_retention_ms: it.long("delete.retention.ms"),
+            delete_retention_ms: unless_versioned("delete.retention.ms", i64::MAX),
             file_delete_delay_ms: it.long("file.delete.delay.ms"),
             flush_messages: it.long("flush.messages"),
             flush_ms: it.long("flush.ms"),
@@ -157,6 +163,7 @@ impl TopicConfigValues {
                 _ => AcksAll::Disk,
             },
             headwater_copy: it.boolean("headwater.copy"),
+            headwater_key_versions: has_versions,
             headwater_schema_validation: (it.text("headwater.schema.validation") == "reject").then(
                 || match it.text("headwater.schema.subject.name.strategy").as_str() {
                     "record" => SubjectNameStrategy::Record,
@@ -185,8 +192,8 @@ impl TopicConfigValues {
             min_compaction_lag_ms: it.long("min.compaction.lag.ms"),
             min_insync_replicas: it.int("min.insync.replicas"),
             preallocate: it.boolean("preallocate"),
-            retention_bytes: it.long("retention.bytes"),
-            retention_ms: it.long("retention.ms"),
+            retention_bytes: unless_versioned("retention.bytes", -1),
+            retention_ms: unless_versioned("retention.ms", -1),
             segment_bytes: it.segment_bytes(),
             segment_index_bytes: it.int("segment.index.bytes"),
             segment_jitter_ms: it.long("segment.jitter.ms"),
