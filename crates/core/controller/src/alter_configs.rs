@@ -1,6 +1,6 @@
 //! AlterConfigs, key 33 (`ConfigurationControlManager.legacyAlterConfigs`): the request replaces
-//! all settings of a resource. A topic keeps its state as an exact copy and its deletion
-//! protection unless the request sets them.
+//! all settings of a resource. A topic keeps its state as an exact copy, its deletion protection
+//! and its key versions unless the request sets them.
 
 use std::collections::BTreeMap;
 
@@ -12,6 +12,7 @@ use crate::decision::Decision;
 use crate::delete_protection::protects;
 use crate::error::ApiError;
 use crate::incremental_alter_configs::{AlterMode, Results, altered, records};
+use crate::key_versions;
 use crate::state::Controller;
 
 /// The complete new configuration of a resource.
@@ -53,6 +54,10 @@ impl Controller {
     ) -> Result<Vec<MetadataRecord>, ApiError> {
         let ConfigReplacement { resource, configs } = replacement;
         let current = self.state.image.configs.of(resource);
+        let configs = &match resource.kind {
+            ResourceType::TOPIC => key_versions::replacement(current.map(|it| &**it), configs),
+            _ => configs.clone(),
+        };
         let before = |key: &str| current.and_then(|configs| configs.get(key));
         // Write records for unchanged broker settings too, as Kafka does, so that the brokers
         // reload secrets.

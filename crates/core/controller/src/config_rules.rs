@@ -46,6 +46,7 @@ impl Controller {
                     let message = format!("The topic '{}' does not exist.", resource.name);
                     return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, message));
                 }
+                self.check_key_versions(&resource.name, all)?;
                 tiered::check_change(&self.state.image, resource, all)
             }
             ResourceType::BROKER => self.check_broker_name(&resource.name),

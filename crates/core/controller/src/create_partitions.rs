@@ -25,7 +25,7 @@ use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;
 use crate::random::Random;
 use crate::state::Controller;
-use crate::{tiered, topic_name};
+use crate::{key_versions, tiered, topic_name};
 
 fn result(name: &str, outcome: Result<(), ApiError>) -> CreatePartitionsTopicResult {
     let error = outcome.err().unwrap_or(ApiError::of(ErrorCode::None));
@@ -80,6 +80,7 @@ impl Controller {
         };
         let additional = additional_partition_count(request, topic)?;
         tiered::check_new_partitions(&request.name)?;
+        key_versions::check_new_partitions(&self.state.image, &request.name)?;
 
         if topic_name::is_internal(&request.name) {
             let message = format!(

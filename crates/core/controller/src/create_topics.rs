@@ -23,6 +23,7 @@ use headwater_protocol::metadata::topic_record::TopicRecord;
 
 use crate::decision::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
+use crate::key_versions;
 use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;
 use crate::random::Random;
@@ -266,12 +267,14 @@ impl Controller {
             } = config;
             (name.clone(), value.clone().unwrap_or_default())
         };
-        let configs: BTreeMap<String, String> = topic.configs.iter().map(pair).collect();
+        let mut configs: BTreeMap<String, String> = topic.configs.iter().map(pair).collect();
+        configs.extend(key_versions::implied_settings(&configs));
         tiered::check_creation(&topic.name, &configs)?;
         if configs.is_empty() {
             return Ok(configs);
         }
         self.check_altered_topic(&configs, &configs)?;
+        self.check_key_versions(&topic.name, &configs)?;
         Ok(configs)
     }
 

@@ -33,6 +33,12 @@ pub fn stated() -> impl Iterator<Item = (&'static str, VersionRange)> {
     SUPPORTED.iter().copied().filter(|(_, range)| range.max > 0)
 }
 
+/// The features in a node's registration: the [`stated`] ones, and the support of key versions.
+/// That one is never finalized, so every controller accepts it.
+pub fn registered() -> impl Iterator<Item = (&'static str, VersionRange)> {
+    stated().chain([(headwater_base::key_versions::SETTING, VersionRange { min: 0, max: 1 })])
+}
+
 /// The range of levels that this node supports for the named feature; 0–0 for an unknown feature.
 #[must_use]
 pub fn supported(name: &str) -> VersionRange {

@@ -12,6 +12,7 @@ use headwater_protocol::metadata::config_record::ConfigRecord;
 use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::delete_protection;
 use crate::error::{ApiError, invalid_config};
+use crate::key_versions;
 use crate::state::Controller;
 
 /// An operation on a setting (`AlterConfigOp.OpType`).
@@ -136,6 +137,9 @@ impl Controller {
             if after.is_none() && delete_protection::protects(resource, key, before.as_deref()) {
                 return Err(delete_protection::removal_refused(&resource.name));
             }
+            if after.is_none() && resource.kind == ResourceType::TOPIC {
+                key_versions::check_removal(key, before.as_deref())?;
+            }
 
             // Write records for unchanged broker settings too, as Kafka does, so that the brokers
             // reload secrets.
@@ -148,6 +152,13 @@ impl Controller {
                 None => all.remove(key),
             };
             altered.insert(key.clone(), after);
+        }
+
+        if resource.kind == ResourceType::TOPIC {
+            for (key, value) in key_versions::implied_settings(&all) {
+                all.insert(key.clone(), value.clone());
+                altered.insert(key, Some(value));
+            }
         }
 
         let named = altered.iter().map(|(key, value)| (key, value.as_ref()));

@@ -52,6 +52,7 @@ pub mod features;
 mod fence_broker;
 mod incremental_alter_configs;
 pub mod java_hash_map;
+mod key_versions;
 mod list_partition_reassignments;
 mod lower_features;
 pub mod missing;

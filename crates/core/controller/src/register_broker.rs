@@ -29,9 +29,9 @@ use headwater_protocol::metadata::register_broker_record::{
 use crate::decision::{Context, Decision};
 use crate::election::AvailabilityChange;
 use crate::error::ApiError;
-use crate::features;
 use crate::sessions::Soft;
 use crate::state::Controller;
+use crate::{features, key_versions};
 
 fn invalid(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRegistration, message)
@@ -246,6 +246,9 @@ impl Controller {
         let mentions = |name: &str| request.features.iter().any(|feature| feature.name == name);
         if !mentions(MetadataVersion::FEATURE) {
             return Err(invalid("Request features do not contain 'metadata.version'"));
+        }
+        if !mentions(headwater_base::key_versions::SETTING) {
+            key_versions::check_unsupporting_broker(&self.state.image)?;
         }
         for (name, level) in
             finalized.iter().filter(|(name, level)| **level != 0 && !mentions(name))

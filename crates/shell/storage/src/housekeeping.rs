@@ -135,6 +135,9 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
             directory.checkpoint_failed(&error, "a checkpoint");
             return;
         }
+        if partition.has_key_versions() {
+            partition.flush_key_index();
+        }
     }
     let written = directory.checkpoints.write(&*directory.disk, &partitions).and_then(|()| {
         // Write the marker file which records that all data after the recovery points is

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_base::key_versions;
 use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::messages::describe_configs_response::DescribeConfigsResourceResult as Entry;
 use headwater_client::shared::SharedAdmin;
@@ -43,6 +44,11 @@ impl SettingRules {
     /// the target's default, and `None` that the setting is not synchronized.
     fn wanted<'a>(&self, entry: &'a Entry) -> Option<Option<&'a str>> {
         if entry.read_only || entry.is_sensitive || self.excluded.matches(&entry.name) {
+            return None;
+        }
+        // A target that checks key versions would refuse a repeated record, and the first one after
+        // a compacted gap.
+        if entry.name == key_versions::SETTING {
             return None;
         }
         // Also match the timestamp limits under their `log.` prefixed names, which Kafka's default

@@ -8,6 +8,7 @@ mod default_replicas;
 mod delete_protection;
 mod golden;
 mod in_sync;
+mod key_versions;
 mod laws;
 mod limits;
 mod quotas;

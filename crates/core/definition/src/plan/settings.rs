@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::config::copy_state::is_copy_setting;
 use headwater_base::config::{self, Value, delete_protection, group};
+use headwater_base::key_versions;
 
 use super::{Action, Options, Plan};
 use crate::model::{Group, Place, Settings};
@@ -68,7 +69,12 @@ impl Comparison<'_> {
             // A protection ends only with an explicit `false`, so leaving it out is no drift.
             let protects = name == delete_protection::SETTING
                 && delete_protection::is_enabled(value.as_deref());
-            if self.declared.contains_key(name) || is_set_by_tools(name) || protects {
+            // The same is true of key versions, with which the controller sets the retention.
+            let versions = self.present.get(key_versions::SETTING).and_then(Option::as_deref);
+            let is_implied = key_versions::is_enabled(versions)
+                && (name == key_versions::SETTING
+                    || key_versions::RETENTION_SETTINGS.contains(&name.as_str()));
+            if self.declared.contains_key(name) || is_set_by_tools(name) || protects || is_implied {
                 continue;
             }
 

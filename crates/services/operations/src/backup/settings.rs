@@ -1,6 +1,7 @@
 //! Saves and restores the settings of topics.
 
 use headwater_base::config::delete_protection;
+use headwater_base::key_versions;
 use headwater_client::admin::{
     AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType,
 };
@@ -255,7 +256,7 @@ pub(crate) async fn replace<'s>(
     for name in present.overridden.into_iter().chain(temporary) {
         let stays = is_copy_setting(&name) || is_protected && name == delete_protection::SETTING;
         if !stays && changes.iter().all(|change| change.name != name) {
-            changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
+            changes.push(reset(name));
         }
     }
     if keeps_tiering {
@@ -283,6 +284,14 @@ pub(crate) fn while_mirrored(topic: &Topic) -> Topic {
 
 pub(super) fn is_tiering_setting(name: &str) -> bool {
     name.starts_with("remote.") || name.starts_with("local.retention.")
+}
+
+/// The change that returns a setting to its default. Key versions end only with the value `false`.
+pub(crate) fn reset(name: String) -> AlterConfig {
+    match name == key_versions::SETTING {
+        true => set(&name, "false"),
+        false => AlterConfig { name, operation: AlterOperation::Delete, value: None },
+    }
 }
 
 pub(crate) fn set(name: &str, value: &str) -> AlterConfig {

@@ -19,12 +19,16 @@
 //! Unlike in Kafka, [`COPY_ACKS`] appends batches with their own offsets to a topic with
 //! `headwater.copy`. It also needs ALTER on the topic. Without records it returns INVALID_RECORD
 //! for any topic, which tells a client that the broker supports it.
+//!
+//! Unlike in Kafka, a topic with `headwater.key.versions` checks the header `headwater-version`, and
+//! only such a topic accepts [`CONDITIONAL_ACKS`].
 
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
+use headwater_base::key_versions::CONDITIONAL_ACKS;
 use headwater_base::{AclOperation, PartitionIndex, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::produce_response::{
@@ -68,6 +72,8 @@ struct ProduceParameters<'a> {
     acks: Option<Acks>,
     /// Whether the request's batches are for topics that are exact copies of other topics.
     is_copied: bool,
+    /// Whether the producer relies on the check of key versions.
+    is_conditional: bool,
     transactional_id: Option<&'a str>,
     /// The request has transactional batches but no transactional id that the client is authorized
     /// to use.
@@ -91,7 +97,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let acks = match view.acks {
         0 => Some(Acks::None),
         1 => Some(Acks::Leader),
-        -1 | COPY_ACKS => Some(Acks::All),
+        -1 | COPY_ACKS | CONDITIONAL_ACKS => Some(Acks::All),
         _ => None,
     };
 
@@ -100,6 +106,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let terms = ProduceParameters {
         acks,
         is_copied: view.acks == COPY_ACKS,
+        is_conditional: view.acks == CONDITIONAL_ACKS,
         transactional_id: view.transactional_id.as_deref(),
         has_foreign_records: !has_transactional_id && has_transactional_records(&view, body),
     };
@@ -294,7 +301,8 @@ fn admit<'b>(
     let range = wanted.records.clone().ok_or_else(|| Refused::code(ErrorCode::InvalidRecord))?;
     let batch = &mut body[range];
 
-    let acks = terms.acks.ok_or_else(|| Refused::code(ErrorCode::InvalidRequiredAcks))?;
+    let acks = terms.acks.filter(|_| !terms.is_conditional || partition.has_key_versions());
+    let acks = acks.ok_or_else(|| Refused::code(ErrorCode::InvalidRequiredAcks))?;
     if is_internal(&partition.name.topic) && request.client_id.as_deref() != Some(ADMIN_CLIENT) {
         return Err(Refused::code(ErrorCode::InvalidTopicException));
     }

@@ -5,7 +5,8 @@
 //! slow one the append is queued for an I/O thread. While the queue is not empty, later appends
 //! join it, so arrival order is always preserved. An append of a bulk request (see
 //! [`DeferredAppends`]) is also queued if it must open files first: doing that for thousands of
-//! partitions would block all connections of the thread.
+//! partitions would block all connections of the thread. So is a batch whose key versions must be
+//! looked up (`keys/`).
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -22,6 +23,7 @@ use headwater_records::{Scratch, TimestampType, batches};
 use headwater_runtime::sync::{Reservation, lock, oneshot};
 use headwater_runtime::{Runtime, Tick};
 
+use super::keys::KeyCheck;
 use super::leader::LeaderState;
 use super::sequence_gaps::{Arrival, GapCheck};
 use super::transactions::{TransactionalBatch, Verification};
@@ -31,6 +33,8 @@ use crate::committer::Urgency;
 
 /// Maximum number of queued appends per partition.
 const MAX_QUEUED: usize = 1_024;
+/// How many batches a partition with key versions appends before it releases its I/O thread.
+const KEY_CHECKS_PER_TURN: u64 = 32;
 
 /// When a producer gets its response (`acks`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +63,13 @@ struct AppendOptions {
     /// The `transaction.version` of a transaction marker; −1 for a data batch.
     transaction_version: i16,
     verification: Option<Verification>,
+}
+
+impl AppendOptions {
+    /// Whether the batch comes from a producer, and so is subject to key versions.
+    fn is_produced(self) -> bool {
+        self.origin == Origin::Client && !self.is_copied
+    }
 }
 
 /// The parameters of a produce append, other than its records.
@@ -108,7 +119,7 @@ pub struct Appended {
 }
 
 /// Why a batch was not appended.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct Refused {
     /// The Kafka error code.
     pub code: ErrorCode,
@@ -118,6 +129,9 @@ pub struct Refused {
     pub records: Vec<RecordError>,
     /// The log start offset if the error response includes it, otherwise −1.
     pub log_start_offset: Offset,
+    /// Completes when the record is committed that the batch conflicts with. Until then a failover
+    /// can make the refusal wrong.
+    pub commit: Option<oneshot::Receiver<Committed>>,
 }
 
 impl Refused {
@@ -125,10 +139,16 @@ impl Refused {
     /// errors.
     #[must_use]
     pub fn code(code: ErrorCode) -> Self {
-        Self { code, message: None, records: Vec::new(), log_start_offset: Offset::NONE }
+        Self {
+            code,
+            message: None,
+            records: Vec::new(),
+            log_start_offset: Offset::NONE,
+            commit: None,
+        }
     }
 
-    fn with_message(code: ErrorCode, message: String) -> Self {
+    pub(super) fn with_message(code: ErrorCode, message: String) -> Self {
         Self { message: Some(message), ..Self::code(code) }
     }
 
@@ -164,7 +184,7 @@ impl PendingAppend {
     pub fn is_over(&self) -> bool {
         match self {
             PendingAppend::Made(Ok(appended)) => appended.commit.is_none(),
-            PendingAppend::Made(Err(_)) => true,
+            PendingAppend::Made(Err(refused)) => refused.commit.is_none(),
             PendingAppend::Queued(_) => false,
         }
     }
@@ -188,10 +208,11 @@ impl PendingAppend {
     /// # Errors
     /// The append or commit error; REQUEST_TIMED_OUT at the deadline.
     pub async fn committed(self, runtime: &Runtime, deadline: Tick) -> AppendResult {
-        let mut appended = self.made().await?;
-        let Some(commit) = appended.commit.take() else { return Ok(appended) };
+        let mut result = self.made().await;
+        let (Ok(Appended { commit, .. }) | Err(Refused { commit, .. })) = &mut result;
+        let Some(commit) = commit.take() else { return result };
         match runtime.timeout_at(deadline, commit).await {
-            Ok(Ok(Ok(()))) => Ok(appended),
+            Ok(Ok(Ok(()))) => result,
             Ok(Ok(Err(code))) => Err(Refused::code(code)),
             Ok(Err(_)) => Err(Refused::code(ErrorCode::NotLeaderOrFollower)),
             Err(_) => Err(Refused::code(ErrorCode::RequestTimedOut)),
@@ -391,10 +412,12 @@ impl Partition {
         reservation: Option<&Arc<Reservation>>,
     ) -> PendingAppend {
         let opens_files = || options.bulk && !self.state().log.is_at_hand();
+        let checks_keys = options.is_produced() && self.has_key_versions();
         let mut queue = lock(&self.queue);
-        if !queue.worker_running && !self.directory().is_slow() && !opens_files() {
+        if !queue.worker_running && !checks_keys && !self.directory().is_slow() && !opens_files() {
             // Keep holding the queue's lock, so that no other append can overtake this one.
-            return PendingAppend::Made(self.write(runtime, batch, log_append_time_ms, options));
+            let result = self.write(runtime, batch, log_append_time_ms, options, None);
+            return PendingAppend::Made(result);
         }
 
         if queue.waiting.len() >= MAX_QUEUED {
@@ -421,7 +444,12 @@ impl Partition {
 
     /// Executes the queued appends. Runs on an I/O thread.
     pub(super) fn run_append_queue(self: Arc<Self>, runtime: &Runtime) {
-        loop {
+        for count in 0_u64.. {
+            // Here every append is queued, so busy producers would keep the thread from the syncs.
+            if count >= KEY_CHECKS_PER_TURN && self.has_key_versions() {
+                return self.resume_appends(runtime);
+            }
+
             let next = {
                 let mut queue = lock(&self.queue);
                 let Some(next) = queue.waiting.pop_front() else {
@@ -432,7 +460,13 @@ impl Partition {
             };
 
             let QueuedAppend { mut batch, reservation, log_append_time_ms, options, done } = next;
-            let result = self.write(runtime, &mut batch, log_append_time_ms, options);
+            let write = |batch: &mut [u8], check| {
+                self.write(runtime, batch, log_append_time_ms, options, check)
+            };
+            let result = match options.is_produced() && self.has_key_versions() {
+                true => self.check_keys_and_write(&mut batch, |batch, it| write(batch, Some(it))),
+                false => write(&mut batch, None),
+            };
             drop((batch, reservation));
 
             // Ignore a send error: the producer's connection has closed, so the append's result is
@@ -448,6 +482,7 @@ impl Partition {
         batch: &mut [u8],
         log_append_time_ms: i64,
         options: AppendOptions,
+        keys: Option<KeyCheck>,
     ) -> AppendResult {
         let began = runtime.now();
         let (result, wakes) = {
@@ -460,7 +495,14 @@ impl Partition {
                         transaction_version: options.transaction_version,
                         now_ms: runtime.wall_clock_ms(),
                     };
-                    self.write_as_leader(&mut state, batch, &context, log_append_time_ms, options)
+                    self.write_as_leader(
+                        &mut state,
+                        batch,
+                        &context,
+                        log_append_time_ms,
+                        options,
+                        keys,
+                    )
                 }
                 Err(code) => (Err(Refused::code(code)), Wakes::default()),
             }
@@ -471,6 +513,7 @@ impl Partition {
         }
         self.directory().append_took(runtime.now().since(began), batch.len());
         wakes.wake();
+        self.note_key_growth(batch.len() as u64);
         result
     }
 
@@ -481,6 +524,7 @@ impl Partition {
         context: &AppendContext,
         log_append_time_ms: i64,
         options: AppendOptions,
+        keys: Option<KeyCheck>,
     ) -> (AppendResult, Wakes) {
         let log_start_offset = state.log.log_start_offset();
         if let Err(refused) = self.check_copy_mark(options) {
@@ -520,22 +564,13 @@ impl Partition {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());
         }
 
-        let appended = if options.is_copied {
-            state.log.append_copied(batch, context).map(Append::Appended)
-        } else {
-            state.log.append_as_leader(batch, context)
-        };
+        let appended = self.append_to_log(state, batch, context, options, keys);
         let (place, bytes, log_append_time_ms) = match appended {
             Ok(Append::Appended(place)) => (place, batch.len() as u64, log_append_time_ms),
             // For a duplicate batch, return the original's timestamp as the log append time, as
             // Kafka does even for CreateTime topics.
             Ok(Append::Duplicate(place)) => (place, 0, place.max_timestamp),
-            Err(error) => {
-                return (
-                    Err(self.append_failed(error, batch.len()).at(log_start_offset)),
-                    Wakes::default(),
-                );
-            }
+            Err(refused) => return (Err(refused.at(log_start_offset)), Wakes::default()),
         };
 
         if let Some(transaction) = transaction {
@@ -561,6 +596,29 @@ impl Partition {
         let (commit, wakes) = self.start_commit(state, place.last_offset + 1, bytes, options);
         let base_offset = place.base_offset;
         (Ok(Appended { base_offset, log_append_time_ms, log_start_offset, commit }), wakes)
+    }
+
+    fn append_to_log(
+        self: &Arc<Self>,
+        state: &mut State,
+        batch: &mut [u8],
+        context: &AppendContext,
+        options: AppendOptions,
+        keys: Option<KeyCheck>,
+    ) -> Result<Append, Refused> {
+        let bytes = batch.len();
+        let failed = |error| self.append_failed(error, bytes);
+        if options.is_copied {
+            return state.log.append_copied(batch, context).map(Append::Appended).map_err(failed);
+        }
+        match options.is_produced().then(|| self.key_refusal(state, keys)).flatten() {
+            // A retry conflicts with itself, and a batch that has overtaken another lacks its
+            // versions. So the producer's sequence numbers decide first.
+            Some(refused) => {
+                state.log.find_duplicate(batch, context).map_err(failed)?.ok_or(refused)
+            }
+            None => state.log.append_as_leader(batch, context).map_err(failed),
+        }
     }
 
     /// Schedules the disk sync for an append of `bytes` bytes that ends at offset `end`. The sync's

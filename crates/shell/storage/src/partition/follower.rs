@@ -182,6 +182,7 @@ impl Partition {
         };
 
         wakes.wake();
+        self.note_key_growth(bytes);
         outcome.map_err(|error| match error {
             AppendError::Log(error) if error.is_no_space() => {
                 self.note_no_space(bytes);

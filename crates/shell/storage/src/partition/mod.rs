@@ -21,6 +21,7 @@ mod follower;
 mod handover;
 mod integrity;
 mod journal;
+mod keys;
 mod leader;
 mod lifecycle;
 mod loss;
@@ -68,6 +69,7 @@ pub use follow_error::{Corruption, FollowError, Unavailable};
 pub use follower::{FollowerPosition, Following, LeaderOffsets};
 pub use handover::{HandoverOutcome, Impairment};
 pub use integrity::SegmentScrub;
+pub use keys::{KeyRead, KeyReadRequest};
 pub use leader::EligibleBrokers;
 pub use moving::{Copied, Swapped};
 pub use read::{FetchBound, NotCached, Offsets, PartitionRead, ReadRequest, TimestampMatch};
@@ -106,6 +108,7 @@ pub struct Partition {
     settings: ArcSwap<PartitionSettings>,
     queue: Mutex<AppendQueue>,
     state: Mutex<State>,
+    keys: keys::Keys,
     shared_counts: counts::SharedCounts,
     /// Notified when an append needs a producer's earlier batches from remote storage to detect a
     /// duplicate. [`Partition::next_batch_search`] waits for it.
@@ -265,6 +268,7 @@ impl Partition {
             settings: ArcSwap::from_pointee(settings),
             queue: Mutex::default(),
             state: Mutex::new(state),
+            keys: keys::Keys::default(),
             shared_counts: counts::SharedCounts::default(),
             batch_search_due: Notify::new(),
             syncing: Mutex::default(),

@@ -151,13 +151,15 @@ impl Partition {
     ///
     /// # Errors
     /// OFFSET_OUT_OF_RANGE above the high watermark or for other negative offsets; POLICY_VIOLATION
-    /// for compact-only topics. Also fails if the partition is offline or this node is not its
-    /// leader.
+    /// for compact-only topics and those with key versions. Also fails if the partition is offline
+    /// or this node is not its leader.
     pub fn delete_records(&self, offset: Offset) -> Result<Offset, ErrorCode> {
         let mut state = self.state();
         state.check_leads(self)?;
         let topic = &self.settings.load().topic;
-        if topic.cleanup_compact && !topic.cleanup_delete && !topic.headwater_copy {
+        let is_kept =
+            topic.headwater_key_versions || topic.cleanup_compact && !topic.cleanup_delete;
+        if is_kept && !topic.headwater_copy {
             return Err(ErrorCode::PolicyViolation);
         }
         let start = if offset == Offset::NONE { state.high_watermark } else { offset };

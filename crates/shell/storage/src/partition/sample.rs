@@ -37,6 +37,7 @@ pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
     let (config, _) = NodeConfig::parse(&BTreeMap::from(texts)).expect("a node's configuration");
     PartitionSettings {
         topic: config.topic_values(&overrides),
+        partition_count: 1,
         copied: super::CopiedOffsets::of(&overrides),
         producer_id_expiration_ms: 1_000,
         confirms_sequence_gaps: config.confirms_sequence_gaps(),

@@ -19,6 +19,9 @@ const RESERVE_BYTES: u32 = 32 << 20;
 pub struct PartitionSettings {
     /// The topic's effective configuration.
     pub topic: TopicConfigValues,
+    /// The topic's number of partitions when its settings last changed. Only key versions use it,
+    /// and with them it cannot change.
+    pub partition_count: i32,
     /// The offsets that a restore or an exact mirror has written.
     pub copied: CopiedOffsets,
     /// `producer.id.expiration.ms` of the node.

@@ -180,6 +180,7 @@ impl Partition {
     /// any error. If no file descriptor is available to write them, they stay buffered and no
     /// warning is logged.
     pub fn rest(&self) {
+        self.close_idle_key_index();
         let state = self.state();
         if state.check_open(self).is_ok()
             && state.sync == SyncState::Clean

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_base::Offset;
 use headwater_base::config::remote::{METADATA_TOPIC, is_system_topic};
+use headwater_base::{Offset, key_versions};
 use headwater_metadata::{Changes, ConfigResource, Image, ResourceType};
 
 use super::Replicas;
@@ -36,7 +36,15 @@ impl Replicas {
                     .filter(|it| it.settings().topic.tier.is_enabled != is_tiered)
                     .cloned(),
             );
-            reshaped.extend(partitions.filter(|it| it.configure(settings.clone())).cloned());
+            for partition in partitions {
+                let had_versions = partition.has_key_versions();
+                if partition.configure(settings.clone()) {
+                    reshaped.push(Arc::clone(partition));
+                }
+                if had_versions != settings.topic.headwater_key_versions {
+                    partition.flush_key_index();
+                }
+            }
         }
         if !reshaped.is_empty() {
             let wait = move || reshaped.iter().for_each(|partition| drop(partition.reshaping()));
@@ -56,6 +64,15 @@ impl Replicas {
             };
             directory.background.run(write).await;
         }
+    }
+
+    /// Whether the changes enable key versions for a topic that has replicas here.
+    pub(super) fn enables_key_versions(&self, image: &Image, changes: &Changes) -> bool {
+        let topics = changes.configs.iter().filter(|it| it.kind == ResourceType::TOPIC);
+        topics
+            .filter(|it| key_versions::is_enabled(image.configs.value(it, key_versions::SETTING)))
+            .filter_map(|it| self.storage.partitions.topic(&it.name))
+            .any(|topic| topic.partitions.iter().flatten().any(|it| !it.has_key_versions()))
     }
 
     pub(super) fn settings(&self, topic: &str, image: &Image) -> PartitionSettings {
@@ -98,6 +115,10 @@ impl Replicas {
 
         PartitionSettings {
             topic: node.topic_values(&overrides),
+            partition_count: image
+                .topics
+                .by_name(topic)
+                .map_or(1, |it| it.partition_count().max(1) as i32),
             copied: CopiedOffsets::of(&overrides),
             producer_id_expiration_ms: node.producer_id_expiration_ms(),
             confirms_sequence_gaps: node.confirms_sequence_gaps(),

@@ -75,6 +75,11 @@ impl Replicas {
             touched.extend(topics.iter().map(|topic| topic.id).filter(has_lost_replica));
         }
 
+        if self.enables_key_versions(image, changes) {
+            // A broker that has lagged must not lead for a moment without checking versions.
+            self.configure_topics(image, changes, false).await;
+        }
+
         let opened = self.open_new(image, &touched).await;
         for topic in touched {
             if let Some(topic) = image.topics.by_id(topic) {

@@ -57,6 +57,9 @@ impl Replicas {
                 } else {
                     partition.follow_registration(node, registration).wake();
                 }
+                if partition.has_key_versions() {
+                    partition.start_key_upkeep();
+                }
             }
 
             if let Some(slot) = partitions.get_mut(slot) {

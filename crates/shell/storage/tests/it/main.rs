@@ -5,6 +5,7 @@ mod cleaner;
 mod commits;
 mod committer;
 mod follower;
+mod keys;
 mod leader;
 mod moves;
 mod reads;

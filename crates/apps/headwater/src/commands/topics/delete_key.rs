@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use headwater_base::AclOperation;
+use headwater_base::{AclOperation, key_versions};
 use headwater_client::ConsumedRecord;
 use headwater_client::admin::TopicDescription;
 use headwater_health::words::{duration, things};
@@ -134,6 +134,12 @@ impl DeleteKeyArguments {
 
 /// Says when the records before the tombstone will be gone.
 fn describe_removal(topic: &str, settings: &TopicSettings) -> String {
+    if !settings.has_policy("compact")
+        && key_versions::is_enabled(settings.get(key_versions::SETTING))
+    {
+        return "The topic is not compacted and has key versions, so those records stay.\n"
+            .to_owned();
+    }
     if !settings.has_policy("compact") {
         return "The topic is not compacted, so those records stay until retention deletes them.\n"
             .to_owned();

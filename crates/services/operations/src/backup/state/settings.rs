@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use headwater_base::config::delete_protection;
 use headwater_client::Admin;
-use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
+use headwater_client::admin::{AlterConfig, ConfigResource, ResourceType};
 
 use super::comparison::{Comparison, StateKind, StatePlan};
 use crate::backup::cluster_state::group_settings;
@@ -139,9 +139,7 @@ fn topic_changes(
         .filter(|name| !is_copy_setting(name) && wanted.get(*name) != current.settings.get(*name))
         .map(|name| match wanted.get(name) {
             Some(value) => set(name, value),
-            None => {
-                AlterConfig { name: name.clone(), operation: AlterOperation::Delete, value: None }
-            }
+            None => settings::reset(name.clone()),
         })
         .collect()
 }

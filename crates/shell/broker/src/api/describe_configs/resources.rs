@@ -3,6 +3,7 @@
 use headwater_base::config::copy_state::is_copy_setting;
 use headwater_base::config::delete_protection;
 use headwater_base::config::{Value, client_metrics as metrics, group as groups, topic as topics};
+use headwater_base::key_versions;
 use headwater_metadata::{ConfigResource, Configs, ResourceType};
 
 use super::Entries;
@@ -42,14 +43,15 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
     Some(entries.collect())
 }
 
-/// Reports a copy's state and an enabled deletion protection as defaults to a client that may be a
-/// tool that manages topics, which would try to delete them as overrides that it does not know.
+/// Reports a copy's state, an enabled deletion protection and key versions as defaults to a client
+/// that may be a tool that manages topics, which would try to delete overrides that it does not know.
 /// Headwater's commands of every release see the overrides. So does `kafka-configs --describe`,
 /// which asks for synonyms, unlike Strimzi.
 pub(super) fn report_as_defaults(entries: &mut Entries, peer: &Peer, include_synonyms: bool) {
     let must_stay = |name: &str, value: Option<&str>| {
         is_copy_setting(name)
             || name == delete_protection::SETTING && delete_protection::is_enabled(value)
+            || name == key_versions::SETTING && key_versions::is_enabled(value)
     };
 
     match peer.library.get() {

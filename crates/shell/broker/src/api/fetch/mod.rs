@@ -11,9 +11,12 @@
 //! Difference from Kafka: consumers read *committed* records, which here means synced. So a fetch
 //! at the end of a partition with records that only await a sync requests that sync and allows it
 //! at least [`SYNC_WAIT`], even if `max_wait_ms` is 0.
+//!
+//! Extension: a special isolation level reads the records of one key (`by_key.rs`).
 
 mod answer;
 mod aside;
+mod by_key;
 mod fillers;
 mod idle;
 mod read;
@@ -23,6 +26,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
+use headwater_base::key_versions::READ_ISOLATION;
 use headwater_base::{AclOperation, LeaderEpoch, NodeId, Resource};
 use headwater_log::ReadMode;
 use headwater_metadata::BrokerRegistration;
@@ -70,6 +74,9 @@ struct Fetch {
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: FetchRequest = request.decode(body)?;
+    if message.isolation_level == READ_ISOLATION {
+        return Ok(by_key::handle(request, &message));
+    }
     if !(0..=1).contains(&message.isolation_level) {
         return Ok(request.answerer.now(&unknown_isolation(request.version, message)));
     }

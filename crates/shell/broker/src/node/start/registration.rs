@@ -284,7 +284,7 @@ pub(super) async fn register_controller(
             port: actual_port(bound, &listener.name, listener.address.port),
             security_protocol: listener.protocol.id(),
         });
-    let features = features::stated().map(|(name, range)| controller::Feature {
+    let features = features::registered().map(|(name, range)| controller::Feature {
         name: name.to_owned(),
         min_supported_version: range.min,
         max_supported_version: range.max,
@@ -344,7 +344,7 @@ fn request(
         port: actual_port(bound, &listener.name, listener.address.port),
         security_protocol: listener.protocol.id(),
     });
-    let features = features::stated().map(|(name, range)| Feature {
+    let features = features::registered().map(|(name, range)| Feature {
         name: name.to_owned(),
         min_supported_version: range.min,
         max_supported_version: range.max,

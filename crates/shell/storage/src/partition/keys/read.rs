@@ -1,0 +1,117 @@
+//! Reads the committed records of one key.
+
+use std::sync::Arc;
+
+use headwater_base::error_code::ErrorCode;
+use headwater_base::key_versions::KeyStart;
+use headwater_base::{LeaderEpoch, Offset};
+use headwater_log::keys::{KeyVersion, select_records};
+use headwater_records::{BatchView, Scratch};
+use headwater_runtime::sync::{lock, oneshot};
+
+use super::Unusable;
+use crate::partition::{Committed, Partition};
+
+/// The most offsets that one read looks up.
+const MAX_OFFSETS: usize = 4096;
+/// A read ends after this many bytes of the log, however few of them belong to its key.
+const MAX_LOG_BYTES: usize = 32 << 20;
+
+/// The parameters of a read by key.
+#[derive(Clone, Debug)]
+pub struct KeyReadRequest {
+    /// The key.
+    pub key: Vec<u8>,
+    /// The first record to return.
+    pub start: KeyStart,
+    /// The read ends with the batch that reaches this size.
+    pub max_bytes: usize,
+    /// The current leader epoch known to the client.
+    pub current_leader_epoch: LeaderEpoch,
+}
+
+/// The result of a read by key.
+#[derive(Debug)]
+pub struct KeyRead {
+    /// The key's version.
+    pub version: u64,
+    /// Batches with only the key's records, which keep their offsets.
+    pub records: Vec<u8>,
+    /// Where the next read starts, if the key has more records.
+    pub next: Option<Offset>,
+    /// If present, the result may be shown only after this has reported a commit.
+    pub commit: Option<oneshot::Receiver<Committed>>,
+}
+
+impl Partition {
+    /// Reads a key's committed records. Runs on an I/O thread.
+    ///
+    /// # Errors
+    /// INVALID_REQUEST for a topic without key versions, INVALID_PARTITIONS for a key of another
+    /// partition, POLICY_VIOLATION if the log has such keys, and OFFSET_NOT_AVAILABLE while the
+    /// index is being built. Also fails if this node is not the leader, or cannot read the log.
+    pub fn read_key(self: &Arc<Self>, request: &KeyReadRequest) -> Result<KeyRead, ErrorCode> {
+        self.state().check_epoch(self, request.current_leader_epoch)?;
+        let (epoch, _) = self.state().check_leads(self)?;
+        if !self.has_key_versions() {
+            return Err(ErrorCode::InvalidRequest);
+        }
+        if self.placement().other_partition(&request.key).is_some() {
+            return Err(ErrorCode::InvalidPartitions);
+        }
+
+        let scratch = &mut Scratch::new();
+        let (last, offsets) = self.locate_key(request, scratch).map_err(|why| match why {
+            Unusable::Behind => ErrorCode::OffsetNotAvailable,
+            Unusable::Misplaced => ErrorCode::PolicyViolation,
+            Unusable::Failed(code) => code,
+        })?;
+
+        let (mut records, mut log_bytes) = (Vec::new(), 0);
+        let mut from = offsets.first().copied().unwrap_or(last.offset + 1);
+        for offset in offsets {
+            if offset < from {
+                continue;
+            }
+            let is_full = records.len() >= request.max_bytes.max(1) || log_bytes >= MAX_LOG_BYTES;
+            if is_full {
+                break;
+            }
+
+            let bytes = self.read_batches(offset, 0)?;
+            log_bytes += bytes.len();
+            from = offset + 1;
+            // If compaction has removed the record's batch, this is a later and maybe aborted one.
+            if let Some(batch) = BatchView::parse(&bytes).ok().filter(|it| it.base_offset <= offset)
+            {
+                let selected = select_records(&batch, &request.key, offset, scratch);
+                records.extend(selected.map_err(|_| ErrorCode::CorruptMessage)?);
+                from = batch.next_offset();
+            }
+        }
+
+        // In one leader epoch the log only grows.
+        let mut state = self.state();
+        if state.check_leads(self)?.0 != epoch {
+            return Err(ErrorCode::NotLeaderOrFollower);
+        }
+        let commit = self.commit_of(&mut state, last.decided_at);
+        let next = (from <= last.offset).then_some(from);
+        Ok(KeyRead { version: last.version, records, next, commit })
+    }
+
+    /// The key's last record, and the offsets of the first records to read.
+    fn locate_key(
+        self: &Arc<Self>,
+        KeyReadRequest { key, start, .. }: &KeyReadRequest,
+        scratch: &mut Scratch,
+    ) -> Result<(KeyVersion, Vec<Offset>), Unusable> {
+        let slot = &mut *lock(&self.keys.slot);
+        let index = self.current_index(slot, scratch)?;
+        let visible = self.visible();
+        let located = index
+            .version(key, visible.log_start)
+            .and_then(|last| Ok((last, index.offsets(key, *start, visible, MAX_OFFSETS)?)));
+        located.map_err(|error| self.index_failed(slot, &error))
+    }
+}
