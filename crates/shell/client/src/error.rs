@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use headwater_base::ErrorCode;
+use headwater_base::key_versions::version_in_conflict;
 use headwater_link::{LinkError, LinkErrorKind};
 
 use crate::position::Discontinuity;
@@ -208,6 +209,13 @@ impl Error {
     #[must_use]
     pub fn discontinuity(&self) -> Option<&Discontinuity> {
         self.discontinuity.as_deref()
+    }
+
+    /// The key's version, if a topic with `headwater.key.versions` has refused a record because
+    /// another writer has changed the key, or is changing it in a transaction.
+    #[must_use]
+    pub fn current_version(&self) -> Option<u64> {
+        version_in_conflict(&self.message).filter(|_| self.is(ErrorCode::InvalidRecord))
     }
 
     /// The error message, without the kind.

@@ -115,6 +115,11 @@ pub fn run<T, E: From<Error>, F: Future<Output = std::result::Result<T, E>>>(
 #[doc = include_str!("../../../../docs/develop/rust.md")]
 struct Page;
 
+/// Compiles the example of the event store guide as a doctest.
+#[cfg(doctest)]
+#[doc = include_str!("../../../../docs/develop/event-store.md")]
+struct EventStorePage;
+
 /// Compiles the example of the queues guide as a doctest.
 #[cfg(doctest)]
 #[doc = include_str!("../../../../docs/develop/queues.md")]

@@ -64,6 +64,13 @@ pub struct OwnedRecord {
 }
 
 impl Batch {
+    pub(crate) fn of_partition(place: &TopicPartition, records: Vec<StoredRecord>) -> Batch {
+        let (topic, partition) = (place.topic.as_str().into(), place.partition.0);
+        let part =
+            (!records.is_empty()).then(|| Part { topic, partition, records: records.into() });
+        Batch { parts: part.into_iter().collect() }
+    }
+
     /// Iterates over the batch's records.
     pub fn records(&self) -> impl Iterator<Item = ConsumedRecord<'_>> {
         self.parts.iter().flat_map(Part::records)

@@ -2,8 +2,8 @@
 
 use super::settings::{Options, warn};
 use super::{
-    AdminBuilder, ClientThread, ConsumerBuilder, GroupMemberBuilder, ProducerBuilder,
-    TopicLogBuilder,
+    AdminBuilder, ClientThread, ConsumerBuilder, EventStoreBuilder, GroupMemberBuilder,
+    ProducerBuilder, TopicLogBuilder,
 };
 use crate::config::{ClientConfig, Credentials, Properties, Role, Settings, TokenProvider};
 use crate::consumer::ConsumerConfig;
@@ -69,6 +69,11 @@ impl BaseConfig {
     /// A builder of an admin client.
     pub fn admin(&self) -> AdminBuilder {
         AdminBuilder { options: self.options.for_role(Role::Admin) }
+    }
+
+    /// A builder of a client for conditional appends and reads by key.
+    pub fn event_store(&self) -> EventStoreBuilder {
+        EventStoreBuilder { options: self.options.for_role(Role::Admin) }
     }
 
     /// Returns a producer builder that starts from this shared configuration.

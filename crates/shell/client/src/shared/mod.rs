@@ -38,6 +38,7 @@ mod base_config;
 mod consumer;
 mod descriptions;
 mod discontinuity;
+mod event_store;
 mod group_member;
 mod packed;
 mod producer;
@@ -64,7 +65,9 @@ pub use descriptions::{
     BrokerDescription, ClusterDescription, ConfigEntry, ConsumerGroupDescription, GroupListing,
     MemberDescription,
 };
+pub use event_store::{EventStore, EventStoreBuilder, KeyHistory};
 pub use group_member::{GroupMember, GroupMemberBuilder};
+pub use headwater_base::key_versions::KeyStart;
 pub use headwater_records::Codec;
 pub use producer::{Acks, ProducerBuilder, SharedDelivery, SharedProducer, TryEnqueueError};
 pub use records::{ConsumerRecord, ConsumerRecords};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_base::{PartitionIndex, TopicPartition, Uuid};
+use headwater_base::{PartitionIndex, TopicPartition, Uuid, key_versions};
 
 use crate::consumer::{Batch, SharedRecord};
 
@@ -73,6 +73,12 @@ impl ConsumerRecord {
     #[must_use]
     pub fn header(&self, name: &str) -> Option<&[u8]> {
         self.headers.iter().rev().find(|(key, _)| key == name)?.1.as_deref()
+    }
+
+    /// The record's version, from its header `headwater-version`.
+    #[must_use]
+    pub fn version(&self) -> Option<u64> {
+        key_versions::parse_version(self.header(key_versions::HEADER)?)
     }
 }
 
