@@ -21,6 +21,7 @@
 pub mod client;
 pub mod cluster;
 pub mod damage;
+pub mod event_store;
 pub mod faults;
 pub mod history;
 pub mod invariants;

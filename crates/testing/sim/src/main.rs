@@ -1,5 +1,5 @@
-//! `cargo run -p headwater-sim -- [--clusters [--tiered [--hazards]] | --shares | --aged]
-//! [--journal] --seeds N --from S`: runs seeds and reports the failures.
+//! `cargo run -p headwater-sim -- [--clusters [--tiered [--hazards]] | --shares | --aged |
+//! --keys] [--journal] --seeds N --from S`: runs seeds and reports the failures.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -28,6 +28,9 @@ struct Arguments {
     /// Clusters in which weeks pass while a broker is away.
     #[arg(long, conflicts_with_all = ["clusters", "shares"])]
     aged: bool,
+    /// Clusters in which writers race on the keys of a topic with key versions.
+    #[arg(long, conflicts_with_all = ["clusters", "shares", "aged"])]
+    keys: bool,
     /// Turns the journal on.
     #[arg(long)]
     journal: bool,
@@ -40,7 +43,7 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    let Arguments { clusters, tiered, hazards, shares, aged, journal, seeds, from } =
+    let Arguments { clusters, tiered, hazards, shares, aged, keys, journal, seeds, from } =
         Arguments::parse();
     let flags = [
         (clusters, " --clusters"),
@@ -48,6 +51,7 @@ fn main() -> ExitCode {
         (hazards, " --hazards"),
         (shares, " --shares"),
         (aged, " --aged"),
+        (keys, " --keys"),
         (journal, " --journal"),
     ];
     let kind: String = flags.iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| *flag).collect();
@@ -64,6 +68,7 @@ fn main() -> ExitCode {
             }
             (true, _) => cluster::run_with(seed, change),
             (_, true) => cluster::run_shares(seed, |plan, _| change(plan)),
+            _ if keys => cluster::run_key_versions(seed, change),
             _ if aged => cluster::run_aged(seed, change),
             _ => run_with(seed, Planted::Nothing, |swarm| Swarm { journal, ..swarm }),
         }

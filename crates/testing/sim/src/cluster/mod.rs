@@ -20,6 +20,7 @@
 //! | `replicas.rs`, `markers.rs`, `quorum.rs` | the invariants of partitions, of their transactions, and of the metadata log |
 //! | `isr.rs`, `writable.rs`, `same_records.rs` | the invariants `joins_after_fetch`, `becomes_writable` and `in_sync_serve_same` |
 //! | `shares.rs` | separate seeds with a [share group](crate::shares) among the clients |
+//! | `key_versions.rs` | separate seeds with the writers of an [event store](crate::event_store) |
 //! | `aged/` | separate seeds in which weeks pass while a broker is away |
 //! | `tiered/` | the same seeds with tiered topics and a faulty [object store](crate::store) |
 //! | `convergence.rs` | the state to which a cluster must converge after the faults end |
@@ -32,6 +33,7 @@ mod disks;
 mod fault;
 mod files;
 mod isr;
+mod key_versions;
 mod ledger;
 mod markers;
 mod nemesis;
@@ -61,6 +63,7 @@ use world::{Abort, World};
 
 pub use aged::run_aged;
 pub use fault::Fault;
+pub use key_versions::run_key_versions;
 pub use plan::Plan;
 pub use shares::run_shares;
 pub use tiered::hazards::Hazard;

@@ -21,6 +21,7 @@ mod gaps;
 mod idle_partitions;
 mod isolation;
 mod journal;
+mod key_versions;
 mod late_registration;
 mod late_requests;
 mod leader_changes;

@@ -311,6 +311,17 @@ pub(super) const ROWS: &[Suite] = &[
                 },
             },
             Area {
+                name: "key-versions",
+                what: "seeds of conditional appends and reads by key in a simulated cluster",
+                build: &[SIMULATION],
+                parts: Parts::Counted {
+                    total: 1_000,
+                    count: 200,
+                    run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --keys --from $from \
+                          --seeds $count",
+                },
+            },
+            Area {
                 name: "exact-mirror",
                 what: "seeds of the exact mirror between two simulated clusters",
                 build: &[CHECKED],
