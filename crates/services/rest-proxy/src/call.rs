@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, header};
-use headwater_client::shared::{SharedAdmin, SharedDelivery, SharedProducer};
+use headwater_client::shared::{EventStore, SharedAdmin, SharedDelivery, SharedProducer};
 use headwater_client::{Record, RecordMetadata};
 use headwater_host::{Caller, Context};
 use headwater_serdes::RegistryClient;
@@ -40,7 +40,7 @@ pub(crate) struct Proxy {
 pub(crate) struct Call {
     pub proxy: Proxy,
     pub caller: Caller,
-    headers: HeaderMap,
+    pub headers: HeaderMap,
     /// The service's path on the port that received the request, with the base path.
     prefix: String,
     warning: OnceLock<&'static str>,
@@ -167,6 +167,17 @@ impl Call {
                 .set("delivery.timeout.ms", 20_000);
             let configured = settings::of_clients(self.proxy.context.settings(), "producer.");
             builder.set_all(&configured).build().map(ProxyClient)
+        };
+        Ok(clients.cached(build)?.0)
+    }
+
+    pub(crate) fn event_store(&self) -> Result<EventStore> {
+        let clients = self.caller.clients();
+        let build = || {
+            // As for the producer, the timeouts are below that of an HTTP request.
+            let builder = clients.config()?.event_store().client_id("headwater-rest");
+            let builder = builder.set("request.timeout.ms", 10_000);
+            builder.set("default.api.timeout.ms", 20_000).build().map(ProxyClient)
         };
         Ok(clients.cached(build)?.0)
     }

@@ -218,6 +218,15 @@ pub(crate) enum Deserializer {
 }
 
 impl Deserializer {
+    pub(crate) fn new(call: &Call, format: Format, is_plain_json: bool) -> Result<Deserializer> {
+        Ok(match format {
+            Format::Binary => Deserializer::Binary,
+            Format::Json => Deserializer::Json,
+            _ if is_plain_json => Deserializer::Schema(call.registry()?, AvroStyle::Plain),
+            _ => Deserializer::Schema(call.registry()?, AvroStyle::Standard),
+        })
+    }
+
     pub(crate) async fn read(
         &self,
         record: &ConsumerRecord,

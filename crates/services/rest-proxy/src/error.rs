@@ -27,6 +27,8 @@ pub(crate) enum ErrorKind {
     /// The consumer's position is no longer valid in the log. Confluent's API has no such error and
     /// silently applies `auto.offset.reset`.
     Discontinuity = 40950,
+    /// The key does not have the version in `If-Match`.
+    VersionConflict = 412,
     TooLarge = 413,
     UnsupportedMediaType = 415,
     InvalidBody = 422,
@@ -43,7 +45,7 @@ pub(crate) enum ErrorKind {
 
 impl ErrorKind {
     pub(crate) fn with(self, message: impl ToString) -> Error {
-        Error { kind: self, message: message.to_string() }
+        Error { kind: self, message: message.to_string(), current_version: None }
     }
 
     pub(crate) fn status(self) -> StatusCode {
@@ -64,6 +66,8 @@ pub(crate) struct Error {
     #[serde(rename = "error_code")]
     pub kind: ErrorKind,
     pub message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current_version: Option<u64>,
 }
 
 impl IntoResponse for Error {
@@ -74,6 +78,10 @@ impl IntoResponse for Error {
 
 impl From<headwater_client::Error> for Error {
     fn from(error: headwater_client::Error) -> Error {
+        if let current_version @ Some(_) = error.current_version() {
+            return Error { current_version, ..ErrorKind::VersionConflict.with(error) };
+        }
+
         let kind = match error.kind() {
             ClientError::Api(
                 ErrorCode::TopicAuthorizationFailed

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `v2/`, `v3/` | the routes and their bodies |
 //! | `call.rs` | the clients of a request's caller |
+//! | `conditions.rs` | conditional appends with `If-Match` |
 //! | `format.rs`, `conversion.rs` | keys and values between JSON and bytes |
 //! | `schema_ids.rs` | which schema ids a topic accepts |
 //! | `encoded.rs` | the limits on the size of converted records |
@@ -23,6 +24,7 @@
 
 mod added_partitions;
 mod call;
+mod conditions;
 mod conversion;
 mod encoded;
 mod error;

@@ -10,6 +10,15 @@ pub struct Response {
     pub status: u16,
     pub content_type: String,
     pub body: String,
+    head: String,
+}
+
+impl Response {
+    /// The value of a header, whose `name` is in lower case.
+    #[must_use]
+    pub fn header(&self, name: &str) -> Option<&str> {
+        self.head.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
+    }
 }
 
 /// Sends one request to an `http://` URL. `headers` are whole lines. It uses HTTP/1.0, so that the
@@ -38,5 +47,6 @@ pub fn request(method: &str, url: &str, headers: &[String], body: &str) -> Respo
         status: head[9..12].parse().expect("a status"),
         content_type: content_type.to_owned(),
         body: body.to_owned(),
+        head: head.to_owned(),
     }
 }

@@ -1,6 +1,7 @@
 //! The HTTP routes of the REST Proxy's v2 API: cluster metadata, producing, and consumer instances.
 
 mod consumers;
+mod keys;
 mod metadata;
 mod offsets;
 mod produce;
@@ -22,6 +23,7 @@ pub(crate) fn routes() -> Router<Proxy> {
         .route("/topics/", get(metadata::topics))
         .route("/topics/{topic}", get(metadata::topic).post(produce::to_topic))
         .route("/topics/{topic}/", get(metadata::topic).post(produce::to_topic))
+        .route("/topics/{topic}/keys/{key}", get(keys::read))
         .route("/topics/{topic}/partitions", get(metadata::partitions))
         .route(
             "/topics/{topic}/partitions/{index}",

@@ -13,6 +13,7 @@ use serde_json::value::RawValue;
 
 use super::metadata::describe_partition;
 use crate::call::{Call, check_request};
+use crate::conditions;
 use crate::conversion::{SchemaChoice, Serializer};
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
@@ -124,8 +125,8 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
         records.push(Ok(record));
     }
 
-    let offsets =
-        Vec::from_iter(call.produce(topic, records).await?.into_iter().map(RecordResult::from));
+    let (results, etag) = conditions::produce(call, topic, records).await?;
+    let offsets = Vec::from_iter(results.into_iter().map(RecordResult::from));
     // As in Confluent's REST Proxy, a record's error changes the HTTP status only if it is an
     // authentication or authorization error.
     let denial = offsets
@@ -137,7 +138,7 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
 
     let status = denial.map_or(StatusCode::OK, ErrorKind::status);
     let body = Json(ProduceResponse { offsets, key_schema_id, value_schema_id });
-    Ok((status, call.warning_header(), body).into_response())
+    Ok((status, call.warning_header(), etag, body).into_response())
 }
 
 /// The record format named by `Content-Type`. `application/json` is rejected as ambiguous: a string

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse as _, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::shared::ConsumerRecord;
 use headwater_host::{Abandoned, with_receipt};
-use headwater_serdes::{AvroStyle, Part, id_header};
+use headwater_serdes::{Part, id_header};
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 
@@ -54,7 +54,7 @@ struct Fetched<'a> {
 }
 
 #[derive(Serialize)]
-struct Header<'a> {
+pub(super) struct Header<'a> {
     name: &'a str,
     value: Option<String>,
 }
@@ -86,12 +86,7 @@ pub(super) async fn fetch(
             .with("The consumer instance has neither a subscription nor assigned partitions."));
     }
 
-    let deserializer = match instance.format {
-        Format::Binary => Deserializer::Binary,
-        Format::Json => Deserializer::Json,
-        _ if parameters.plain_json => Deserializer::Schema(call.registry()?, AvroStyle::Plain),
-        _ => Deserializer::Schema(call.registry()?, AvroStyle::Standard),
-    };
+    let deserializer = Deserializer::new(&call, instance.format, parameters.plain_json)?;
     let limit = call.proxy.context.settings().size("consumer.request.max.bytes");
     let max_bytes = parameters
         .max_bytes
@@ -158,6 +153,14 @@ fn text_key(record: &ConsumerRecord) -> Option<Box<RawValue>> {
     to_raw_value(text).ok().filter(|_| !has_schema)
 }
 
+pub(super) fn headers_of(record: &ConsumerRecord) -> Vec<Header<'_>> {
+    let headers = record.headers.iter().map(|(name, value)| Header {
+        name,
+        value: value.as_ref().map(|it| BASE64_STANDARD.encode(it)),
+    });
+    headers.collect()
+}
+
 async fn convert<'a>(
     deserializer: &Deserializer,
     record: &'a ConsumerRecord,
@@ -168,11 +171,7 @@ async fn convert<'a>(
         key => key?,
     };
     let value = deserializer.read(record, Part::Value).await?;
-    let headers = record.headers.iter().map(|(name, value)| Header {
-        name,
-        value: value.as_ref().map(|it| BASE64_STANDARD.encode(it)),
-    });
-    let headers = parameters.headers.then(|| headers.collect());
+    let headers = parameters.headers.then(|| headers_of(record));
     Ok(Fetched {
         topic: &record.topic,
         key,

@@ -16,6 +16,7 @@ use serde_json::value::RawValue;
 use super::resources::check_cluster;
 use super::topics::TopicPath;
 use crate::call::{Call, MAX_RECORDS, check_request};
+use crate::conditions::{self, ETag};
 use crate::conversion::{SchemaChoice, Serializer, from_base64};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::Format;
@@ -123,14 +124,16 @@ pub(super) async fn stream(
     check_request(&topic, objects.len())?;
     let records = objects.iter().map(|object| Ok(serde_json::from_str(object.get())?)).collect();
     let mut lines = Vec::new();
-    for result in produce(&call, &cluster, &topic, &body, records).await? {
+    let (results, etag) = produce(&call, &cluster, &topic, &body, records).await?;
+    for result in results {
         match result {
             Ok(written) => serde_json::to_writer(&mut lines, &written)?,
             Err(error) => serde_json::to_writer(&mut lines, &error)?,
         }
         lines.extend(b"\r\n");
     }
-    Ok(([(header::CONTENT_TYPE, "application/json")], call.warning_header(), lines).into_response())
+    Ok(([(header::CONTENT_TYPE, "application/json")], call.warning_header(), etag, lines)
+        .into_response())
 }
 
 pub(super) async fn batch(
@@ -149,7 +152,7 @@ pub(super) async fn batch(
         return Err(ErrorKind::BadRequest.with("Each entry needs an id that no other entry has."));
     }
     let records = records.into_iter().map(Ok).collect();
-    let results = produce(&call, &cluster, &topic, &body, records).await?;
+    let (results, etag) = produce(&call, &cluster, &topic, &body, records).await?;
     let mut response = BatchResponse::default();
     for (id, result) in ids.into_iter().zip(results) {
         match result {
@@ -157,7 +160,7 @@ pub(super) async fn batch(
             Err(result) => response.failures.push(WithId { id, result }),
         }
     }
-    Ok((StatusCode::MULTI_STATUS, call.warning_header(), Json(response)).into_response())
+    Ok((StatusCode::MULTI_STATUS, call.warning_header(), etag, Json(response)).into_response())
 }
 
 async fn produce<'a>(
@@ -166,7 +169,7 @@ async fn produce<'a>(
     topic: &str,
     body: &[u8],
     requests: Vec<Result<NewRecord>>,
-) -> Result<Vec<Result<Written<'a>>>> {
+) -> Result<(Vec<Result<Written<'a>>>, Option<ETag>)> {
     check_cluster(call, cluster_id).await?;
 
     let mut converter = Converter { call, topic, serializers: HashMap::new() };
@@ -183,21 +186,21 @@ async fn produce<'a>(
         all_parts.push(parts);
     }
 
-    let results =
-        call.produce(topic, records).await?.into_iter().zip(all_parts).map(|(result, parts)| {
-            result.map(|it| Written {
-                error_code: StatusCode::OK.as_u16(),
-                cluster_id,
-                topic_name: it.topic,
-                partition_id: it.partition,
-                offset: it.offset,
-                timestamp: Timestamp::from_millisecond(it.timestamp)
-                    .ok()
-                    .map(|time| format!("{time:.3}")),
-                parts,
-            })
-        });
-    Ok(results.collect())
+    let (results, etag) = conditions::produce(call, topic, records).await?;
+    let results = results.into_iter().zip(all_parts).map(|(result, parts)| {
+        result.map(|it| Written {
+            error_code: StatusCode::OK.as_u16(),
+            cluster_id,
+            topic_name: it.topic,
+            partition_id: it.partition,
+            offset: it.offset,
+            timestamp: Timestamp::from_millisecond(it.timestamp)
+                .ok()
+                .map(|time| format!("{time:.3}")),
+            parts,
+        })
+    });
+    Ok((results.collect(), etag))
 }
 
 /// Converts the records of one request, and looks up each schema once.

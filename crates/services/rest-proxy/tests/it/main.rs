@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod client_life;
+mod key_versions;
 mod security;
 mod v2;
 mod v3;

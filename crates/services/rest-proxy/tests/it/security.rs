@@ -111,6 +111,29 @@ fn token_of(user: &str, groups: &[&str], expiry: SystemTime) -> Vec<String> {
 }
 
 #[test]
+fn a_read_by_key_needs_read_and_a_conditional_append_needs_write() {
+    let mut proxy = start_secured();
+    proxy.headers = credentials("admin:a");
+    proxy.create_accounts();
+    let event = || json!({"records": [{"key": "ada", "value": 1}]});
+    proxy.send("POST /topics/accounts", "json", event(), 200);
+
+    let allow_guest = |proxy: &Proxy, operation| {
+        allow(proxy, "User:guest", operation, AclResourceType::Topic, "accounts");
+    };
+    allow_guest(&proxy, AclOperation::Describe);
+    proxy.headers = [credentials("guest:g"), vec!["If-Match: 1".to_owned()]].concat();
+    proxy.fails("GET /topics/accounts/keys/ada", "json", Null, 40301);
+
+    allow_guest(&proxy, AclOperation::Read);
+    assert_eq!(proxy.get("/topics/accounts/keys/ada")["version"], 1);
+    proxy.fails("POST /topics/accounts", "json", event(), 40301);
+
+    allow_guest(&proxy, AclOperation::Write);
+    proxy.send("POST /topics/accounts", "json", event(), 200);
+}
+
+#[test]
 fn a_caller_has_only_its_own_rights_and_instances() {
     let mut proxy = start_secured();
     let avro = || json!({"value_schema": r#""int""#, "records": [{"value": 1}]});
