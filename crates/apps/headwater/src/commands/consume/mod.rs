@@ -1,6 +1,7 @@
 //! `headwater consume TOPIC…`: prints the existing committed records, and with `--follow` new ones
 //! too.
 
+mod by_key;
 mod decoder;
 mod follow;
 mod json;
@@ -198,6 +199,11 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
                     && topics.len() == 1
             }),
         };
+        if isolation == IsolationLevel::ReadCommitted
+            && reader.read_by_key(&runtime, &given).await?
+        {
+            return Ok(ExitCode::SUCCESS);
+        }
         if let Some(count) = arguments.selection.tail {
             starts = reader.find_tails(count, starts, &ends).await?;
         }
@@ -362,6 +368,11 @@ impl Reader<'_> {
             }
         }
 
+        self.warn_of_omissions();
+        Ok(())
+    }
+
+    fn warn_of_omissions(&self) {
         self.selection.warn_if_nothing_matched();
 
         // `produce --schema` reads decoded values, but skips empty lines. After a key, `produce`
@@ -374,7 +385,6 @@ impl Reader<'_> {
                 self.tombstones
             );
         }
-        Ok(())
     }
 
     /// Writes the lines, and with `--group` commits those that have arrived.

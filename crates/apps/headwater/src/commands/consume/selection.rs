@@ -1,11 +1,13 @@
 //! `consume`: where reading starts, and which records are shown.
 
+use headwater_base::key_versions;
 use headwater_client::ConsumedRecord;
 use headwater_filter::{Data, Filter, Record};
 use headwater_serdes::Part;
 use headwater_topic_profile::{encodes_integer, integer_key};
 
 use super::decoder::Decoder;
+use crate::commands::produce::KeyEncoding;
 use crate::commands::time;
 use crate::failure::Failure;
 
@@ -39,6 +41,16 @@ pub struct SelectionArguments {
     /// A filter of the console: words, key:KEY, or a CEL expression such as 'value.total > 100'.
     #[arg(long, conflicts_with = "group")]
     pub filter: Option<String>,
+    /// Only records with this key, without a schema. A topic with headwater.key.versions=true finds
+    /// them without a scan.
+    #[arg(long, conflicts_with = "group")]
+    pub key: Option<String>,
+    /// How --key is encoded. Default: text.
+    #[arg(long, value_enum, ignore_case = true, requires = "key", value_name = "FORMAT")]
+    pub key_format: Option<KeyEncoding>,
+    /// With --key, only records with this version or a later one.
+    #[arg(long, requires = "key", value_name = "VERSION")]
+    pub from_version: Option<u64>,
 }
 
 /// The number of records in which the types of a filter's operands are checked.
@@ -47,6 +59,8 @@ const TYPE_CHECKS: u32 = 100;
 pub struct Selection {
     pub since_ms: Option<i64>,
     until_ms: Option<i64>,
+    pub key: Option<Vec<u8>>,
+    pub from_version: u64,
     filter: Filter,
     decoder: Decoder,
     has_matched: bool,
@@ -62,9 +76,12 @@ impl Selection {
         decoder: Decoder,
         now_ms: i64,
     ) -> Result<Self, Failure> {
+        let encoding = arguments.key_format.unwrap_or(KeyEncoding::Text);
         Ok(Self {
             since_ms: time::of_flag("--since", arguments.since.as_deref(), now_ms)?,
             until_ms: time::of_flag("--until", arguments.until.as_deref(), now_ms)?,
+            key: arguments.key.as_ref().map(|it| encoding.encode(it.as_bytes())).transpose()?,
+            from_version: arguments.from_version.unwrap_or(0),
             filter: Filter::parse(arguments.filter.as_deref().unwrap_or_default())
                 .map_err(|error| Failure::about("--filter", error))?,
             decoder,
@@ -90,9 +107,28 @@ impl Selection {
         }
     }
 
+    /// Whether a record with the selected key and version can still be left out.
+    pub fn has_further_conditions(&self) -> bool {
+        self.since_ms.or(self.until_ms).is_some() || !matches!(self.filter, Filter::All)
+    }
+
+    fn has_key_and_version(&self, record: &ConsumedRecord<'_>) -> bool {
+        let version = || {
+            let name = key_versions::HEADER.as_bytes();
+            let (_, value) = record.headers().filter(|(it, _)| *it == name).last()?;
+            key_versions::parse_version(value?)
+        };
+        self.key.as_deref().is_none_or(|key| record.key() == Some(key))
+            && (self.from_version == 0 || version() >= Some(self.from_version))
+    }
+
     /// Whether the record is in the selected time range and matches the filter. Every record's
     /// timestamp is checked, because timestamps need not increase with offsets.
     pub async fn contains(&mut self, record: &ConsumedRecord<'_>) -> Result<bool, Failure> {
+        if !self.has_key_and_version(record) {
+            return Ok(false);
+        }
+
         let timestamp = record.timestamp();
         let is_in_range = self.since_ms.is_none_or(|since| timestamp >= since)
             && self.until_ms.is_none_or(|until| timestamp < until);
