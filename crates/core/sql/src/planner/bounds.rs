@@ -8,6 +8,7 @@ use headwater_topology::Part;
 use crate::ast::Comparison;
 use crate::collection::{Collection, CollectionKind};
 use crate::expr::{Expr, Op, eval};
+use crate::format::Format;
 use crate::host::Host;
 use crate::types::Type;
 use crate::value::{Row, Value};
@@ -61,6 +62,26 @@ impl Bounds {
             partitions: values(first_pseudo + 1)
                 .map(|it| it.iter().filter_map(|value| value.as_i64()?.try_into().ok()).collect()),
             keys: combinations((first_key..first_key + key_count).map(values)),
+        }
+    }
+
+    /// The bytes of the key, if WHERE selects one key of a stream and no other bytes decode to it.
+    pub fn only_key(&self, source: &Collection) -> Option<Vec<u8>> {
+        let is_plain = source.kind == CollectionKind::Stream
+            && source.key_format.format == Format::Kafka
+            && source.window.is_none();
+        let [key] = &self.keys.as_ref().filter(|_| is_plain)?[..] else { return None };
+        let ([column], [value]) = (&source.fields(Part::Key)[..], &key[..]) else { return None };
+
+        match (&column.ty, value) {
+            // Any invalid UTF-8 is read as the replacement character.
+            (Type::String, Value::String(text)) if !text.contains(char::REPLACEMENT_CHARACTER) => {
+                Some(text.as_bytes().to_vec())
+            }
+            (Type::Bytes, Value::Bytes(bytes)) => Some(bytes.to_vec()),
+            (Type::Integer, Value::Integer(number)) => Some(number.to_be_bytes().to_vec()),
+            (Type::BigInt, Value::BigInt(number)) => Some(number.to_be_bytes().to_vec()),
+            _ => None,
         }
     }
 }

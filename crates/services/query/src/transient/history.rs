@@ -17,6 +17,7 @@ use headwater_streams::topology::{InputRecord, RawRecord};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
+use super::by_key::KeyRead;
 use super::copied::CopyRead;
 use super::decode::ParallelDecoder;
 use super::one_state::{self, PinnedStates};
@@ -357,6 +358,10 @@ impl History {
                 }
             }
             Read::Topic(ranges, table_scans) => {
+                if let Some(read) = KeyRead::open(call, response.select, ranges).await? {
+                    return feed_key(read, steps, response).await;
+                }
+
                 let [before, total] = [&self.reads[..input], &self.reads]
                     .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
                 let mut scan = match table_scans {
@@ -393,6 +398,25 @@ impl History {
 
         Ok(())
     }
+}
+
+async fn feed_key(
+    mut read: KeyRead<'_>,
+    steps: &mut Steps,
+    response: &mut Response<'_>,
+) -> Result<()> {
+    let decoder = steps.run().decoder().expect("the run has asked for this input");
+    let mut decoder = ParallelDecoder::new(decoder);
+    while !steps.run().is_done()
+        && let Some(records) = read.next().await?
+    {
+        decoder.push(records);
+        while let Some(records) = decoder.pop().await? {
+            feed_decoded(records, steps, response).await?;
+        }
+        response.rows(Vec::new()).await?;
+    }
+    Ok(())
 }
 
 async fn feed_decoded(

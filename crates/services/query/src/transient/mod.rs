@@ -4,6 +4,7 @@
 //! [`Query::select`] and [`Query::print`] validate a query and determine the offsets to read before
 //! the response starts, so that a rejected query gets an HTTP error status.
 
+mod by_key;
 mod copied;
 mod current_rows;
 mod decode;

@@ -1,6 +1,7 @@
 //! Tests the order in which SQL queries read a topic's records, and how they report records that
 //! are deleted before they are read.
 
+use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedProducer;
 use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_serdes::block_on;
@@ -29,6 +30,32 @@ fn records_that_several_threads_decode_keep_the_order_of_their_timestamps() {
     let query =
         format!("SELECT COALESCE(v{}) FROM s WHERE v % 10 > 0;", columns.replace(" INT", ""));
     assert!(it.rows(&query) == expected.join(" "));
+}
+
+#[test]
+fn one_key_of_a_topic_with_key_versions_is_read_without_the_others() {
+    let it = Fixture::start(&[("plain", 3)]);
+    let configs = vec![("headwater.key.versions".to_owned(), Some("true".to_owned()))];
+    let topic = NewTopic { partitions: Some(3), configs, ..NewTopic::new("events") };
+    block_on(admin(&it.broker).create_topic(topic)).unwrap();
+
+    for topic in ["plain", "events"] {
+        let events = [("ada", r#"{"v":1}"#), ("bob", r#"{"v":2}"#), ("ada", r#"{"v":3}"#)];
+        it.produce(events.map(|(key, value)| Record::new(topic, value).with_key(key)));
+        it.run(&format!(
+            "CREATE STREAM {topic} (k VARCHAR KEY, v INT) WITH (kafka_topic='{topic}', \
+             value_format='JSON');"
+        ));
+        let rows = |condition| it.rows(&format!("SELECT v FROM {topic} WHERE {condition};"));
+        assert_eq!(rows("k = 'ada'"), "[1] [3]");
+        assert_eq!(rows("k = 'ada' AND v > 1"), "[3]");
+        assert_eq!(rows("k = 'eve'"), "");
+        assert_eq!(rows("(k = 'ada' OR k = 'bob') AND v < 3").len(), "[1] [2]".len());
+    }
+
+    // A scan would fail at this record.
+    it.produce([Record::new("events", "no JSON").with_key("bob")]);
+    assert_eq!(it.rows("SELECT v FROM events WHERE k = 'ada';"), "[1] [3]");
 }
 
 #[test]
