@@ -5,6 +5,7 @@ from contextlib import suppress
 
 import elections
 import expiry
+import versions
 from harness.cluster import Cluster
 from harness.results import Checks, Failed
 
@@ -12,8 +13,9 @@ from harness.results import Checks, Failed
 def main(work: str, part: str, producers: str = "48") -> int:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     checks = Checks()
-    cluster = Cluster(work, "static", voters=1)
-    parts = {"elections": lambda: elections.run(checks, cluster, int(producers)), "expiry": lambda: expiry.run(checks, cluster)}
+    cluster = Cluster(work, "static", voters=3 if part == "versions" else 1)
+    parts = {"elections": lambda: elections.run(checks, cluster, int(producers)), "expiry": lambda: expiry.run(checks, cluster),
+             "versions": lambda: versions.run(checks, cluster)}
 
     try:
         with suppress(Failed):

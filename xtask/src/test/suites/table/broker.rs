@@ -48,10 +48,17 @@ pub(super) const ROWS: &[Suite] = &[
             Area {
                 name: "sequences",
                 what: "2,000 new librdkafka producers with 20 ms of latency through leader \
-                       elections, and producers whose state has expired",
+                       elections, producers whose state has expired, and conditional appends",
                 build: &[RELEASE],
                 parts: Parts::Named {
-                    names: &["elections-1", "elections-2", "elections-3", "elections-4", "expiry"],
+                    names: &[
+                        "elections-1",
+                        "elections-2",
+                        "elections-3",
+                        "elections-4",
+                        "expiry",
+                        "versions",
+                    ],
                     run: "conformance/scenarios/sequences/run ${part%-*} 500",
                 },
             },
