@@ -1,19 +1,21 @@
-"""Accounts as a log of events.
+"""Accounts as a log of events, with any number of writers.
 
 bank.py serve              executes the commands on standard input: deposit ACCOUNT AMOUNT, withdraw ACCOUNT AMOUNT, transfer FROM TO AMOUNT
 bank.py statement ACCOUNT  prints an account's history
 """
 import json
 import os
+import random
 import sys
-from collections import Counter
-from collections.abc import Iterator
+import time
+import uuid
 from dataclasses import asdict, dataclass
+from urllib.parse import quote
+from urllib.request import Request, urlopen
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import KafkaError, KafkaException, Message, Producer
 
 TOPIC = "account-events"
-CLUSTER = {"bootstrap.servers": os.environ["BOOTSTRAP_SERVERS"]}
 
 
 @dataclass(frozen=True)
@@ -27,90 +29,93 @@ class Refused(Exception):
     """The command is invalid, and has no events."""
 
 
-def decide(balances: Counter[str], command: str) -> list[Event]:
-    """The business rules. They read the state and change nothing."""
+def events_of(command: str) -> list[Event]:
     match command.split():
         case [*_, amount] if not amount.isdecimal():
             raise Refused("the amount must be a whole number")
         case ["deposit", account, amount]:
-            events = [Event(account, "Deposited", int(amount))]
+            return [Event(account, "Deposited", int(amount))]
         case ["withdraw", account, amount]:
-            events = [Event(account, "Withdrawn", -int(amount))]
-        case ["transfer", source, target, amount]:
-            events = [Event(source, "TransferSent", -int(amount)), Event(target, "TransferReceived", int(amount))]
-        case _:
-            raise Refused("unknown command")
-    for event in events:
-        if balances[event.account] + event.change < 0:
-            raise Refused(f"{event.account} has only {balances[event.account]}")
-    return events
+            return [Event(account, "Withdrawn", -int(amount))]
+        case ["transfer", source, target, amount] if source != target:
+            return [Event(source, "TransferSent", -int(amount)), Event(target, "TransferReceived", int(amount))]
+    raise Refused("unknown command")
 
 
-def end_offsets() -> dict[int, int]:
-    """The end of each partition, including open transactions."""
-    consumer = Consumer({**CLUSTER, "group.id": "bank", "isolation.level": "read_uncommitted"})
+def load(account: str) -> tuple[int, list[Event]]:
+    """An account's version and events. The broker finds them by their key."""
+    events: list[Event] = []
+    offset = 0
+    while True:
+        url = f"{os.environ['KAFKA_REST_URL']}/topics/{TOPIC}/keys/{quote(account, safe='')}?offset={offset}"
+        with urlopen(Request(url, headers={"Accept": "application/vnd.kafka.json.v2+json"})) as response:
+            page = json.load(response)
+        events += [Event(**record["value"]) for record in page["records"]]
+        if "next_offset" not in page:
+            return page["version"], events
+        offset = page["next_offset"]
+
+
+def append(producer: Producer, events: list[Event], versions: dict[str, int]) -> bool:
+    """Stores all events, or none if another writer has changed one of their accounts."""
+    errors: list[KafkaError] = []
+
+    def delivered(error: KafkaError | None, _: Message) -> None:
+        if error:
+            errors.append(error)
+
+    producer.begin_transaction()
     try:
-        topic = consumer.list_topics(TOPIC, timeout=30).topics[TOPIC]
-        if topic.error:
-            raise KafkaException(topic.error)
-        return {partition: consumer.get_watermark_offsets(TopicPartition(TOPIC, partition), timeout=30)[1] for partition in topic.partitions}
-    finally:
-        consumer.close()
+        for event in events:
+            version = str(versions[event.account] + 1)
+            producer.produce(TOPIC, json.dumps(asdict(event)), event.account, headers=[("headwater-version", version)], on_delivery=delivered)
+        producer.commit_transaction()
+        return True
+    except KafkaException:
+        producer.flush()
+        # Any other error ends the process; the next one reads the outcome from the log.
+        if not any(error.code() == KafkaError.INVALID_RECORD for error in errors):
+            raise
+        producer.abort_transaction()
+        return False
 
 
-def replay() -> Iterator[Event]:
-    """All committed events. Those of one account are in order, because the account is their key."""
-    consumer = Consumer({**CLUSTER, "group.id": "bank", "enable.auto.commit": False, "enable.partition.eof": True,
-                         "isolation.level": "read_committed", "fetch.wait.max.ms": 10})
-    try:
-        # The end of a partition for this consumer is the start of its first open transaction. A transaction that was committed a moment ago can
-        # still be open there, so read on to the end of the log.
-        unread = end_offsets()
-        consumer.assign([TopicPartition(TOPIC, partition, OFFSET_BEGINNING) for partition in unread])
-        while unread:
-            if (message := consumer.poll(1)) is None:
-                continue
-            if (error := message.error()) is None:
-                yield Event(**json.loads(message.value() or b""))
-            elif error.code() == KafkaError._PARTITION_EOF:
-                unread = {partition: end for partition, end in unread.items() if partition != message.partition() or end > (message.offset() or 0)}
-            else:
-                raise KafkaException(error)
-    finally:
-        consumer.close()
+def execute(producer: Producer, command: str) -> str:
+    events = events_of(command)
+    while True:
+        versions: dict[str, int] = {}
+        balances: dict[str, int] = {}
+        for event in events:
+            versions[event.account], history = load(event.account)
+            balance = sum(earlier.change for earlier in history)
+            if balance + event.change < 0:
+                raise Refused(f"{event.account} has only {balance}")
+            balances[event.account] = balance + event.change
+        if append(producer, events, versions):
+            # Events become readable a moment after their commit, and the next command must see them.
+            while any(load(account)[0] == version for account, version in versions.items()):
+                time.sleep(0.01)
+            return ", ".join(f"{account} has {balance}" for account, balance in balances.items())
+        time.sleep(random.uniform(0, 0.1))
 
 
 def serve() -> None:
-    # One writer at a time: the transactional id fences the previous process, and aborts its open transaction. This must precede the replay,
-    # or that process could append events that this one has not seen.
-    producer = Producer({**CLUSTER, "transactional.id": "bank", "log_level": 3})
+    # The broker requires the Java client's partitioner, so that each account has one partition.
+    producer = Producer({"bootstrap.servers": os.environ["BOOTSTRAP_SERVERS"], "partitioner": "murmur2_random",
+                         "transactional.id": f"bank-{uuid.uuid4()}", "log_level": 2})
     producer.init_transactions(60)
-    balances: Counter[str] = Counter()
-    for event in replay():
-        balances[event.account] += event.change
-
     for command in map(str.strip, sys.stdin):
         try:
-            events = decide(balances, command)
+            print(f"{command}: {execute(producer, command)}")
         except Refused as reason:
             print(f"{command}: refused, {reason}")
-            continue
-        # Both events of a transfer are stored, or neither. An error ends the process; the next one reads the outcome from the log.
-        producer.begin_transaction()
-        for event in events:
-            producer.produce(TOPIC, key=event.account, value=json.dumps(asdict(event)))
-        producer.commit_transaction()
-        for event in events:
-            balances[event.account] += event.change
-        print(f"{command}: " + ", ".join(f"{event.account} has {balances[event.account]}" for event in events))
 
 
 def statement(account: str) -> None:
     balance = 0
-    for event in replay():
-        if event.account == account:
-            balance += event.change
-            print(f"{event.kind} {event.change:+}, balance {balance}")
+    for event in load(account)[1]:
+        balance += event.change
+        print(f"{event.kind} {event.change:+}, balance {balance}")
 
 
 if __name__ == "__main__":
