@@ -9,6 +9,7 @@ use cel::extractors::This;
 use cel::objects::{Key, Map};
 use cel::{Context, Env, IdedExpr, ParseErrors, Value};
 use regex::bytes::{Regex, RegexBuilder};
+use serde_json::value::RawValue;
 
 use crate::cost::{self, Shape};
 use crate::{Data, FilterError, Record, TooCostly};
@@ -37,9 +38,12 @@ const MAX_BRACKETS: usize = 8;
 const MAX_OPERATORS: usize = 100;
 const MAX_PATTERN_BYTES: usize = 128 << 10;
 
+/// By variable, the members that an expression selects from it; `None` if it uses the whole.
+type Variables = BTreeMap<String, Option<BTreeSet<String>>>;
+
 pub struct Expression {
     tree: IdedExpr,
-    variables: BTreeSet<String>,
+    variables: Variables,
     functions: Context<'static, 'static>,
     /// The paths, such as `value.total`, that are compared with a number.
     numeric_paths: Vec<Vec<String>>,
@@ -54,7 +58,7 @@ impl Expression {
         let (tree, source) = parsed.map_err(|errors| syntax_error(text, &errors))?;
         let mut check = Check {
             source: &source,
-            variables: BTreeSet::new(),
+            variables: Variables::new(),
             patterns: BTreeMap::new(),
             locals: Vec::new(),
             numeric_paths: Vec::new(),
@@ -76,7 +80,7 @@ impl Expression {
     }
 
     pub(crate) fn reads(&self, variable: &str) -> bool {
-        self.variables.contains(variable)
+        self.variables.contains_key(variable)
     }
 
     pub(crate) fn compares_with_number(&self, variable: &str) -> bool {
@@ -98,8 +102,9 @@ impl Expression {
     pub(crate) fn matches(&self, record: &Record<'_>) -> Result<bool, TooCostly> {
         let mut scope = self.functions.new_inner_scope();
         let mut shape = Shape::SCALAR;
-        for name in &self.variables {
-            let value = variable(name, record);
+        for (name, members) in &self.variables {
+            let selected = members.as_ref().and_then(|it| selected_members(name, record, it));
+            let value = selected.unwrap_or_else(|| variable(name, record));
             shape = shape.either(Shape::of(&value));
             scope.add_variable_from_value(name, value);
         }
@@ -150,6 +155,22 @@ fn variable(name: &str, record: &Record<'_>) -> Value {
     }
 }
 
+/// A JSON object with only these of its members, because converting the others is most of a filter's
+/// work. `None` if the variable is no object, or has a name with an escape.
+fn selected_members(name: &str, record: &Record<'_>, wanted: &BTreeSet<String>) -> Option<Value> {
+    let data = match name {
+        "key" => record.key,
+        "value" => record.value,
+        _ => return None,
+    };
+    let all: BTreeMap<&str, &RawValue> = serde_json::from_slice(data.bytes()).ok()?;
+    let members = wanted.iter().filter_map(|name| {
+        let json = serde_json::from_str(all.get(name.as_str())?.get()).ok();
+        Some(json.map(|json| (name.clone(), of_json(json))))
+    });
+    Some(object(members.collect::<Option<Vec<_>>>()?.into_iter()))
+}
+
 fn of_data(data: Data<'_>) -> Value {
     let bytes = data.bytes();
     match data {
@@ -189,7 +210,7 @@ fn object(members: impl Iterator<Item = (String, Value)>) -> Value {
 /// and compiles the regexes passed to `matches`.
 struct Check<'a> {
     source: &'a SourceInfo,
-    variables: BTreeSet<String>,
+    variables: Variables,
     patterns: BTreeMap<String, Regex>,
     /// The variables that enclosing CEL macros, such as `exists`, have bound at this point of the
     /// expression.
@@ -211,7 +232,7 @@ impl<'a> Check<'a> {
         match &node.expr {
             Expr::Ident(name) if self.locals.contains(&name.as_str()) => {}
             Expr::Ident(name) if VARIABLES.contains(&name.as_str()) => {
-                self.variables.extend([name.clone()])
+                self.variables.insert(name.clone(), None);
             }
             Expr::Ident(name) if TYPE_NAMES.contains(&name.as_str()) => {}
             Expr::Ident(name) => {
@@ -243,7 +264,13 @@ impl<'a> Check<'a> {
             }
             Expr::List(list) => children.extend(&list.elements),
             Expr::Map(map) => children.extend(entries(map)),
-            Expr::Select(select) => children.push(&*select.operand),
+            Expr::Select(select) => match &select.operand.expr {
+                Expr::Ident(name) if self.is_variable(name) => {
+                    let members = self.variables.entry(name.clone()).or_insert(Some([].into()));
+                    members.iter_mut().for_each(|it| _ = it.insert(select.field.clone()));
+                }
+                _ => children.push(&*select.operand),
+            },
             Expr::Literal(_) => {}
             Expr::Struct(_) | Expr::Unspecified => {
                 return Err(self.error(node, "There are no message types.".to_owned()));
@@ -253,6 +280,10 @@ impl<'a> Check<'a> {
         children.into_iter().try_for_each(|child| self.visit(child, depth + 1))?;
         self.locals.truncate(outer_locals);
         Ok(())
+    }
+
+    fn is_variable(&self, name: &str) -> bool {
+        VARIABLES.contains(&name) && !self.locals.contains(&name)
     }
 
     fn compile_pattern(&mut self, argument: &IdedExpr) -> Result<(), FilterError> {

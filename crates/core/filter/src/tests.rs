@@ -72,6 +72,8 @@ fn expressions_see_the_whole_record_and_exact_numbers() {
         "\"none\" in headers",
         "value.gate == 1 || value['delay'] == 132",
         "type(value.to) == string",
+        "value.delay == 132 && size(value) == 5 && value.load == 0.5",
+        "value.legs.exists(value, value.at == 'IAH') && has(value.load)",
     ] {
         assert!(matches(text), "{text}");
     }
