@@ -22,6 +22,8 @@ pub(super) struct Batch {
     pub records: Vec<Record>,
     pub cursor: Cursor,
     pub skipped: i64,
+    /// The length of the rows that were read.
+    pub bytes: u64,
 }
 
 pub(super) struct Reader<'a> {
@@ -31,6 +33,7 @@ pub(super) struct Reader<'a> {
     pub upload: Upload,
     /// Whether the full comparison with the bytes already read is left to a later call.
     pub postpones_comparison: bool,
+    pub max_records: usize,
     pub settings: &'a Settings,
     pub context: &'a Context,
 }
@@ -49,7 +52,7 @@ impl Reader<'_> {
     /// the batch and fails the next call. A data error means that the rest of the file cannot be
     /// read.
     pub fn read(&self, mut stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
-        let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0 };
+        let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0, bytes: 0 };
         let failed = |error| self.read_error(error);
 
         let length = self.metadata.len();
@@ -76,7 +79,7 @@ impl Reader<'_> {
         let mut end = start;
 
         while open_row.is_none()
-            && batch.records.len() < self.settings.batch_size
+            && batch.records.len() < self.max_records
             && end.position < start.position + BATCH_BYTES
         {
             let (line, value) = match format.next_row(&mut text) {
@@ -98,6 +101,7 @@ impl Reader<'_> {
             end = place(&text);
         }
 
+        batch.bytes = end.position - start.position;
         batch.cursor = self.moved(&stored, end, open_row, postpones)?;
         Ok(batch)
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ErrorKind, Schema};
 use headwater_connector_api::{Context, Fields, Progress, Result, SourceBatch, SourceOffsets};
@@ -12,10 +12,12 @@ use super::Settings;
 use super::cursor::{Cursor, FileStamp};
 use super::reader::Reader;
 use super::upload::Upload;
-use crate::files::{self, io_error};
+use crate::files::{self, BATCH_BYTES, io_error};
 
 /// After the full comparison of a large file, the next one waits this many times as long as it took.
 const COMPARISON_PAUSE_FACTOR: u32 = 10;
+/// How long a batch that has something to write takes rows from further files.
+const FILL_TIME: Duration = Duration::from_millis(100);
 
 pub(super) struct Scanner {
     settings: Settings,
@@ -53,7 +55,8 @@ impl Scanner {
         }
     }
 
-    /// Reads the next batch of new rows. The batch has no offsets if no file has new content.
+    /// Reads the next batch of new rows. The batch has no offsets if no file has new content. It
+    /// can span files, because each batch costs a synced write.
     pub fn next_batch(&mut self) -> Result<SourceBatch> {
         let directory = self.settings.directory.resolve(&self.context)?;
         if self.pending.is_empty()
@@ -63,23 +66,33 @@ impl Scanner {
             self.waiting = None;
             self.scan(&directory).map_err(io_error("list", &self.settings.directory))?;
         }
+
+        let (mut batch, mut bytes, began) = (SourceBatch::default(), 0, Instant::now());
         while let Some(name) = self.pending.first().cloned() {
             // Check each file's path, because a symbolic link can lead out of the allowed
             // directories.
-            let batch = match self.context.allowed_path(directory.join(&name)) {
-                Ok(path) => self.read(&name, &path)?,
+            let read = match self.context.allowed_path(directory.join(&name)) {
+                Ok(path) => self.read(&name, &path, &mut batch),
                 Err(refusal) => {
                     self.context.warn(format!("{name} is skipped. {refusal}"));
-                    SourceBatch::default()
+                    Ok(None)
                 }
             };
-            if !batch.offsets.is_empty() {
+            match read {
+                Ok(Some(length)) => bytes += length,
+                Ok(None) => _ = self.pending.remove(&name),
+                Err(error) if batch.offsets.is_empty() => return Err(error),
+                // The rows before the error are written, and the next call meets it again.
+                Err(_) => return Ok(batch),
+            }
+
+            let is_full = batch.records.len() >= self.settings.batch_size || bytes >= BATCH_BYTES;
+            if is_full || !batch.offsets.is_empty() && began.elapsed() >= FILL_TIME {
                 return Ok(batch);
             }
-            self.pending.remove(&name);
         }
         self.context.set_progress(self.waiting.clone());
-        Ok(SourceBatch::default())
+        Ok(batch)
     }
 
     fn scan(&mut self, directory: &Path) -> io::Result<()> {
@@ -109,10 +122,10 @@ impl Scanner {
         Ok(())
     }
 
-    fn read(&mut self, name: &str, path: &Path) -> Result<SourceBatch> {
-        let mut batch = SourceBatch::default();
+    /// Adds a file's next rows to `batch`, and returns their length. `None` if it has nothing new.
+    fn read(&mut self, name: &str, path: &Path, batch: &mut SourceBatch) -> Result<Option<u64>> {
         let Some((file, metadata)) = files::open(path).map_err(io_error("read", name))? else {
-            return Ok(batch);
+            return Ok(None);
         };
         let upload = Upload::of(&metadata, &self.settings).map_err(io_error("read", name))?;
         let partition = Fields::new()
@@ -132,6 +145,7 @@ impl Scanner {
             metadata: &metadata,
             upload,
             postpones_comparison,
+            max_records: self.settings.batch_size - batch.records.len(),
             settings: &self.settings,
             context: &self.context,
         };
@@ -141,7 +155,7 @@ impl Scanner {
                 self.context.warn(format!("{name} is skipped until it changes. {error}"));
                 self.context.add_to_gauge("skipped_files", 1);
                 self.finished.insert(name.to_owned(), stamp);
-                return Ok(batch);
+                return Ok(None);
             }
             rows => rows?,
         };
@@ -155,10 +169,13 @@ impl Scanner {
             self.context.set_gauge("skipped_rows", self.skipped_rows);
         }
         if rows.cursor != stored {
-            batch.records = rows.records;
+            batch.records.extend(rows.records);
             batch.offsets.set(partition.clone(), rows.cursor.to_offset());
             self.offsets.set(partition, rows.cursor.to_offset());
-        } else if postpones_comparison {
+            return Ok(Some(rows.bytes));
+        }
+
+        if postpones_comparison {
             // The file is not finished, so each scan returns to it until it has been compared.
         } else if upload == Upload::Finished || stored.next.position == metadata.len() {
             tracing::info!(file = name, lines = stored.next.lines, "read a file to its end");
@@ -175,6 +192,6 @@ impl Scanner {
                 format!("waiting for the end of the last row of {name} (file.upload.timeout.ms)");
             self.waiting = Some(Progress { description, done: stored.next.lines, total: None });
         }
-        Ok(batch)
+        Ok(None)
     }
 }

@@ -94,6 +94,29 @@ async fn read(name: &str, bytes: &[u8], more: &[(&str, &str)]) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn a_batch_spans_files_and_ends_before_a_bad_row() {
+    let scratch = TestDirectory::new();
+    let row = |id| format!("{{\"id\":{id}}}\n");
+    (10..60).for_each(|file| scratch.append(&format!("{file}.jsonl"), row(file).repeat(2)));
+    scratch.append("60.jsonl", row(60) + "{\n");
+    let (mut task, _) = start(&scratch, &[("batch.size", "25"), ("key.field", "id")]).await;
+
+    let (mut values, mut sizes) = (Vec::new(), Vec::new());
+    let error = loop {
+        match task.poll().await {
+            Ok(batch) => {
+                sizes.push(batch.records.len());
+                values.extend(batch.records.iter().map(|record| record.key.value.to_string()));
+            }
+            Err(error) => break error.to_string(),
+        }
+    };
+    assert_eq!(values, Vec::from_iter((20..=120).map(|row| (row / 2).to_string())), "{error}");
+    assert!(sizes.iter().max().is_some_and(|size| (3..=25).contains(size)), "{sizes:?}");
+    assert!(error.contains("60.jsonl") && error.contains("line 2"), "{error}");
+}
+
+#[tokio::test]
 async fn csv_is_read_as_people_save_it() {
     let plain = "id,name\n007,\"Zoë, 5€\"\n8,\n";
     let files: [&[u8]; 11] = [
