@@ -32,7 +32,7 @@ pub enum Statement {
     InsertValues {
         target: Name,
         columns: Vec<Name>,
-        values: Vec<Expr>,
+        rows: Vec<Vec<Expr>>,
     },
     Drop {
         kind: CollectionKind,

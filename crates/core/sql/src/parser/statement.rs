@@ -216,14 +216,8 @@ impl Cursor<'_, '_> {
             Vec::new()
         };
         self.expect("VALUES")?;
-        let values = self.parenthesized(Self::expr)?;
-        if *self.peek(0) == Token::Comma {
-            return Err(Error::at(
-                self.position(),
-                "INSERT takes one row. Write a statement for each.",
-            ));
-        }
-        Ok(Statement::InsertValues { target, columns, values })
+        let rows = self.list(|parser| parser.parenthesized(Self::expr))?;
+        Ok(Statement::InsertValues { target, columns, rows })
     }
 
     fn drop_statement(&mut self) -> Result<Statement> {

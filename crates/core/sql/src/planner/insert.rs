@@ -15,14 +15,14 @@ use crate::expr::scope::{ROWTIME, Scope};
 use crate::expr::{Expr, Op};
 use crate::plan::Plan;
 use crate::types::{Field, Type};
-use crate::value::Value;
+use crate::value::{Row, Value};
 
 impl Planner<'_> {
     pub(super) fn insert_values(
         &self,
         target: &Name,
         names: &[Name],
-        values: &[ast::Expr],
+        rows: &[Vec<ast::Expr>],
     ) -> Result<Insert> {
         let at_target = |error: Error| error.or_at(target.position);
         let source = self.catalog.require(&target.text).map_err(at_target)?;
@@ -40,6 +40,18 @@ impl Planner<'_> {
             ));
         }
 
+        let rows = rows.iter().map(|values| self.inserted_row(source, target, names, values));
+        Ok(Insert { source: source.clone(), rows: rows.collect::<Result<_>>()? })
+    }
+
+    fn inserted_row(
+        &self,
+        source: &Collection,
+        target: &Name,
+        names: &[Name],
+        values: &[ast::Expr],
+    ) -> Result<(Row, Option<i64>)> {
+        let at_target = |error: Error| error.or_at(target.position);
         let all = [Part::Key, Part::Value].into_iter().flat_map(|part| source.fields(part));
         let all: Vec<Name> =
             all.map(|field| Name { text: field.name, position: target.position }).collect();
@@ -53,11 +65,7 @@ impl Planner<'_> {
             ))));
         }
 
-        let mut insert = Insert {
-            source: source.clone(),
-            row: vec![Value::Null; source.columns.len()],
-            timestamp: None,
-        };
+        let (mut row, mut timestamp) = (vec![Value::Null; source.columns.len()], None);
         let mut seen = BTreeSet::new();
         for (Name { text: name, position }, value) in names.iter().zip(values) {
             let index = source.columns.iter().position(|column| column.name == *name);
@@ -66,12 +74,12 @@ impl Planner<'_> {
                 Some((index, column))
                     if matches!(column.role, ColumnRole::Key | ColumnRole::Value) =>
                 {
-                    insert.row[index] = self.constant(value, name, &column.ty)?;
+                    row[index] = self.constant(value, name, &column.ty)?;
                     continue;
                 }
                 Some(_) => format!("The column {name} is a header, which INSERT cannot set."),
                 None if name == ROWTIME => {
-                    insert.timestamp = self.constant(value, name, &Type::BigInt)?.as_i64();
+                    timestamp = self.constant(value, name, &Type::BigInt)?.as_i64();
                     continue;
                 }
                 None => format!(
@@ -83,20 +91,17 @@ impl Planner<'_> {
             return Err(Error::at(*position, problem));
         }
 
-        let mut keys = source
-            .columns
-            .iter()
-            .zip(&insert.row)
-            .filter(|(column, _)| column.role == ColumnRole::Key);
+        let mut keys =
+            source.columns.iter().zip(&row).filter(|(column, _)| column.role == ColumnRole::Key);
         match keys.find(|(_, value)| value.is_null() && source.kind == CollectionKind::Table) {
             Some((key, _)) => Err(at_target(Error::new(format!(
                 "The PRIMARY KEY column {} needs a value.",
                 key.name
             )))),
-            None if insert.timestamp.is_some_and(|ms| ms < 0) => {
+            None if timestamp.is_some_and(|ms| ms < 0) => {
                 Err(Error::new("ROWTIME cannot be negative."))
             }
-            None => Ok(insert),
+            None => Ok((row, timestamp)),
         }
     }
 

@@ -131,13 +131,12 @@ impl NewTopic {
     }
 }
 
-/// A planned INSERT … VALUES: the target stream or table, and the row to write.
+/// A planned INSERT … VALUES: the target stream or table, and the rows to write.
 #[derive(Clone, Debug)]
 pub struct Insert {
     pub source: Collection,
-    /// A value for each of the source's columns.
-    pub row: Row,
-    pub timestamp: Option<i64>,
+    /// Each has a value for every column of the source, and its ROWTIME if that was given.
+    pub rows: Vec<(Row, Option<i64>)>,
 }
 
 impl Planner<'_> {
@@ -155,8 +154,8 @@ impl Planner<'_> {
             Statement::PostgresSelect(select) => {
                 return Ok(Planned::Select(Box::new(self.postgres_select(&select.query)?)));
             }
-            Statement::InsertValues { target, columns, values } => {
-                return Ok(Planned::Insert(Box::new(self.insert_values(target, columns, values)?)));
+            Statement::InsertValues { target, columns, rows } => {
+                return Ok(Planned::Insert(Box::new(self.insert_values(target, columns, rows)?)));
             }
             Statement::Object(statement) => return self.plan_object(statement, text),
             Statement::Drop { name, is_view, .. }

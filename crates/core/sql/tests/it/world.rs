@@ -241,15 +241,13 @@ impl World {
             Planned::Nothing(message) => Ok(Outcome::Message(message)),
             Planned::Select(select) => Ok(Outcome::Select(select)),
             Planned::Insert(insert) => {
-                let (key, value) =
-                    RecordWriter::new(&insert.source, &self.host)?.write(&insert.row)?;
-                let record = RawRecord {
-                    key,
-                    value,
-                    timestamp: insert.timestamp.unwrap_or(0),
-                    headers: Vec::new(),
-                };
-                self.produce(&insert.source.topic, record).map(|()| Outcome::Message(String::new()))
+                let writer = RecordWriter::new(&insert.source, &self.host)?;
+                for (row, timestamp) in &insert.rows {
+                    let ((key, value), timestamp) = (writer.write(row)?, timestamp.unwrap_or(0));
+                    let record = RawRecord { key, value, timestamp, headers: Vec::new() };
+                    self.produce(&insert.source.topic, record)?;
+                }
+                Ok(Outcome::Message(String::new()))
             }
             Planned::Command(prepared) => {
                 let Prepared { command, message, create_topic, schemas, delete_topic, .. } =

@@ -56,14 +56,37 @@ async fn place(call: &Call, source: &Collection, records: &mut [Record]) -> BTre
     placed.doubts
 }
 
+/// Writes nothing unless every row is valid. The rows are no transaction.
 pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -> Result<()> {
-    let writer = writer(call, host, &insert.source).await?;
-    let mut record = record(&writer, &insert.source, &insert.row, insert.timestamp)?;
+    let Insert { source, rows } = &insert;
+    let writer = writer(call, host, source).await?;
+    let records = rows.iter().map(|(row, timestamp)| record(&writer, source, row, *timestamp));
+    let mut records = block_in_place(|| records.collect::<Result<Vec<_>>>())?;
 
-    for doubt in place(call, &insert.source, std::slice::from_mut(&mut record)).await {
+    for doubt in place(call, source, &mut records).await {
         host.as_host().warn(doubt.message().to_owned());
     }
-    Ok(call.producer().await?.send(record).await.map(drop)?)
+
+    let (producer, mut deliveries) = (call.producer().await?, Vec::new());
+    for record in records {
+        deliveries.push(producer.enqueue(record).await);
+        if deliveries.last().is_some_and(std::result::Result::is_err) {
+            break;
+        }
+    }
+
+    let (mut written, mut first_error) = (0, None);
+    for delivery in deliveries {
+        match async { delivery?.await }.await {
+            Ok(_) => written += 1,
+            Err(error) => _ = first_error.get_or_insert(error),
+        }
+    }
+    let Some(mut failure) = first_error.map(Failure::from) else { return Ok(()) };
+    if rows.len() > 1 {
+        failure.message += &format!(" ({written} of {} rows are known to be written)", rows.len());
+    }
+    Err(failure)
 }
 
 /// Inserts JSON objects as rows into the stream or table `target`, in order, and stops at the first

@@ -35,6 +35,19 @@ fn an_insert_into_the_table_of_a_query_gets_a_warning_in_the_shell() {
 }
 
 #[test]
+fn an_insert_of_several_rows_keeps_their_order_and_writes_none_if_one_is_invalid() {
+    let it = Fixture::start(&[("a", 3)]);
+    it.run(&format!("{TABLE} INSERT INTO a VALUES ('x', 1), ('y', 2), ('x', 1 + 2);"));
+
+    for invalid in ["(NULL, 5)", "('w', 'five')", "('w')"] {
+        let statement = format!("INSERT INTO a VALUES ('z', 4), {invalid};");
+        let refused = it.server.client().post("/sql/script", statement).text();
+        assert!(refused.contains("error"), "{refused}");
+    }
+    assert_eq!(it.rows("SELECT k, v FROM a;"), r#"["x",3] ["y",2]"#);
+}
+
+#[test]
 fn a_replacement_keeps_the_properties_and_deletes_rows_that_no_longer_match() {
     let it = Fixture::start(&[("a", 1)]);
     it.run(&format!(
