@@ -11,6 +11,7 @@ from decimal import Decimal
 from pathlib import Path
 
 from confluent_kafka import Producer
+from messages import protobuf_is_written_as_it_is_read
 from readers import ALL, Oracle, Readers, Record
 from waits import SecuredNode
 
@@ -127,6 +128,7 @@ def run(checks: Checks, work: Path) -> None:
         readers = Readers(f"{node.url}/iceberg")
         checks.check("streams: kills and a return to the table repeat nothing", kills_repeat_nothing, node, readers)
         checks.check("streams: a sink with an empty topic removes the stale rows", an_empty_topic_empties_its_table, node, readers)
+        checks.check("streams: Protobuf is written as a SELECT reads it", protobuf_is_written_as_it_is_read, node, readers)
         checks.check("streams: what would be wrong is refused", what_would_be_wrong_is_refused, node)
 
 

@@ -257,6 +257,7 @@ settings! {
         _password: Option<Secret> = password(PASSWORD).low();
         owner: Option<String> = external(OWNER);
         topics: Vec<String> = external("topics");
+        value_converter: Option<String> = external("value.converter");
         /// The columns of the table, as JSON. CREATE SINK sets this.
         columns: Option<String> = string(TABLE_COLUMNS).low();
         /// Whether the table also loses the columns that the records no longer have.
@@ -277,6 +278,12 @@ settings! {
 impl Config {
     pub(crate) fn keeps_history(&self) -> bool {
         self.history_lag.is_some()
+    }
+
+    /// CREATE SINK can tell which fields a stream leaves out on purpose only from Avro's schemas.
+    pub(crate) fn adds_fields_of_stream(&self) -> bool {
+        let converter = self.value_converter.as_deref().unwrap_or_default();
+        self.appends && !converter.ends_with("ProtobufConverter")
     }
 
     /// Whether a migration also drops and replaces columns.

@@ -117,12 +117,25 @@ pub enum Rows {
     Events { columns: Vec<Column>, key_format: Format, value_format: Format },
 }
 
+impl Rows {
+    pub fn has_protobuf(&self) -> bool {
+        match self {
+            Rows::Captured { .. } | Rows::History { .. } => false,
+            Rows::Declared { key_format, value_format, .. }
+            | Rows::Events { key_format, value_format, .. } => {
+                [key_format, value_format].contains(&&Format::Protobuf)
+            }
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Format {
     Avro,
     /// JSON without a schema.
     Json,
+    Protobuf,
     /// A key of one column, as Kafka's serializer for its type writes it.
     Kafka,
     /// The text key of a materialized view.

@@ -37,7 +37,11 @@ pub(super) fn accepts(column: &Type, schema: &Schema, conversion: &Conversion) -
         }
         (Type::List(item), SchemaType::Array) => inner(&item.ty, schema.value_schema()),
         (Type::Map(entry), SchemaType::Map) => {
-            inner(&entry[0].ty, schema.key_schema()) && inner(&entry[1].ty, schema.value_schema())
+            // SQL reads every key of a map as a text, also Protobuf's integers.
+            let is_spelled =
+                conversion.origin == Origin::Declaration && entry[0].ty == Type::String;
+            (is_spelled || inner(&entry[0].ty, schema.key_schema()))
+                && inner(&entry[1].ty, schema.value_schema())
         }
         (Type::Struct(columns), SchemaType::Struct) => columns.iter().all(|column| {
             let field = conversion.names.field(column, schema.fields(), |it| &it.name);

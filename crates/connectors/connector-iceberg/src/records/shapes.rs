@@ -40,7 +40,8 @@ impl Mapper {
         };
         let schema = row.schema();
         if self.is_declared() {
-            return Ok(if self.config().appends { self.grown_shape(schema) } else { None });
+            let grows = self.config().adds_fields_of_stream();
+            return Ok(if grows { self.grown_shape(schema) } else { None });
         }
         if self.written_schemas.get(schema).is_some() {
             return Ok(None);

@@ -28,6 +28,7 @@ use crate::config::{ConnectorConfig, variables};
 use crate::worker::Worker;
 
 const AVRO: &str = "io.confluent.connect.avro.AvroConverter";
+const PROTOBUF: &str = "io.confluent.connect.protobuf.ProtobufConverter";
 const TEXT: &str = "org.apache.kafka.connect.storage.StringConverter";
 const MAX_RECORD_BYTES: &str = "33554432";
 /// How long the sink of a history may be behind before compaction can remove an unread change.
@@ -38,6 +39,10 @@ const TOPIC_SETTINGS: [(&str, &str); 3] = [
     ("delete.retention.ms", TOMBSTONE_RETENTION_MS),
     ("max.message.bytes", MAX_RECORD_BYTES),
 ];
+
+/// The settings that make the converter read a message as SQL does.
+const PROTOBUF_OPTIONS: [&str; 3] =
+    ["flatten.unions", "wrapper.for.nullables", "headwater.micro.timestamps"];
 
 const SOURCE_SETTINGS: &[(&str, &str)] = &[
     ("transforms", "row"),
@@ -253,7 +258,19 @@ impl<'a> Draft<'a> {
                     self.set(&[(APPENDS, "true")]);
                 }
 
-                self.set(&converters(columns, *key_format, *value_format)?);
+                if request.rows.has_protobuf() && !is_lake {
+                    return Err(ConnectError::config(
+                        "Only a sink into Iceberg reads the format PROTOBUF. Create the sink from \
+                         a materialized view.",
+                    ));
+                }
+
+                for (name, value) in converters(columns, *key_format, *value_format)? {
+                    self.set(&[(name, value)]);
+                    for option in PROTOBUF_OPTIONS.iter().filter(|_| value == PROTOBUF) {
+                        self.set(&[(&format!("{name}.{option}"), "true")]);
+                    }
+                }
                 let columns = columns.iter().map(|it| columns::declared(it, is_lake));
                 api::Column::format_list(&Vec::from_iter(columns))?
             }
@@ -461,6 +478,7 @@ fn converters(
     let key_converter = match (key, &key_types[..]) {
         (_, []) => "ByteArrayConverter",
         (Format::Avro, _) => AVRO,
+        (Format::Protobuf, _) => PROTOBUF,
         (Format::Json, _) => TEXT,
         (Format::RowId | Format::Kafka, [ColumnType::String]) => TEXT,
         (Format::Kafka, [ColumnType::Integer]) => "IntegerConverter",
@@ -471,8 +489,9 @@ fn converters(
     };
     let value_converter = match value {
         Format::Avro => AVRO,
+        Format::Protobuf => PROTOBUF,
         Format::Json => TEXT,
-        _ => return Err(ConnectError::config("A sink reads values in AVRO or JSON.")),
+        _ => return Err(ConnectError::config("A sink reads values in AVRO, JSON or PROTOBUF.")),
     };
     Ok([
         ("key.converter", key_converter),

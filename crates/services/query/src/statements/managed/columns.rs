@@ -184,6 +184,7 @@ pub(super) fn rows(
     let format = |format| match format {
         Format::Avro => Ok(provisioning::Format::Avro),
         Format::Json => Ok(provisioning::Format::Json),
+        Format::Protobuf => Ok(provisioning::Format::Protobuf),
         Format::Kafka if input.is_view => Ok(provisioning::Format::RowId),
         Format::Kafka => Ok(provisioning::Format::Kafka),
         other => Err(refusal(&format!("it has the format {}", other.name()))),

@@ -120,7 +120,10 @@ impl Connector<'_> {
             Address::Like(sink) => (None, Some((sink.connector_name(), sink.token.clone()))),
         };
 
-        self.require_workers(Need::NoneTooOld).await?;
+        // An earlier worker would cut the timestamps to milliseconds.
+        let level = self.call.server.context.release().format_level;
+        let need = if rows.has_protobuf() { Need::FormatLevel(level) } else { Need::NoneTooOld };
+        self.require_workers(need).await?;
         self.plan(
             "",
             to_sorted(&SinkRequest {
