@@ -45,7 +45,7 @@ def a_stream_is_appended(demo: Demo, readers: Readers) -> None:
 
 
 def the_table_is_kept_or_deleted(demo: Demo, readers: Readers) -> None:
-    keep, delete = re.findall(r"`(DROP SINK [^`]*)`", GUIDE)
+    keep, delete = re.findall(r"`(DROP SINK lake[^`]*)`", GUIDE)
     demo.sql(keep)
     readers.table("flights.airports")
     demo.headwater(*shlex.split(re.findall(r"^\$ headwater (.*)", GUIDE, re.MULTILINE)[0]))

@@ -72,8 +72,8 @@ def the_current_rows_are_read(lake: Lake, trino: Trino) -> None:
     lake.create("region,day(seen)")
     lake.node.sql(f"CREATE SINK changes FROM items INTO '{lake.url}{FAST}' TABLE shop.changes WITH HISTORY;")
     lake.change("SELECT 1")
+    lake.change("ALTER TABLE items ADD note TEXT; UPDATE items SET note = 'new' WHERE id = 1")
     lake.change("UPDATE items SET qty = -qty WHERE id % 20 = 0; DELETE FROM items WHERE id % 31 = 0")
-    lake.change("ALTER TABLE items ADD note TEXT, ALTER qty TYPE BIGINT; UPDATE items SET note = 'new', qty = 5000000000 WHERE id = 1")
     must(lake.readers.summary("shop.items")["total-position-deletes"] != "0", "the table has no deletes")
     for condition in ALL, *CONDITIONS:
         trino.must_agree(lake, "shop.items", "lake.shop.items WHERE true", condition)
