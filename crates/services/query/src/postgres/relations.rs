@@ -84,14 +84,14 @@ async fn list(call: &Call) -> crate::failure::Result<Listing> {
     Ok(Listing { state, names, granted })
 }
 
-/// The indexes of a view, or the primary key of a table with this name.
+/// The indexes of a view or table with this name, including the primary key of a table.
 fn indexes(catalog: &Catalog, source: &Collection, name: &str) -> Vec<Index> {
     let keys = source.columns.iter().filter(|column| column.role == ColumnRole::Key);
     let keys = Vec::from_iter(keys.map(|column| source.spellings.of(&column.name)));
     // In other tables than captured ones, a part of a key can be NULL.
-    if !source.is_view && source.keeps_rows() && (source.capture.is_some() || keys.len() == 1) {
-        return vec![Index::primary_key(name, keys)];
-    }
+    let has_key =
+        !source.is_view && source.keeps_rows() && (source.capture.is_some() || keys.len() == 1);
+    let primary_key = has_key.then(|| Index::primary_key(name, keys));
 
     let index = |index: &headwater_sql::Index| Index {
         name: presented_name(index.unqualified_name()),
@@ -103,7 +103,7 @@ fn indexes(catalog: &Catalog, source: &Collection, name: &str) -> Vec<Index> {
         is_unique: index.is_unique,
         is_primary: false,
     };
-    catalog.indexes_of(&source.name).map(index).collect()
+    primary_key.into_iter().chain(catalog.indexes_of(&source.name).map(index)).collect()
 }
 
 impl<'a> Relations<'a> {
