@@ -58,6 +58,10 @@ pub(crate) async fn plan(
         Box::pin(await_switch(call, &plan.input.source.name, deadline)).await?;
         return Box::pin(self::plan(call, session, text, parameters, deadline)).await;
     }
+    if let Some(deadline) = deadline {
+        let (input, host) = (&plan.input.source, &*plan.host);
+        Box::pin(readers::await_backlog(call, &state, input, deadline, host)).await?;
+    }
     let Some(deadline) = deadline.filter(|_| readers::is_building(&state, &plan.input.source))
     else {
         return Ok(plan);
