@@ -50,7 +50,7 @@ def definition(table: str, row: str) -> str:
 
 
 def tables_and_views_are_granted(it: Granted) -> None:
-    tables = ["swapped", "recreated", "migrated", "viewed"]
+    tables = ["swapped", "recreated", "migrated", "viewed", "joined"]
     it.sql("".join(definition(table, "1, 'granted'") for table in tables) + definition("pay", f"7, '{SECRET}'"))
     url = f"'postgresql://postgres@127.0.0.1:{it.database.port}/postgres'" if it.is_postgres else it.url("capture")
     statement = f"CREATE SOURCE shop FROM {url} FOR TABLES ({', '.join(tables)}, pay);"
@@ -84,7 +84,11 @@ def a_renamed_table_inherits_no_grant(it: Granted) -> None:
 def a_table_that_is_created_again_inherits_no_grant(it: Granted) -> None:
     it.node.sql("CREATE VIEW moved AS SELECT id, note FROM migrated WHERE false; GRANT SELECT ON moved TO ann;"
                 "CREATE OR REPLACE VIEW moved AS SELECT * FROM viewed;")
-    it.sql("DROP TABLE recreated, viewed;" + definition("recreated", f"9, '{SECRET}'") + definition("viewed", f"9, '{SECRET}'"))
+    for stream in ("asked", "answers"):
+        it.node.sql(f"CREATE STREAM {stream} (id INT KEY, note STRING) WITH (KAFKA_TOPIC = '{stream}', VALUE_FORMAT = 'JSON', PARTITIONS = 1);")
+    it.node.sql("GRANT SELECT ON answers TO ann; INSERT INTO answers SELECT a.id AS id, j.note AS note FROM asked a JOIN joined j ON a.id = j.id;")
+    it.sql("DROP TABLE recreated, viewed, joined;" + "".join(definition(table, f"9, '{SECRET}'") for table in ("recreated", "viewed", "joined")))
+    it.must_stay_closed("joined", "answers")
     it.must_stay_closed("viewed", "moved")
     it.must_stay_closed("recreated")
     it.must_give("migrated", "altered")

@@ -104,6 +104,9 @@ impl Execution<'_> {
         let may_hide = self.authorize_name(&state, &prepared.command).await?;
         self.authorize(&state, &after, &prepared).await?;
         Box::pin(self.extend_grants(&state)).await?;
+        if let Some(query) = prepared.command.query() {
+            Box::pin(self.pin_inputs(&state, query)).await?;
+        }
         if let Some(topic) = &prepared.delete_topic {
             require_deletable(server, topic).await?;
         }

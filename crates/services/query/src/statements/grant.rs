@@ -8,11 +8,11 @@ use headwater_client::admin::{
 };
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{Create, Grant, GrantTarget, Name, ObjectStatement, Statement};
-use headwater_sql::{Host as _, Position, TOPICS_SCHEMA};
+use headwater_sql::{Host as _, PersistentQuery, Position, TOPICS_SCHEMA};
 use tokio::time::Instant;
 
 use super::Execution;
-use super::identities::{depends_on, granted};
+use super::identities::{depends_on, granted, is_fed_by};
 use crate::catalog::State;
 use crate::catalog::owners::acls::decides;
 use crate::catalog::owners::grants::grant_filter;
@@ -165,6 +165,21 @@ impl Execution<'_> {
         for key in &inputs {
             self.require_reading(state, key).await?;
         }
+        self.pin_tables_as_services(state, &inputs).await
+    }
+
+    /// Pins the inputs of a query that writes into a topic whose records a grant opens already.
+    pub(super) async fn pin_inputs(&self, state: &State, query: &PersistentQuery) -> Result<()> {
+        let Some(topic) = query.plan.sink.as_ref().map(|sink| &sink.topic) else { return Ok(()) };
+        if !state.catalog.collections().any(|it| it.topic == *topic) {
+            return Ok(());
+        }
+
+        let grants = self.call.grants(Duration::ZERO).await?;
+        if !granted(state, &grants).into_iter().any(|(key, _)| is_fed_by(state, key, topic)) {
+            return Ok(());
+        }
+        let inputs = Vec::from_iter(query.plan.sources().into_iter().map(|it| it.name.as_str()));
         self.pin_tables_as_services(state, &inputs).await
     }
 

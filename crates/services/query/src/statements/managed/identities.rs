@@ -59,6 +59,12 @@ pub(in crate::statements) fn depends_on(state: &State, key: &str, other: &str) -
     key == other || names_it || lineages(state, key).any(|it| it.names().any(|name| name == other))
 }
 
+/// Whether the relation `key` reads the records of `topic`, or is computed from them.
+pub(in crate::statements) fn is_fed_by(state: &State, key: &str, topic: &str) -> bool {
+    let upstream = lineages(state, key).flat_map(|it| it.queries).flat_map(|it| it.plan.sources());
+    state.catalog.collections_behind(key).into_iter().chain(upstream).any(|it| it.topic == topic)
+}
+
 /// The key and the grant resource of each relation that has a grant.
 pub(in crate::statements) fn granted<'a>(
     state: &'a State,
