@@ -41,7 +41,7 @@ fn an_insert_of_several_rows_keeps_their_order_and_writes_none_if_one_is_invalid
 
     for invalid in ["(NULL, 5)", "('w', 'five')", "('w')"] {
         let statement = format!("INSERT INTO a VALUES ('z', 4), {invalid};");
-        let refused = it.server.client().post("/sql/script", statement).text();
+        let refused = it.server.client().post("/sql/script", &statement).text();
         assert!(refused.contains("error"), "{refused}");
     }
     assert_eq!(it.rows("SELECT k, v FROM a;"), r#"["x",3] ["y",2]"#);
