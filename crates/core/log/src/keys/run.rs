@@ -85,7 +85,7 @@ fn seal(bytes: &mut Vec<u8>, start: usize) {
 /// The 64-bit words of a sealed part; `None` if its checksum is wrong.
 fn unseal(bytes: &[u8]) -> Option<&[[u8; 8]]> {
     let (body, crc) = bytes.split_last_chunk::<CRC_BYTES>()?;
-    (crc32c(body).to_be_bytes() == *crc).then(|| body.as_chunks().0)
+    (crc32c(body).to_be_bytes() == *crc).then_some(body.as_chunks().0)
 }
 
 impl Run {
