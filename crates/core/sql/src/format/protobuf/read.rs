@@ -202,13 +202,13 @@ impl Layout {
     ) -> Outcome {
         let value = match own {
             ProtobufType::Varint { is_signed, is_64_bits }
-            | ProtobufType::Fixed { is_signed, is_64_bits } => {
-                Value::BigInt(if *is_signed && !is_64_bits {
-                    (bits as i32).into()
-                } else {
-                    bits as i64
-                })
-            }
+            | ProtobufType::Fixed { is_signed, is_64_bits } => match (is_signed, is_64_bits) {
+                (true, false) => Value::BigInt((bits as i32).into()),
+                (false, true) if i64::try_from(bits).is_err() => {
+                    internal::decimal(&u128::from(bits).to_be_bytes(), 0)?
+                }
+                _ => Value::BigInt(bits as i64),
+            },
             ProtobufType::Zigzag { .. } => from_zigzag(bits).into(),
             ProtobufType::Float => f64::from(f32::from_bits(bits as u32)).into(),
             ProtobufType::Double => f64::from_bits(bits).into(),
