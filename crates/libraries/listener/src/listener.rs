@@ -49,11 +49,11 @@ impl Listener {
         group: &str,
         topics: impl IntoIterator<Item = S>,
     ) -> Listener {
-        let defaults = [("auto.offset.reset", "earliest"), ("isolation.level", "read_committed")];
         Listener {
-            properties: properties(
-                [("bootstrap.servers", bootstrap_servers)].into_iter().chain(defaults),
-            ),
+            properties: properties([
+                ("bootstrap.servers", bootstrap_servers),
+                ("isolation.level", "read_committed"),
+            ]),
             group: group.to_owned(),
             topics: topics.into_iter().map(Into::into).collect(),
             dead_letter_suffix: "-dlt".to_owned(),
@@ -209,7 +209,8 @@ impl Listener {
             // before their consumer has joined.
             let builder =
                 if index == 0 { consumer } else { consumer.set("auto.offset.reset", "earliest") };
-            let reset_policy = builder.config()?.reset;
+            let is_given = properties.contains_key("auto.offset.reset");
+            let reset_policy = Some(builder.config()?.reset).filter(|_| is_given);
             let mut consumer = builder.build()?;
             consumer.report_discontinuities().await?;
             consumer.subscribe(topics.iter().map(|topic| format!("{topic}{}", hop.suffix))).await?;

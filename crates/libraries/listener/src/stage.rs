@@ -31,7 +31,8 @@ pub(crate) struct Stage<H> {
     context: Arc<Context<H>>,
     hop: usize,
     consumer: SharedConsumer,
-    reset_policy: ResetPolicy,
+    /// `None` unless the application has given `auto.offset.reset`.
+    reset_policy: Option<ResetPolicy>,
     committer: Committer,
     partitions: Partitions,
     workers: JoinSet<Job>,
@@ -47,7 +48,7 @@ impl<H: Handler> Stage<H> {
         context: Arc<Context<H>>,
         hop: usize,
         consumer: SharedConsumer,
-        reset_policy: ResetPolicy,
+        reset_policy: Option<ResetPolicy>,
         committer: Committer,
     ) -> Self {
         Stage {
@@ -104,13 +105,18 @@ impl<H: Handler> Stage<H> {
             Ok(ConsumerEvent::Lost(names)) => self.give_up(&names, false).await?,
             Err(error) if error.retriable() => tracing::warn!(%error, "cannot poll; retrying"),
             Err(error) => match error.discontinuity() {
-                Some(found) if self.reset_policy != ResetPolicy::None => {
-                    self.continue_after(found).await?
-                }
+                Some(found) if self.continues_after(found) => self.continue_after(found).await?,
                 _ => return Err(error),
             },
         }
         Ok(())
+    }
+
+    fn continues_after(&self, found: &Discontinuity) -> bool {
+        // A commit names the offset after a record, which can be that of a transaction's marker.
+        let has_lost_records = found.kind == DiscontinuityKind::RecordsDeleted
+            && found.resume_at.offset - found.position.offset > 1;
+        self.reset_policy.map_or(!has_lost_records, |policy| policy != ResetPolicy::None)
     }
 
     async fn continue_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
@@ -121,7 +127,7 @@ impl<H: Handler> Stage<H> {
         }
         match discontinuity.kind {
             DiscontinuityKind::RecordsDeleted | DiscontinuityKind::BeyondEnd
-                if self.reset_policy != ResetPolicy::Earliest =>
+                if self.reset_policy.is_some_and(|policy| policy != ResetPolicy::Earliest) =>
             {
                 self.consumer.run(async move |consumer| consumer.reset_position(&name)).await
             }

@@ -128,6 +128,8 @@ pub(crate) struct Config {
     pub(crate) max_idle_ms: i64,
     pub(crate) max_poll_interval_ms: i32,
     pub(crate) bad_records: BadRecords,
+    /// Whether `auto.offset.reset` is given, and so applies to input that was deleted unread.
+    pub(crate) skips_deleted_input: bool,
     pub(crate) listeners: Listeners,
     /// The source topics in which each record must be in the partition given by the hash of its
     /// key.
@@ -244,6 +246,7 @@ impl Config {
         given: Properties,
         connection: Connection,
     ) -> Result<Config> {
+        let skips_deleted_input = given.keys().any(|key| key.ends_with("auto.offset.reset"));
         let mut unread = RemainingProperties(given);
         unread.fixed("application.id", application_id)?;
         unread.fixed("group.protocol", "streams")?;
@@ -289,6 +292,7 @@ impl Config {
                 .at_least("max.poll.interval.ms", 1_000)?
                 .unwrap_or(MAX_POLL_INTERVAL_MS),
             bad_records: bad_records(&mut unread)?,
+            skips_deleted_input,
             listeners: Listeners::default(),
             placement: None,
             hashed_topics: unread

@@ -159,3 +159,26 @@ async fn exactly_once_continues_at_the_start_of_a_recreated_topic() {
     running.shutdown().await.unwrap();
     assert_eq!(copied(&cluster, 6).await, expected);
 }
+
+#[tokio::test]
+async fn records_that_were_deleted_unread_stop_the_listener_until_it_names_a_reset() {
+    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    cluster.produce_values(&["read"]).await;
+    let running = copier(&cluster, &calls, "").await;
+    until(async || cluster.committed().await == 1).await;
+    running.shutdown().await.unwrap();
+
+    cluster.produce_values(&["deleted", "deleted", "kept"]).await;
+    cluster.delete_records_before(3).await;
+    let running = copier(&cluster, &calls, "").await;
+    let error = running.until(tokio::time::sleep(Duration::from_secs(60))).await.unwrap_err();
+    assert!(error.discontinuity().is_some(), "{error}");
+    assert_eq!((calls.all(), cluster.committed().await), (vec!["read".to_owned()], 1));
+
+    let copy = |it: Message<String>| async { Ok(Record::new("out", it.value.unwrap())) };
+    let listener = cluster.listener().set("auto.offset.reset", "earliest");
+    let running = listener.start(TEXT, copy).await.unwrap();
+    until(async || cluster.committed().await == 4).await;
+    running.shutdown().await.unwrap();
+    assert_eq!(copied(&cluster, 2).await, ["read", "kept"]);
+}

@@ -31,6 +31,16 @@ impl Cluster {
         admin.create_topic(NewTopic::new("t")).await.unwrap();
     }
 
+    pub async fn delete_records_before(&self, offset: i64) {
+        let admin = SharedAdmin::builder(self.0.bootstrap_servers()).build().unwrap();
+        let partition = headwater_client::TopicPartition {
+            topic: "t".to_owned(),
+            partition: headwater_client::PartitionIndex(0),
+        };
+        let deleted = admin.run(async move |it| it.delete_records(vec![(partition, offset)]).await);
+        deleted.await.unwrap().remove(0).1.unwrap();
+    }
+
     pub fn listener(&self) -> Listener {
         Listener::new(self.0.bootstrap_servers(), "g", ["t"])
             .set("heartbeat.interval.ms", 100)

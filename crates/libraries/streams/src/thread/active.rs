@@ -577,7 +577,7 @@ impl ActiveTask {
                 // changed a state store. The exception is a record that could not be deserialized,
                 // which has changed nothing.
                 if found.cause != Cause::Unreadable {
-                    return Err(Error::new(ErrorKind::BadRecord, found.to_string()));
+                    return Err(unusable::failure(&instance.config, &found));
                 }
                 self.failed_at = Some(Box::new(found.record));
                 break;

@@ -63,6 +63,15 @@ pub(super) fn deleted(gap: &Discontinuity) -> UnusableRecord {
     at(&gap.partition, gap.position.offset, Cause::Deleted, format!("{gap}."))
 }
 
+/// The error with which an application fails at a record.
+pub(super) fn failure(config: &Config, unusable: &UnusableRecord) -> Error {
+    let remedy = match unusable.cause == Cause::Deleted && config.listeners.unusable.is_none() {
+        true => " To continue without those records, set auto.offset.reset to earliest.",
+        false => "",
+    };
+    Error::new(ErrorKind::BadRecord, format!("{unusable}{remedy}"))
+}
+
 /// Decides whether the application continues after a record that it cannot process.
 pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<()> {
     if let Some(handler) = &config.listeners.unusable {
@@ -73,6 +82,7 @@ pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<
         (Cause::Misplaced, ..) | (Cause::Unreadable, BadRecords::Fail, _) => {
             return ControlFlow::Break(());
         }
+        (Cause::Deleted, ..) if !config.skips_deleted_input => return ControlFlow::Break(()),
         (Cause::Unreadable, BadRecords::Skip, Some(listener)) => listener(&unusable.record),
         (Cause::Unreadable, BadRecords::Skip, None) => {
             tracing::warn!(topic, partition, offset, reason, "skipping a bad record")

@@ -61,6 +61,30 @@ async fn a_bad_record_fails_the_application_until_it_is_told_to_skip() {
 }
 
 #[tokio::test]
+async fn input_that_was_deleted_unread_fails_the_application_until_it_names_a_reset() {
+    let cluster = Cluster::start(&[("lines", 1), ("copies", 1)]);
+    cluster.write_lines(&["read"]).await;
+    let running = cluster.application(copy()).start().await.unwrap();
+    eventually(1, async || cluster.committed("lines").await).await;
+    running.close().await.unwrap();
+
+    cluster.write_lines(&["deleted", "kept"]).await;
+    let admin = cluster.admin();
+    let deleted = admin.run(async |it| it.delete_records(vec![(partition("lines", 0), 2)]).await);
+    deleted.await.unwrap().remove(0).1.unwrap();
+
+    for _ in 0..2 {
+        let running = cluster.application(copy()).start().await.unwrap();
+        let error = within_limit(running.until_stopped()).await.unwrap_err();
+        assert!(error.to_string().contains("set auto.offset.reset"), "{error}");
+        assert_eq!(cluster.committed("lines").await, 1);
+    }
+    let application = cluster.application(copy()).set("auto.offset.reset", "earliest");
+    let _running = application.start().await.unwrap();
+    assert_eq!(copies(&cluster, 2).await, ["read", "kept"]);
+}
+
+#[tokio::test]
 async fn a_bad_record_goes_to_the_dead_letter_topic_with_kafka_streams_headers() {
     let cluster = with_a_bad_record().await;
     let application = cluster.application(copy()).exactly_once();
