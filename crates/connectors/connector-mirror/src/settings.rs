@@ -44,7 +44,7 @@ settings! {
         excluded_settings: Patterns = list("config.properties.exclude").default(EXCLUDED_TOPIC_SETTINGS);
         /// Whether the source or the target cluster's defaults apply to settings that are not set
         /// explicitly on a mirrored topic.
-        defaults_from: Cluster = string("use.defaults.from").default("target");
+        defaults_from: Named<Cluster> = string("use.defaults.from").default("target");
         /// Patterns of topic settings that are copied even if their value comes from the source's
         /// brokers.
         source_defaults: Patterns = list(SOURCE_DEFAULTS).default("");

@@ -60,7 +60,8 @@ pub(crate) fn share_groups_note(groups: &[GroupListing]) -> Option<String> {
     Some(format!(
         "{subject} not mirrored: {}. In the target, a share group starts at its \
          share.auto.offset.reset, and so repeats processed records or skips others. \
-         Let it reach lag 0 before it switches, or use `headwater mirror --exact`.",
+         Let it reach lag 0, and run `kafka-share-groups --reset-offsets --to-latest --execute` for \
+         it in the target before the producers switch. Or use `headwater mirror --exact`.",
         ids.join(", ")
     ))
 }

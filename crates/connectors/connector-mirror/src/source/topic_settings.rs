@@ -22,11 +22,14 @@ pub(crate) const TOPICS_PER_REQUEST: usize = 200;
 pub(crate) const FROM_TOPIC: i8 = 1;
 const FROM_BROKER_FILE: i8 = 4;
 const FROM_DEFAULT: i8 = 5;
+const DEFAULT_RETENTION_MS: i64 = 7 * 24 * 3_600_000;
 
 pub(super) struct SettingRules {
     excluded: Patterns,
     source_defaults: Patterns,
     copies_all_defaults: bool,
+    /// Whether a new topic gets the defaults with which the source keeps more than is usual.
+    copies_longer_retention: bool,
     is_migration: bool,
 }
 
@@ -35,7 +38,8 @@ impl SettingRules {
         Self {
             excluded: config.excluded_settings.clone(),
             source_defaults: config.source_defaults.clone(),
-            copies_all_defaults: config.defaults_from == Cluster::Source,
+            copies_all_defaults: config.defaults_from.value == Cluster::Source,
+            copies_longer_retention: !config.defaults_from.is_set,
             is_migration: flow.is_migration(),
         }
     }
@@ -69,10 +73,28 @@ impl SettingRules {
     }
 
     pub(super) fn of_new_topic(&self, source: &[Entry]) -> Vec<(String, Option<String>)> {
-        source
-            .iter()
-            .filter_map(|entry| Some((entry.name.clone(), Some(self.wanted(entry)??.to_owned()))))
-            .collect()
+        let value = |entry: &Entry| match self.is_kept_longer(entry) {
+            true => entry.value.clone(),
+            false => Some(self.wanted(entry)??.to_owned()),
+        };
+        source.iter().filter_map(|entry| Some((entry.name.clone(), Some(value(entry)?)))).collect()
+    }
+
+    /// Whether a copy with Kafka's default in place of this inherited value would lose records that
+    /// the source still has. An existing copy is not changed, because it may be an archive.
+    fn is_kept_longer(&self, entry: &Entry) -> bool {
+        let keeps_more = match (entry.name.as_str(), entry.value.as_deref()) {
+            ("cleanup.policy", Some(policy)) => !policy.contains("delete"),
+            ("retention.ms", Some(ms)) => {
+                ms.parse().is_ok_and(|ms: i64| !(0..=DEFAULT_RETENTION_MS).contains(&ms))
+            }
+            _ => false,
+        };
+        keeps_more
+            && self.copies_longer_retention
+            && [FROM_BROKER_FILE, FROM_DEFAULT].contains(&entry.config_source)
+            && !self.source_defaults.matches(&entry.name)
+            && !self.excluded.matches(&entry.name)
     }
 
     /// Returns the setting changes needed to bring the target topic in line with the source topic.
@@ -83,7 +105,7 @@ impl SettingRules {
         target: &[Entry],
     ) -> Vec<(&'a str, Option<&'a str>)> {
         let change = |entry: &'a Entry| {
-            let wanted = self.wanted(entry)?;
+            let wanted = self.wanted(entry).filter(|_| !self.is_kept_longer(entry))?;
             let current = target.iter().find(|it| it.name == entry.name)?;
             let own = current.value.as_deref().filter(|_| current.config_source == FROM_TOPIC);
             let is_kept = self.is_migration && is_needed_by_records(entry, current);
@@ -201,4 +223,43 @@ pub(super) fn warn_refused(flow: &Flow, setting: &str, error: &Error) {
     flow.context.warn(format!(
         "The topic setting {setting} is not copied, because the target refuses it: {error}"
     ));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(name: &str, value: &str, config_source: i8) -> Entry {
+        let (name, value) = (name.to_owned(), Some(value.to_owned()));
+        Entry { name, value, config_source, ..Entry::default() }
+    }
+
+    #[test]
+    fn only_a_new_topic_gets_the_inherited_settings_that_keep_more_records() {
+        let rules = SettingRules {
+            excluded: Patterns::default(),
+            source_defaults: Patterns::default(),
+            copies_all_defaults: false,
+            copies_longer_retention: true,
+            is_migration: false,
+        };
+        for (name, value, is_copied) in [
+            ("retention.ms", "-1", true),
+            ("retention.ms", "2592000000", true),
+            ("retention.ms", "604800000", false),
+            ("retention.ms", "1000", false),
+            ("cleanup.policy", "compact", true),
+            ("cleanup.policy", "compact,delete", false),
+        ] {
+            for origin in [FROM_BROKER_FILE, FROM_DEFAULT] {
+                let source = [entry(name, value, origin)];
+                let copied = is_copied.then(|| (name.to_owned(), Some(value.to_owned())));
+                assert_eq!(rules.of_new_topic(&source), Vec::from_iter(copied), "{value}");
+
+                let target = entry(name, value, if is_copied { FROM_TOPIC } else { FROM_DEFAULT });
+                assert_eq!(rules.changes(&source, &[target]), []);
+                assert_eq!(rules.changes(&source, &[entry(name, "1", FROM_DEFAULT)]), []);
+            }
+        }
+    }
 }
