@@ -7,7 +7,6 @@
 use std::fmt::Display;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::Context;
 
 use crate::mappers::{ColumnDescription, Mapper};
 use crate::settings::CommonSettings;
@@ -78,16 +77,15 @@ impl<'a> ColumnRules<'a> {
         tables.any(|table| self.settings.hides(table, column))
     }
 
-    /// Warns of the masked or excluded columns among those of the record's key. As in Debezium, the
-    /// rules apply only to the value, since a masked key would no longer identify its row.
-    pub fn warn_of_hidden_key<'k>(&self, key: impl Iterator<Item = &'k str>, context: &Context) {
-        for column in key.filter(|column| self.hides(column)) {
-            context.warn(format!(
-                "The excluded or masked column {}.{column} is in the key of each record, in clear. \
-                 Choose another key with message.key.columns.",
-                self.table
-            ));
-        }
+    /// Fails if a masked or excluded column is in the table's own key. The rules apply only to the
+    /// value, since a masked key would no longer identify its row.
+    pub fn require_visible_key<'k>(&self, mut key: impl Iterator<Item = &'k str>) -> Result<()> {
+        let Some(column) = key.find(|column| self.hides(column)) else { return Ok(()) };
+        Err(ConnectError::data(format!(
+            "The excluded or masked column {}.{column} would be in the key of each record, in \
+             clear. Remove it from that setting, or name the key's columns in message.key.columns.",
+            self.table
+        )))
     }
 
     /// Fails if this table's `column` was excluded or masked under its former name, and is not

@@ -93,7 +93,9 @@ impl Table {
             listed_columns::require_confirmed(&id, &definition, session)?;
         }
 
-        rules.warn_of_hidden_key(key.iter().map(|index| names[*index]), &session.context);
+        if has_own_key {
+            rules.require_visible_key(key.iter().map(|index| names[*index]))?;
+        }
         let hides_columns = names.iter().any(|name| rules.hides(name) || !rules.includes(name));
         if hides_columns && session.settings.config.includes_queries {
             session.context.warn(format!(

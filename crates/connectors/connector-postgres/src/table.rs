@@ -119,7 +119,9 @@ impl Table {
         let custom_key = settings.common.custom_key(&id, &names);
         let has_own_key = custom_key.is_none();
         let record_key = custom_key.unwrap_or_else(|| key.clone());
-        rules.warn_of_hidden_key(record_key.iter().map(String::as_str), context);
+        if has_own_key {
+            rules.require_visible_key(record_key.iter().map(String::as_str))?;
+        }
 
         // The definition of a dropped table has no columns.
         if settings.common.is_owned && !columns.is_empty() {

@@ -191,6 +191,10 @@ async fn a_value_that_its_mask_cannot_hide_is_not_sent() {
     let mut database = Database::create("unmaskable", schema, &mask).await;
 
     let error = database.start().await.task.poll().await.expect_err("the task fails");
+    assert!(error.message().contains("public.t.id would be in the key"), "{error}");
+
+    database.set("message.key.columns", "public.t:id");
+    let error = database.start().await.task.poll().await.expect_err("the task fails");
     assert!(error.message().contains("public.t.pin cannot be masked"), "{error}");
 
     database.set("column.exclude.list", "public.t.pin");

@@ -302,6 +302,14 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "Such a column was sent unmasked. Narrow the pattern, or exclude the column.",
     },
     Change {
+        affects: |it| {
+            let hides = |name: &String| name.starts_with("column.mask.");
+            it.0.keys().any(hides) || it.has("column.exclude.list")
+        },
+        effect: "a source refuses a table whose key has a masked or excluded column",
+        step: "Such a column was sent in the key. To go on, name it in message.key.columns.",
+    },
+    Change {
         affects: |it| it.leaves(&[JDBC_SOURCE], "timestamp.granularity"),
         effect: "a JDBC source stops at a time with a fraction of a millisecond",
         step: "To keep cutting it off, set timestamp.granularity=connect_logical.",
