@@ -16,6 +16,8 @@ from urllib.request import Request, urlopen
 from confluent_kafka import KafkaError, KafkaException, Message, Producer
 
 TOPIC = "account-events"
+# librdkafka does not reuse the sequence numbers of a refused batch, so the transaction after a refusal can fail too. Its abort renews them.
+CONFLICTS = (KafkaError.INVALID_RECORD, KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER)
 
 
 @dataclass(frozen=True)
@@ -71,10 +73,10 @@ def append(producer: Producer, events: list[Event], versions: dict[str, int]) ->
             producer.produce(TOPIC, json.dumps(asdict(event)), event.account, headers=[("headwater-version", version)], on_delivery=delivered)
         producer.commit_transaction()
         return True
-    except KafkaException:
+    except KafkaException as failure:
         producer.flush()
         # Any other error ends the process; the next one reads the outcome from the log.
-        if not any(error.code() == KafkaError.INVALID_RECORD for error in errors):
+        if not any(error.code() in CONFLICTS for error in [failure.args[0], *errors]):
             raise
         producer.abort_transaction()
         return False
