@@ -144,12 +144,15 @@ async fn a_setting_that_changes_the_form_of_events_is_a_gap() {
 
 #[tokio::test]
 #[ignore = "needs MySQL"]
-async fn a_masked_value_in_a_key_or_a_copied_table_is_a_warning() {
+async fn a_masked_value_in_a_key_is_refused_and_in_a_copied_table_is_a_warning() {
     let mut database = Database::create("disclosed").await;
     let settings = [("column.mask.with.3.chars", "disclosed.u.mail")];
     database.run("CREATE TABLE u (mail varchar(9) PRIMARY KEY); INSERT INTO u VALUES ('a')").await;
+    let error = database.read(&settings, 1).await;
+    assert!(error.is_err_and(|it| it.message().contains("disclosed.u.mail would be in the key")));
+
+    let settings = [settings[0], ("message.key.columns", "disclosed.u:mail")];
     database.read(&settings, 1).await.expect("a snapshot");
-    assert!(warnings(&database).contains("disclosed.u.mail is in the key"));
 
     database.run("CREATE TABLE backup AS SELECT * FROM u").await;
     database.read(&settings, 1).await.expect("a row");

@@ -91,12 +91,14 @@ async fn an_offset_of_another_cluster_is_refused() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
-async fn a_masked_key_is_a_warning() {
+async fn a_masked_key_is_sent_only_if_a_setting_names_it() {
     let schema = "CREATE TABLE t (mail text PRIMARY KEY); INSERT INTO t VALUES ('a')";
     let mask = [("column.mask.with.3.chars", "public.t.mail")];
     let mut database = Database::create("masked_key", schema, &mask).await;
-    let mut task = database.start().await;
-    task.read(&mut database, 1).await;
+    let error = database.start().await.task.poll().await.expect_err("the task fails");
+    assert!(error.message().contains("public.t.mail would be in the key"), "{error}");
 
-    assert!(task.warnings().contains("public.t.mail is in the key"), "{}", task.warnings());
+    database.set("message.key.columns", "public.t:mail");
+    let records = database.start().await.catch_up(&mut database).await;
+    assert_eq!(records[0].key.value.to_string(), "Struct{mail=a}");
 }
