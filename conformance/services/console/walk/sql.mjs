@@ -29,7 +29,7 @@ check('the SQL editor completes names, runs a query and marks an error', async (
 check('a result has two columns of one name', async () => {
   await open('/queries')
   await run("SELECT COUNT(*) AS n, COUNT(DISTINCT origin) AS n FROM flights;")
-  await see(output, /n n 1 6000 3/i)
+  await see(output, /n n_1 1 6000 3/i)
 })
 
 check('the editor keeps its text on another page and after a reload, but stores no password', async () => {

@@ -225,7 +225,7 @@ check('damage to an owned topic or connector names the right statement, and need
   await inspect('views-topic-delete')
 
   await open('/topics/REVENUE?produce=new')
-  await see(dialog, 'DROP MATERIALIZED VIEW `REVENUE` DELETE TOPIC', 'Partition')
+  await see(dialog, 'DROP MATERIALIZED VIEW REVENUE DELETE TOPIC', 'Partition')
   ok(await button('Produce', dialog).isDisabled(), 'produces without consent')
   await inspect('views-topic-produce')
   await dialog.getByRole('checkbox', { name: 'Produce anyway' }).check()
