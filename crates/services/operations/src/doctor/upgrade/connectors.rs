@@ -254,6 +254,11 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "To keep two, set replication.factor=2.",
     },
     Change {
+        affects: |it| it.leaves(&[MIRROR], "use.defaults.from"),
+        effect: "a new topic of a mirror gets a longer retention of the source's brokers",
+        step: "To keep the target's, set use.defaults.from=target.",
+    },
+    Change {
         affects: |it| it.is_of(&[MIRROR]),
         effect: "no pattern makes a mirror copy the services' state",
         step: "Delete the copies ALIAS._headwater-*, and change the secrets that they have. To go \

@@ -140,6 +140,7 @@ fn each_stop_is_listed_for_a_connector_of_the_previous_release_until_it_has_chos
         ("headwater.round.times", JDBC_SINK, "value.converter=a key.converter=StringConverter"),
         ("undeclared", JDBC_SINK, "headwater.drop.undeclared.properties=true"),
         ("replication.factor=2", MIRROR, "replication.factor=2"),
+        ("use.defaults.from", MIRROR, "use.defaults.from=target"),
     ] {
         let chosen = format!("{connector} {choice}");
         let connectors = [("old", connector), ("chosen", &chosen), ("other", "connector.class=A")];
