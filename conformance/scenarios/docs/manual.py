@@ -53,8 +53,8 @@ class Manual:
     def expected_output(self, page: str, output: str | None) -> str | None:
         """Applies the allowed differences to the output that a page shows for a command."""
         for difference in self.differences:
-            if output is not None and difference.page == page and difference.shown in output:
-                output = output.replace(difference.shown, difference.printed)
+            if output is not None and difference.page == page and difference.shown in f"{output}\n":
+                output = f"{output}\n".replace(difference.shown, difference.printed).removesuffix("\n")
                 self.used.add(difference)
         return output
 
