@@ -19,6 +19,8 @@ struct Client<'a> {
     /// How often the result has each row.
     rows: BTreeMap<String, i64>,
     position: String,
+    /// A subscription that fails at once can report that at DECLARE, instead of the first FETCH.
+    declared: Result<String, String>,
 }
 
 impl<'a> Client<'a> {
@@ -33,12 +35,14 @@ impl<'a> Client<'a> {
 
     fn declare(port: &Port<'a>, rest: &str) -> Client<'a> {
         let connection = port.connect();
-        connection.rows(&format!("BEGIN; DECLARE c CURSOR FOR SUBSCRIBE {rest}"));
-        Client { connection, rows: BTreeMap::new(), position: String::new() }
+        let declared =
+            connection.try_rows(&format!("BEGIN; DECLARE c CURSOR FOR SUBSCRIBE {rest}"));
+        Client { connection, rows: BTreeMap::new(), position: String::new(), declared }
     }
 
     /// Reads up to the next mark, and returns the changes before it.
     fn commit(&mut self) -> Result<String, String> {
+        self.declared.clone()?;
         let mut changes = Vec::<String>::new();
         loop {
             let row = self.connection.try_rows("FETCH 1 c WITH (timeout = '90s')")?;
