@@ -70,11 +70,12 @@ async fn answer(
     // One unknown resource type fails the whole request.
     let all_known = message.resources.iter().all(is_known);
 
+    let mut defaults = resources::TopicDefaults::new();
     let result = |resource: &DescribeConfigsResource| {
         let kind = ResourceType(resource.resource_type);
         let configs = if all_known {
             check_config(peer, AclOperation::DescribeConfigs, kind, &resource.resource_name)
-                .and_then(|()| describe(server, resource))
+                .and_then(|()| describe(server, resource, &mut defaults))
         } else {
             Err(ApiError::with_default_message(ErrorCode::InvalidRequest))
         };
@@ -135,6 +136,7 @@ fn trim(entry: &mut DescribeConfigsResourceResult, message: &DescribeConfigsRequ
 fn describe(
     server: &SharedServer,
     resource: &DescribeConfigsResource,
+    defaults: &mut resources::TopicDefaults,
 ) -> Result<Entries, ApiError> {
     let name = resource.resource_name.as_str();
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidRequest, message));
@@ -145,7 +147,8 @@ fn describe(
             topic_name::validate(name).map_err(|error| {
                 ApiError::new(ErrorCode::InvalidTopicException, error.to_string())
             })?;
-            match resources::topic(server, name) {
+            let keys = resource.configuration_keys.as_deref().unwrap_or_default();
+            match resources::topic(server, name, keys, defaults) {
                 Some(entries) => Ok(entries),
                 None => Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, "")),
             }

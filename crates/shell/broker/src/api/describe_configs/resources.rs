@@ -1,10 +1,14 @@
 //! The configuration of topics, groups and subscriptions to client metrics.
 
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
+
 use headwater_base::config::copy_state::is_copy_setting;
 use headwater_base::config::delete_protection;
 use headwater_base::config::{Value, client_metrics as metrics, group as groups, topic as topics};
 use headwater_base::key_versions;
 use headwater_metadata::{ConfigResource, Configs, ResourceType};
+use headwater_protocol::messages::describe_configs_response::DescribeConfigsSynonym;
 
 use super::Entries;
 use super::entry::{NodeSources, Source, entry, synonym, text};
@@ -17,26 +21,41 @@ fn overrides(server: &SharedServer, kind: ResourceType, name: &str) -> Configs {
     image.configs.of(&resource).map_or_else(Configs::new, |configs| (**configs).clone())
 }
 
-/// All settings of a topic with their effective values, or `None` if the topic does not exist.
-pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
+/// By name, a topic setting's value and synonyms for a topic that does not set it. They cost far
+/// more than the rest of an entry, so all topics of a request share them.
+pub(super) type TopicDefaults = BTreeMap<&'static str, (Value, Vec<DescribeConfigsSynonym>)>;
+
+/// The settings `keys` of a topic, or all if that is empty, with their effective values. `None` if
+/// the topic does not exist.
+pub(super) fn topic(
+    server: &SharedServer,
+    name: &str,
+    keys: &[String],
+    defaults: &mut TopicDefaults,
+) -> Option<Entries> {
     let image = server.image();
     image.topics.id_of(name)?;
     let overrides = overrides(server, ResourceType::TOPIC, name);
     let node = server.config.current();
-    let sources = NodeSources::new(server.config.file(), &image);
-    let rows =
-        topics::definitions().filter(|row| !row.internal || overrides.contains_key(row.name));
-    let entries = rows.map(|row| {
-        let set = overrides.get(row.name).and_then(|value| row.parse(value).ok());
-        let mut synonyms = Vec::new();
-        synonyms.extend(set.as_ref().map(|value| synonym(row.name, text(value), Source::Topic)));
-        // Look up only the first broker setting that this topic setting falls back to; its synonyms
-        // include the other fallbacks.
-        let behind = topics::synonyms(row.name).first();
-        synonyms.extend(behind.into_iter().flat_map(|behind| sources.synonyms(behind.name)));
-        let value = set.unwrap_or_else(|| topics::default(row.name, &|key| node.value(key)));
+    let sources = LazyCell::new(|| NodeSources::new(server.config.file(), &image));
 
-        let mut entry = entry(row, &value, synonyms);
+    let rows = topics::definitions()
+        .filter(|row| keys.is_empty() || keys.iter().any(|key| key == row.name))
+        .filter(|row| !row.internal || overrides.contains_key(row.name));
+    let entries = rows.map(|row| {
+        let (default, inherited) = defaults.entry(row.name).or_insert_with(|| {
+            // Look up only the first broker setting that this topic setting falls back to; its
+            // synonyms include the other fallbacks.
+            let behind = topics::synonyms(row.name).first();
+            let synonyms = behind.map(|behind| sources.synonyms(behind.name)).unwrap_or_default();
+            (topics::default(row.name, &|key| node.value(key)), synonyms)
+        });
+
+        let set = overrides.get(row.name).and_then(|value| row.parse(value).ok());
+        let own = set.as_ref().map(|value| synonym(row.name, text(value), Source::Topic));
+        let synonyms = own.into_iter().chain(inherited.iter().cloned()).collect();
+
+        let mut entry = entry(row, set.as_ref().unwrap_or(default), synonyms);
         entry.read_only |= is_copy_setting(row.name) && overrides.contains_key(row.name);
         entry
     });
